@@ -10,7 +10,7 @@ from codemojex.config.support import system_problem
 
 
 def main() -> None:
-    """Run the command line, or exit with one sentence where importing it would fail."""
+    """Run the command line, or exit with a short message if the system or installation cannot run it."""
     if problem := system_problem(platform.system()) or installation_problem():
         sys.exit(f"codemojex: {problem}")
 

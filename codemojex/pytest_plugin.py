@@ -6,5 +6,6 @@ also list it in ``pytest_plugins`` or pass it to ``-p``. ``-p no:codemojex`` tur
 
 import pytest
 
-# Every pytest run in the environment imports this module, including runs too old for the plugin's hook wrapper.
+# Every pytest run in the environment imports this module. Skip the plugin before pytest 8, which is too old for the
+# plugin's hook wrapper.
 pytest_plugins = ["codemojex.testing.plugin"] if getattr(pytest, "version_tuple", (0,)) >= (8,) else []

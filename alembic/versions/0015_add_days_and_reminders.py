@@ -109,7 +109,7 @@ def _counted(finished: Iterable[Any]) -> Iterator[dict[str, Any]]:
         if gap == 1:
             streak += 1
         elif gap == 2:
-            # After a second missed day within seven, the streak restarts from the first missed day.
+            # A streak survives one missed day in seven. After a second one, it restarts from the first missed day.
             thawed = freeze is None or (missed - freeze).days >= 7
             streak, freeze = (streak if thawed else (last - freeze).days) + 1, missed
         else:

@@ -1,4 +1,4 @@
-"""Record a card's topic and the messages below it, so that it is sent again before it scrolls out of view."""
+"""Record a card's topic and the messages below it, so that a card that scrolls out of view can be sent again."""
 
 from __future__ import annotations
 

@@ -1,6 +1,7 @@
 """Replace season points with ratings, computed from all finished games in chronological order.
 
-This migration calls the application's rating formula. A copy of it could drift, and rate old games differently.
+This migration calls the application's rating formula, because a copy of the formula could diverge from it and rate old
+games differently.
 """
 
 from __future__ import annotations
@@ -46,7 +47,7 @@ def upgrade() -> None:
     )
     op.add_column("finishes", sa.Column("moved", sa.Integer))
     op.execute(_CRACKED)
-    # Migration 0025 moves this copy into `points`. Both run in one transaction.
+    # Migration 0025 moves this copy into the `points` table. Both migrations run in one transaction.
     op.execute("CREATE TABLE seasons_before_ratings AS SELECT * FROM seasons")
     # Keep the monthly and all-time rows of groups, which count wins.
     op.execute("DELETE FROM seasons WHERE scope = 0 OR length(period) NOT IN (3, 7)")

@@ -31,7 +31,8 @@ FROM finishes JOIN games ON games.id = finishes.game_id JOIN rooms ON rooms.id =
 CROSS JOIN (SELECT false AS of_group UNION ALL SELECT true) AS boards
 WHERE player_id > 0 AND (NOT boards.of_group OR rooms.kind IN ('group', 'topic'))
 """
-# `sums` has no dates, hints or partial scores: a cracked code gets its level's full score, any other game nothing.
+# `sums` has no dates, hints or partial scores, so the points of deleted games are estimated: a cracked code gets its
+# level's full score, and any other game gets 0.
 _DELETED_RESULTS = """
 INSERT INTO results (scope, player_id, games, wins, cracks, guesses, points)
 SELECT CASE WHEN boards.of_group THEN scope ELSE 0 END, player_id, games, wins,
@@ -53,7 +54,8 @@ _UNCOUNTED = sa.text("NOT counted")
 
 
 def upgrade() -> None:
-    # This comes first: its lock keeps running processes from adding results until the migration commits.
+    # Add the column first, because the resulting table lock keeps running processes from adding results until the
+    # migration commits.
     op.add_column(
         "finishes", sa.Column("counted", sa.Boolean, nullable=False, server_default=sa.text("false"))
     )

@@ -1,4 +1,4 @@
-"""Record the actual revision beside the oldest compatible one, and which release could not render a notice."""
+"""Add columns for the latest schema revision and for the newest release that could not render a notice."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Check that each update admitted its guess exactly once."""
+"""Check that the guess in each Telegram update was admitted exactly once."""
 
 from __future__ import annotations
 

@@ -70,7 +70,7 @@ def aid_checks() -> Iterator[Check]:
             )
         ),
     )
-    # Earlier releases left coached games unrated: their `moved` is null, so they pass this check.
+    # Earlier releases left coached games unrated. Their rating change (`moved`) is null, so they pass this check.
     helped = exists().where(
         coachings.c.game_id == finishes.c.game_id,
         coachings.c.player_id == finishes.c.player_id,

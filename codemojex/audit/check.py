@@ -1,7 +1,8 @@
 """The `Check` class, helpers for building check queries, and the filters for incremental audits.
 
-An incremental audit keeps one timestamp, before which everything was consistent. A fixed window of days would skip
-rows that were never checked. Unique and foreign keys are checked too, because a restored database may lack them.
+An incremental audit stores a checkpoint, the time before which all rows were consistent, and checks what may have
+changed since then. Checking a fixed number of recent days instead could skip rows that were never checked. Unique and
+foreign keys are checked too, because a restored database may lack them.
 """
 
 from __future__ import annotations
@@ -46,7 +47,8 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import in_list
 
-# How long work may stay pending before it is a violation: far longer than a sweep and its backoff take.
+# How long work may stay pending before the audit reports it. This is far longer than the sweep needs to recover it,
+# even with retries.
 GRACE_PERIOD = timedelta(minutes=10)
 
 # Longer than a day in any time zone plus the grace period, because the audit does not know DAILY_TZ.
@@ -55,7 +57,9 @@ _MAX_DAY_LENGTH = timedelta(hours=50)
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """One invariant. ``query`` selects the ids that violate it, and is executed with `parameters`.
+    """An invariant of the database, with a query that selects the ids of the rows that violate it.
+
+    The query takes its bind parameters from `parameters`.
 
     The query must have no ORDER BY, or SQLite would scan the whole table by id instead of using a small index.
     """
@@ -201,7 +205,7 @@ def find_changes(tx: Connection, since: datetime) -> dict[str, Any]:
 
 
 _since_notice: BindParameter[str] = bindparam("since_notice")
-# Ids sort by creation time, so these backward scans stop at the checkpoint.
+# Ids sort by creation time, so scanning backward from the newest id reads only the rows created since the checkpoint.
 _LAST_GUESS = (
     select(guesses.c.id).where(guesses.c.admitted_at < _SINCE).order_by(guesses.c.id.desc()).limit(1)
 )

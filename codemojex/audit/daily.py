@@ -1,4 +1,4 @@
-"""Check the records and counts of players who finished a daily."""
+"""Check the finished days and result counts that are recorded for daily puzzles."""
 
 from __future__ import annotations
 
@@ -42,7 +42,9 @@ _finishers = (
 
 
 def daily_checks() -> Iterator[Check]:
-    """Yield the checks. They need no grace period, because a finish is recorded along with its last score.
+    """Yield the daily puzzle checks.
+
+    They need no grace period, because a finished day is recorded in the same transaction as its last score.
 
     A forgotten player has no finished days, even after their guesses are restored. While a player is being forgotten,
     their guesses are removed first.

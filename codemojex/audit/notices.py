@@ -24,7 +24,7 @@ from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import AnySelect, games, guesses, notices
 
-# Long enough for a notice to outlast its chat's flood wait.
+# How long a notice may stay unsent. This must be longer than Telegram's rate limiting can delay a chat's messages.
 NOTICE_GRACE_PERIOD = timedelta(hours=1)
 _OVERDUE_CUTOFF, _FUTURE_CUTOFF = ago(NOTICE_GRACE_PERIOD), ago(-GRACE_PERIOD)
 
@@ -105,7 +105,7 @@ def notice_checks() -> Iterator[Check]:
 def _premature_notices() -> AnySelect:
     """Select notices of open games that announce the ending, contain the nonce, or report a correct guess.
 
-    A correct guess in a daily is exempt: it is reported at once, and only to its player.
+    A correct guess in a daily puzzle is exempt, because it is reported immediately, and only to its player.
     """
     reveals = notices.c.kind.in_(kinds.having(Trait.REVEALS_SECRET))
     crack = exists().where(guesses.c.id == notices.c.guess_id, is_crack())

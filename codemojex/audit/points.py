@@ -30,7 +30,7 @@ _TOTALS_AGGREGATES: dict[str, ColumnElement[Any]] = {
 
 
 def points_checks() -> Iterator[Check]:
-    """Yield the checks; each selects player ids."""
+    """Yield the checks on points and totals. Each query selects the ids of the affected players."""
     matches_global_board = _has_all_time_row(
         totals.c.player_id, GLOBAL_SCOPE, *(points.c[name] == totals.c[name] for name in _BOARD_AGGREGATES)
     )
@@ -91,5 +91,8 @@ def _differs(
 
 
 def _is_unexplained(surplus: ColumnElement[int]) -> ColumnElement[bool]:
-    """Return SQL that is true for any deficit, and for a surplus unless deleted games can account for it."""
+    """Return SQL that is true if a stored total is too low, or is too high although no games have been deleted.
+
+    ``surplus`` is the stored total minus the total recomputed from the remaining games.
+    """
     return or_(surplus < 0, and_(surplus > 0, ~HAS_DELETED_GAMES))

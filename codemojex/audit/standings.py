@@ -41,7 +41,10 @@ _is_counted_guess = (
 
 
 def standings_checks() -> Iterator[Check]:
-    """Yield the checks. They need no grace period, because settlement updates results and leaderboards atomically."""
+    """Yield the checks on results and leaderboards.
+
+    They need no grace period, because settling a game updates both in one transaction.
+    """
     yield Check(
         "finish_missing",
         "Every player who guessed in a closed game has a result.",
@@ -91,7 +94,8 @@ def _games_missing_results() -> AnySelect:
 
 def _finish_differs() -> ColumnElement[bool]:
     number = select(func.count()).select_from(guesses).where(_is_counted_guess).scalar_subquery()
-    # Accept results scored under older rules: 0 for a game given up, and the hidden points of a pegs game.
+    # Also accept results that older rules produced: 0 points for a game that was given up, and, in a pegs game, the
+    # points that are stored with the guesses but not shown to players.
     given_up = (games.c.closed_reason == EndReason.GAVE_UP) & (finishes.c.points == 0)
     hidden = finishes.c.points == _net_points(guesses.c.points)
     own_hints = hints.c.game_id == finishes.c.game_id, hints.c.player_id == finishes.c.player_id
@@ -193,7 +197,7 @@ def _players_missing_season_rows() -> AnySelect:
 def _players_with_month_mismatch() -> AnySelect:
     """Select the ids of players whose monthly game counts do not add up to their all-time count.
 
-    This is one grouped pass. With a correlated subquery, the planner might scan the leaderboard once per player.
+    The query uses a single GROUP BY, because a correlated subquery might scan the leaderboard once per player.
     """
     signed_games = case((seasons.c.period == ALL_TIME, -seasons.c.games), else_=seasons.c.games)
     query = select(seasons.c.player_id).group_by(seasons.c.scope, seasons.c.player_id)

@@ -1,4 +1,4 @@
-"""Legacy buttons that early 0.1.0 sent to chats. Current menu buttons use their command as callback data."""
+"""Support the buttons that early 0.1.0 sent to chats. Current menu buttons use their command as callback data."""
 
 COMMANDS = {
     "s:language:auto": "/settings language auto",

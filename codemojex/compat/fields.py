@@ -1,4 +1,4 @@
-"""Dataclasses that gained fields in the middle, which changed the order of their positional arguments."""
+"""Preserve the positional argument order of dataclasses that have gained fields in the middle."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Transactions written as ``async def``, as in early 0.1.0. Current ones are plain functions run in a greenlet."""
+"""Support transaction functions written as ``async def``, as in early 0.1.0.
+
+Current transaction functions are synchronous and run in a greenlet.
+"""
 
 from __future__ import annotations
 
@@ -17,9 +20,9 @@ _STATEMENTS = frozenset({"exec_driver_sql", "execute", "scalar", "scalars"})
 
 
 class AsyncTransaction:
-    """A connection whose statements are awaited.
+    """Wraps a synchronous connection so that its statements can be awaited.
 
-    SQLAlchemy's AsyncConnection cannot wrap ours: it rejects a statement that finishes without suspending.
+    SQLAlchemy's AsyncConnection cannot be used, because it rejects a statement that finishes without suspending.
     """
 
     def __init__(self, tx: Connection) -> None:
@@ -37,8 +40,9 @@ class AsyncTransaction:
 def run_async(function: Callable[[Any], Any], tx: Connection, unstarted: CoroutineType[Any, Any, Any]) -> Any:
     """Run a transaction function that returned the coroutine ``unstarted``.
 
-    Only calling a lambda reveals that it is async, and that call was given the plain connection. Its coroutine has
-    not run yet, so it is discarded and created again.
+    A lambda cannot be recognized as async until it is called, and that first call passed it the synchronous connection.
+    The resulting coroutine has not started, so it is closed, and ``function`` is called again with an
+    `AsyncTransaction`.
     """
     unstarted.close()
     return await_(function(AsyncTransaction(tx)))

@@ -22,8 +22,8 @@ class Batcher(Generic[T, R]):
         serve: returns one result for each item, in order. If it raises, it must have had no effect.
         is_outage: returns whether an error affects all calls alike. After any other error, each call of the batch is
             retried separately, so that only the faulty one fails.
-        interval_s: the minimum time between the starts of batches that are not full. Under load, it trades that much
-            latency for fewer and larger batches. A call after an idle period is served at once.
+        interval_s: the minimum time between the starts of batches that are not full. Under load, this adds up to that
+            much latency, but makes batches fewer and larger. A call after an idle period is served immediately.
     """
 
     def __init__(

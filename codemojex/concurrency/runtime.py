@@ -12,8 +12,8 @@ from typing import Any, TypeVar
 T = TypeVar("T")
 
 
-# Reference counting frees almost everything; cycles are few and small. With more allocations between collections,
-# most of a batch's objects are gone before the collector has to examine them.
+# Reference counting frees almost all objects, and reference cycles are rare. These thresholds make collections less
+# frequent, so most of a batch's objects are already freed before the collector would examine them.
 _GC_THRESHOLDS = (20_000, 20, 20)
 
 
@@ -24,13 +24,14 @@ def reduced_gc() -> Iterator[None]:
     In nested use, objects stay frozen until the outermost block ends.
     """
     before = gc.get_threshold()
-    gc.freeze()  # no collection first: imports leave almost no garbage
+    gc.freeze()  # freeze without collecting first, because imports leave almost no garbage
     gc.set_threshold(*_GC_THRESHOLDS)
     try:
         yield
     finally:
         gc.set_threshold(*before)
-        # Equal thresholds mean a nested block. gc.get_freeze_count() would also show that, but visits every object.
+        # Unfreeze only in the outermost block. In a nested block, the previous thresholds are already `_GC_THRESHOLDS`.
+        # gc.get_freeze_count() could also detect nesting, but it visits every frozen object.
         if before != _GC_THRESHOLDS:
             gc.unfreeze()
 

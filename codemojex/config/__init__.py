@@ -1,1 +1,4 @@
-"""Settings and their sources. This file stays empty, because `__main__` imports the package before any dependency."""
+"""The settings, and where they are read from.
+
+This file must import nothing, because `__main__` imports the package before it has checked the installation.
+"""

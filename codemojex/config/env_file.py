@@ -43,7 +43,7 @@ class Entry:
     Attributes:
         value: the value, with ``${NAME}`` references expanded.
         problem: why the line is invalid; None if it is valid.
-        blank_reference: the value consists of references that expanded to nothing.
+        blank_reference: whether the value consists only of ``${NAME}`` references that expanded to nothing.
     """
 
     name: str
@@ -62,7 +62,7 @@ class EnvFile:
         self._bindings = list(parse_stream(io.StringIO(_INVISIBLE.sub("", _NEWLINE.sub("\n", text)))))
         self.entries: dict[str, Entry] = {}
         for entry in {entry.name: entry for entry in self._assignments()}.values():
-            # An empty `name=` does not cancel `NAME=value`.
+            # If a name is assigned in both lower and upper case, an empty `name=` does not override `NAME=value`.
             if entry.value or entry.problem or entry.name.upper() not in self.entries:
                 self.entries[entry.name.upper()] = entry
 
@@ -71,7 +71,7 @@ class EnvFile:
         """Read a file in UTF-8, UTF-16 or UTF-32.
 
         Raises:
-            EnvFileError: it is missing, unreadable, too large or not text.
+            EnvFileError: the file is missing, unreadable, too large or not text.
         """
         path = path.absolute()
         try:
@@ -103,7 +103,7 @@ class EnvFile:
         """Write ``values`` and keep all other lines. The file is replaced atomically, as UTF-8 with mode 0600.
 
         Raises:
-            EnvFileError: it cannot be written.
+            EnvFileError: the file cannot be written.
         """
         text, missing = "", dict(values)
         for binding in self._bindings:
@@ -172,10 +172,10 @@ def _decode(path: Path, data: bytes) -> str:
     encoding = _detect_encoding(data)
     if encoding == "utf-8":
         text = data.decode(encoding, "surrogateescape")
-        error_offset = text.find("\0")  # PowerShell's >> appends UTF-16
+        error_offset = text.find("\0")  # a null byte means that PowerShell's >> appended UTF-16 text
     else:
         text = data.decode(encoding, "replace")
-        appended = re.search(rb"[A-Z_]{6}=", data)  # other shells append UTF-8
+        appended = re.search(rb"[A-Z_]{6}=", data)  # detect UTF-8 text that another shell appended
         error_offset = (
             len(data[: appended.start()].decode(encoding, "replace")) if appended else text.find("\ufffd")
         )
@@ -198,7 +198,7 @@ def _detect_encoding(data: bytes) -> str:
 def _quote(value: str) -> str:
     if re.fullmatch(r"[\w@%+=:,./~?&-]*", value, re.ASCII):
         return value
-    # References are expanded even in single quotes. ${:-$} expands to a plain dollar sign.
+    # python-dotenv expands ${NAME} even in single quotes, so write that dollar sign as ${:-$}, which expands to "$".
     escaped = value.replace("\\", "\\\\").replace("'", "\\'").replace("${", "${:-$}{")
     return f"'{escaped}'"
 

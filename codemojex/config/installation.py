@@ -1,4 +1,4 @@
-"""Detect damage to the ``emq`` package, which both the game's distribution and standalone emq install.
+"""Detect a missing or overwritten ``emq`` package. Both codemojex and standalone emq install that package.
 
 Installers do not track shared files: uninstalling standalone emq deletes the package, and installing another version
 overwrites it. This module must be importable in both cases.
@@ -37,7 +37,8 @@ def installation_problem() -> str | None:
     if standalone and game and is_older(standalone, game):
         import emq
 
-        # Upgrading a two-package installation leaves the old metadata beside the new files, which is harmless.
+        # Upgrading an installation that had separate codemojex and emq distributions leaves emq's old metadata beside
+        # the new files. That is harmless, so report a problem only if the imported code has the standalone version.
         if emq.__version__ == standalone:
             return f"Standalone emq {standalone} has overwritten the game's emq {game}: {REINSTALL_HINT}."
     return None

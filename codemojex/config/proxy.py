@@ -48,7 +48,7 @@ class Proxy:
 
     @property
     def is_socks(self) -> bool:
-        """Whether it speaks SOCKS5 rather than HTTP."""
+        """Whether the proxy uses SOCKS5 rather than HTTP."""
         return self.scheme.startswith("socks")
 
     def __str__(self) -> str:
@@ -60,7 +60,7 @@ def standard_variables(file: EnvFile | None) -> dict[str, str]:
     """Return the values of the standard proxy variables by upper-case name. The environment overrides the file.
 
     Raises:
-        EnvFileError: a line that would take effect is ambiguous.
+        EnvFileError: the settings file has an ambiguous line for a variable that the environment does not set.
     """
     found = {}
     if file:

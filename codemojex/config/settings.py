@@ -77,7 +77,10 @@ def _lower(value: object) -> str:
 
 
 def _refuse_windows_path(path: str) -> None:
-    """Reject a Windows path, which would be created in the current folder. Allow an existing one: it may hold data."""
+    """Reject a Windows path, because it would be treated as a relative path and created in the current folder.
+
+    The path is allowed if it already exists, because it may hold data.
+    """
     if _WINDOWS_PATH.match(path) and not os.path.exists(path):
         raise ValueError("must not be a Windows path; use one like /var/lib/codemojex")
 
@@ -105,7 +108,7 @@ def _check_http_url(value: str) -> str:
     if not value.startswith(("http://", "https://")):
         raise ValueError("must start with http:// or https://")
     if "@" in value and not _URL_WITH_USER.fullmatch(value):
-        # The end of a password would be taken for the host, and error messages name the host.
+        # Otherwise part of the password could be parsed as the host name, which appears in error messages.
         raise ValueError(
             "@ / ? # [ and ] in a user name or password must be percent-encoded, as in %40 for @"
         )
@@ -346,7 +349,10 @@ class Settings(BaseSettings):
 
     @property
     def overlooked_home(self) -> Path | None:
-        """The default folder, if the database is there and not under XDG_DATA_HOME, which early 0.1.0 ignored."""
+        """The default data folder, if it holds the SQLite database and `home` does not; otherwise None.
+
+        This happens after an upgrade from early 0.1.0, which ignored XDG_DATA_HOME.
+        """
         default = self.codemojex_home.expanduser()
         default_has_database, home_has_database = (
             os.path.exists(folder / "codemojex.sqlite3") for folder in (default, self.home)
@@ -405,7 +411,7 @@ class Settings(BaseSettings):
         """Return the proxy for the Bot API: TELEGRAM_PROXY, else the standard variable that applies.
 
         Raises:
-            BadSettings: that variable is invalid.
+            BadSettings: the standard proxy variable that applies is invalid.
         """
         if self.telegram_proxy is not None:
             return Proxy.parse(self.telegram_proxy)
@@ -419,7 +425,7 @@ class Settings(BaseSettings):
         """Return the bot token.
 
         Raises:
-            BadSettings: it is not set.
+            BadSettings: TELEGRAM_TOKEN is not set.
         """
         if self.telegram_token is None or not self.telegram_token.get_secret_value().strip():
             raise BadSettings(
@@ -461,7 +467,7 @@ def _describe_error(error: ErrorDetails, lines: Mapping[str, str]) -> str:
 
 
 _FILE_SIMILARITY = 0.75
-_ENVIRONMENT_SIMILARITY = 0.85  # the environment is full of other programs' names
+_ENVIRONMENT_SIMILARITY = 0.85  # stricter, because the environment also has other programs' variables
 
 
 @dataclass(frozen=True, slots=True)

@@ -40,7 +40,7 @@ def using_file(path: Path) -> Iterator[None]:
 
 def settings_file() -> Path | None:
     """Return the absolute path of the settings file in use, or None if there is none."""
-    default = Path(".env")  # a folder of this name is a virtual environment
+    default = Path(".env")  # ignored if it is a folder, which is usually a virtual environment
     return _selected_file or (default.absolute() if default.is_file() or default.is_fifo() else None)
 
 
@@ -56,7 +56,7 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
     """Return the source of each setting. The environment overrides the file, even with an empty value.
 
     Raises:
-        EnvFileError: a line that would take effect is ambiguous.
+        EnvFileError: the file has an ambiguous line for a setting that the environment does not set.
     """
     environment = {name.upper(): value for name, value in os.environ.items()}
     if file:
@@ -69,7 +69,8 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
             sources[name] = Source("file", entry.value, entry.line)
         else:
             sources[name] = Source("default")
-    # Hosting platforms export PORT. In a file, it usually belongs to another program.
+    # Hosting platforms export PORT. It is read only from the environment, because a PORT in the settings file usually
+    # belongs to another program.
     port = os.environ.get("PORT", "").strip()
     given = {name for name, source in sources.items() if source.value.strip().strip("\"'")}
     # PORT is used for the webhook if one is configured. A bot that polls can use it for the Mini App instead.

@@ -29,7 +29,7 @@ def version_problem(product: str, version: str) -> str | None:
 
 
 def is_older(version: str, other: str) -> bool:
-    """Compare the leading dotted numbers of two versions; return False if either has none."""
+    """Return whether ``version`` is older than ``other``, or False if either does not start with a number."""
     return () < _version_numbers(version) < _version_numbers(other)
 
 

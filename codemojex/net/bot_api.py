@@ -1,7 +1,7 @@
 """An aiohttp transport for python-telegram-bot, and the classification of its errors.
 
 It uses much less CPU time per message than httpx. It never retries, even on a dead connection, because only the caller
-knows whether that is safe. A response that is not in Telegram's format counts as no response.
+knows whether a retry is safe. A response that is not in Telegram's format is treated as a network error.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ async def _read_limited_body(response: aiohttp.ClientResponse, url: str) -> byte
 
 
 class AiohttpRequest(BaseRequest):
-    """Sends requests on a pool of connections.
+    """Sends python-telegram-bot's requests through an aiohttp connection pool.
 
     Args:
         connect_s, read_s: the default timeouts in seconds, for connecting and for each read.
@@ -178,7 +178,7 @@ class AiohttpRequest(BaseRequest):
 def _parse_json(payload: bytes) -> Any:
     try:
         return orjson.loads(payload)
-    except ValueError:  # a UTF-8 sequence may be truncated
+    except ValueError:  # retry leniently, because a UTF-8 sequence may be truncated
         return json.loads(payload.decode(errors="replace"))
 
 

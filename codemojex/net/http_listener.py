@@ -26,13 +26,15 @@ Refuse = Callable[[Refusal], web.Response]
 
 
 def _plain_refusal(refusal: Refusal) -> web.Response:
-    # The documented status for oversized headers is 400 on the webhook and metrics endpoints.
+    # The webhook and metrics endpoints are documented to answer oversized headers with status 400 rather than 431.
     oversized = refusal.status == HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
     return web.Response(status=400 if oversized else refusal.status, text=f"{refusal}\n")
 
 
 class HttpListener:
-    """Serves an application, or one handler that is cancelled if its client disconnects.
+    """An HTTP server for an aiohttp application or a single handler function.
+
+    A handler function is cancelled if its client disconnects.
 
     Args:
         stop_s: how long `close` waits for requests in flight. aiohttp waits that long again after cancelling them.
@@ -40,7 +42,7 @@ class HttpListener:
             raises `Refusal`.
 
     Attributes:
-        listener: None unless the server is listening.
+        listener: the object that accepts connections; None while the server is not listening.
     """
 
     def __init__(
@@ -113,7 +115,10 @@ class _Parser(web.RequestHandler):
         exc: BaseException | None = None,
         message: str | None = None,
     ) -> web.StreamResponse:
-        """Refuse a bad request silently. aiohttp would log a traceback that quotes a header, which may be a secret."""
+        """Reject a malformed request without logging it.
+
+        By default, aiohttp would log a traceback that quotes a header, which may contain a secret.
+        """
         if isinstance(exc, LineTooLong):
             exc = Refusal(
                 HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, f"the URL must be at most {MAX_URL_BYTES:,} bytes"

@@ -1,4 +1,4 @@
-"""The aiohttp setup of every HTTP server. A rejected request is answered at once, and its body is not read.
+"""The aiohttp setup shared by all HTTP servers. A rejected request is answered without reading its body.
 
 By default, aiohttp would read and decompress a rejected body only to discard it.
 """
@@ -16,7 +16,10 @@ from aiohttp import web
 MAX_URL_BYTES = 8_190
 
 MAX_LOCAL_HEADER_BYTES = 64 * 1024
-"""The header size limit on a server without a `Budget`. Browsers send the cookies of every application on a host."""
+"""The header size limit on a server without a `Budget`.
+
+It is large because browsers send the cookies of every application that runs on the same host.
+"""
 
 PARSER_OPTIONS: MappingProxyType[str, Any] = MappingProxyType(
     {
@@ -35,7 +38,10 @@ _QUOTED_HEADERS = ("Expect", "Upgrade", "Connection")
 
 
 class _AppRunner(web.AppRunner):
-    """Checks `_QUOTED_HEADERS`. A middleware would run too late, after the router has handled ``Expect``."""
+    """An application runner that rejects requests with invalid text in one of `_QUOTED_HEADERS`.
+
+    A middleware would run too late, after the router has handled ``Expect``.
+    """
 
     async def setup(self) -> None:
         await super().setup()

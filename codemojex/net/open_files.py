@@ -46,5 +46,5 @@ def file_shares() -> FileShares:
         with contextlib.suppress(ValueError, OSError):
             resource.setrlimit(resource.RLIMIT_NOFILE, (ceiling, limits[1]))
             return FileShares.of(ceiling)
-        ceiling //= 2  # macOS has a lower ceiling than it reports
+        ceiling //= 2  # try a lower limit, because macOS allows fewer files than it reports
     return FileShares.of(files)

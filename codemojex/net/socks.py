@@ -19,7 +19,7 @@ class SocksConnector(aiohttp_socks.ProxyConnector):
         super().__init__(proxy.host, proxy.port, rdns=True, **(credentials | options))
 
     async def connect(self, req: aiohttp.ClientRequest, *args: Any, **kwargs: Any) -> Connection:
-        """Return a connection. Every error raised here shows callers that the request was not sent."""
+        """Open a connection through the proxy. Failures raise errors that tell callers the request was not sent."""
         try:
             return await super().connect(req, *args, **kwargs)
         except aiohttp_socks.ProxyTimeoutError as error:

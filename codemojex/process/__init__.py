@@ -1,1 +1,1 @@
-"""Assemble, start, supervise and stop the parts of a process."""
+"""Assemble, start, supervise and stop the long-running components ("parts") of a process."""

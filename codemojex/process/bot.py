@@ -1,4 +1,4 @@
-"""The parts of a process that runs the bot or a notifier.
+"""Build the components of a process that receives Telegram updates or sends messages.
 
 Other processes do not import this module, because python-telegram-bot is slow to load.
 """
@@ -88,7 +88,7 @@ async def check_owner(store: Store, bot: Bot) -> None:
     """Check that the database belongs to this bot, and claim it if it has no owner.
 
     Raises:
-        BadSettings: it belongs to another bot.
+        BadSettings: the database belongs to another bot.
     """
     owner = await store.transact(lambda tx: deployment.claim_owner(tx, bot.id))
     if owner != bot.id:

@@ -1,4 +1,4 @@
-"""Pass the topics of `store.changes` between processes, over the queue server's pub/sub.
+"""Relay database change notifications between processes, using the queue server's pub/sub.
 
 Every process publishes, because a worker cannot know whether some bot serves the Mini App. While no other process is
 subscribed, that costs one message a second at most. A message holds the ids of players, games and rooms, and nothing
@@ -40,7 +40,8 @@ class ChangeRelay:
     def __init__(self, conn: emq.Connector, guess_queue: str) -> None:
         self._subscribed = False
         self._conn = conn
-        # An ACL that allows the queue's channels allows this one. Unlike keys, channels span all database numbers.
+        # The channel has the queue's prefix, so an ACL that allows the queue's channels allows this one too. The name
+        # includes the database number because channels, unlike keys, are shared by all of a server's databases.
         self._channel = f"emq:{{{guess_queue}}}:codemojex.changes.{parse_url(conn.url).options.get('db', 0)}"
         self._sender_id = secrets.token_hex(4)
         self._pending: set[Topic] = set()
@@ -62,7 +63,10 @@ class ChangeRelay:
         self._receive = partial(self._listen, changed, missed)
 
     async def run(self) -> None:
-        """Publish and receive until `stop`. Topics that are added while a message is in flight go in the next."""
+        """Publish and receive changes until `stop` is called.
+
+        Topics that are added while a message is being sent are published in the next message.
+        """
         async with asyncio.TaskGroup() as tasks:
             receiving = None if self._receive is None else tasks.create_task(self._receive())
             while not self._stop.is_set():
@@ -108,5 +112,5 @@ class ChangeRelay:
         try:
             receivers: int = await self._conn.command("PUBLISH", self._channel, message)
         except emq.EmqError:
-            return False  # subscribers have the same problem, and they log it
+            return False  # not logged here, because subscribers see the same outage and log it
         return receivers > self._subscribed

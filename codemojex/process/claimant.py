@@ -14,7 +14,9 @@ from codemojex.store.usage import Usage, read_usage
 
 @dataclass(frozen=True, slots=True)
 class Claimant:
-    """A deployment. It is identified by its bot's id, which survives a new token, a restore and a new database.
+    """A deployment that wants to use a data folder or a queue.
+
+    It is identified by its bot's id, which stays the same after a token change, a restore or a move to a new database.
 
     Earlier releases recorded no owner of a folder or queue. The other attributes help to infer one.
 
@@ -36,7 +38,7 @@ def read_claimant(tx: Connection, token_bot_id: int | None) -> Claimant:
     usage = read_usage(tx)
     roles = read_roles(tx) if inspect(tx).has_table(schema.heartbeats.name) else []
     is_new = usage == Usage()
-    # The bot role claims no jobs, and its heartbeat looks alive for a while after a failed start.
+    # Ignore the bot role: it claims no jobs, and its heartbeat still looks alive for a while after a failed start.
     is_running = any(status.live for status in roles if status.role is not Role.BOT)
     has_worker_heartbeats = any(status.role is Role.WORKER and status.processes for status in roles)
     is_stopped = not is_running and (is_new or has_worker_heartbeats)

@@ -58,7 +58,7 @@ async def open_database(
     """Open the database and check its schema.
 
     Args:
-        allow_outage: open it even during an outage, which the first query then reports.
+        allow_outage: open the database even if it is unavailable. The first query then reports the outage.
         any_revision: skip the schema check.
 
     Raises:
@@ -144,7 +144,8 @@ async def open_queue(url: str) -> AsyncIterator[emq.Connector]:
         BadSettings: the connection failed. The message gives the fix.
     """
     try:
-        # Keep no markers of completed jobs: if the database loses a score, the guess must be accepted again at once.
+        # Do not remember the ids of completed jobs. If the database loses a score, the queue must accept that guess's
+        # job again immediately instead of rejecting it as a duplicate.
         conn = await emq.connect(url, remember_ms=0)
     except emq.EmqError as error:
         raise BadSettings(f"REDIS_URL: {error}") from error
@@ -273,11 +274,14 @@ async def _audit_all(store: Store, settings: Settings, now: datetime, since: dat
 async def _audit_database(
     store: Store, now: datetime, since: datetime | None, paused: Collection[int] = ()
 ) -> AuditReport:
-    """Audit the database and save a checkpoint `NOTICE_GRACE_PERIOD` before ``now``, as newer rows may change."""
+    """Audit the database and, if it is consistent, save a checkpoint for the next audit.
+
+    The checkpoint is `NOTICE_GRACE_PERIOD` before ``now``, because newer rows may still change.
+    """
     report = await store.read(lambda tx: audit_of(tx, now, paused, since), long=True)
     if report.holds or since is None:
         verified = now - NOTICE_GRACE_PERIOD if report.holds else None
-        # With a read-only account or a full disk, the next audit just checks more.
+        # If the checkpoint cannot be saved (a read-only account or a full disk), the next audit just checks more rows.
         with contextlib.suppress(StoreError):
             await store.transact(lambda tx: deployment.set_verified(tx, verified))
     return report

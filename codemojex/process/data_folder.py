@@ -18,7 +18,7 @@ _DATA_ENTRIES = ("queue", "webhook.secret")
 
 
 def locate(home: Path, claimant: Claimant) -> Path | None:
-    """Return the claimant's folder, without changing anything. Return None if that depends on an unknown bot id."""
+    """Return the claimant's data folder without creating it, or None if it depends on an unknown bot id."""
     subfolder = None if claimant.bot_id is None else _subfolder(home, claimant.bot_id)
     if subfolder is not None and subfolder.is_dir():
         return subfolder
@@ -49,7 +49,8 @@ def _subfolder(home: Path, bot_id: int) -> Path:
 
 
 def _is_from_earlier_release(home: Path) -> bool:
-    # Another process may be creating the owner file and then the contents, so look for them in the opposite order.
+    # Another process may be creating the owner file and then the data. Checking in the opposite order ensures that such
+    # a new folder is never mistaken for an old one.
     return any((home / name).exists() for name in _DATA_ENTRIES) and not (home / _OWNER_FILE).exists()
 
 

@@ -1,4 +1,4 @@
-"""The parts that serve the Mini App. Imported only if MINIAPP_URL is set."""
+"""Build the components that serve the Mini App. This module is imported only if MINIAPP_URL is set."""
 
 from __future__ import annotations
 

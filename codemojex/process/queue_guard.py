@@ -50,7 +50,8 @@ async def open_guarded_connections(
     except ForeignQueue:
         if settings.redis_url is not None or (bot_id := (await load_claimant(settings)).bot_id) is None:
             raise
-    # Another bot has these queues on the embedded server of an earlier release, so this one gets its own server.
+    # The shared embedded server dates from an earlier release, and another bot uses these queues on it. Give this bot
+    # its own data folder, and therefore its own server.
     data_folder.make_subfolder(settings.home, bot_id)
     return await _open_checked(stack, await with_own_folder(settings, webhook=webhook))
 
@@ -165,13 +166,14 @@ class QueueGuard:
         try:
             await self._owners.check(Claimant(None if self._simulated else self.settings.bot_id))
         except ForeignQueue as error:
-            # The bot may have claimed the database and the queues since the database was read.
+            # This is not a conflict if the queue's owner is this deployment's own bot, which may have claimed the
+            # database and the queues after the database was read.
             if error.owner != await self._store.read(deployment.known_owner):
                 raise
 
     @contextlib.contextmanager
     def _suppress_server_errors(self) -> Iterator[None]:
-        """Suppress server errors, because the next renewal tries again. Other components report outages."""
+        """Suppress database and queue errors, because the next renewal tries again. Other components report outages."""
         try:
             yield
         except (emq.NotSent, emq.Uncertain, StoreError):

@@ -89,7 +89,7 @@ class QueueOwners:
         its data.
 
         Raises:
-            ForeignQueue: a queue has another owner. The queues that this call claimed are free again.
+            ForeignQueue: a queue has another owner. Any queues that this call had claimed are released.
         """
         claimed = []
         try:
@@ -122,7 +122,10 @@ class QueueOwners:
             raise ForeignQueue(self._settings, f"{name} has a running worker that uses another database")
 
     async def _has_idle_worker(self, name: str) -> bool:
-        """Push a wake token and try to remove it again. If it is already gone, an idle worker has consumed it."""
+        """Return whether an idle worker is waiting on the queue.
+
+        Push a wake token and try to remove it again. If it is already gone, an idle worker has consumed it.
+        """
         key, token = Keyspace(name).own_wake, secrets.token_hex(8)
         _, removed = map(checked, await self._conn.pipeline([("LPUSH", key, token), ("LREM", key, 1, token)]))
         return not removed

@@ -119,7 +119,7 @@ async def run(
 async def _open_guarded_parts(
     stack: contextlib.AsyncExitStack, settings: Settings, roles: Roles, overrides: Overrides
 ) -> tuple[App, list[Part]]:
-    """Like `open_parts`, but in the bot's own data folder, and only on queues that no other deployment uses."""
+    """Like `open_parts`, but use the bot's own data folder, and check that no other deployment uses its queues."""
     guard = await open_guarded_connections(stack, settings, webhook=roles.bot, simulated=overrides.simulated)
     app, parts = await _make_parts(stack, guard.settings, roles, overrides, guard.connections)
     await guard.claim()
@@ -175,7 +175,7 @@ async def _wait_unless_stopped(
 def _stop_on_signals(stopping: asyncio.Event) -> None:
     loop = asyncio.get_running_loop()
     for name in (signal.SIGTERM, signal.SIGINT):
-        # The handler removes itself, so a second signal ends the process at once.
+        # The handler removes itself, so a second signal ends the process immediately.
         def handle(name: signal.Signals = name) -> None:
             loop.remove_signal_handler(name)
             _start_exit_timer()

@@ -19,7 +19,7 @@ _MAX_BACKOFF_S = 15.0
 
 
 class ServerGuard:
-    """Restarts the embedded server after it, or the process that owned it, has exited."""
+    """Restarts the embedded queue server after the server or the process that started it has exited."""
 
     def __init__(self, server: EmbeddedServer, interval_s: float = 1.0) -> None:
         self._server = server

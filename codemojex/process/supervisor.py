@@ -1,4 +1,4 @@
-"""Run the parts of a process concurrently. A failed part is restarted; a fatal error stops them all."""
+"""Run a process's components concurrently. Restart any that fails, and stop them all after a fatal error."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ log = structlog.get_logger(__name__)
 
 _INITIAL_BACKOFF_S = 0.5
 _MAX_BACKOFF_S = 15.0
-_STABLE_AFTER_S = 60.0  # a part that has run this long before failing starts with a fresh backoff
+_STABLE_AFTER_S = 60.0  # the backoff is reset if a part ran this long before it failed
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,7 @@ class Part:
 
 
 class Supervisor:
-    """Runs parts, and stops them in the order given.
+    """Runs a process's components concurrently, restarts those that fail, and stops them in the order given.
 
     Attributes:
         restarts: the number of restarts of each part, by name.

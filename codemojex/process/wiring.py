@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Overrides:
-    """Values that local play and tests use in place of a deployment's.
+    """Values that local play and tests substitute for the production defaults.
 
     Attributes:
         defaults: the options that `/new` uses when neither its arguments nor the chat's settings specify them.

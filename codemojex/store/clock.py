@@ -1,4 +1,4 @@
-"""The clock shared by all processes that use one database: the database server's time, without its jumps."""
+"""A clock that all processes of a deployment share. It follows the database server's time, but ignores jumps."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from codemojex.store.steady_time import MAX_STEP, SteadyTime
 log = structlog.get_logger(__name__)
 
 _SYNC_INTERVAL_S, _JUMP_SYNC_INTERVAL_S = 10.0, 1.0
-_MAX_SKEW = timedelta(seconds=2)  # far more than the error under NTP
+_MAX_SKEW = timedelta(seconds=2)  # far more than the error of a clock that NTP synchronizes
 _MAX_DOWNTIME = timedelta(days=1)  # longer downtime is indistinguishable from a clock jump
 # macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
 _UPTIME_CLOCK_ID: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
@@ -35,7 +35,10 @@ def machine_time() -> datetime:
 
 
 def uptime_s() -> float:
-    """Return seconds on a monotonic clock that includes suspension, so that waking a laptop is not a jump."""
+    """Return seconds on a monotonic clock that keeps running while the machine sleeps.
+
+    Otherwise, waking a laptop would look like a jump of the system clock.
+    """
     return time.monotonic() if _UPTIME_CLOCK_ID is None else time.clock_gettime(_UPTIME_CLOCK_ID)
 
 
@@ -73,7 +76,7 @@ class SharedClock:
 
     @classmethod
     async def resume(cls, store: Store) -> Self:
-        """Like `of`, but start at the last recorded time if the server's is implausibly far from it.
+        """Like `of`, but start at the last time recorded in the database if the server's time is implausibly far off.
 
         Use this for work that ends games or deletes data.
         """
@@ -147,7 +150,7 @@ class SharedClock:
         return updated if recorded and updated and recorded < updated <= self._system_time() else recorded
 
     def _record_skew(self, skew: timedelta) -> None:
-        """Remember the skew, and warn when it appears. It affects the log's timestamps, but not the game."""
+        """Store the clock skew, and warn when it first exceeds the limit. Skew affects log timestamps, not the game."""
         if abs(skew) > _MAX_SKEW >= abs(self._skew):
             seconds = round(skew.total_seconds(), 1)
             log.warning("clock skew detected; using database time", event_key="clock.skew", seconds=seconds)

@@ -1,4 +1,4 @@
-"""Database-wide state: the owning bot, the write check, maintenance mode, and what retention has deleted."""
+"""Read and write the `deployment` row: the owning bot, write check, maintenance mode and retention cutoffs."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def known_owner(tx: Connection) -> int | None:
 
 
 def record_write_check(tx: Connection, now: datetime) -> None:
-    """Update the deployment row, which fails like any other write if the disk is full or the server is read-only."""
+    """Test that the database is writable by storing ``now``. This fails if the disk is full or the server read-only."""
     _set_column(tx, "written_at", now)
 
 

@@ -58,7 +58,8 @@ _POSTGRES_OUTAGES = {
     ),
     "42703": _Outage("lacks a column", "Run `codemojex db upgrade`"),
     "42P01": _Outage("lacks a table", "Run `codemojex db upgrade`"),
-    "42P10": _Outage("lacks an index", "Run `codemojex db upgrade`"),  # one that ON CONFLICT refers to
+    # An ON CONFLICT clause needs the missing index.
+    "42P10": _Outage("lacks an index", "Run `codemojex db upgrade`"),
     "53100": _Outage("is out of disk space", "Free some space"),
     "53200": _Outage("is out of memory", "Add memory, or lower work_mem and max_connections"),
     "53300": _Outage(
@@ -88,7 +89,7 @@ _SQLSTATE_BY_MESSAGE = (
     (re.compile(r"the database system is "), "57"),
 )
 
-# The driver reports these about the URL before it contacts a server.
+# Matches the driver's errors about invalid URL options, which it raises before it contacts a server.
 _INVALID_OPTION = re.compile(
     r"invalid connection option|bad value for connect|connection is bad: .*\binvalid \w+ (value|number)"
 )
@@ -136,7 +137,7 @@ _DEPLOYMENT_STATES = {
     "42P01",
     "42703",
     "42P10",
-}  # privilege, table, column, unique index: a deployment problem, not one statement's
+}  # a missing privilege, table, column or unique index: the deployment is at fault, not the statement
 
 _SQLITE_SCHEMA_MESSAGES = ("no such table", "no such column", "ON CONFLICT clause does not match any")
 _SQLITE_CONFLICT_CODES = {
@@ -203,7 +204,7 @@ def _primary_code(cause: object) -> int:
 def _classify_sqlite(cause: sqlite3.Error) -> Fault:
     code = _primary_code(cause)
     if code in _SQLITE_CONFLICT_CODES:
-        return Fault.CONFLICT  # SQLite has a single lock for all writers
+        return Fault.CONFLICT  # never LOCKED, because all SQLite writers share a single lock
     # An error without a code comes from the driver itself, which could not bind a value.
     if code in _SQLITE_STATEMENT_CODES or not code:
         return Fault.OUTAGE if str(cause).startswith(_SQLITE_SCHEMA_MESSAGES) else Fault.STATEMENT

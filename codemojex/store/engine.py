@@ -62,7 +62,8 @@ Work = Callable[[Connection], T]
 
 _MIN_BACKOFF_S = 0.01
 _MAX_BACKOFF_S = 0.5
-# Together, these waits outlast the idle timeout that releases a stalled process's locks; see `postgres`.
+# How many lock timeouts a transaction tolerates before it gives up. Together, the waits last longer than the idle
+# timeout after which PostgreSQL releases a stalled process's locks; see `postgres`.
 _MAX_LOCK_TIMEOUTS = 3
 
 
@@ -112,8 +113,8 @@ def is_general_outage(error: BaseException) -> bool:
 def is_disconnect(error: BaseException) -> bool:
     """Return whether the connection was lost during a transaction.
 
-    The database may be down, or may have ended a transaction that took too long. If it responds again immediately,
-    suspect the transaction's work.
+    The database may be down, or may have ended a transaction that took too long. If the database responds again
+    immediately, the transaction itself was probably the cause.
     """
     cause = error.__cause__ if isinstance(error, StoreDown) else error
     return isinstance(cause, DBAPIError) and cause.connection_invalidated
@@ -137,7 +138,7 @@ class StoreCounts:
 
 
 class _Mode(NamedTuple):
-    """How a transaction runs; see `Store.transact`."""
+    """The options of one transaction; see `Store.transact`."""
 
     writes: bool
     long: bool
@@ -157,8 +158,8 @@ class Store:
         self.counts = StoreCounts()
         self.listeners: list[changes.Listener] = []
         self._is_sqlite = url.get_backend_name() == "sqlite"
-        # This process's SQLite writers queue here in order. The file lock, which arbitrates between processes, is not
-        # fair.
+        # This process's SQLite writers wait on this lock in arrival order. SQLite's file lock, which coordinates
+        # separate processes, does not serve waiters in order.
         self._write_lock: asyncio.Lock | None = asyncio.Lock() if self._is_sqlite else None
         self._engine = _engine(url, connections)
         self._files = FileReplacementDetector(url.database or "") if self._is_sqlite else None
@@ -218,8 +219,8 @@ class Store:
 
         Args:
             attempts, long: as for `transact`.
-            durable: return only when the durable commits that it saw are on disk. SQLite shows a commit to readers
-                shortly before that; PostgreSQL does not.
+            durable: return only when the durable commits that this read saw are on disk. This matters only on SQLite,
+                which shows a commit to readers shortly before it reaches the disk.
 
         Raises:
             StoreDown: the database is unavailable, or every attempt had a conflict.
@@ -289,7 +290,8 @@ class Store:
         return self._send_begin(tx, mode)
 
     def _send_begin(self, tx: Connection, mode: _Mode) -> Transaction:
-        # This avoids SQLAlchemy's "begin" event: once it has a listener, every statement pays for event dispatch.
+        # BEGIN is sent here rather than from SQLAlchemy's "begin" event, because registering a listener for that event
+        # would add dispatch overhead to every statement.
         transaction = tx.begin()
         if self._is_sqlite:
             begin(tx, writes=mode.writes)
@@ -333,7 +335,10 @@ class Store:
 
 
 async def _finish_commit(log: WriteAheadLog, *, durable: bool) -> None:
-    """Sync and checkpoint after a commit. Any failure raises `UncertainCommit`, so callers assume no rollback."""
+    """Sync and checkpoint the write-ahead log after a commit.
+
+    Any failure raises `UncertainCommit`, so that callers do not assume that the transaction was rolled back.
+    """
     try:
         await log.committed(durable=durable)
     except Exception as error:

@@ -15,7 +15,8 @@ from codemojex.store.schema import heartbeats
 from codemojex.store.statements import upsert
 
 RETENTION = timedelta(minutes=10)
-# Long enough for a restart or three missed heartbeats, short enough to report a failure within a minute.
+# A process counts as down after this long without a heartbeat. That is long enough for a restart or three missed
+# heartbeats, and short enough to report a failure within a minute.
 TIMEOUT = timedelta(seconds=40)
 
 
@@ -61,7 +62,7 @@ class Heartbeat:
 
 def is_recent(at: datetime, now: datetime) -> bool:
     """Return whether a time is within `TIMEOUT` of ``now``."""
-    # After the clock is set back, a dead process's heartbeat lies in the future.
+    # Compare in both directions, because a dead process's heartbeat is in the future after the clock is set back.
     return abs(now - at) <= TIMEOUT
 
 
@@ -74,7 +75,7 @@ def release_number(version: str) -> int:
 def record(tx: Connection, reports: Sequence[Heartbeat]) -> None:
     """Store heartbeats, and delete expired heartbeats for the same roles.
 
-    A role without a process therefore keeps its last heartbeat, however old.
+    If no process runs a role any more, its last heartbeat is therefore kept, however old it is.
     """
     insert = upsert(tx.dialect.name, heartbeats)
     changes = {name: insert.excluded[name] for name in ("state", "reason", "seen_at")}

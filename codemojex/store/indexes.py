@@ -35,7 +35,7 @@ OBSOLETE_INDEXES = {
 
 _EXISTING_INDEXES = {
     "sqlite": text("SELECT name FROM sqlite_master WHERE type = 'index'"),
-    # An index whose build failed exists but is invalid.
+    # Count only valid indexes, because a failed build leaves an invalid index behind.
     "postgresql": text(
         "SELECT relname FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid"
         " WHERE indisvalid AND pg_table_is_visible(indrelid)"
@@ -99,7 +99,7 @@ def _declared_indexes(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:
     for each in metadata.sorted_tables:
         for index in each.indexes:
             yield str(index.name), index
-        # On SQLite, constraints are part of the table and cannot be dropped.
+        # Skip constraints on SQLite, where they are part of the table and so cannot go missing.
         for constraint in each.constraints if dialect == "postgresql" else ():
             if isinstance(constraint, UniqueConstraint | PrimaryKeyConstraint):
                 yield _name(constraint), constraint

@@ -20,7 +20,8 @@ async def check_integrity(store: Store, *, quick: bool = False) -> None:
     """
     if store.file is None:
         return
-    # Without "main", SQLite also opens the temporary database, whose settings a long read must be able to reset.
+    # Name the "main" schema explicitly. Otherwise SQLite would also open the temporary database, and the long read
+    # could then not reset its `temp_store` setting.
     pragma = text("PRAGMA main.quick_check(1)") if quick else text("PRAGMA main.integrity_check(1)")
     result = await store.read(lambda tx: str(tx.scalar(pragma)), long=True)
     if result != "ok":

@@ -74,7 +74,7 @@ def lock_finishers(tx: Connection, player_ids: Collection[int]) -> None:
         tx.execute(_LOCK_FINISHERS, {"players": sorted(player_ids)})
 
 
-# These hot statements are built once, because on SQLite building one takes longer than running it.
+# These frequently used statements are built only once, because on SQLite building one takes longer than running it.
 _LOCK_GAMES = (
     select(games.c.id, (games.c.state == IS_OPEN).label("open"), games.c.closes_at)
     .add_columns(rooms.c.day, games.c.mode, games.c.guess_limit)

@@ -10,7 +10,8 @@ from typing import Any
 
 from sqlalchemy import Connection
 
-# How long a transaction may be idle. Our transactions wait only for the database, and job leases should be longer.
+# How long a transaction may be idle before the server ends it. A short limit is safe because our transactions wait only
+# for the database. Job leases should be longer than this.
 _IDLE_TIMEOUT_MS = 5_000
 
 # How long a statement waits for a lock before its transaction is retried. This is longer than PostgreSQL's deadlock
@@ -60,13 +61,14 @@ SELECT set_config('idle_in_transaction_session_timeout', '{_IDLE_TIMEOUT_MS}', {
 """  # noqa: S608 (only constants are interpolated)
 _LOCAL_SETTINGS = _SETTINGS.format(local="true")
 
-# An ordinary transaction reads a few recent rows by their keys, so one plan suits every call. Left to itself,
-# PostgreSQL plans a small batch again on each call, which takes longer than running it, and scans small tables.
+# A typical transaction reads a few recent rows by their keys, so one query plan suits every call. With its default
+# settings, PostgreSQL would replan the query for a small batch on each call, which takes longer than running it, and
+# would scan small tables instead of using their indexes.
 _PLANNER_SETTINGS = {
     "plan_cache_mode": "force_generic_plan",
     "enable_seqscan": "off",
     "random_page_cost": "1.1",  # recent rows are in memory
-    "jit": "off",  # an unavoidable scan would now look expensive enough to compile
+    "jit": "off",  # with enable_seqscan off, an unavoidable scan would look costly enough to trigger JIT
 }
 _SET_PLANNER_SQL = "; ".join(f"SET {name} = {value}" for name, value in _PLANNER_SETTINGS.items())
 _RESET_PLANNER_SQL = "; ".join(f"SET LOCAL {name} TO DEFAULT" for name in _PLANNER_SETTINGS)
@@ -107,8 +109,8 @@ def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) ->
 
     Args:
         writes: False for a read-only snapshot.
-        long: it reads many rows, so the server's own planner settings apply.
-        durable: its commit waits for the disk.
+        long: the transaction reads many rows, so it uses the server's default planner settings.
+        durable: the commit waits until the data is on disk.
     """
     info, now = connection.info, time.monotonic()
     pooled = _POOLED_KEY in info

@@ -51,7 +51,7 @@ class _Cursor(psycopg.AsyncCursor[Any]):
 async def _with_deadline(connection: psycopg.AsyncConnection[Any], request: Awaitable[T]) -> T:
     """Await ``request``, and close the connection if the answer is late.
 
-    `asyncio.timeout` would not do: psycopg reacts to cancellation by waiting for the server again.
+    `asyncio.timeout` cannot be used, because psycopg reacts to cancellation by waiting for the server again.
 
     Raises:
         psycopg.OperationalError: No answer came in time. The server may or may not have carried out the request.

@@ -24,7 +24,10 @@ def is_crack(guess: FromClause = guesses) -> ColumnElement[bool]:
 
 
 def is_waiting(guess: FromClause = guesses) -> ColumnElement[bool]:
-    """Return SQL that is true until a guess's result is delivered or dropped. It must match ix_guesses_waiting."""
+    """Return SQL that is true until a guess's result is delivered or dropped.
+
+    The condition must match that of the partial index ix_guesses_waiting, or queries cannot use the index.
+    """
     return guess.c.told_at.is_(None) & guess.c.dropped_at.is_(None)
 
 
@@ -43,6 +46,6 @@ def is_published() -> ColumnElement[bool]:
 def any_row(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> ColumnElement[bool]:
     """Return the equivalent of EXISTS as a subquery that runs once per outer row. ``column`` must be non-null.
 
-    Under OR or in a select list, PostgreSQL may answer EXISTS by hashing the whole table instead.
+    EXISTS is avoided because, inside an OR or a select list, PostgreSQL may evaluate it by hashing the whole table.
     """
     return select(column).where(*conditions).limit(literal_column("1")).scalar_subquery().is_not(None)

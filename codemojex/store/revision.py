@@ -98,7 +98,7 @@ async def check(store: Store) -> None:
     """Check that the database is at the required revision, or at a newer one that is compatible with it.
 
     Raises:
-        SchemaMissing, SchemaBehind, SchemaAhead: it is not. The message gives the fix.
+        SchemaMissing, SchemaBehind, SchemaAhead: the revision is missing or incompatible. The message gives the fix.
         StoreDown: the database is unavailable.
     """
     if is_missing(store.url):
@@ -141,7 +141,7 @@ async def check_tables(store: Store) -> None:
     """Check that tables, columns and constraints match the migrations.
 
     Raises:
-        SchemaError: they differ. The message says where.
+        SchemaError: the schema differs from the expected one. The message lists the differences.
         StoreDown: the database is unavailable.
     """
     found = await store.read(differences)
@@ -196,13 +196,16 @@ def is_missing(url: URL) -> bool:
 
 
 def revision_at(url: str) -> str | None:
-    """Return the revision of the database at ``url``, or None if it has none. Blocks, and raises as `upgrade` does."""
+    """Return the revision of the database at ``url``, or None if it has none.
+
+    The call blocks, and raises `MalformedDatabaseUrl` or `StoreDown` if the database cannot be opened.
+    """
     target = database_url(url)
     return None if is_missing(target) else _with_migration_lock(target, read_revision)
 
 
 def is_new(url: str) -> bool:
-    """Return whether the database has no schema yet. Blocks, and raises as `upgrade` does."""
+    """Return whether the database has no schema yet. The call blocks, and raises the same errors as `revision_at`."""
     return revision_at(url) is None
 
 
@@ -339,9 +342,10 @@ def create_schema(connection: Connection, wanted: str) -> None:
 def _make_tables(connection: Connection) -> None:
     """Create the current schema directly in a new SQLite file.
 
-    Running the migrations would take ten times as long, while a player waits.
+    This is ten times as fast as running the migrations, which matters because a player may be waiting.
     """
-    metadata.create_all(connection, checkfirst=False)  # an existing table belongs to another program
+    # Fail if a table exists, because it would belong to another program.
+    metadata.create_all(connection, checkfirst=False)
     version_table.create(connection, head())
 
 
@@ -379,9 +383,9 @@ def _known_revisions() -> set[str]:
 
 
 def _lock_migrations(connection: Connection) -> None:
-    """Lock out other migrations until this transaction ends. SQLite's write lock already does.
+    """Block other migrations until this transaction ends. On SQLite, the write lock already blocks them.
 
-    Players' transactions queue behind any lock that this one waits for, so the lock timeout is short.
+    The lock timeout is short, because players' transactions queue behind any lock that the migration is waiting for.
     """
     if connection.dialect.name == "postgresql":
         connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _MIGRATION_LOCK_KEY})
@@ -390,7 +394,7 @@ def _lock_migrations(connection: Connection) -> None:
 
 def _engine(url: URL) -> Engine:
     if url.get_backend_name() != "sqlite":
-        # Behind a pooler, another client may have prepared a statement with the same name.
+        # Disable prepared statements, because behind a pooler another client may have prepared one with the same name.
         return create_engine(url, connect_args={"prepare_threshold": None})
     engine = create_engine(url)
     if engine.dialect.name == "sqlite":
@@ -436,7 +440,7 @@ def _config(**attributes: object) -> Config:
     from alembic.config import Config
 
     config = Config(stdout=io.StringIO(), attributes=attributes)
-    # A percent sign in a path would be read as an interpolation.
+    # Escape percent signs in the path, because Alembic's configuration parser treats them as interpolation syntax.
     config.set_main_option("script_location", str(_migrations_dir()).replace("%", "%%"))
     return config
 

@@ -61,7 +61,7 @@ class UtcDateTime(TypeDecorator[datetime]):
         return value.astimezone(UTC)
 
 
-# A row and a query whose column types are not checked statically.
+# Type aliases for rows and queries whose column types are not checked statically.
 AnyRow: TypeAlias = Row[*tuple[Any, ...]]
 AnySelect: TypeAlias = Select[*tuple[Any, ...]]
 
@@ -96,7 +96,7 @@ players = Table(
     Column("seen_at", UtcDateTime, nullable=False),
     # The player blocked the bot, or uses only the Mini App and never allowed messages. Cleared by their next message.
     Column("unreachable_at", UtcDateTime),
-    Column("pace_tokens", Float),  # the token bucket of game/admission.py
+    Column("pace_tokens", Float),  # tokens left in the player's guess rate limit; see game/admission.py
     Column("pace_at", UtcDateTime),
     Column("pace_told", Boolean, nullable=False, default=False, server_default=text("false")),
     Column("locale", String(8)),  # chosen in /settings; null: the language that Telegram reports
@@ -144,7 +144,8 @@ rooms = Table(
     Column("created_at", UtcDateTime, nullable=False),
     Column("code", String(12), unique=True),  # link rooms only: the code for /join
     Column("day", String(10), unique=True),  # dailies only: the local date, YYYY-MM-DD
-    Column("awaits", Integer),  # link rooms: members needed to auto-start; null: manual start
+    # Link rooms only: the member count at which a game starts automatically; null: started manually.
+    Column("awaits", Integer),
     UniqueConstraint("chat_id", "thread_id"),
 )
 
@@ -199,7 +200,8 @@ games = Table(
     Column("winner_id", TelegramId, ForeignKey("players.id")),
     # No foreign key, because games and guesses would reference each other. The audit checks it instead.
     Column("winning_guess_id", JobId),
-    # The challenge that started this game; null if its code is new. No foreign key, as above.
+    # The challenge that started this game; null if the game has a new secret code. There is no foreign key, because
+    # games and challenges would reference each other.
     Column("challenge_id", RowId),
     # Groups only: the options for the next game, as `/new` arguments; null if none was requested.
     Column("next", String(64)),
@@ -254,7 +256,8 @@ guesses = Table(
     Column("scored_at", UtcDateTime),
     Column("told_at", UtcDateTime),
     Column("dropped_at", UtcDateTime),  # its notice was dropped, so it is no longer pending
-    # Made in the Mini App. Its result is not sent, and its chat is the player's own even in a group's game.
+    # Whether the guess was made in the Mini App. If so, its result is not sent as a message, and `chat_id` is the
+    # player's private chat even in a group's game.
     Column("in_app", Boolean, nullable=False, default=False, server_default=text("false")),
     UniqueConstraint("chat_id", "message_id"),
     UniqueConstraint("game_id", "ordinal"),
@@ -262,7 +265,7 @@ guesses = Table(
     Index(None, "player_id"),
 )
 
-# A symbol that a player keeps at a position in their later guesses of a game.
+# Pinned symbols. A pin keeps a symbol at one position in the player's later guesses in that game.
 pins = Table(
     "pins",
     metadata,
@@ -294,12 +297,14 @@ coachings = Table(
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("job_id", JobId, nullable=False, unique=True),  # the job of the latest request
-    Column("helped", Boolean, nullable=False),  # asked during the game, so it cannot raise the rating
+    # Whether the coach was asked during the game; if so, the game cannot raise the player's rating.
+    Column("helped", Boolean, nullable=False),
     Column("thread_id", TelegramId, nullable=False),  # the topic of the private chat to reply in
     Column("edits", TelegramId),  # the id of the message that the reply replaces
     Column("asked_at", UtcDateTime, nullable=False),
     Column("answered_at", UtcDateTime),  # null: pending
-    Column("in_app", Boolean, nullable=False, default=False, server_default=text("false")),  # send no message
+    # Requested in the Mini App, so no message is sent.
+    Column("in_app", Boolean, nullable=False, default=False, server_default=text("false")),
     Column("review", Text),  # JSON: the latest review of the finished game, for the Mini App to read
     Index(None, "player_id"),
 )
@@ -350,12 +355,13 @@ pseudonyms = Table(
     Index(None, "player_id"),
 )
 
-# Messages that are kept up to date by editing.
+# Cards are messages that the bot keeps up to date by editing them.
 cards = Table(
     "cards",
     metadata,
     Column("id", RowId, primary_key=True),
-    # board: shared by a group; composer: one player's; post: a group's post about a daily
+    # "board" is a group's shared game board, "composer" is one player's card for composing a guess with buttons, and
+    # "post" is a group's post about a daily puzzle.
     Column("kind", String(16), nullable=False),
     Column("chat_id", TelegramId, nullable=False),
     Column("thread_id", TelegramId, nullable=False, default=0, server_default=text("0")),
@@ -386,7 +392,7 @@ finishes = Table(
     Column("game_id", RowId, ForeignKey("games.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("points", Integer, nullable=False),  # the best score minus the cost of hints, at least 0
-    Column("rank", Integer),  # null without points
+    Column("rank", Integer),  # null if the player scored no points
     Column("guesses", Integer, nullable=False),
     Column("hints", Integer, nullable=False),
     Column("won", Boolean, nullable=False),
@@ -425,7 +431,8 @@ reminders = Table(
     "reminders",
     metadata,
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True, autoincrement=False),
-    Column("minute", Integer),  # minute of the day in DAILY_TZ; null: 30 minutes after they usually play
+    # Minute of the day in DAILY_TZ; null: 30 minutes after the player's usual playing time.
+    Column("minute", Integer),
     Column("ahead", Integer),  # minutes that their clock is ahead of DAILY_TZ; null: unknown
     Column("due_at", UtcDateTime),  # when to check next; null: never
     Column("reminded", String(10)),  # the day of the last reminder
@@ -519,7 +526,7 @@ requests = Table(
     Column("answer", Text, nullable=False),  # the reply to send on completion
     Column("files", Integer, nullable=False, default=0, server_default=text("0")),
     Column("rows", Integer, nullable=False, default=0, server_default=text("0")),
-    Column("after", Text),  # the cursor of the next page
+    Column("after", Text),  # the cursor at which the next page of data starts
     Column("asked_at", UtcDateTime, nullable=False),
 )
 
@@ -565,7 +572,7 @@ poison = Table(
     Index(None, "player_id"),
 )
 
-# One row, for the database as a whole.
+# State that applies to the whole database. This table has a single row.
 deployment = Table(
     "deployment",
     metadata,
@@ -614,12 +621,13 @@ notices = Table(
     Column("sending_at", UtcDateTime),
     Column("sent_at", UtcDateTime),
     Column("message_id", TelegramId),
-    Column("failure", Text),  # why it was dropped; if sent_at is set, an error despite the send
+    # Why the notice was dropped; if `sent_at` is also set, an error that occurred even though it was sent.
+    Column("failure", Text),
     Column("failed_at", UtcDateTime),
     Column("card_id", RowId, ForeignKey("cards.id")),
     Column("priority", Integer, nullable=False, default=0, server_default=text("0")),  # see `Priority`
     Column("broadcast_id", BigInteger),
-    # The newest release that could not render it, or 0; see play/outbox/unreadable.py.
+    # The newest release that could not render this notice, or 0; see play/outbox/unreadable.py.
     Column("unreadable_by", Integer, nullable=False, server_default=text("0")),
     Index(None, "game_id"),
     Index(None, "player_id"),
@@ -662,7 +670,7 @@ _partial("ix_guesses_waiting", guesses.c.id, "told_at IS NULL AND dropped_at IS 
 _partial("ix_coachings_waiting", coachings.c.job_id, "answered_at IS NULL")
 _partial("ix_reminders_due_at", reminders.c.due_at, "due_at IS NOT NULL")
 _partial("ix_notices_card_id", notices.c.card_id, "card_id IS NOT NULL")
-# Sent messages other than results and cards. They push a card up in its chat.
+# Matches sent messages other than guess results and cards. Each one moves a card further up in its chat's history.
 STANDALONE_MESSAGES = text("message_id IS NOT NULL AND guess_id IS NULL AND card_id IS NULL")
 Index(
     "ix_notices_beside",

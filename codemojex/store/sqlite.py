@@ -1,8 +1,8 @@
 """SQLite connections: their settings, explicit transactions, and waiting for the file lock.
 
 A typical transaction takes less time than a handoff to another thread, so it runs on the event loop. When the file is
-locked, the caller yields to the loop and retries every millisecond; SQLite's own busy handler backs off and starves
-some callers. Commits do not wait for the disk: `wal` does that afterwards, in a thread.
+locked, the caller yields to the loop and retries every millisecond. SQLite's own busy handler is not used, because its
+backoff starves some callers. Commits do not wait for the disk: the `wal` module syncs afterwards, in a thread.
 
 Writers begin with BEGIN IMMEDIATE. Otherwise two of them would conflict at their first write, when waiting no longer
 helps.
@@ -28,7 +28,7 @@ from sqlalchemy.util.concurrency import await_, in_greenlet
 T = TypeVar("T")
 
 BUSY_TIMEOUT_MS = 1_000  # after this wait, `Store` counts a conflict and retries the transaction
-WAL_SIZE_LIMIT_BYTES = 8 * 1024 * 1024  # a larger write-ahead log is checkpointed
+WAL_SIZE_LIMIT_BYTES = 8 * 1024 * 1024  # the write-ahead log is checkpointed when it grows beyond this size
 
 _BUSY_CODES = frozenset({sqlite3.SQLITE_BUSY, sqlite3.SQLITE_BUSY_RECOVERY})
 _POLL_INTERVAL_S = 0.001
@@ -87,7 +87,7 @@ _PRAGMAS = (
     "PRAGMA journal_mode = WAL",
     "PRAGMA synchronous = NORMAL",
     "PRAGMA foreign_keys = ON",
-    "PRAGMA wal_autocheckpoint = 0",  # see `wal`
+    "PRAGMA wal_autocheckpoint = 0",  # the `wal` module runs the checkpoints instead
     f"PRAGMA journal_size_limit = {WAL_SIZE_LIMIT_BYTES}",
     "PRAGMA temp_store = MEMORY",  # otherwise pages changed after a savepoint are copied to a file
 )
@@ -148,11 +148,12 @@ class FileReplacementDetector:
         Call this after a commit and before acknowledging the update to Telegram.
 
         Args:
-            info: the connection's info dictionary. The connection may have outlived `closed`; while it is open, SQLite
-                never deletes the write-ahead log.
+            info: the connection's info dictionary, which holds the inodes that it opened. The connection may still be
+                open after `closed` was called. SQLite never deletes the write-ahead log while a connection is open.
         """
         wal_inode = _inode(self._wal_path)
-        info[_WAL_INODE_KEY] = info.get(_WAL_INODE_KEY) or wal_inode  # there is none before the first write
+        # The log does not exist before the first write.
+        info[_WAL_INODE_KEY] = info.get(_WAL_INODE_KEY) or wal_inode
         self._changed = self._changed or (info[_FILE_INODE_KEY], info[_WAL_INODE_KEY]) != (
             _inode(self._path),
             wal_inode,
@@ -176,7 +177,7 @@ def _inode(path: str) -> int:
 
 
 def begin(connection: Connection, *, writes: bool = True) -> None:
-    """Begin a transaction, right after SQLAlchemy's ``begin()``. Writers take the file's lock at once."""
+    """Begin a transaction, right after SQLAlchemy's ``begin()``. A writer takes the write lock immediately."""
     driver: Any = connection.connection.driver_connection
     try:
         retry_while_busy(partial(driver.execute, "BEGIN IMMEDIATE" if writes else "BEGIN"), BUSY_TIMEOUT_MS)

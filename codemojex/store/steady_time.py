@@ -16,7 +16,7 @@ import structlog
 log = structlog.get_logger(__name__)
 
 MAX_STEP = timedelta(minutes=1)
-"""A larger change of the system clock is a jump."""
+"""The largest change of the system clock that is followed immediately. A larger change counts as a jump."""
 JUMP_ACCEPTANCE_DELAY = timedelta(hours=1)
 """How long an unconfirmed jump must last to be accepted."""
 
@@ -72,7 +72,8 @@ class SteadyTime:
         """Accept a jump of the system clock if ``past_event``, a timestamp from another clock, agrees with it."""
         now = self.now()
         offset = system_time - now
-        # The event may be hours old. That explains a date before `now`, but not one after it.
+        # The event may be hours old, so a timestamp before `now` is weak evidence for a backward jump and must match
+        # closely. A timestamp after `now` cannot be explained by age, so a forward jump gets a wider tolerance.
         tolerance = offset / 2 if offset > timedelta(0) else MAX_STEP
         if abs(offset) > MAX_STEP and abs(system_time - past_event) <= tolerance:
             self._accept(offset, "another clock agrees")

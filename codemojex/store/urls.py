@@ -14,7 +14,8 @@ _URL_FORMATS = "sqlite:///path/to/file or postgresql+psycopg://user:password@hos
 _POSTGRES_NAMES = {"postgres", "postgresql"}
 # Arguments of the driver's connect function, whose values cannot be written in a URL.
 _PYTHON_ONLY_OPTIONS = {"autocommit", "context", "cursor_factory", "prepare_threshold", "row_factory"}
-# Hosting providers add these for the connection pools of other drivers. Poolers are detected on connect.
+# Hosting providers add these options for other drivers' connection pools. They can be dropped, because a pooler is
+# detected automatically when connecting.
 _OTHER_DRIVERS_OPTIONS = ("pgbouncer", "connection_limit", "pool_timeout", "statement_cache_size", "supa")
 
 
@@ -29,7 +30,7 @@ def database_url(text: str) -> URL:
     """
     _, _, location = text.partition("://")
     if location.count("@") > 1 and not location.startswith("/"):
-        # The end of a password would be parsed as the host, and error messages show the host.
+        # Otherwise part of the password would be parsed as the host name, which appears in error messages.
         raise MalformedDatabaseUrl(
             "DATABASE_URL must have only one @, before the host. Percent-encode any other as %40."
         )
@@ -103,5 +104,5 @@ def _adapt_options_for_libpq(url: URL) -> URL:
         del options["schema"]
     if options.get("ssl") in ("true", "require"):
         del options["ssl"]
-        options.setdefault("sslmode", "require")  # as libpq does in its own URLs
+        options.setdefault("sslmode", "require")  # libpq translates ssl=true in the same way
     return url.set(query=options)

@@ -12,7 +12,7 @@ from codemojex.store import deployment, schema
 
 @dataclass(frozen=True, slots=True)
 class Usage:
-    """The bot that has claimed a database, and its number of players. Early 0.1.0 recorded no bot."""
+    """Which bot owns a database, and how many players it has. Early 0.1.0 recorded no owner."""
 
     bot_id: int | None = None
     players: int = 0

@@ -16,7 +16,9 @@ from sqlalchemy.exc import NoSuchTableError
 NAME = "alembic_version"
 
 OLDEST_COMPATIBLE = "0030"
-"""Later migrations only make additions that a release built for this revision can ignore.
+"""The oldest schema revision whose release can still use the current schema.
+
+Later migrations only make additions that such a release can ignore.
 
 A migration that removes or restricts something must set this to its own revision.
 """
@@ -34,7 +36,7 @@ class Stamp(NamedTuple):
     @classmethod
     def from_row(cls, version_num: str, latest_num: str | None = None) -> Stamp:
         """Interpret the table's only row."""
-        # The `db downgrade` of version 0.2.0 lowers the first column and leaves the second.
+        # Ignore `latest_num` if it is stale: the `db downgrade` of version 0.2.0 lowers only `version_num`.
         if latest_num is None or version_num < _LAST_SINGLE_COLUMN_REVISION:
             return cls(version_num, version_num)
         return cls(max(version_num, latest_num), version_num)
@@ -67,7 +69,10 @@ def create(tx: Connection, revision: str) -> None:
 
 @contextmanager
 def plain_alembic_version(tx: Connection) -> Iterator[None]:
-    """Keep the actual revision in ``version_num`` while migrations run. Other transactions never see it there."""
+    """Put the actual revision in ``version_num`` while migrations run, because Alembic reads it from there.
+
+    The value is replaced before the commit, so other transactions never see it.
+    """
     if (before := read_revision(tx)) is not None:
         tx.execute(_TABLE.update().values(version_num=before))
     yield

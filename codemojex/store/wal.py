@@ -40,7 +40,10 @@ _fsync = getattr(os, "fdatasync", os.fsync)  # macOS has no fdatasync
 
 
 def _thread_pool() -> ThreadPoolExecutor:
-    """Return a dedicated pool. In the default one, a sync could queue behind picture drawing and coach searches."""
+    """Return a thread pool for syncs and checkpoints.
+
+    In the default pool, a sync could have to wait for picture drawing and coach searches.
+    """
     return ThreadPoolExecutor(_THREADS, "sqlite-wal")
 
 
@@ -109,7 +112,11 @@ class WriteAheadLog:
         self.check()
 
     def check(self) -> None:
-        """Raise `StoreDown` if a sync has failed. The kernel reports lost writes once, so a retry proves nothing."""
+        """Raise `StoreDown` if an earlier sync has failed.
+
+        The failure is remembered because the kernel reports lost writes only once: a later successful sync does not
+        prove that the data is on disk.
+        """
         if self._sync_error:
             raise StoreDown(
                 f"Cannot write {self._path} to disk: {self._sync_error.strerror}. "
@@ -128,7 +135,8 @@ class WriteAheadLog:
             if self._file is None or not os.path.samestat(self._file.stat, os.stat(self._path)):
                 self._file = _LogFile(self._path)
         except FileNotFoundError:
-            self._file = None  # closing moved the log into the database and synced that
+            # The last connection copied the log into the database and synced it when it closed.
+            self._file = None
         except OSError as error:
             raise StoreDown(f"Cannot open {self._path}: {error.strerror}.") from error
         return self._file
@@ -153,7 +161,8 @@ class WriteAheadLog:
         return True
 
     def _checkpoint(self) -> None:
-        # A connection cannot checkpoint inside a transaction, so a second one holds the lock.
+        # A connection cannot run a checkpoint inside a transaction, so one connection holds the write lock while
+        # another runs the checkpoint.
         try:
             with self._connect() as holder, self._connect() as copier:
                 retry_while_busy(partial(holder.execute, "BEGIN IMMEDIATE"), BUSY_TIMEOUT_MS)
@@ -171,7 +180,8 @@ class WriteAheadLog:
     def _copy_frames(self, connection: sqlite3.Connection) -> None:
         """Copy the log into the database, waiting briefly for readers that still need older pages.
 
-        A long reader, such as a backup, delays writers only once. The log grows until it has finished.
+        A long-running reader, such as a backup, delays writers only once. The log then keeps growing until that reader
+        has finished.
         """
         deadline = time.monotonic() + _READER_WAIT_S
         while True:

@@ -5,7 +5,10 @@ from __future__ import annotations
 from bisect import bisect_left
 
 BUCKET_BOUNDS_S = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0, 300.0, 3_600.0)
-"""Upper bounds, from one database batch to a long outage. All histograms share them, so that stages are comparable."""
+"""The buckets' upper bounds, which range from the duration of one database batch to that of a long outage.
+
+All histograms use the same bounds, so that processing stages can be compared.
+"""
 
 
 class Histogram:

@@ -17,7 +17,8 @@ from codemojex.config.settings import BadSettings, LogFormat, Settings
 from codemojex.telemetry.redaction import Redactor, collect_secrets
 from emq.display import printable
 
-# These print request URLs, and a Bot API URL carries the token; alembic logs routine messages at INFO.
+# Loggers whose routine messages are suppressed. The HTTP libraries log request URLs, and a Bot API URL contains the
+# token. Alembic logs routine progress at INFO.
 _NOISY_LOGGERS = ("alembic", "httpx", "httpcore", "telegram", "aiohttp.access", "asyncio")
 
 
@@ -32,7 +33,7 @@ def id_fields(**ids: Iterable[str | int]) -> dict[str, str]:
 
 
 def is_tracing() -> bool:
-    """Return whether per-guess debug events are enabled. Check first, because building an event takes time."""
+    """Return whether per-guess debug events are enabled. Call this first, to avoid building an event needlessly."""
     return logging.getLogger().isEnabledFor(logging.DEBUG)
 
 
@@ -74,7 +75,7 @@ def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Ite
     renderers: list[Any] = (
         [structlog.processors.JSONRenderer(ensure_ascii=False), _escape_controls]
         if settings.log_format is LogFormat.JSON
-        # Plain tracebacks: the pretty ones print local variables, and those hold secrets.
+        # Use plain tracebacks, because the rich ones print local variables, which may hold secrets.
         else [
             _escape_controls,
             structlog.dev.ConsoleRenderer(

@@ -47,7 +47,7 @@ class PrivacyWorker:
     """Process privacy requests until stopped.
 
     Args:
-        announce: wakes the chats of the given notices.
+        announce: tells the notifier that the given notices are ready to send.
         mark: computes the keyed hash that identifies a forgotten player; see `pseudonyms`.
         tz: DAILY_TZ.
     """
@@ -94,7 +94,10 @@ class PrivacyWorker:
             await sleep_unless_stopped(self._wakeup, _BUSY_POLL_INTERVAL_S if any_left else _POLL_INTERVAL_S)
 
     async def once(self) -> bool:
-        """Process requests until each is finished or waiting for a file to be sent. Return whether any remain."""
+        """Process requests until each is finished or is waiting for an export file to be sent.
+
+        Return whether any requests remain.
+        """
         while not self._stop.is_set():
             pending = await self._store.read(partial(requests.pending, limit=_BATCH_SIZE))
             due = [request for request in pending if not self._failed_recently(request)]

@@ -111,7 +111,7 @@ async def _check_overdue_guesses(
         for chunk in chunks(overdue_ids, _PAGE_SIZE):
             pairs = zip(chunk, await queue.admin.states(chunk), strict=True)
             states.update({id: state for id, state in pairs if state is not State.ABSENT})
-    # A guess that was scored in the meantime correctly has no job.
+    # Ignore guesses that were scored in the meantime, because they are expected to have no job.
     scored = await _read_scored(store, overdue_ids)
     waiting = [id for id in overdue_ids if scored.get(id) is False]
     differences.failed[LOST] = [id for id in waiting if states[id] is State.ABSENT]
@@ -123,7 +123,7 @@ async def _check_overdue_guesses(
 async def scan_dead_letters(store: Store, letters: DeadLetters) -> AsyncIterator[tuple[list[str], list[str]]]:
     """Yield, for each page of dead letters, the ids of unscored guesses and the ids that match no guess.
 
-    The scan is limited to the initial count, so later dead letters are left for the next call.
+    The scan stops after as many dead letters as existed at the start, so newer ones are left for the next call.
     """
     remaining, after = await letters.count(), ""
     while remaining > 0 and (page := await letters.browse(min(_PAGE_SIZE, remaining), after=after)):
@@ -138,5 +138,8 @@ async def _read_scored(store: Store, ids: Sequence[str]) -> dict[str, bool]:
 
 
 def _is_too_old(ms: int | None) -> bool:
-    """Return whether an age is too great for a worker's heartbeat interval to explain."""
+    """Return whether ``ms``, an age in milliseconds, exceeds the grace period.
+
+    That is far longer than a worker's heartbeat interval, so a healthy worker would have acted by then.
+    """
     return ms is not None and ms > _MAX_AGE_MS

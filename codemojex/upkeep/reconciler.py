@@ -35,7 +35,7 @@ class Reconciler:
     Args:
         lanes: the queues of guesses.
         wakeups: the queue of notifier wake-ups.
-        announce: wakes the chats of the given notices.
+        announce: tells the notifier that the given notices are ready to send.
     """
 
     def __init__(
@@ -51,7 +51,10 @@ class Reconciler:
         self._announce = announce
 
     async def repair_notices(self, now: datetime) -> None:
-        """Mark sent results as delivered, clear stale claims and undeliverable notices, and wake overdue chats.
+        """Repair the delivery state of notices.
+
+        Mark sent results as delivered, clear stale claims and undeliverable notices, and tell the notifier about chats
+        that have overdue notices.
 
         Raises:
             StoreDown: the database is unavailable; earlier repairs are kept.
@@ -77,7 +80,7 @@ class Reconciler:
         self._announce(await self._overdue_notices(now))
 
     async def repair_jobs(self, now: datetime) -> None:
-        """Ensure that every unscored guess has a claimable job, and that every overdue chat has a wake-up.
+        """Ensure that every unscored guess has a claimable job, and every chat with overdue notices a wake-up job.
 
         Raises:
             StoreDown, emq.EmqError: a server is unavailable; earlier repairs are kept.
@@ -94,9 +97,10 @@ class Reconciler:
             await self._wakeups.dead_letters.requeue_many([ref.id for ref in overdue])
 
     async def remove_orphans(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
-        """Remove and return the orphaned jobs among these: those that have a row but are in none of the queue's sets.
+        """Find the orphans among ``jobs``, remove them from the queue and return them.
 
-        No worker would claim such a job, and enqueueing it again would only return `duplicate`.
+        An orphaned job has its data stored but is in none of the queue's sets. No worker would claim it, and enqueueing
+        it again would only return `duplicate`.
 
         Raises:
             emq.EmqError: the queue is unavailable.

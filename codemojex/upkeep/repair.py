@@ -16,7 +16,7 @@ from codemojex.upkeep import queue_audit
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 
-# The action that repairs each audit check.
+# Maps each audit check to the action that repairs its violations.
 _DATABASE_REPAIRS = {
     "not_settled_in_time": "end the game",
     "day_not_closed_in_time": "end the game",
@@ -72,7 +72,7 @@ async def repair(
         await announce(wakeups.lanes, pending)
         pending.clear()
         before, remaining = remaining, await _find_repairs(store, lanes, wakeups, now)
-        if remaining == before:  # the rest needs a running notifier
+        if remaining == before:  # no progress: the remaining repairs need a running notifier
             break
     return needed
 

@@ -20,7 +20,8 @@ log = structlog.get_logger(__name__)
 
 # Telegram redelivers an update for at most a day, so older deduplication records are never read.
 _UPDATE_RETENTION = timedelta(hours=72)
-# One step takes milliseconds; this many steps per sweep keep up with hundreds of guesses a second.
+# The rows and games per step, and the steps per sweep. One step takes milliseconds, and these limits are enough to keep
+# up with hundreds of guesses a second.
 _ROW_BATCH_SIZE, _GAME_BATCH_SIZE, _MAX_STEPS = 200, 25, 20
 # How often a scan restarts, to revisit rows that were still in use.
 _RESCAN_INTERVAL = timedelta(days=1)
@@ -42,7 +43,7 @@ class RetentionTimes:
 
 
 class Retention:
-    """Deletes expired rows. Its transactions are not durable, because a lost step is simply repeated."""
+    """Deletes expired rows. Its commits do not wait for the disk, because a lost step is simply repeated."""
 
     def __init__(self, store: Store, kept: RetentionTimes) -> None:
         self._store = store
@@ -75,7 +76,7 @@ class Retention:
 
 
 class _Scan(Generic[Key]):
-    """Scans a table in key order, resuming on each sweep."""
+    """Deletes a table's expired rows in key order. Each sweep continues where the previous one stopped."""
 
     def __init__(
         self,

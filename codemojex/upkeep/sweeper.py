@@ -79,7 +79,7 @@ class Sweeper:
     """Runs the sweep until stopped.
 
     Args:
-        announce: wakes the chats of the given notices.
+        announce: tells the notifier that the given notices are ready to send.
         reconciler: performs further repairs, most of them every ten minutes.
         opening: the settings for creating scheduled games.
 
@@ -109,7 +109,8 @@ class Sweeper:
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
         self._sweep_lock = asyncio.Lock()
-        # Steps that need the queue come late, so that games still end and players are notified in a queue outage.
+        # Steps that need the queue come late, so that games still end and players are still notified during a queue
+        # outage.
         self._steps: list[tuple[SweepStep, timedelta | None]] = [
             (self._reschedule, _SLOW_INTERVAL),
             (self._settle, None),
@@ -140,7 +141,8 @@ class Sweeper:
             with outages:
                 await self.once()
             await sleep_unless_stopped(self._stop, self._intervals.every_s)
-        # During a rollback, this may be the last process that can render its own notices.
+        # Restore unreadable notices once more before exiting. During a rollback to an older release, this may be the
+        # last process that can render the notices that this release wrote.
         with contextlib.suppress(StoreDown, TimeoutError):
             async with asyncio.timeout(_SHUTDOWN_TIMEOUT_S):
                 await self._restore_unreadable(self._clock())
@@ -180,7 +182,10 @@ class Sweeper:
         return every is None or last_run_at is None or abs(now - last_run_at) > every
 
     async def _for_each(self, items: Sequence[T], process: Callable[[T], Awaitable[None]]) -> None:
-        """Process each item until `stop` is called. Continue after a failure, and raise the most serious error last."""
+        """Process each item, unless `stop` is called first.
+
+        A failure does not stop the loop. After the last item, the most serious error is raised.
+        """
         worst: Exception | None = None
         for item in items:
             if self._stop.is_set():
@@ -211,14 +216,14 @@ class Sweeper:
         self._announce(refs)
 
     async def _restore_unreadable(self, now: datetime) -> None:
-        """Restore the notices that an older sender could not render."""
+        """Make the notices that a notifier of an older release could not render ready to send again."""
         more = await self._store.read(partial(unreadable_notices.any_to_restore, now=now))
         while more:
             refs, more = await self._store.transact(partial(unreadable_notices.restore, now=now))
             self._announce(refs)
 
     async def _remind(self, now: datetime) -> None:
-        """Queue a batch of the reminders that are due. Thousands of players may have chosen the same hour."""
+        """Queue one batch of due reminders. Batching is needed because thousands of players may share an hour."""
         if not await self._store.read(lambda tx: reminders.any_due(tx, now)):
             return
         remind = partial(reminders.remind, mint=mint, now=now, tz=self._intervals.tz, limit=MAX_PENDING_BULK)
@@ -256,7 +261,8 @@ class Sweeper:
         paused = await self._lanes.paused() if lost else []
         lost = await self._read_stuck(cutoff, paused) if paused else lost
         if lost:
-            # An orphaned job soon becomes one of the oldest, so checking the first batch on each sweep is enough.
+            # Look for orphaned jobs only in the first batch. That is enough, because an orphan is never scored and so
+            # soon becomes one of the oldest pending guesses.
             await self._reconciler.remove_orphans(lost)
         while lost and not self._stop.is_set():
             await self._resend(lost, now)
@@ -278,7 +284,7 @@ class Sweeper:
                 guesses=requeued,
             )
         self.counts.requeued += requeued
-        # Updating the time keeps a long backlog from being resent on every sweep.
+        # Update `enqueued_at`, so that a long backlog is not enqueued again on every sweep.
         await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, enqueued_ids, now))
 
     async def _settle(self, now: datetime) -> None:

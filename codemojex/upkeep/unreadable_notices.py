@@ -1,7 +1,7 @@
-"""Restore the notices that an older sender could not render; see `codemojex.play.outbox.unreadable`.
+"""Recover notices that an older release's notifier could not render; see `codemojex.play.outbox.unreadable`.
 
-While an older sender is running, a notice is rendered here and stored as text, which every release can send. A card or
-a file has no such form, and waits until the last older sender has stopped.
+While an older notifier is running, the notice is rendered here and stored as text, which every release can send. A card
+or a file cannot be stored as text, so it waits until the last older notifier has stopped.
 """
 
 from __future__ import annotations
@@ -28,19 +28,19 @@ def any_to_restore(tx: Connection, now: datetime) -> bool:
 
 def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
     """Restore a batch of notices. Return those that can now be sent, and whether there may be more."""
-    # Imported here because a worker otherwise never loads the catalogs.
+    # Imported here because a worker otherwise never needs to load the translation catalogs.
     from codemojex.outbound.messages import render
     from codemojex.texts import texts_in
 
     senders = [each for each in heartbeats.read_live(tx) if each.role == Role.NOTIFIER]
-    # If no sender is running, the next one to start may be an older release.
+    # Also use text if no notifier is running, because the next one to start may be an older release.
     as_text = not senders or any(release_number(each.version) < _RELEASE for each in senders)
     batch = unreadable.lock_skipped_before(tx, _RELEASE, now, _BATCH_SIZE, with_text_form=as_text)
     languages = addressees.languages_by_chat(tx, {notice.chat_id for notice in batch})
     restored = []
     for notice in batch:
         if notice.card_id is not None:
-            unreadable.restore(tx, notice)  # only a sender can tell whether a card renders
+            unreadable.restore(tx, notice)  # only a notifier can tell whether a card can be rendered
         elif (message := render(notice, texts_in(languages[notice.chat_id]), now)) is None:
             unreadable.skip(tx, [notice.id], _RELEASE)
             continue

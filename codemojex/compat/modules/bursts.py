@@ -1,4 +1,4 @@
-"""The import path ``codemojex.bursts``."""
+"""Backward-compatible alias that keeps ``codemojex.bursts`` importable."""
 
 from codemojex.scoring.bursts import BurstCounts, BurstLimits, Bursts, Enqueues
 

@@ -1,4 +1,4 @@
-"""The import path ``codemojex.guess_lanes``."""
+"""Backward-compatible alias that keeps ``codemojex.guess_lanes`` importable."""
 
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue, lane_of
 

@@ -1,4 +1,4 @@
-"""The import path ``codemojex.minting``."""
+"""Backward-compatible alias that keeps ``codemojex.minting`` importable."""
 
 from emq import mint
 

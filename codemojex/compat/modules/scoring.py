@@ -1,4 +1,4 @@
-"""The import path ``codemojex.scoring``, whose `ScoreWorker` takes a connector and a queue name."""
+"""Backward-compatible version of ``codemojex.scoring``, whose `ScoreWorker` takes a connector and a queue name."""
 
 from __future__ import annotations
 

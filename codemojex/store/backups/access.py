@@ -1,4 +1,4 @@
-"""Blocking transactions that span a whole backup, restore or copy.
+"""Open the synchronous database transactions in which a whole backup, restore or copy runs.
 
 Unlike a `Store`, they have no time limits and are never retried. They leave no session state behind, so they are safe
 behind a connection pooler.
@@ -84,7 +84,8 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
     if not sqlite_path(url):
         options = {name: value for name, value in postgres.OPTIONS.items() if name not in url.query}
         options["prepare_threshold"] = None
-        options.pop("tcp_user_timeout", None)  # a server that is busy writing may stop reading for longer
+        # A server that is busy writing may stop reading for longer than this timeout.
+        options.pop("tcp_user_timeout", None)
     engine = create_engine(url, poolclass=NullPool, connect_args=options, hide_parameters=True)
     with store_errors(url), engine.begin() as tx:
         if tx.dialect.name == "postgresql":
@@ -119,7 +120,10 @@ def is_pooled(tx: Connection) -> bool:
 
 
 def require_no_clients(tx: Connection) -> None:
-    """Raise `InUse` if a PostgreSQL database has other clients. On SQLite, an exclusive transaction ensures that."""
+    """Raise `InUse` if a PostgreSQL database has other clients.
+
+    This does nothing on SQLite, where an exclusive transaction already keeps other clients out.
+    """
     if tx.dialect.name != "postgresql":
         return
     deadline = time.monotonic() + DISCONNECT_TIMEOUT_S

@@ -42,7 +42,8 @@ def is_mismatched(file: Path) -> bool:
 def _read_header(file: BinaryIO) -> tuple[int, bytes]:
     """Return the page size and the bytes that identify the checksum page.
 
-    They include SQLite's change counter, so a backup that was edited with SQLite counts as having no checksum.
+    Those bytes include SQLite's change counter, so a backup that was later edited with SQLite counts as having no
+    checksum, rather than a wrong one.
     """
     header = file.read(28)
     page_size, change_counter = int.from_bytes(header[16:18]), header[24:28]

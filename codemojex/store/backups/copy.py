@@ -30,7 +30,7 @@ from codemojex.store.version_table import read_revision
 Audit: TypeAlias = Callable[[Connection], dict[str, int]]
 """Returns the number of violations of each audit check that fails."""
 
-# These tables get rows as soon as the bot starts, so they do not count as data.
+# These tables get rows as soon as the bot starts, so they are ignored when checking whether the target is empty.
 _BOOKKEEPING_TABLES = {tables.VERSION, tables.HEARTBEATS, deployment.name}
 
 
@@ -40,7 +40,7 @@ class CopyResult:
 
     Attributes:
         rows: the row count of each table, equal in both databases.
-        violations: audit violations that the source has too.
+        violations: the number of violations of each failed audit check. They exist in the source database too.
     """
 
     rows: dict[str, int]
@@ -106,7 +106,8 @@ def _open_locked_source(url: URL) -> Iterator[Connection]:
     """Open the source and block writes to it, which the copy would miss."""
     if revision.is_missing(url):
         raise SchemaMissing(f"There is no database to copy at {display_url(url)}.")
-    # A separate transaction, so that the snapshot includes the last commit of a client that is disconnecting.
+    # Wait for other clients in a separate transaction, so that the copy's snapshot begins afterwards and includes the
+    # last commit of a client that was disconnecting.
     with transaction(url) as tx:
         require_no_clients(tx)
         found, names = read_revision(tx), tables.existing(tx)
@@ -129,7 +130,7 @@ def _require_empty(target: Connection) -> None:
     names, found = set(tables.existing(target)), read_revision(target)
     if found is not None:
         revision.require_known(target.engine.url, found)
-    # Without a revision, the tables belong to another application.
+    # If there are tables but no schema revision, the tables belong to another application.
     if (names and found is None) or any(
         tables.count_rows(target, name) for name in names - _BOOKKEEPING_TABLES
     ):

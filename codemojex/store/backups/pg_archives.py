@@ -1,4 +1,4 @@
-"""Backups that are pg_dump archives.
+"""Create, validate and load PostgreSQL backups, which are pg_dump archives.
 
 pg_restore never connects to the database here, because its transaction could not include dropping the tables that an
 older backup lacks, or checking the result. It only converts the archive to SQL, which runs in the caller's transaction.
@@ -31,7 +31,7 @@ _SKIPPED_PREFIXES = (
     b"\\restrict ",  # commands for psql
     b"\\unrestrict ",
     b"SET transaction_timeout ",  # pg_restore 17 writes it, and older servers reject it
-    # An archive that was dumped through a pooler may have unqualified names.
+    # Keep the search path, because an archive that was dumped through a pooler may have unqualified table names.
     b"SELECT pg_catalog.set_config('search_path', '', false);",
 )
 
@@ -46,7 +46,7 @@ def dump(url: URL, names: Iterable[str], file: Path) -> None:
     _, parameters = url.get_dialect()().create_connect_args(url)
     environment = dict(os.environ)
     if password := parameters.pop("password", None):
-        environment["PGPASSWORD"] = password  # arguments are visible in the process list
+        environment["PGPASSWORD"] = password  # not an argument, which would be visible in the process list
     command = [
         _find_program("pg_dump"),
         *("--no-password", "--format=custom", "--no-owner", "--no-privileges"),
@@ -86,7 +86,8 @@ def load(file: Path, connection: psycopg.Connection) -> None:
             elif not line.startswith(_SKIPPED_PREFIXES):
                 statements += line
         cursor.execute(bytes(statements))
-        cursor.execute("RESET ALL")  # a pooler would pass the script's settings on to its next client
+        # Otherwise a pooler would pass the script's settings on to its next client.
+        cursor.execute("RESET ALL")
 
 
 def _script_lines(file: Path) -> Generator[bytes]:

@@ -1,4 +1,4 @@
-"""Backups that are SQLite files: check them, and restore them over a healthy or damaged SQLite database."""
+"""Check backups that are SQLite files, and restore them over a healthy or damaged SQLite database."""
 
 from __future__ import annotations
 
@@ -39,12 +39,13 @@ def find_damage(file: Path) -> str | None:
     try:
         with closing(_connect_read_only(file)) as backup:
             ((page_size,),) = backup.execute("PRAGMA page_size")
-            if file.stat().st_size % page_size:  # SQLite would pad the page with zeros
+            # SQLite would not notice, because it pads a short page with zeros.
+            if file.stat().st_size % page_size:
                 return "its last page is truncated"
             ((result,),) = backup.execute("PRAGMA integrity_check(1)")
     except sqlite3.DatabaseError as error:
         result = str(error)
-    except UnicodeDecodeError:  # SQLite's message quotes the corrupt bytes
+    except UnicodeDecodeError:  # SQLite's error message quoted corrupt bytes, which could not be decoded
         result = "malformed database schema"
     return None if result == "ok" else result.splitlines()[-1]
 
@@ -80,7 +81,8 @@ def open_backup(file: Path) -> Iterator[Connection]:
 
 
 def _connect_read_only(file: Path) -> sqlite3.Connection:
-    # `immutable` works on read-only media, but would ignore the commits in a log that was copied along with the file.
+    # `immutable` also works on read-only media, but ignores the write-ahead log. If a log was copied along with the
+    # file, use `mode=ro` so that its commits are read.
     file = file.resolve()
     mode = "mode=ro" if Path(f"{file}-wal").exists() else "immutable=1"
     return sqlite3.connect(f"{file.as_uri()}?{mode}", uri=True)

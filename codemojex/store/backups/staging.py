@@ -15,7 +15,7 @@ from codemojex.store.backups.errors import BadBackup
 def staged(file: Path) -> Iterator[Path]:
     """Yield an empty file, readable only by its owner, that replaces ``file`` unless the block raises."""
     try:
-        # A folder, because SQLite writes journals beside its file.
+        # Use a temporary folder rather than a single file, because SQLite writes journal files beside the database.
         with TemporaryDirectory(prefix=f".{file.name[:50]}.", suffix=".part", dir=file.parent) as folder:
             temp_file = Path(folder, "data").absolute()
             temp_file.touch(mode=0o600)

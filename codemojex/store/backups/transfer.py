@@ -100,7 +100,8 @@ def _insert(target: Connection, table_clause: TableClause, rows: Iterable[AnyRow
 
 
 def _invalid_value_error(table_clause: TableClause, error: Exception) -> BadBackup:
-    reason = str(error).partition("\n")[0]  # later lines quote the row, which may hold an open game's secret
+    # Keep only the first line, because later ones quote the row, which may hold an open game's secret.
+    reason = str(error).partition("\n")[0]
     return BadBackup(
         f"Table {table_clause.name} has a value that cannot be copied ({reason}); correct it and retry."
     )

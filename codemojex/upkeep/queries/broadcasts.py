@@ -52,7 +52,7 @@ class Broadcast:
 
 
 def begin(tx: Connection, texts: Mapping[str, str], now: datetime) -> bool:
-    """Start a broadcast at the next sweep. Return False if another one is running.
+    """Record a broadcast, which the next sweep starts sending. Return False if another one is running.
 
     Args:
         texts: the message in each supported language, as Telegram HTML.

@@ -21,7 +21,8 @@ _MAX_LEAD_TIME = timedelta(days=2)  # reminders and daily posts are due by tomor
 
 def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
     """Reschedule up to ``limit`` future-dated rows of each kind, and return the total number."""
-    # While a jump is unconfirmed, either clock may be the right one.
+    # Treat a time as future-dated only if it is ahead of both the game clock and the database server's clock. While a
+    # clock jump is unconfirmed, either one may be right.
     future = max(now, database_time(tx)) + MAX_STEP
     return (
         _restart_timers(tx, now, future, limit)

@@ -1,8 +1,8 @@
 """Delete expired rows, oldest first and in small transactions.
 
-Games are folded: their rows are deleted after their results are added to `sums` and `rating_changes`, so that ratings,
-leaderboards and `/stats` do not change. Open games, the last game and the last played game of each room, and games
-shared as challenges are never deleted.
+Old games are "folded": their results are added to `sums` and `rating_changes` and their rows are then deleted, so
+ratings, leaderboards and `/stats` do not change. Open games, the last game and the last played game of each room, and
+games shared as challenges are never deleted.
 
 Tables are scanned in primary key order, which is also chronological, so retention needs no additional index.
 """
@@ -87,7 +87,7 @@ class Step(Generic[Key]):
 def delete_old_updates(tx: Connection, older_than: datetime, limit: int) -> int:
     """Delete up to ``limit`` records of updates seen before ``older_than``, and return how many.
 
-    The records detect duplicates, and Telegram redelivers an update for 24 hours.
+    These records are used to detect duplicate updates, which Telegram may redeliver for up to 24 hours.
     """
     return tx.execute(_DELETE_UPDATES, {"before": older_than, "limit": limit}).rowcount
 

@@ -121,9 +121,11 @@ def scored_by_id(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
 
 
 def _select_unsettled() -> AnySelect:
-    """Build the query for open games that have timed out, are past their day, are cracked or are out of guesses.
+    """Build the query for open games that are due to end.
 
-    A crack does not end a daily puzzle, which continues for the other players.
+    Such a game has timed out, is past its day, has a correct guess or has no guesses left.
+
+    A correct guess does not end a daily puzzle, which continues for the other players.
     """
 
     def in_room(*conditions: ColumnElement[bool]) -> ColumnElement[bool]:
@@ -135,7 +137,7 @@ def _select_unsettled() -> AnySelect:
     reason = or_(
         games.c.closes_at <= bindparam("now"),
         in_room(rooms.c.day < bindparam("oldest_day")),
-        # A crack is not delivered until its game is settled, so it is still among the pending guesses.
+        # A correct guess gets no notice until its game is settled, so it is still among the pending guesses.
         in_room(rooms.c.kind != RoomKind.DAILY)
         & games.c.id.in_(select(guesses.c.game_id).where(is_waiting(), is_crack())),
         in_room(rooms.c.kind == RoomKind.PRIVATE) & has_guess(guesses.c.number >= games.c.guess_limit),
@@ -158,14 +160,15 @@ def games_to_settle(tx: Connection, now: datetime, tz: str) -> list[int]:
 
 
 def any_missing_notice(tx: Connection) -> bool:
-    """Return whether any scored guess has no notice. This includes a crack whose game is not settled yet."""
+    """Return whether any scored guess has no notice. This includes a correct guess in a game that is not settled."""
     return tx.execute(select(guesses.c.id).where(*_WITHOUT_NOTICE).limit(1)).first() is not None
 
 
 def write_missing_notices(tx: Connection, limit: int, now: datetime, mint: Mint) -> list[NoticeRef]:
     """Write notices for up to ``limit`` scored guesses that have none, and return them.
 
-    In an open game, the first crack and all later guesses are left for the settlement.
+    In an open game, the first correct guess and all later guesses are skipped, because settling the game writes their
+    notices.
     """
     other = guesses.alias("other")
     ends_on_crack = (games.c.state == IS_OPEN) & (rooms.c.kind != RoomKind.DAILY)
@@ -184,7 +187,8 @@ def write_missing_notices(tx: Connection, limit: int, now: datetime, mint: Mint)
     return refs + cards.refresh_games(tx, mint, now, group_games_with_app_guesses(results))
 
 
-# The partial index excludes guesses whose notices were dropped, which accumulate as players block the bot.
+# Matches scored guesses that have no notice. `is_waiting` lets the query use the partial index, which leaves out
+# guesses whose notices were dropped. Those accumulate as players block the bot.
 _WITHOUT_NOTICE = (
     is_waiting(),
     guesses.c.scored_at.is_not(None),
@@ -217,7 +221,7 @@ def drop_notices_to_forgotten_players(tx: Connection, limit: int, now: datetime)
 
 
 def expire_future_claims(tx: Connection, now: datetime) -> int:
-    """Backdate claims that are dated in the future so that they count as expired, and return how many."""
+    """Expire the notifiers' claims on notices if those claims are dated in the future, and return how many."""
     selected = PENDING & (notices.c.sending_at > now + GRACE_PERIOD)
     return tx.execute(update(notices).where(selected).values(sending_at=now - GRACE_PERIOD)).rowcount
 

@@ -1,4 +1,4 @@
-"""The import path ``codemojex.localtg``."""
+"""Backward-compatible alias that keeps ``codemojex.localtg`` importable."""
 
 from codemojex.compat.fields import with_keyword_only
 from codemojex.local import telegram

@@ -1,4 +1,4 @@
-"""The import path ``codemojex.play.guesses``, in which `Guesses.submit` is a coroutine function."""
+"""Backward-compatible version of ``codemojex.play.guesses``, in which `Guesses.submit` is async."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ __all__ = ["Guesses", "Limits", "Receipt", "Source"]
 
 @dataclass(frozen=True, slots=True)
 class Guesses:
-    """`codemojex.play.admission.guesses.Guesses` for an ``async def`` transaction."""
+    """Wraps `codemojex.play.admission.guesses.Guesses` for use in an ``async def`` transaction function."""
 
     tx: AsyncTransaction | AsyncConnection
     now: datetime
@@ -30,7 +30,7 @@ class Guesses:
     tz: str = "UTC"
 
     async def submit(self, game: GameView, player: Player, symbols: Sequence[str], source: Source) -> Receipt:
-        """Admit ``symbols`` as the player's next guess, or raise the reason for refusing it."""
+        """Admit ``symbols`` as the player's next guess, or raise an exception that says why it is refused."""
 
         def submit(tx: Connection) -> Receipt:
             admission = guesses.Guesses(tx, self.now, self.mint, self.limits, self.tz)

@@ -1,4 +1,4 @@
-"""The import path ``codemojex.play.limits``."""
+"""Backward-compatible alias that keeps ``codemojex.play.limits`` importable."""
 
 from codemojex.play.rooms.games import Limits
 

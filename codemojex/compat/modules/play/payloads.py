@@ -1,4 +1,4 @@
-"""The import path ``codemojex.play.payloads``."""
+"""Backward-compatible alias that keeps ``codemojex.play.payloads`` importable."""
 
 from codemojex.play.admission.guesses import GuessJob, guess_job
 

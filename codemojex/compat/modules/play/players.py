@@ -1,4 +1,4 @@
-"""The import path ``codemojex.play.players``."""
+"""Backward-compatible alias that keeps ``codemojex.play.players`` importable."""
 
 from codemojex.compat.transactions import awaitable_in_async
 from codemojex.play.people import players

@@ -1,4 +1,4 @@
-"""The import path ``codemojex.play.rooms``."""
+"""Backward-compatible alias that keeps ``codemojex.play.rooms`` importable."""
 
 from codemojex.compat.transactions import awaitable_in_async
 from codemojex.play.rooms import rooms

@@ -1,4 +1,4 @@
-"""The import path ``codemojex.testing.seats``."""
+"""Backward-compatible alias that keeps ``codemojex.testing.seats`` importable."""
 
 from codemojex.testing.participants import Participant as Seat
 

@@ -1,4 +1,4 @@
-"""The import path ``codemojex.testing.table``."""
+"""Backward-compatible alias that keeps ``codemojex.testing.table`` importable."""
 
 from codemojex.compat.fields import with_keyword_only
 from codemojex.testing import setup
