@@ -1,8 +1,8 @@
-"""Write emq's API reference from its docstrings, as pages that need no network.
+"""Write emq's API reference from its docstrings, as HTML pages that work offline.
 
     .venv/bin/python .ci/api_reference.py build/reference
 
-It covers ``emq.__all__``, the types that those names lead to, and the optional modules.
+It covers ``emq.__all__``, the types that those names return, expose or inherit from, and the optional modules.
 """
 
 from __future__ import annotations
@@ -40,9 +40,9 @@ WHOLE_MODULES = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.open
 
 
 def main(folder: Path) -> None:
-    """Write the pages, beginning with index.html."""
+    """Write the HTML pages into ``folder``. The entry page is index.html."""
     for name in emq.__all__:
-        getattr(emq, name)  # some are imported lazily
+        getattr(emq, name)  # force the import, because some names are imported lazily
     _resolve_types()
     names = {*emq.__all__, *(name for _, name in EXTRA_NAMES)}
     modules = sorted({module for module, _ in EXTRA_NAMES} - set(WHOLE_MODULES))

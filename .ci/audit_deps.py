@@ -1,7 +1,8 @@
 """Ask the package registry whether a pinned version has a known vulnerability.
 
 It uses pip's index: PIP_INDEX_URL, then pip's configuration, then pip's default. Many mirrors serve no vulnerability
-data; in that case it prints a note and passes. It reads only the requirements files, so it needs nothing installed.
+data; in that case the script prints a note and exits with 0. It reads only the requirements files, so the packages need
+not be installed.
 
     python .ci/audit_deps.py requirements.txt requirements-dev.txt
 """
@@ -69,7 +70,7 @@ def registry() -> str:
     """Return the URL of the index that pip installs from.
 
     Raises:
-        NoAnswer: it is not an HTTP index.
+        NoAnswer: pip's index is not an HTTP or HTTPS URL.
     """
     url = os.environ.get("PIP_INDEX_URL") or _configured() or _default()
     if urlsplit(url).scheme not in ("http", "https") or not urlsplit(url).hostname:
@@ -78,7 +79,7 @@ def registry() -> str:
 
 
 def make_lookup(index_url: str) -> Any:
-    """Return a function that looks up the known vulnerabilities of a name and version.
+    """Return a function that looks up the known vulnerabilities of a package, given its name and version.
 
     Raises (the function):
         NoAnswer: the registry returned no vulnerability data.

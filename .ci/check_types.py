@@ -1,6 +1,6 @@
 """Check user code and emq's public types with pyright, which editors and many projects use instead of mypy.
 
-pyright comes from the npm registry and needs Node.js. If it is unavailable, this prints a note and passes.
+pyright comes from the npm registry and needs Node.js. If it is unavailable, this script prints a note and exits with 0.
 
     .venv/bin/python .ci/check_types.py
 """

@@ -41,7 +41,7 @@ class Puzzle:
 
     def answer(self, secret: Code, guess: Code) -> Answer:
         """Return the feedback on a guess."""
-        offsets = distances(secret, guess)  # type: ignore[arg-type]  # it only compares them
+        offsets = distances(secret, guess)  # type: ignore[arg-type]  # the symbols are only compared
         if ANSWER_TYPES[self.mode] is Total:
             return Total(sum(points(each) for each in offsets))
         exact = offsets.count(0)
@@ -64,13 +64,13 @@ PLAYERS = CARELESS, CAREFUL, PERFECT = Player("last 2", 2), Player("last 3", 3),
 
 
 class CodePool:
-    """The codes that guesses are drawn from: all codes of a keyboard, or a sample for a very large one.
+    """The codes that guesses are drawn from: all codes of a keyboard, or a sample if there are too many.
 
-    With a sample, a guess is the secret with the same probability as in the full set.
+    Sampling does not change the odds: a drawn code is as likely to be the secret as when drawing from all codes.
     """
 
     MAX_EXHAUSTIVE, SAMPLED_CODES = 700_000, 200_000
-    MIN_MATCHES = 20  # with fewer matches, the sample cannot estimate the true count
+    MIN_MATCHES = 20  # with fewer matches, the sample cannot estimate how many of all codes match
 
     def __init__(self, puzzle: Puzzle, seed: int = 1) -> None:
         self.puzzle, self.rng = puzzle, random.Random(f"{seed} {puzzle}")
@@ -134,7 +134,7 @@ def count_wins_by_guess(player: Player, pool: CodePool, games: int, limit: int =
 
 @dataclass(frozen=True, slots=True)
 class PuzzleResults:
-    """The results for one puzzle: by player, the games won on the first guess, the second, and so on."""
+    """The results for one puzzle. For each player, ``needed`` counts the games won on guess 1, guess 2, and so on."""
 
     puzzle: Puzzle
     games: int
@@ -154,7 +154,8 @@ def measure(puzzle: Puzzle, games: int) -> PuzzleResults:
 
 
 SAMPLE_SIZE = 1_000
-# Games to simulate, by keyboard size. Large keyboards are slow, and need no more precision than this.
+# Games to simulate, by keyboard size. Large keyboards get fewer games because they are slow to simulate; the precision
+# is still sufficient.
 _GAMES_BY_KEYBOARD_SIZE = {6: 4_000, 8: 2_000, 12: 300, 18: 150}
 _TITLES = {Mode.PEGS: "Marks", Mode.CLASSIC: "Points"}
 _ROOT = Path(__file__).parents[1]
@@ -222,7 +223,7 @@ def _table(mode: Mode, measured: Mapping[Puzzle, PuzzleResults]) -> Iterator[str
 
 
 def _row(found: PuzzleResults) -> str:
-    """Return a puzzle's entry in the generated module."""
+    """Return a puzzle's line of the `MEASURED` table in the generated difficulty.py."""
     puzzle = found.puzzle
     careful, perfect = (
         tuple(round(SAMPLE_SIZE * number / found.games) for number in found.needed[player.name])
@@ -232,7 +233,7 @@ def _row(found: PuzzleResults) -> str:
 
 
 def main() -> None:
-    """Measure, and write the page and the module."""
+    """Simulate every level in every mode, then write balance.md and difficulty.py."""
     measured = {}
     for mode in ANSWER_TYPES:
         for level in Level:

@@ -45,7 +45,7 @@ def available_kinds() -> tuple[str, ...]:
 
 @contextlib.contextmanager
 def databases() -> Iterator[dict[str, str]]:
-    """Yield the URLs of new databases with this version's tables, by kind."""
+    """Create one database of each available kind with the current schema, and yield their URLs by kind."""
     with contextlib.ExitStack() as stack:
         found = {kind: stack.enter_context(empty_database(kind)) for kind in available_kinds()}
         for url in found.values():

@@ -1,4 +1,4 @@
-"""The size of the Mini App's first load, as its server sends it."""
+"""Measure how many files and compressed bytes a browser downloads when it first opens the Mini App."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from codemojex.miniapp.site import File, Site
 
 
 def measure() -> dict[str, int]:
-    """Return the number of files and their compressed bytes: every asset, and the largest language's texts.
+    """Return the number of files and their compressed bytes: all assets plus the largest translation file.
 
-    This is an upper bound, because the page need not load every asset at once. Telegram's script is not included.
+    This is an upper bound, because the page may not need every asset at startup. Telegram's script is not included.
     """
     sizes = {path: _compressed_size(file) for path, file in Site("https://miniapp.invalid/").files.items()}
     texts = [size for path, size in sizes.items() if path.startswith("texts/")]

@@ -1,4 +1,7 @@
-"""Baselines: emq's own script calls, packed in advance and written to a bare socket, to measure only the server."""
+"""Measure the queue server's throughput without client overhead, as a baseline for the queue benchmarks.
+
+The calls to emq's Lua scripts are encoded in advance and written directly to a socket.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +52,7 @@ class BareConnection:
         return script(name).sha
 
     def exchange(self, calls: Sequence[bytes]) -> list[Reply]:
-        """Send packed commands and return their replies. Raise on an error reply."""
+        """Send RESP-encoded commands and return their replies. Raise on an error reply."""
         replies: list[Reply] = []
         for sent, call in enumerate(calls, 1):
             self._socket.sendall(call)
@@ -81,7 +84,8 @@ def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
         claim_keys = (keys.pending, keys.ring, keys.active, keys.base)
         claim = pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0))
         complete, calls = server.load("complete"), []
-        # Jobs are claimed in id order and get token 1, so their completions can be packed in advance too.
+        # Jobs are claimed in id order and a first claim always gets lease token 1, so the calls that complete them can
+        # also be encoded in advance.
         for at in range(0, jobs, size):
             held = [(id, 1) for id in ids[at : at + size]]
             calls += [claim, *_pack_in_chunks(complete, (keys.active, keys.base), held, _REMEMBER_MS)]

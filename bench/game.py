@@ -35,9 +35,10 @@ class Plan:
     """The size of each run. The defaults fit `make bench` into about twenty minutes.
 
     Attributes:
-        rates: the guesses per second on the chart.
-        target: the rate of the headline rows and the soak test; one of ``rates``.
-        load_s: the length of a run on the chart. It must outlast a game (about 48 s) to include starting new ones.
+        rates: the loads, in guesses per second, that the latency chart plots.
+        target: the rate used for the page's summary table and for the soak test; one of ``rates``.
+        load_s: the length of each run for the latency chart. It must exceed the length of a game (about 48 s), so that
+            the run includes the cost of starting new games.
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
         steady, overload: the rates at which two versions' latency and peak throughput are compared.
         crowd: the number of players in the overload runs and in the CPU profile, which uses the same rate.
@@ -92,7 +93,7 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
     """Run a swarm with these command-line options, and return the options, the database kind and the report.
 
     Raises:
-        Failed: the swarm could not run. A run that loses guesses or fails its audit still has a report.
+        RunFailed: the swarm could not run. A run that loses guesses or fails its audit still has a report.
     """
     flags = [f"--{name}" if value is True else f"--{name}={value}" for name, value in options.items()]
     print(f"  {database}{', release' if python else ''}: codemojex swarm {' '.join(flags)}", flush=True)
@@ -127,7 +128,7 @@ def load(plan: Plan) -> Raw:
 
 
 def scenarios(plan: Plan) -> Raw:
-    """Measure a bot-wide rate limit with one sender and with three, and players who guess with the buttons."""
+    """Run the special scenarios: a bot-wide rate limit with one sender and with three, and guessing by button."""
     timing = {"seconds": plan.scenario_s, "settle": plan.settle_s}
     capped = (
         _PRIVATE_CHAT_OPTIONS
@@ -155,7 +156,10 @@ def soak(plan: Plan) -> Raw:
 
 
 def groups(plan: Plan) -> Raw:
-    """Simulate a busy group for five minutes, with privacy mode on and off. The runs are light, so run them at once."""
+    """Simulate a busy group for five minutes, with privacy mode on and off.
+
+    The runs use little CPU, so they run concurrently.
+    """
     options = _PRODUCTION_OPTIONS | {"private": 0, "players": 12, "members": 12, "rate": 0.3, "chatter": 1}
     options |= {"seconds": plan.group_s}
     variants = (
@@ -202,7 +206,7 @@ def _rounded(costs: Mapping[str, float]) -> dict[str, float]:
 
 
 def _release_name(python: str) -> str:
-    """Return the commit of an installed checkout, or else the installed version."""
+    """Name the release installed for ``python``: its commit if it is a Git checkout, or else its version."""
     code = "import codemojex, importlib.metadata as m; print(codemojex.__path__[0], m.version('codemojex'), sep='\\n')"
     try:
         done = subprocess.run([python, "-I", "-c", code], capture_output=True, text=True, check=True)

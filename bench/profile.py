@@ -29,9 +29,9 @@ from codemojex.swarm.running import swarm
 ROOT = Path(__file__).parents[1]
 _INTERVAL_S = 0.005
 _ROLES = ("bot", "worker", "notifier")
-_MIN_SHARE = 0.02  # smaller shares of a process are merged into one row
+_MIN_SHARE = 0.02  # rows below this fraction of a process's CPU time are merged into one row
 _TRANSACTION_PATHS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
-# Infrastructure code calls everything else, so samples are never attributed to it as a step.
+# Infrastructure code is on almost every stack, so it is skipped when choosing the step that a sample belongs to.
 _INFRASTRUCTURE_PATHS = (
     *_TRANSACTION_PATHS,
     "codemojex/concurrency",
@@ -96,7 +96,7 @@ def step_name(stack: Stack) -> str:
 
 
 def package_name(stack: Stack) -> str:
-    """Return the owner of the innermost function: a package of this project, a library, or Python."""
+    """Return where the stack's innermost function comes from: a package of this project, a library, or Python."""
     path, _, function = (stack or ("/::",))[-1].partition("::")
     if path.startswith("sqlalchemy/") and function.rpartition(".")[2] in _DRIVER_FUNCTIONS:
         return "the database, or its driver"

@@ -1,4 +1,4 @@
-"""The raw result of each benchmark section, with the commit and machine it was measured on."""
+"""Save and load the raw result of each benchmark section, with the commit and machine it was measured on."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ Raw = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """One section's result.
+    """The saved result of one benchmark section.
 
     Attributes:
         smoke: whether this was a smoke test, whose numbers are meaningless.

@@ -1,4 +1,4 @@
-"""A private queue server for a benchmark."""
+"""Start a temporary queue server for a benchmark."""
 
 from __future__ import annotations
 

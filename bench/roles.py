@@ -31,9 +31,10 @@ Cost = dict[str, float]
 
 
 def rate(role: str, cost: Cost) -> float:
-    """Return the guesses per second that one process can sustain if it and the servers have their own cores.
+    """Return the guesses per second that one process can sustain if it and each server have a CPU core of their own.
 
-    A bot or worker waits for each transaction, so the database's time counts too. A notifier sends concurrently.
+    A bot or worker waits for each transaction, so the database's time counts too. A notifier sends concurrently, so
+    only its own CPU time counts.
     """
     return 1e6 / (cost["own"] if role == "notifier" else cost["own"] + cost["PostgreSQL"])
 
@@ -83,7 +84,7 @@ async def _measure_round(system: System, crowd: Players) -> dict[str, Cost]:
 
 
 def main() -> None:
-    """Print a table."""
+    """Measure the roles, and print a table of each role's cost per guess and throughput."""
     parser = argparse.ArgumentParser("python -m bench.roles", description=(__doc__ or "").split("\n")[0])
     parser.add_argument("--players", type=int, default=PLAYERS)
     players: int = parser.parse_args().players

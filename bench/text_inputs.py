@@ -1,7 +1,7 @@
 """Worst-case player text at Telegram's size limits, and every kind of update that can carry it to the bot.
 
 `bench.worst_text` measures what these updates cost, and a test checks that each is handled. Commands and button kinds
-come from their tables, so new ones are included automatically.
+are read from the bot's own definitions, so new ones are included automatically.
 """
 
 from __future__ import annotations
@@ -40,9 +40,9 @@ FILLERS: dict[str, Callable[[int], str]] = {
     "option words": lambda _: "ea ",
     "different words": lambda n: "".join("aeilnorst"[n // 9**place % 9] for place in range(4)) + " ",
     "misspelled names": lambda n: ("strawbery ", "pineaple ", "watermelen ")[n % 3],
-    "anagrams": lambda _: "aaeeilmnoprrst ",  # 18 fit in a guess, and each passes difflib's quick checks
+    "anagrams": lambda _: "aaeeilmnoprrst ",  # 18 fit in a guess; difflib's quick checks reject none
     "combining marks": lambda _: "\u0301\u0316",
-    "ligatures": lambda _: "\ufdfa",  # 18 characters when normalized
+    "ligatures": lambda _: "\ufdfa",  # expands to 18 characters when normalized
     "emojis": lambda _: "🍎",
     "joined emojis": lambda _: "🍎\u200d",
     "flags": lambda _: "\U0001f1e6",
@@ -69,12 +69,15 @@ _ARGUMENT_PREFIXES = (
 """Command prefixes whose next argument has its own parser, in addition to those in the completion tables."""
 
 Fill = Callable[[int], str]
-"""Returns text whose length in code points is at most the argument."""
+"""A function that takes a maximum length in code points and returns text that fits it."""
 
 
 @cache
 def filler_text(filler: str, length: int) -> str:
-    """Return text of this length. It ends in a letter, so that a pattern for the filler fails as late as possible."""
+    """Repeat a filler to make text of this length.
+
+    The text ends in a letter, so that a regular expression that matches the filler fails as late as possible.
+    """
     text, n = "", 0
     while len(text) < length:
         text, n = text + FILLERS[filler](n), n + 1
@@ -117,7 +120,7 @@ def _command_prefixes() -> list[str]:
     prefixes = {command.name for command in table} | set(_ARGUMENT_PREFIXES) | table.completions().keys()
     for command in table:
         prefixes |= {f"{command.name} {word}" for words in command.completions.get("", ()) for word in words}
-    # After an option of /new or /top, the next word goes to the same parser.
+    # After an option of /new or /top, the next word goes to the same parser as the first, so skip these prefixes.
     prefixes = {start for start in prefixes if " " not in start or start.split()[0] not in ("new", "top")}
     return [f"/{start}" if start.endswith("_") else f"/{start} " for start in sorted(prefixes)]
 
@@ -189,7 +192,7 @@ def _title(harness: IntakeHarness, fill: Fill) -> Raw:
     return raw
 
 
-_MAX_GUESS_CHARS = 256  # longer text is not parsed as a guess, so this length can cost more than the maximum
+_MAX_GUESS_CHARS = 256  # longer text is not parsed as a guess, so this length can cost more than a longer one
 _OTHER_ENTRIES = (
     Entry("text", partial(_message, "")),
     Entry("short text", partial(_message, "", length=_MAX_GUESS_CHARS)),

@@ -38,7 +38,7 @@ BUDGET_MS = 20.0
 _RUNS = 3
 
 Run = Callable[[Fill], Awaitable[float]]
-"""Handles one text, and returns the CPU time in seconds."""
+"""A function that processes one generated text and returns the CPU time that took, in seconds."""
 
 
 def _parsers() -> dict[str, Callable[[str], object]]:
@@ -79,7 +79,7 @@ async def _time_update(harness: IntakeHarness, entry: Entry, fill: Fill) -> floa
 
 
 async def _report(name: str, run: Run) -> float:
-    """Print the worst filler's time, and return it in milliseconds."""
+    """Time ``run`` with every filler, print the slowest result, and return its time in milliseconds."""
 
     async def best_ms(fill: Fill) -> float:
         return 1_000 * min([await run(fill) for _ in range(_RUNS)])

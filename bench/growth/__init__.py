@@ -1,1 +1,1 @@
-"""How performance scales with batch, queue and database size: `make bench-growth`."""
+"""Benchmarks of how performance scales with batch, queue and database size: `make bench-growth`."""

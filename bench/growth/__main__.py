@@ -54,7 +54,7 @@ The time per guess at each batch size.
 
 
 async def main() -> None:
-    """Measure, print, and write the page."""
+    """Run the scaling benchmarks and print their tables. Write them to growth.md unless --no-write is given."""
     args = _parse_args()
     parts = []
     async for part in _sections(args.rounds, args.most):
@@ -86,7 +86,7 @@ async def _sections(rounds: int, limit: int) -> AsyncIterator[str]:
 
 
 def _up_to(limit: int, sizes: Sequence[int]) -> list[int]:
-    """Return the sizes up to ``limit``, and at least the smallest."""
+    """Return the sizes that do not exceed ``limit``. The smallest size is always included."""
     return [size for size in sizes if size <= max(limit, min(sizes))]
 
 

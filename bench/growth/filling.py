@@ -40,14 +40,15 @@ from codemojex.store.schema import UtcDateTime
 
 Sql: TypeAlias = ColumnElement[Any]
 
-GUESSES_PER_GAME = 10  # per game
-GAMES_PER_PLAYER = 10  # per player
+GUESSES_PER_GAME = 10
+GAMES_PER_PLAYER = 10
 FIRST_PLAYER = 6_000_000_000
 
 _SECRET, _NONCE = "🍎🍌🍇🍓🍒🍍", "00112233445566778899aabbccddeeff"
 _GUESSES = ("🥝🍑🍋🍉🍈🍐", "🍍🍒🍓🍇🍌🍎", "🍌🍎🍇🍓🍒🍍")
 _PLAYED_AT = datetime.now(UTC) - timedelta(hours=2)
-# Generated ids count down from here. The database's own ids continue above the highest (SQLite) or start far below.
+# Generated ids count down from here. They cannot collide with the ids that the database assigns, which continue above
+# the highest id (SQLite) or start far below it (PostgreSQL).
 _MAX_GENERATED_ID = 1_000_000_000
 LAST_MESSAGE = 2 * _MAX_GENERATED_ID  # an upper bound on the generated message ids
 # A typical result notice's data, so that rows have a realistic size.
@@ -254,7 +255,7 @@ def _numbers(first: int, end: int) -> Sql:
 
 
 def _player_index(game: Sql, owner: int | None) -> Sql:
-    """Return the index of a game's player."""
+    """Return an SQL expression for the zero-based index of the player who owns this game."""
     return game // GAMES_PER_PLAYER if owner is None else literal(owner, BigInteger)
 
 
@@ -265,7 +266,7 @@ def _job_id(number: Sql) -> Sql:
 
 
 def _score_field(game: Sql, part: str) -> Sql:
-    """Return one field of the score, which is the same for every guess of a game."""
+    """Return an SQL expression for one field of a guess's score. All guesses of a generated game score the same."""
     parts = [getattr(score(_SECRET, code), part) for code in _GUESSES]
     return case(*((game % 3 == kind, value) for kind, value in enumerate(parts)))
 
@@ -276,7 +277,7 @@ def _closed_at(tx: Connection, game: Sql) -> Sql:
     if tx.dialect.name == "postgresql":
         return _timestamp(first) + game * literal(timedelta(milliseconds=1))
     after = func.printf("+%d.%03d seconds", game // 1_000, game % 1_000)
-    # The format of `UtcDateTime`, with microseconds.
+    # Match the text format in which `UtcDateTime` stores timestamps, which includes microseconds.
     return func.strftime("%Y-%m-%d %H:%M:%f000", first.strftime("%Y-%m-%d %H:%M:%S"), after)
 
 

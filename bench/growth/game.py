@@ -36,15 +36,15 @@ from codemojex.texts import texts_in
 from codemojex.upkeep.queries import retention, sweep
 
 DATABASE_SIZES = (10_000, 100_000, 1_000_000)
-BATCHES = (1, 10, 100, 400)  # guesses; each is from a different player, because longer games cost more
+BATCHES = (1, 10, 100, 400)  # guesses per batch; one per player, since guesses cost more in longer games
 BATCH = 100
-GAMES_ENDED_PER_ROUND = 10  # games ended per round
+GAMES_ENDED_PER_ROUND = 10
 
 Read = Callable[[Connection], object]
 
 
 class Workload:
-    """Simulated players and the game's use cases on one database, without Telegram or a queue."""
+    """Times game operations for simulated players directly on one database, without Telegram or a queue."""
 
     def __init__(self, store: Store) -> None:
         self.store = store
@@ -80,7 +80,7 @@ class Workload:
         return took
 
     async def end_games(self, limit: int = GAMES_ENDED_PER_ROUND) -> Timings:
-        """Time giving up games that have guesses, then open new ones."""
+        """Time ending up to ``limit`` games that have guesses, as if their players gave up. Then open new games."""
         played = exists().where(guesses.c.game_id == games.c.id)
         query = select(games.c.id).where(games.c.state == IS_OPEN, played).limit(limit)
         took = 0.0
@@ -228,7 +228,7 @@ def _read_steps(now: datetime) -> dict[str, Read]:
     }
 
 
-# The audit checks that concern pending work.
+# The names of the audit checks that look at pending work, such as guesses that are not yet queued or scored.
 PENDING_WORK_CHECKS = {
     "not_queued_in_time",
     "not_scored_in_time",

@@ -1,4 +1,4 @@
-"""Simulated players whose updates go straight to the bot's intake."""
+"""Simulated players whose updates are passed directly to the bot's `Intake`, bypassing Telegram."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def _ignore(_: object) -> None:
 
 
 class Players:
-    """Players with one private game each, whose messages arrive as updates.
+    """Simulated players with one private game each. Their messages are built as Telegram updates.
 
     Args:
         store: the database.

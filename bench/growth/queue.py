@@ -10,7 +10,7 @@ from bench.growth.tables import Timings, Work, measure, measure_interleaved
 
 DEPTHS = (10_000, 100_000, 1_000_000)
 BATCHES = (10, 100, 1_000, 10_000)
-JOBS = 2_000  # per round
+JOBS = 2_000  # jobs processed in each round
 LEASE_MS = 3_600_000
 
 _PAYLOAD = b"x" * 100
@@ -22,7 +22,10 @@ HeldLeases = list[tuple[str, int]]
 
 
 class PendingQueue:
-    """A queue of pending jobs. Each round removes as many as it adds, so the depth is constant."""
+    """Times operations on a queue full of pending jobs.
+
+    Each round removes as many jobs as it adds, so the queue's depth stays constant.
+    """
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self._queue = conn.queue(queue)
@@ -54,7 +57,7 @@ class PendingQueue:
 
 
 class ActiveQueue(PendingQueue):
-    """A queue of claimed jobs."""
+    """Times operations on a queue full of active (claimed) jobs."""
 
     async def fill_to(self, depth: int) -> None:
         """Enqueue and claim jobs until ``depth`` are active."""
@@ -75,7 +78,7 @@ class ActiveQueue(PendingQueue):
 
 
 class LanedQueue:
-    """A queue with ten pending jobs in each lane."""
+    """Times operations on a queue with ten pending jobs in each lane."""
 
     def __init__(self, conn: emq.Connector, queue: str) -> None:
         self._lanes = conn.queue(queue).lanes
@@ -160,7 +163,8 @@ async def _enqueue(jobs: emq.Queue, pairs: list[tuple[str, bytes]], verdicts: li
 
 async def _claim(jobs: emq.Queue | emq.Lanes, count: int, batch_size: int, held: HeldLeases) -> None:
     while len(held) < count:
-        # An error after a partial claim is not raised. If it persists, the next call raises it.
+        # If `claim_batch` fails after claiming some jobs, it returns them instead of raising. If the error persists,
+        # the next call raises it.
         claims = await jobs.claim_batch(min(batch_size, count - len(held)), lease_ms=LEASE_MS)
         if not claims:
             raise RuntimeError(f"the queue ran out after {len(held)} of {count} claims")

@@ -5,14 +5,14 @@ from __future__ import annotations
 import statistics
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 
-# Runs some steps and returns the seconds that each took, by name.
+# A function that runs one or more benchmark steps and returns the seconds that each took, by step name.
 Work = Callable[[], Awaitable[dict[str, float]]]
 # The median duration in seconds, by step name.
 Timings = dict[str, float]
 
 
 async def measure(works: Sequence[Work], rounds: int) -> Timings:
-    """Run the steps in rotation and return their median times. The first round is a warm-up."""
+    """Run all steps once per round and return their median times. An extra first round is an unrecorded warm-up."""
     return (await measure_interleaved({0: works}, rounds))[0]
 
 
@@ -33,7 +33,7 @@ async def measure_interleaved(works: Mapping[int, Sequence[Work]], rounds: int) 
 
 
 def by_depth(label: str, found: Mapping[int, Timings]) -> str:
-    """Return a table of each step's milliseconds by stored size, and their ratio to the smallest size."""
+    """Return a table of each step's time in ms at each size, and its ratio to the time at the smallest size."""
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes] + [f"{size // sizes[0]}x" for size in sizes[1:]]
     lines = [f"| ms, {label} | {' | '.join(head)} |", "|---|" + "---:|" * len(head)]
@@ -45,7 +45,10 @@ def by_depth(label: str, found: Mapping[int, Timings]) -> str:
 
 
 def by_batch(found: Mapping[int, Timings]) -> str:
-    """Return a table of microseconds per item by batch size, with the ratio of the last column to the lowest."""
+    """Return a table of microseconds per item at each batch size.
+
+    The last column divides the cost at the largest batch size by the lowest cost in the row.
+    """
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes]
     lines = [

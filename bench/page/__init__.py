@@ -18,7 +18,7 @@ _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 
 
 def render(records: Mapping[str, Record]) -> str:
-    """Return the page. A section that has no results shows a placeholder."""
+    """Return the Markdown of bench/README.md. A section that has no results shows a placeholder."""
     data = {name: record.data for name, record in records.items()}
     sections = (
         production.section(data),

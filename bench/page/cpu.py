@@ -1,4 +1,4 @@
-"""The page's CPU profile: the sampled functions, grouped into the steps of a guess."""
+"""Render the CPU profile section of bench/README.md, grouping sampled functions by the step of handling a guess."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bench.records import Raw
 
 _TITLE = "## CPU profile"
 _OTHER = "Everything else"
-# The first matching prefix names the step.
+# Pairs of (path prefix, step name). A function belongs to the step of the first prefix that matches it.
 _STEPS = (
     ("codemojex/bot/polling", "Fetch updates"),
     ("codemojex/bot/", "Admit guesses and start games"),

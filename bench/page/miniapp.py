@@ -1,4 +1,4 @@
-"""The page's section on the Mini App."""
+"""Render the Mini App section of bench/README.md."""
 
 from __future__ import annotations
 

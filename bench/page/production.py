@@ -1,4 +1,4 @@
-"""The page's first section: the game with production defaults."""
+"""Render the first section of bench/README.md: the game's performance with production defaults."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The page's comparison of emq with other job queues."""
+"""Render the section of bench/README.md that compares emq with other job queues."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The page's comparison with an earlier release."""
+"""Render the section of bench/README.md that compares this version with an earlier release."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Other job queues, measured beside emq on one server in one run: `make bench-peers`."""
+"""Benchmarks that compare emq with other job queues ("peers") on the same server: `make bench-peers`."""

@@ -23,7 +23,7 @@ from tests.emq.core.topologies import free_ports
 from tests.servers import Kind, ServerProcess
 
 _LEASE_ROUNDS_FACTOR = (
-    3  # a multiplier for the number of rounds, because an extension takes only milliseconds
+    3  # lease extensions are measured in this many times more rounds, because each takes only milliseconds
 )
 _RATE_SECTIONS = (
     ("enqueue", "Enqueue", page.ENQUEUE),
@@ -35,7 +35,7 @@ _RATE_SECTIONS = (
 
 @dataclass(frozen=True, slots=True)
 class ComparisonOptions:
-    """What to measure.
+    """The options of a comparison: which libraries to measure, on which server, and with how many jobs.
 
     Attributes:
         jobs: the maximum number of jobs in a run.
@@ -84,7 +84,10 @@ async def compare(choice: ComparisonOptions, command: str, report: Path | None) 
 
 @contextlib.contextmanager
 def _server(kind: Kind) -> Iterator[str]:
-    """Run a server on loopback TCP, without persistence and with the native module if it compiles. Yield its URL."""
+    """Run a temporary queue server on loopback TCP and yield its URL.
+
+    Persistence is off. The server loads emq's native module if the module can be compiled.
+    """
     (port,) = free_ports(1)
     with tempfile.TemporaryDirectory(prefix="emq-peers-") as folder:
         options = ["--port", str(port), "--bind", "127.0.0.1", "--appendonly", "no"]

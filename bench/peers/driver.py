@@ -17,7 +17,8 @@ from bench.peers.installing import Program
 
 ANSWER_TIMEOUT_S = 120.0
 
-# Nothing else is inherited: some libraries prefer a variable such as CELERY_BROKER_URL to the address they are given.
+# Drivers inherit only these environment variables, because some libraries prefer a variable such as CELERY_BROKER_URL
+# to the address they are given.
 _INHERITED_ENV_VARS = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR")
 
 
@@ -69,7 +70,8 @@ class Driver:
         """Run an operation on ``jobs`` jobs, and return the seconds that the driver measured.
 
         Raises:
-            Missing, Broken: the library lacks the operation, or it failed.
+            UnsupportedOperation: the library lacks the operation.
+            DriverError: the operation failed.
         """
         return float((await self._request(operation, jobs))["seconds"])
 

@@ -30,7 +30,7 @@ class NotInstalled(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Program:
-    """How a peer's driver is started.
+    """The command line and environment that start a peer's driver process.
 
     Attributes:
         words: the program and its arguments, without the server's address.

@@ -1,4 +1,4 @@
-"""Runs the contenders of each comparison in turn, on one server that is emptied before every run."""
+"""Measures each job queue library in turn, on one shared server that is emptied before every run."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ LEASES = 1_000
 PAYLOAD = b"x" * 100
 
 TARGET_RUN_S = 1
-"""A slow contender gets only as many jobs as it handles in about this time."""
+"""The target length of a run. A slow library is given fewer jobs, so that its runs take about this long."""
 
 WARM_UP_JOBS = 1_000
 """The number of jobs in the warm-up run. Later runs use a multiple of it, because drivers enqueue 1,000 at a time."""
@@ -43,7 +43,7 @@ _BASELINES = {"enqueue": floor.enqueue_rate, "drain": floor.drain_rate}
 
 @dataclass(slots=True)
 class Contender:
-    """One row of a table, and its measurements.
+    """A library, emq variant or baseline that is being measured, and its results. It is one row of a results table.
 
     Attributes:
         name: the row's label.
@@ -51,7 +51,7 @@ class Contender:
         jobs: the number of jobs in each run.
         times_s: the duration of each run.
         memory: the bytes that each run left on the server.
-        error: why there is no result, if there is none.
+        error: the error that prevented a result, or None.
     """
 
     name: str
@@ -89,7 +89,7 @@ class Contender:
 
 @dataclass(frozen=True, slots=True)
 class Lineup:
-    """The libraries that take part, each with its running driver.
+    """Runs comparisons between the installed libraries, using one driver process for each library.
 
     Attributes:
         conn: the connection used to empty the server and read its memory usage.
@@ -116,7 +116,7 @@ class Lineup:
         return contenders
 
     async def _calibrate(self, contender: Contender, max_jobs: int) -> None:
-        """Run once without recording the result, and size the next run from it."""
+        """Run once without recording the result, and use its rate to choose the number of jobs in later runs."""
         await self._measure(contender)
         if contender.error is None:
             thousands = max(1, round(contender.rate * TARGET_RUN_S / WARM_UP_JOBS))

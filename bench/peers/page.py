@@ -44,7 +44,7 @@ DRAIN_FLOWS = "One worker processes the same flows, with one handler call per jo
 
 
 def head(machine: str, command: str, rounds: int) -> str:
-    """Return the title and the method."""
+    """Return the report's title and its description of how the libraries were measured."""
     return HEAD.format(machine=machine, command=command, rounds=rounds, run_s=TARGET_RUN_S)
 
 

@@ -26,7 +26,7 @@ _RUNS = 5
 
 
 class Cost(NamedTuple):
-    """One variant's CPU time, and its ratio to that of the ordinary request."""
+    """The CPU time of one worst-case request, and its ratio to the time of a typical request to the same route."""
 
     ms: float
     ratio: float

@@ -1,4 +1,7 @@
-"""Worst-case requests: in each, one part is filled to its size limit with text that is expensive to parse."""
+"""Build worst-case HTTP requests.
+
+In each request, one part, such as a header or the body, is filled to its size limit with text that is slow to parse.
+"""
 
 from __future__ import annotations
 
@@ -60,11 +63,11 @@ _RESERVED_BYTES = 200  # bytes reserved for the rest of the line or the body
 
 @dataclass(frozen=True, slots=True)
 class Request:
-    """An ordinary request to one route, or a variant of it.
+    """An HTTP request to one route: either a typical request, or a worst-case copy with one part filled to its limit.
 
     Attributes:
-        path: ``{name}`` stands for an entry of ``segments``.
-        fields: the body, as a form if ``is_form``, or else as JSON. ``raw_body`` replaces it.
+        path: the URL path, in which each ``{name}`` is replaced by ``segments[name]``.
+        fields: the body, as a form if ``is_form``, or else as JSON. If ``raw_body`` is set, it is sent instead.
         body_bytes: the listener's limit on the size of a body.
     """
 
@@ -100,7 +103,7 @@ class Request:
 
 
 def variants(request: Request) -> Iterator[tuple[str, Request]]:
-    """Yield each variant of a request, with a label that names the filled part and the filler."""
+    """Yield each worst-case copy of a request, with a label that names the filled part and the filler."""
     for fill in FILLERS:
         for start in _HEADERS:
             name, _, prefix = start.partition(": ")

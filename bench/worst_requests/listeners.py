@@ -1,4 +1,4 @@
-"""Start every listener beside a running game, and send requests to them."""
+"""Start each of the project's HTTP servers alongside a running game, and build a typical request for each route."""
 
 from __future__ import annotations
 
@@ -95,7 +95,10 @@ async def _mini_app_requests(game: Game) -> list[Request]:
 
 
 async def _webhook_request(stack: contextlib.AsyncExitStack, game: Game) -> Request:
-    """Start a webhook and return a request for it. The game polls, so the webhook is unregistered and drops updates."""
+    """Start a webhook and return a request for it.
+
+    The game uses polling, so this webhook is not registered with Telegram and discards the updates it receives.
+    """
     listening = asyncio.Event()
 
     class UnregisteredBot(Bot):

@@ -15,7 +15,10 @@ MAX_PLAYER_ID = 2**61
 
 
 def integer_between(lowest: int, highest: int) -> Callable[[int | list[int] | None], object]:
-    """Return a callback that checks a range. Typer's range check would print 19-digit bounds in the help."""
+    """Return a Typer callback that checks that an integer is within a range.
+
+    Typer's own range check is not used, because it would print the 19-digit bounds in the help.
+    """
 
     def check(value: int | list[int] | None) -> object:
         for number in [value] if isinstance(value, int) else value or ():

@@ -17,7 +17,8 @@ from codemojex.config.errors import CommandError
 
 MAX_LENGTH = 4_000
 
-# Maps a command to the words that an operator might mistake for a subcommand when they mean that command.
+# Words that an operator might type as if they were subcommands (as in `broadcast stop`) and so broadcast by accident.
+# Each key is the command that the operator probably meant.
 _SUBCOMMAND_LIKE_WORDS = {
     "broadcast --stop": "stop cancel abort end halt kill quit pause off clear delete remove drop undo стоп отмена",
     "broadcast": "status state progress list ls show info stats last history log check json статус",

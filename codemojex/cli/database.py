@@ -245,7 +245,7 @@ def _progress_bar() -> Iterator[Progress]:
         progress.BarColumn(),
         progress.TaskProgressColumn(),
         "{task.completed:,} rows",
-        "{task.elapsed:.0f} s",  # rich's elapsed time would stop at the last row, before the audit
+        "{task.elapsed:.0f} s",  # rich's own timer would stop after the last row, while the audit still runs
     )
     with progress.Progress(*columns, console=console, transient=True, disable=not console.is_terminal) as bar:
         task = bar.add_task("Preparing", total=None)

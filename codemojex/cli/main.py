@@ -46,7 +46,7 @@ def run(app: typer.Typer) -> None:
 
     Exit codes: 1 for an error, 2 for a command line that cannot be understood, 130 for Ctrl-C.
     """
-    with contextlib.ExitStack() as resources:  # --env-file stays in effect while an error is explained
+    with contextlib.ExitStack() as resources:  # keeps --env-file in effect while an error is reported
         try:
             code = _cached_command(app)(standalone_mode=False, prog_name="codemojex", obj=resources)
         except typer.Abort:
@@ -62,7 +62,7 @@ def run(app: typer.Typer) -> None:
         raise SystemExit(code)
 
 
-# Cached because it inspects every signature, which is slow if one process runs many commands.
+# Cached because `get_command` inspects every signature, which is slow if one process runs many commands.
 _cached_command = cache(get_command)
 
 
@@ -86,7 +86,7 @@ def _error_message(error: Exception) -> str | None:
     from codemojex.store.errors import StoreError
 
     if isinstance(error, InvalidToken):
-        # The library's own text quotes the token.
+        # Do not show the library's own message, because it contains the token.
         return "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
     if isinstance(error, CommandError | EnvFileError | emq.EmqError | StoreError):
         return f"{error}{_setting_location_suffix(str(error))}"
@@ -138,7 +138,7 @@ def make_streams_usable() -> None:
         if isinstance(stream, io.TextIOWrapper) and stream.encoding.lower().replace("-", "") != "utf8":
             stream.reconfigure(encoding="utf-8", errors="replace")
     if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.errors == "strict":
-        sys.stdout.reconfigure(errors="backslashreplace")  # file names need not be UTF-8
+        sys.stdout.reconfigure(errors="backslashreplace")  # so that non-UTF-8 file names can be printed
 
 
 # The sections of `--help` and the order of their commands.
@@ -239,7 +239,7 @@ def _run(*, upgrade: bool = False, **roles: bool) -> None:
     settings = load_settings()
     from codemojex.process.run import Roles, run
 
-    upgrade = upgrade and settings.database_url is None  # other processes may share an external database
+    upgrade = upgrade and settings.database_url is None  # never auto-upgrade a database that may be shared
     runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade))
 
 
@@ -380,7 +380,7 @@ def console(
 
     async def serve() -> None:
         own_settings = await with_own_folder(settings)
-        await require_own_queues(own_settings)  # the console's buttons change jobs
+        await require_own_queues(own_settings)  # needed because the console can modify jobs
         await serve_console(own_settings, listen, as_json)
 
     runtime.run(serve)

@@ -230,7 +230,10 @@ def _with_lanes(work: Callable[..., Awaitable[T]]) -> T:
 
 
 async def _is_known(player: int) -> bool | None:
-    """Return whether the player exists, or None if the database is unavailable: pausing needs only the queue."""
+    """Return whether the player exists, or None if the database is unavailable.
+
+    A database error is not raised, because pausing a player needs only the queue server.
+    """
     from codemojex.play.people.players import is_known
     from codemojex.process.connections import open_database
     from codemojex.store.errors import StoreError

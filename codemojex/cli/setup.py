@@ -103,7 +103,8 @@ def _open_settings_file() -> EnvFile:
     if not path.parent.is_dir():
         raise BadSettings(f"Cannot write the settings file {path}: its folder does not exist.")
     file = (path.exists() and current_file()) or EnvFile(path, _FILE_HEADER)
-    file.check(NAMES)  # also overridden lines: a stray quote could make the rewrite lose settings
+    # Check every line, even overridden ones, because a stray quote could lose settings when the file is rewritten.
+    file.check(NAMES)
     return file
 
 
@@ -175,7 +176,10 @@ async def _make_separate_home_if_needed(settings: Settings) -> Path | None:
 
 
 def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None]) -> str | None:
-    """Create or upgrade the schema. Return the previous database's redacted URL if its data was not copied."""
+    """Create or upgrade the schema.
+
+    If this database has no players but a previously used database may have some, return that database's redacted URL.
+    """
     from codemojex.store import revision
     from codemojex.telemetry.logs import start_logs
 
@@ -186,14 +190,17 @@ def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None])
     is_new = revision.is_new(settings.store_url)
     progress(revision.upgrade(settings.store_url, settings.daily_tz))
     if previous := runtime.run(lambda: _find_previous_database_url(settings, saved)):
-        return redact_url(previous)  # retention stays off: it would delete the copied history
+        return redact_url(previous)  # leave retention off, or it would delete history that is copied later
     if is_new:
         _enable_retention(progress)
     return None
 
 
 async def _find_previous_database_url(settings: Settings, saved: Mapping[str, str]) -> str | None:
-    """If the database has no players, return the URL of the replaced or default database that may have some."""
+    """Return the URL of a previously used database that may have players, if the configured database has none.
+
+    The candidates are the DATABASE_URL that was saved in the settings file and the default SQLite file.
+    """
     from codemojex.process.connections import read_database_usage
     from codemojex.store.errors import MalformedDatabaseUrl, StoreError
 

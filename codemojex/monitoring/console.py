@@ -36,7 +36,7 @@ from emq.display import age, format_count
 from emq.ids import is_valid
 
 _MAX_CHART_GUESSES = 2_000
-"""The charts cover this many of the newest guesses, or `_MAX_CHART_SPAN_S` if that is shorter."""
+"""The charts cover at most this many of the newest guesses, and go back at most `_MAX_CHART_SPAN_S` seconds."""
 _MAX_CHART_SPAN_S = 1_800.0
 _MIN_CHART_SPAN_S = 120.0
 _CHART_BUCKETS = 60
@@ -64,7 +64,7 @@ class Snapshot:
 
     @classmethod
     def read(cls, tx: Connection) -> Snapshot:
-        """Read the snapshot."""
+        """Read the data for the Health page in the transaction ``tx``."""
         return cls(
             Health.read(tx),
             reports.latest_guesses(tx, _MAX_CHART_GUESSES),
@@ -449,7 +449,7 @@ def _process_section(found: ProcessReport) -> Html:
 
 
 def _scoring_batches_section(newest: Sequence[GuessTimes]) -> Html | None:
-    """Render the latest scoring transactions."""
+    """Render the latest batches of guesses. Guesses with the same scoring time were scored in one batch."""
     scored = sorted(
         ((guess.scored_at, guess.admitted_at) for guess in newest if guess.scored_at), reverse=True
     )

@@ -1,4 +1,4 @@
-"""The deployment-wide state behind the console's Health page and the metrics."""
+"""Read the deployment-wide state that the console's Health page and the metrics report."""
 
 from __future__ import annotations
 
@@ -27,5 +27,5 @@ class Health:
 
     @classmethod
     def read(cls, tx: Connection) -> Health:
-        """Read the current state."""
+        """Read the roles, the backlog, the maintenance status and the missing indexes from the database."""
         return cls(database_time(tx), read_roles(tx), backlog(tx), maintenance_at(tx), missing_indexes(tx))

@@ -1,4 +1,4 @@
-"""The top of the console's Health page: status banners and the table of processes."""
+"""Render the top of the console's Health page: status banners and the table of processes."""
 
 from __future__ import annotations
 

@@ -36,13 +36,13 @@ _Reports = Mapping[Role, tuple[ProcessState, str]]
 
 
 class HeartbeatWriter:
-    """Records the state of each role every `INTERVAL_S`, when it changes, and at shutdown.
+    """Writes each role's state to the database every `INTERVAL_S`, whenever the state changes, and at shutdown.
 
     It runs on the event loop, so a blocked loop stops the heartbeats too.
 
     Args:
         readiness: returns the current readiness of each role of this process.
-        secrets: values to remove from the stored reasons.
+        secrets: values to redact from the explanations that are stored with the heartbeats.
     """
 
     def __init__(

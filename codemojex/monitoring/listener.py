@@ -58,7 +58,9 @@ async def serve_ops_endpoints(
 
 
 class Listener:
-    """The endpoints. They respond from before the process connects to its servers until after it disconnects.
+    """Handles requests to /live, /ready and /metrics.
+
+    The endpoints are available before the process connects to its servers, and remain so until after it disconnects.
 
     Args:
         stopping: set when the process begins to shut down.
@@ -81,7 +83,7 @@ class Listener:
 
     @contextlib.asynccontextmanager
     async def watch(self, watched: Parts) -> AsyncIterator[None]:
-        """Report on these running parts for the duration of the block."""
+        """Include these components in /ready and /metrics for the duration of the block."""
         self._prober = Prober(watched)
         try:
             yield

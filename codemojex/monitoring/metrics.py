@@ -28,7 +28,8 @@ from emq.queue.metrics import Metric, MetricKind
 if TYPE_CHECKING:
     from codemojex.miniapp.server import MiniAppServer
 
-# Exported from the start, because Prometheus cannot see an increase in a series that has only just appeared.
+# These error counters are exported as 0 from startup, because Prometheus cannot see an increase in a series that has
+# only just appeared.
 _MINIAPP_ERRORS = (
     "auth_missing",
     "auth_invalid",
@@ -111,7 +112,7 @@ def _sweep_metrics(parts: Parts) -> Iterator[Metric]:
 
 def _free_disk_bytes(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]:
     for part, folder in folders.items():
-        with contextlib.suppress(OSError):  # the server that writes there reports the error
+        with contextlib.suppress(OSError):  # the server that uses the folder will report the error
             yield part, shutil.disk_usage(folder).free
 
 
@@ -158,7 +159,7 @@ def _tap_and_outage_metrics(bot: BotParts) -> Iterator[Metric]:
 
 
 def _miniapp_metrics(server: MiniAppServer) -> Iterator[Metric]:
-    """Yield the Mini App's metrics. Routes and reasons are fixed in the code, so clients cannot add series."""
+    """Yield the Mini App's metrics. Label values come from fixed sets, so clients cannot create new series."""
     stats = server.stats
     responses = {(route, str(status)): count for (route, status), count in stats.responses.items()}
     yield _labelled_metric("codemojex_miniapp_responses", responses)

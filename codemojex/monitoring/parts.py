@@ -33,7 +33,7 @@ class BotParts:
     """The components of a process that runs the bot.
 
     Attributes:
-        entry: receives updates.
+        entry: the poller or webhook that receives updates from Telegram.
         record: tracks the bot's status at Telegram.
     """
 
@@ -58,7 +58,7 @@ class OutboundParts:
 
 @dataclass(slots=True)
 class Parts:
-    """All components of a process.
+    """References to all components of a running process, for readiness checks and metrics.
 
     Attributes:
         guess_lanes: the guess queues.

@@ -48,7 +48,10 @@ class Probe(Generic[T]):
         self._task: asyncio.Task[None] | None = None
 
     async def refresh(self) -> None:
-        """Update ``result`` and ``error`` unless they are fresh. A check that takes two seconds counts as failed."""
+        """Update ``result`` and ``error`` unless the last check began less than `CACHE_S` ago.
+
+        A check that takes longer than `TIMEOUT_S` counts as failed.
+        """
         if self._task is None:
             if time.monotonic() - self._started_at < CACHE_S:
                 return

@@ -18,9 +18,11 @@ if TYPE_CHECKING:
     from codemojex.bot.webhook import Webhook
 
 
-# An idle long poll returns after 25 s, and a hung one times out after 35 s.
+# How long Telegram may go without responding before the process is reported as not ready. This must exceed one long
+# poll: an idle poll returns after 25 s, and a hung one times out after 35 s.
 SILENCE_TIMEOUT_S = 60.0
-# A claim returns within two seconds, unless all jobs in flight are waiting for the database.
+# The longest time without a claim that is normal for a worker. A claim returns within two seconds, unless all jobs in
+# flight are waiting for the database.
 MAX_CLAIM_GAP_S = 15.0
 
 STANDBY_REASON = "another process is polling with this token; this one takes over when it stops"
@@ -31,7 +33,7 @@ class PartState:
     """The readiness of one part of a process.
 
     Attributes:
-        ready: whether it is working.
+        ready: whether the part is working.
         state: a stable label, like ``polling`` or ``standing by``.
         reason: an explanation, or empty.
         good_at: the monotonic time of its last success, if any.
@@ -115,7 +117,11 @@ def notifier_readiness(outage_s: float) -> PartState:
 
 
 def miniapp_readiness(streams: int, capacity: int) -> PartState:
-    """Return the Mini App's readiness. It stays ready at its stream limit, so that webhooks still reach the process."""
+    """Return the Mini App's readiness.
+
+    It is reported as ready even at its limit of event streams, so that a load balancer keeps sending webhook requests
+    to this process.
+    """
     if streams >= capacity:
         reason = f"{streams:,} event streams are open, which is the limit; new ones are refused"
         return PartState("miniapp", True, "full", reason)

@@ -1,4 +1,4 @@
-"""An operator's broadcast that runs during a load test."""
+"""Send an operator's broadcast during a load test, and count the copies that are delivered."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _BATCH_SIZE = 100
 
 
 class Broadcast:
-    """A broadcast to the players and to an idle audience.
+    """Starts and stops a broadcast to the players and to extra simulated users who do not play.
 
     Attributes:
         delivered: how many copies have arrived so far.

@@ -1,4 +1,4 @@
-"""The guesses that a load test has sent, and their latencies as the players saw them."""
+"""Track the guesses that a load test has sent, and their latencies as the players saw them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from codemojex.swarm.setup import BotMessage, GameButtons
 
 
 class GameKind(StrEnum):
-    """Where a game is played."""
+    """The kind of game that a simulated player is in."""
 
     PRIVATE = "private"
     GROUP = "group"
@@ -45,7 +45,7 @@ class Guess:
 
 
 class Crowd(ABC):
-    """All players of a load test.
+    """The base class for a load test's simulated players. It records their guesses and latencies.
 
     Attributes:
         guesses: every guess sent.

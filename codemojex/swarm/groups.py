@@ -20,7 +20,10 @@ _VISIBILITY_WINDOW_S = 30.0  # a result that appears later than this does not co
 
 @dataclass(slots=True)
 class _TypedGuess:
-    """A typed guess, and the fewest messages between it and a message that showed its result."""
+    """A guess that was typed in a group.
+
+    ``distance`` is the number of messages between the guess and the nearest bot message that showed its result.
+    """
 
     message_id: int
     symbols: str
@@ -30,7 +33,7 @@ class _TypedGuess:
 
 @dataclass(slots=True)
 class _Timeline:
-    """One group's messages.
+    """The order of the messages in one group, and the times of the bot's activity there.
 
     Attributes:
         positions: each message's index in the chat, by message id. Deleted messages keep their index.

@@ -56,7 +56,7 @@ class GuessTimes:
 
 
 class Monitor:
-    """Read-only access to the database and the queue."""
+    """Reads guess counts, timestamps and CPU usage from a load test's database and queue."""
 
     def __init__(self, store: Store, queue: emq.Connector, settings: Settings) -> None:
         self._store = store
@@ -85,7 +85,7 @@ class Monitor:
         (admitted, scored, delivered), since = await self._store.read(read_counts, long=True)
         self._cpu_s_by_backend |= await cpu_s_by_backend(
             self._store
-        )  # sample now: a backend exits with its client
+        )  # sample now, because a PostgreSQL backend's CPU time is lost when its client disconnects
         age = None if since is None else (datetime.now(UTC) - since).total_seconds()
         return GuessCounts(admitted, scored, delivered, await self._queue_depth(), age)
 

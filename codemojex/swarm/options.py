@@ -17,8 +17,9 @@ MAX_NUMBER = 10**9
 MAX_PLAYERS = 1_000_000
 MAX_PROCESSES = 1_000
 
-_PLAYERS_PER_RATE = 1.5  # players per guess per second, because each waits for a reply before guessing again
-_APP_PLAYERS_PER_RATE = 6.0  # in the Mini App, the seconds between a player's guesses
+# The players needed for each guess per second, given that a player waits for a reply before guessing again.
+_PLAYERS_PER_RATE = 1.5
+_APP_PLAYERS_PER_RATE = 6.0  # the same ratio for the Mini App, where a player guesses about every six seconds
 _OWN_SYSTEM_OPTIONS = {
     "renew_s": "--renew",
     "latency_ms": "--latency-ms",
@@ -71,8 +72,8 @@ class SwarmOptions:
         players: the number of players; 0 derives it from the rate.
         members: players per group.
         limits: enforce the players' and Telegram's rate limits.
-        workers: scoring workers; with 0, the bot scores.
-        notifiers: notifier processes; with 0, the bot sends its messages.
+        workers: scoring workers; with 0, the bot process scores the guesses itself.
+        notifiers: notifier processes; with 0, the bot process sends the messages itself.
         shards: the number of guess queues (GUESS_SHARDS).
         renew_s: the interval at which a process is replaced; 0 means never.
         older: the interpreter of an older installation, whose processes run until they are replaced.

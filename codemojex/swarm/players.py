@@ -52,7 +52,7 @@ class ChatPlayer:
 
 @dataclass(slots=True, eq=False)
 class GameChat:
-    """A chat with a game, or about to have one.
+    """The state of a chat in which a game is running or is about to start.
 
     Attributes:
         owner_id: the player who starts games; in a group, an admin.
@@ -88,7 +88,7 @@ class GameChat:
         return self.cards[-1][1]
 
     def card_at(self, moment: float) -> Message:
-        """Return the card that was current at that moment, or else the oldest one known."""
+        """Return the message that had the game's buttons at ``moment``, or else the oldest such message known."""
         return next((card for at, card in reversed(self.cards) if at <= moment), self.cards[0][1])
 
     def receive(self, bot_message: BotMessage, now: float) -> list[Guess]:
@@ -130,7 +130,7 @@ _GAME_REQUEST_RETRY_S = 15.0
 
 
 class Players(Crowd):
-    """The players who guess in chats."""
+    """Creates the simulated players and their chats, sends their guesses, and matches the bot's replies to them."""
 
     def __init__(self, setup: Setup, options: SwarmOptions) -> None:
         super().__init__()
@@ -292,7 +292,7 @@ class Players(Crowd):
         await self._setup.say(chat.owner_id, chat.chat_id, text)
 
     def _pick_free_player(self) -> ChatPlayer | None:
-        """Pick a game kind by weight, then a random free player of that kind. If it has none, use another kind."""
+        """Pick a game kind by weight, then a random free player in that kind of game, or else in any other kind."""
         shares = self._options.shares
         weights = [shares.private, shares.group, shares.daily]
         [kind] = self._rng.choices(list(GameKind), weights)

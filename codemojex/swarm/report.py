@@ -31,7 +31,7 @@ class Latency:
 
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """One sample during a run.
+    """A sample of a load test's progress, shown as one row of the live table.
 
     Attributes:
         second: the time since the first guess.
@@ -71,7 +71,7 @@ class DatabaseCounts:
 
 @dataclass(frozen=True, slots=True)
 class Calls:
-    """Requests that count against Telegram's rate limits: messages, edits and pins.
+    """Counts of the requests that are subject to Telegram's rate limits: messages, edits and pins.
 
     Attributes:
         refused, refused_share: the number and fraction of requests that were refused with 429.
@@ -91,7 +91,7 @@ class Calls:
 
 @dataclass(frozen=True, slots=True)
 class Traffic:
-    """The bot's requests while guesses were being sent.
+    """Statistics on the bot's requests to Telegram while guesses were being sent.
 
     Attributes:
         settled: the counts excluding the warm-up; None if the run ended during the warm-up.
@@ -215,7 +215,7 @@ class MemorySample:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """The result of a run.
+    """The final result of a load test: guess counts, latencies, resource usage and the audit.
 
     Attributes:
         seconds: how long guesses were sent.

@@ -18,10 +18,10 @@ from codemojex.swarm.system import System
 from codemojex.swarm.traffic import TrafficMeter
 
 TICK_S = 0.01
-"""The longest pause while guesses are being sent."""
+"""The longest time that the loop that sends guesses sleeps between iterations."""
 
 _SAMPLE_INTERVAL_S = 1.0
-_SAMPLE_PAUSE_FACTOR = 50  # sampling takes at most a fiftieth of the time
+_SAMPLE_PAUSE_FACTOR = 50  # pause 50 times as long as a sample took, so that sampling adds little load
 _MEMORY_INTERVAL_S = 5.0
 _MIN_SLEEP_S = 0.001  # uvloop rounds a shorter sleep down to zero
 
@@ -149,7 +149,10 @@ class Run(ABC, Generic[C]):
         progress: Callable[[], int],
         each: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
-        """Wait until ``done``, or until ``progress`` has not changed for ``seconds``. ``each`` runs between checks."""
+        """Wait until ``done()`` is true, or until the value of ``progress()`` has not changed for ``seconds``.
+
+        If ``each`` is given, it is called between checks.
+        """
         last, since = progress(), time.monotonic()
         while not done():
             self._raise_if_failed()
@@ -167,7 +170,7 @@ class Run(ABC, Generic[C]):
         async def done() -> bool:
             if self._options.python is None:
                 return await monitor.is_idle()
-            counts = await monitor.counts()  # the full check needs this version's schema
+            counts = await monitor.counts()  # `is_idle` would fail on another version's schema
             return counts.delivered >= counts.admitted
 
         until = time.monotonic() + self._options.patience_s

@@ -105,7 +105,7 @@ class InProcessSetup:
         async for event in self.telegram.events():
             if event.by is None and event.kind in _MESSAGE_EVENT_KINDS and event.message is not None:
                 if (view := self._people.get(event.chat_id) or self._groups.get(event.chat_id)) is not None:
-                    view.inbox.clear()  # nothing reads it, and it would keep every message of a long test
+                    view.inbox.clear()  # the inbox is never read, and would grow throughout a long test
                 yield read_bot_message(
                     event.chat_id, event.message.raw, deleted=event.kind is EventKind.DELETED
                 )

@@ -36,7 +36,7 @@ _STOP_TIMEOUT_S = 10.0
 _GROUP_HISTORY_SIZE, _PRIVATE_HISTORY_SIZE = (
     5_000,
     20,
-)  # messages per chat; enough to still include a game's card
+)  # the messages kept per chat; enough that the message with a game's buttons is not discarded
 _INHERITED_VARIABLES = ("PATH", "HOME", "LANG", "LC_ALL", "TMPDIR", "EMQ_SERVER")
 _IMPORT_VARIABLES = ("PYTHONPATH", "VIRTUAL_ENV")
 _MINIAPP_URL = "https://miniapp.invalid/"  # appears only in buttons; players connect to the listener
@@ -126,12 +126,12 @@ class System:
             await asyncio.sleep(every_s)
             await self._replace(self.members[0])
             self.outdated -= 1
-        await asyncio.to_thread(self.migrate)  # drops what only the older version needed
+        await asyncio.to_thread(self.migrate)  # migrate again to drop what only the older version needed
 
     async def _replace(self, old: Member) -> None:
         """Start a replacement, and stop the old process once the new one is ready."""
         self.members.append(new := old.spawn_replacement())
-        # Polled, like a readiness probe.
+        # Poll until the new process reports that it has started, as a readiness probe would.
         await self.until(new.runs, f"the new {new.role} did not start in time")
         self.members.remove(old)
         self.renewed += 1
@@ -245,7 +245,10 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
 
 
 def _python(options: SwarmOptions) -> str:
-    """Return the interpreter to start with. Symlinks are not resolved, because that would bypass its virtualenv."""
+    """Return the Python interpreter that runs the first processes.
+
+    Symlinks are not resolved, because that would bypass the interpreter's virtual environment.
+    """
     other = options.older or options.python
     return str(Path(other).absolute()) if other else sys.executable
 
@@ -264,7 +267,7 @@ def _telegram_options(options: SwarmOptions) -> Options:
 
 
 def _roles_per_process(options: SwarmOptions) -> list[tuple[str, ...]]:
-    """Return the roles of each process, in the order of replacement. The polling bot is last."""
+    """Return the roles of each process, in the order of replacement. The bot process comes last."""
     bot = ["bot"]
     if not options.notifiers:
         bot.append("notifier")

@@ -14,7 +14,7 @@ Responses = Counter[tuple[str, int]]
 
 
 class TrafficMeter:
-    """Measures from its creation until `stop`, and separately from `settle` on."""
+    """Counts the bot's requests over two periods: from the meter's creation to `stop`, and from `settle` to `stop`."""
 
     def __init__(self, telegram: LocalTelegram, now: float) -> None:
         self._telegram = telegram

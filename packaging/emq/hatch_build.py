@@ -1,4 +1,7 @@
-"""Adds emq's files to a build. They are two folders up in the repository, and beside this file in an sdist."""
+"""A hatchling build hook that adds emq's files to a wheel or a source distribution.
+
+In the repository, those files are two folders above this one. In a source distribution, they are beside this file.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""ArdiQ: `enqueue_many` (implemented in Rust), and a worker that runs hundreds of tasks concurrently."""
+"""Benchmark driver for ArdiQ. It uses `enqueue_many` (written in Rust) and runs hundreds of tasks concurrently."""
 
 from __future__ import annotations
 

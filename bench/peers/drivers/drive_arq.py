@@ -1,4 +1,4 @@
-"""arq: it has no bulk call, so jobs are enqueued with 100 concurrent calls."""
+"""Benchmark driver for arq. The library has no bulk enqueue, so jobs are enqueued with 100 concurrent calls."""
 
 from __future__ import annotations
 
@@ -50,7 +50,8 @@ async def drain(jobs: int) -> float:
     )
     running = asyncio.create_task(worker.async_run())
     took = await handled.wait_async()
-    # Closing cancels the tasks that are still recording their results, which would end this process too.
+    # Wait for the tasks that are still recording their results. Closing the worker would cancel them, and that
+    # cancellation would end this process.
     await asyncio.gather(*worker.tasks.values(), return_exceptions=True)
     running.cancel()
     await asyncio.gather(running, return_exceptions=True)

@@ -1,5 +1,5 @@
 "use strict";
-// bee-queue: `saveAll`, and a worker with a concurrency of 100.
+// Benchmark driver for bee-queue. It enqueues with `saveAll` and runs a worker with a concurrency of 100.
 
 const Queue = require("bee-queue");
 const { PAYLOAD, URL, counting, serve, timed } = require("./protocol.cjs");

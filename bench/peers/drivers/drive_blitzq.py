@@ -1,4 +1,4 @@
-"""BlitzQ in its reliable mode: `enqueue_many`, and a worker that runs hundreds of tasks concurrently."""
+"""Benchmark driver for BlitzQ in its reliable mode. It uses `enqueue_many` and runs hundreds of tasks concurrently."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 "use strict";
-// BullMQ: `addBulk` for jobs and flows, and a worker with a concurrency of 100.
+// Benchmark driver for BullMQ. It enqueues jobs and flows with `addBulk` and runs a worker with a concurrency of 100.
 
 const { FlowProducer, Queue, Worker } = require("bullmq");
 const Redis = require("ioredis");

@@ -1,4 +1,4 @@
-"""BullMQ for Python: `addBulk`, and a worker with a concurrency of 100."""
+"""Benchmark driver for BullMQ for Python. It enqueues with `addBulk` and runs a worker with a concurrency of 100."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Celery: it has no bulk call, so tasks are sent one by one. It uses a thread pool and stores no results."""
+"""Benchmark driver for Celery.
+
+Celery has no bulk enqueue, so tasks are sent one by one. The worker uses a thread pool and stores no results.
+"""
 
 from __future__ import annotations
 

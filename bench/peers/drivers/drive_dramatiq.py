@@ -1,4 +1,7 @@
-"""dramatiq: it has no bulk call, so messages are enqueued one by one. Retries are its only middleware."""
+"""Benchmark driver for dramatiq.
+
+The library has no bulk enqueue, so messages are enqueued one by one. Only the retry middleware is enabled.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""emq through its public interface, with default options."""
+"""Benchmark driver for emq. It uses the public API with default options."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""huey: tasks are enqueued one by one, because it has no bulk call; results are not kept."""
+"""Benchmark driver for huey. It has no bulk enqueue, so tasks are enqueued one by one. Results are not stored."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""pydocket: `add_many`, and a worker with a concurrency of 100."""
+"""Benchmark driver for pydocket. It enqueues with `add_many` and runs a worker with a concurrency of 100."""
 
 from __future__ import annotations
 

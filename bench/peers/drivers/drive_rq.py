@@ -1,4 +1,4 @@
-"""rq: `enqueue_many`, and the worker that does not fork."""
+"""Benchmark driver for rq. It enqueues with `enqueue_many` and uses rq's non-forking worker."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from redis import Redis
 from rq import Queue, SimpleWorker
 
 BATCH_SIZE = 1_000
-# The worker imports the handler by name. A second import of this file would have a separate counter.
+# The worker imports the handler by name. The handler is in `protocol`, because importing this script a second time
+# would create a separate job counter.
 NOOP = "protocol.handled.one"
 
 

@@ -1,4 +1,4 @@
-"""saq: it has no bulk call, so jobs are enqueued with 100 concurrent calls."""
+"""Benchmark driver for saq. The library has no bulk enqueue, so jobs are enqueued with 100 concurrent calls."""
 
 from __future__ import annotations
 
@@ -42,7 +42,8 @@ async def enqueue(jobs: int) -> float:
 
 async def drain(jobs: int) -> float:
     queue = _queue()
-    # A worker's first sweep mistakes starting jobs for lost ones. Sweep now, and hold the lock for the whole run.
+    # A worker's first sweep mistakes starting jobs for lost ones. Sweep now and hold the sweep lock, so that the worker
+    # does not sweep during the run.
     await queue.sweep(lock=600)
     await _fill(queue, jobs)
     handled.expect(jobs)

@@ -1,4 +1,4 @@
-"""streaq: `enqueue_many`, and a worker with a concurrency of 100."""
+"""Benchmark driver for streaq. It enqueues with `enqueue_many` and runs a worker with a concurrency of 100."""
 
 from __future__ import annotations
 

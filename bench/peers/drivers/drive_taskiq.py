@@ -1,4 +1,7 @@
-"""taskiq on Redis streams with acknowledgements. It has no bulk call, so 100 `kiq` calls run concurrently."""
+"""Benchmark driver for taskiq, using Redis streams with acknowledgements.
+
+The library has no bulk enqueue, so 100 `kiq` calls run concurrently.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 "use strict";
-// Shared by the JavaScript drivers. See protocol.py.
+// The JSON lines protocol and timing helpers shared by the JavaScript drivers. protocol.py is the Python equivalent.
 
 const readline = require("node:readline");
 

@@ -1,7 +1,7 @@
 """Shared by the Python drivers: the JSON lines protocol and a counter of handled jobs.
 
 A driver is a module with one function per operation, which takes a number of jobs and returns seconds.
-It runs in its library's environment.
+Each driver runs in the virtual environment in which its library is installed.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class JobCounter:
         self.expect(0)
 
     def expect(self, jobs: int) -> None:
-        """Reset the count."""
+        """Reset the count, and set the number of jobs to wait for."""
         self._jobs, self._done, self._began, self._ended = jobs, 0, 0.0, 0.0
         self._lock = threading.Lock()
         self._all_handled = threading.Event()
@@ -62,7 +62,7 @@ class JobCounter:
 
     async def wait_async(self) -> float:
         """Wait for the last job without blocking the loop, and return `seconds`."""
-        while not self.all:  # noqa: ASYNC110  # handlers may run in threads
+        while not self.all:  # noqa: ASYNC110  # poll, because handlers may run in other threads
             await asyncio.sleep(0.002)
         return self.seconds
 
@@ -109,7 +109,7 @@ async def _reply(operations_by_name: dict[str, Operation], operation: str, jobs:
 
 
 def _runner(use_uvloop: bool) -> Callable[..., object]:
-    """Return uvloop's runner if it is installed."""
+    """Return `uvloop.run` if uvloop is requested and installed, or else `asyncio.run`."""
     if use_uvloop:
         try:
             import uvloop

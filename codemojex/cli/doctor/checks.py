@@ -45,7 +45,7 @@ _WEBHOOK_PORTS = {443, 80, 88, 8443}  # the webhook ports that the Bot API suppo
 
 
 async def run_checks(settings: Settings) -> list[Finding]:
-    """Run every check that does not need the game to be running. One failure does not hide the others."""
+    """Run every check that does not need the game to be running. A failure does not stop the other checks."""
     findings: list[Finding] = []
     checks: list[Callable[[Settings], Awaitable[list[Finding]]]] = [
         check_support,

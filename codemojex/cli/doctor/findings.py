@@ -16,7 +16,10 @@ class Level(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """What was checked, the result, and the fix if one is needed. The field names are keys of `--json`."""
+    """The result of one check: what was checked, what was found, and the fix if one is needed.
+
+    The field names are also the keys in the output of `--json`.
+    """
 
     what: str
     level: Level

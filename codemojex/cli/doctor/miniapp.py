@@ -28,7 +28,11 @@ _PROBE_LIFETIME = timedelta(minutes=15)
 
 
 def main_app_findings(settings: Settings, registered: bool | None) -> list[Finding]:
-    """Compare MINIAPP_URL with getMe's ``has_main_web_app``. Telegram does not reveal the registered URL."""
+    """Check that a main Mini App is registered with Telegram if and only if MINIAPP_URL is set.
+
+    ``registered`` is getMe's ``has_main_web_app``. Telegram does not reveal the registered URL, so the URLs themselves
+    cannot be compared.
+    """
     what = "main mini app"
     if settings.miniapp_url is None:
         detail = "enabled at Telegram, but MINIAPP_URL is not set"
@@ -157,7 +161,10 @@ def _refusal_finding(status: int, reason: str) -> Finding:
 
 
 def _probe_init_data(token: str) -> str:
-    """Return launch data that is harmless if leaked: its user is the bot itself, and it is about to expire."""
+    """Return signed Mini App launch data for the check.
+
+    The data is harmless if leaked: its user is the bot itself, and it expires in a few minutes.
+    """
     from codemojex.local.telegram.init_data import sign
     from codemojex.miniapp.auth import LIFETIME
     from emq.digits import read_number

@@ -20,7 +20,7 @@ _MIN_GUESSES = 1_000
 
 
 def storage_findings(tx: Connection, settings: Settings, now: datetime) -> list[Finding]:
-    """Report the database's size, its recent growth, and what retention deletes."""
+    """Report the database's size, its recent growth, and which old data is deleted automatically."""
     counts = select(func.count(), func.count().filter(guesses.c.admitted_at > now - _GROWTH_WINDOW))
     return [size_finding(deployment.size(tx), *tx.execute(counts).one()), _retention_finding(settings)]
 

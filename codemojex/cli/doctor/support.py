@@ -27,7 +27,7 @@ async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding
         return Finding("queue", Level.OK, f"{prefix}reachable; version not checked because INFO was refused")
     text = info.decode() if isinstance(info, bytes) else str(info)
     fields = dict(line.split(":", 1) for line in text.splitlines() if ":" in line)
-    # Valkey also reports a redis_version, which stays at 7.2.4.
+    # Valkey also reports a redis_version, which is always 7.2.4, so look for valkey_version first.
     product = "Valkey" if "valkey_version" in fields else "Redis"
     return _version_finding(
         "queue", product, fields.get(f"{product.lower()}_version", "(version unknown)"), prefix

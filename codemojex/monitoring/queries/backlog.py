@@ -47,7 +47,8 @@ class Backlog:
 
 def backlog(tx: Connection) -> Backlog:
     """Return the current backlog."""
-    # Find the oldest by timestamp. For min(id), the planner might scan the whole history.
+    # Find the oldest row by its timestamp rather than by min(id), for which the query planner might scan the whole
+    # table.
     unscored = select(func.count(), func.min(guesses.c.admitted_at)).where(
         is_waiting(), guesses.c.scored_at.is_(None)
     )

@@ -73,13 +73,14 @@ def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
         if banned_at := marked_at or row.banned_at:
             found.append(Ban(row.id, _full_name(row), row.username, banned_at))
             ban_times.add(row.banned_at)
-    # A hash made with an earlier bot token matches no id. Skip it if a player listed above has the same ban time.
+    # List the remaining hashes without a player. A hash made with an earlier bot token matches no id, so its player may
+    # already be listed above; skip the hash if a listed player has the same ban time.
     found += [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
     return heapq.nlargest(limit, found, key=lambda ban: ban.banned_at)
 
 
 def _all_players(tx: Connection) -> Iterator[AnyRow]:
-    after = 0  # forgotten players have negative ids
+    after = 0  # starting above 0 skips forgotten players, whose ids are negative
     while page := tx.execute(_PLAYERS.where(players.c.id > after).order_by(players.c.id).limit(_PAGE)).all():
         yield from page
         after = page[-1].id

@@ -101,7 +101,7 @@ class Step:
 
     @property
     def label(self) -> str:
-        """The step's name for display. The values of ``what`` must not change, because `trace --json` prints it."""
+        """The step's name for display. The values of ``what`` must not change, because `trace --json` prints them."""
         return "delivered" if self.what == "told" else self.what
 
 
@@ -207,7 +207,8 @@ def player_guesses(tx: Connection, player_id: int, limit: int) -> list[GuessProg
             "queued": row.enqueued_at,
         }
         status = next((stage for stage, at in stages.items() if at), "admitted")
-        # If a guess is scored before its enqueue time is recorded, scoring sets enqueued_at to scored_at.
+        # If a guess is scored before its enqueue time is recorded, scoring sets enqueued_at to scored_at. The real
+        # enqueue time is then unknown, so report None.
         times = None if row.enqueued_at == row.scored_at else row.enqueued_at, row.scored_at, row.told_at
         delays = (at and (at - row.admitted_at) // timedelta(milliseconds=1) for at in times)
         found.append(GuessProgress(row.id, row.game_id, row.admitted_at, status, *delays))

@@ -1,4 +1,4 @@
-"""The arrival schedule of an open-loop load test, in which due times do not depend on how fast the bot answers."""
+"""Generate the times at which guesses are sent. The load is open-loop: the times do not depend on the bot's speed."""
 
 from __future__ import annotations
 

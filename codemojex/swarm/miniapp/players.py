@@ -182,7 +182,7 @@ class AppPlayers(Crowd):
             player.ready.set()
 
     async def _play(self, player: _Player) -> None:
-        """Play one game from the start to the end screen, on a new event stream."""
+        """Open a new event stream and play one game, up to and including its end screen."""
         began = time.time()
         board = await self._start_game(player)
         if board.kind is GameKind.DAILY:
@@ -214,7 +214,7 @@ class AppPlayers(Crowd):
         return _Board(game["id"], kind, Solver(game["keys"], game["places"], self._rng))
 
     async def _process_snapshot(self, player: _Player, board: _Board, game: Json) -> bool:
-        """Process a snapshot, and return whether the game has ended."""
+        """Process a game state received from the event stream, and return whether the game has ended."""
         last = game["guesses"][-1] if game["guesses"] else None
         if last is not None and not last["pending"] and tuple(last["symbols"]) == board.symbols:
             self._record_result(board, last)
@@ -259,7 +259,10 @@ class AppPlayers(Crowd):
         await asyncio.sleep(self._end_screen_s)
 
     async def _request_review(self, player: _Player, game_id: int) -> None:
-        """Request the review without polling, because the player starts the next game before a poll would be due."""
+        """Request the coach's review of a game once.
+
+        If the review is not ready, do not poll for it: the player starts the next game before a poll would be due.
+        """
         began = time.time()
         with self._count_failures():
             response = await player.client.call("POST", f"api/games/{game_id}/review")

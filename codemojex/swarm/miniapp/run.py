@@ -1,4 +1,4 @@
-"""One load test of the Mini App."""
+"""Run a load test in which the players guess through the Mini App's API."""
 
 from __future__ import annotations
 
@@ -25,7 +25,10 @@ from codemojex.swarm.traffic import limited_calls
 
 
 class AppRun(Run[AppPlayers]):
-    """Offers guesses on a fixed schedule. A guess's latency counts from when it was due, so it includes queueing."""
+    """A Mini App load test that sends guesses on a fixed schedule.
+
+    A guess's latency is measured from its scheduled time, so it includes any wait for a free player.
+    """
 
     _system: System
 

@@ -18,9 +18,10 @@ Marks = tuple[int, int]
 
 
 class _Position:
-    """The codes consistent with the results so far. All players share one tree of these, so a guess is just a lookup.
+    """A node of the solver's decision tree, holding the codes that are consistent with the results so far.
 
-    A code is a string with one letter for each index into a game's keys.
+    All players share one tree, so choosing a guess is just a lookup. A code is a string of letters, in which "a" stands
+    for the game's first key, "b" for the second, and so on.
     """
 
     def __init__(self, codes: list[str]) -> None:
