@@ -48,7 +48,7 @@ def main(folder: Path) -> None:
     modules = sorted({module for module, _ in EXTRA_NAMES} - set(WHOLE_MODULES))
     for module in map(import_module, modules):
         vars(module)["__all__"] = [
-            name for name in vars(module) if name in names and _defined_in(module, name)
+            name for name in vars(module) if name in names and _is_defined_in(module, name)
         ]
     pdoc.render.configure(docformat="google", show_source=False, footer_text=f"emq {emq.__version__}")
     pdoc.pdoc("emq", r"!emq\.", *modules, *WHOLE_MODULES, output_directory=folder)
@@ -64,7 +64,7 @@ def _resolve_types() -> None:
             del vars(method)["__wrapped__"]  # the wrapped method is async, but this one is not
 
 
-def _defined_in(module: ModuleType, name: str) -> bool:
+def _is_defined_in(module: ModuleType, name: str) -> bool:
     """Return whether a module defines a name, rather than importing it."""
     definition = rf"^(class |def |async def )?{name}\b"
     return re.search(definition, inspect.getsource(module), re.MULTILINE) is not None

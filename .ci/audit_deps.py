@@ -37,7 +37,7 @@ class NoAnswer(Exception):
 
 def main(files: Iterable[str]) -> int:
     """Return 1 if a pinned version is known to be vulnerable, else 0."""
-    pins = sorted({pin for file in files for pin in pins_of(Path(file).read_text())})
+    pins = sorted({pin for file in files for pin in parse_pins(Path(file).read_text())})
     try:
         lookup = make_lookup(registry())
         lookup(*pins[0])
@@ -49,7 +49,11 @@ def main(files: Iterable[str]) -> int:
     unanswered = [
         f"{name} {version}" for (name, version), answer in zip(pins, answers, strict=True) if answer is None
     ]
-    bad = [line for pin, answer in zip(pins, answers, strict=True) for line in _lines(pin, answer or [])]
+    bad = [
+        line
+        for pin, answer in zip(pins, answers, strict=True)
+        for line in _format_vulnerabilities(pin, answer or [])
+    ]
     for line in bad:
         print(line)
     if unanswered:
@@ -60,7 +64,7 @@ def main(files: Iterable[str]) -> int:
     return 1 if bad else 0
 
 
-def pins_of(text: str) -> list[Pin]:
+def parse_pins(text: str) -> list[Pin]:
     """Return the names and versions in a requirements file."""
     found = (_PIN.match(line.strip()) for line in text.splitlines())
     return [(pin["name"], pin["version"]) for pin in found if pin]
@@ -72,7 +76,7 @@ def registry() -> str:
     Raises:
         NoAnswer: pip's index is not an HTTP or HTTPS URL.
     """
-    url = os.environ.get("PIP_INDEX_URL") or _configured() or _default()
+    url = os.environ.get("PIP_INDEX_URL") or _configured_index_url() or _default_index_url()
     if urlsplit(url).scheme not in ("http", "https") or not urlsplit(url).hostname:
         raise NoAnswer("pip installs from a folder here")
     return url
@@ -116,19 +120,19 @@ def _try_lookup(lookup: Any, pin: Pin) -> list[dict[str, Any]] | None:
         return None
 
 
-def _lines(pin: Pin, known: Iterable[dict[str, Any]]) -> Iterator[str]:
+def _format_vulnerabilities(pin: Pin, known: Iterable[dict[str, Any]]) -> Iterator[str]:
     for each in known:
         if not each.get("withdrawn"):
             fixed = ", ".join(map(str, each.get("fixed_in") or [])) or "no version yet"
             yield f"VULNERABLE {pin[0]} {pin[1]}: {each.get('id', 'without a name')}, fixed in {fixed}"
 
 
-def _configured() -> str:
+def _configured_index_url() -> str:
     command = [sys.executable, "-m", "pip", "config", "get", "global.index-url"]
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout.strip()
 
 
-def _default() -> str:
+def _default_index_url() -> str:
     try:
         from pip._internal.models.index import PyPI
     except ImportError:

@@ -29,13 +29,13 @@ def main() -> int:
     if npx is None or "pyright" not in _run(npx, "--version", folder=ROOT).stdout:
         print("pyright checked nothing: it needs Node.js and the npm registry")
         return 0
-    user = _report(npx, "tests/typing", folder=ROOT)
+    user = _run_pyright_json(npx, "tests/typing", folder=ROOT)
     errors = user["generalDiagnostics"]
     for error in errors:
         print(f"{error['file']}:{error['range']['start']['line'] + 1}: {error['message']}")
     # pyright treats its working directory as the project, and verifies only packages outside it.
     with tempfile.TemporaryDirectory() as elsewhere:
-        types = _report(npx, "--verifytypes", "emq", "--ignoreexternal", folder=Path(elsewhere))
+        types = _run_pyright_json(npx, "--verifytypes", "emq", "--ignoreexternal", folder=Path(elsewhere))
     known = types["typeCompleteness"]["completenessScore"]
     if known < MIN_COMPLETENESS:
         for symbol in types["typeCompleteness"]["symbols"]:
@@ -46,7 +46,7 @@ def main() -> int:
     return int(bool(errors) or not user["summary"]["filesAnalyzed"] or known < MIN_COMPLETENESS)
 
 
-def _report(npx: str, *arguments: str, folder: Path) -> dict[str, Any]:
+def _run_pyright_json(npx: str, *arguments: str, folder: Path) -> dict[str, Any]:
     done = _run(npx, "--pythonpath", sys.executable, "--outputjson", *arguments, folder=folder)
     report: dict[str, Any] = json.loads(done.stdout)
     return report

@@ -40,7 +40,7 @@ def main() -> int:
         print(f"{name} took {took_s} s", flush=True)
     saved = records.load(results)
     page.write(folder, saved)
-    print(f"Wrote {folder / 'README.md'}. {page.provenance(saved)}")
+    print(f"Wrote {folder / 'README.md'}. {page.describe_provenance(saved)}")
     return int(failed)
 
 

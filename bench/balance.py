@@ -21,7 +21,7 @@ from codemojex.game.candidates import (
     Total,
     all_codes,
     build_table,
-    matching,
+    filter_by_answer,
 )
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import MODES, Mode
@@ -86,7 +86,7 @@ class CodePool:
         """Return a random code that is consistent with these answers. It may be the secret."""
         candidates = self.table.all_codes
         for guess, answer in history:
-            candidates = matching(self.table, candidates, guess, answer)
+            candidates = filter_by_answer(self.table, candidates, guess, answer)
         if self.codes_per_sample > 1:
             count = candidates.bit_count()
             if count < self.MIN_MATCHES:
@@ -159,7 +159,7 @@ SAMPLE_SIZE = 1_000
 _GAMES_BY_KEYBOARD_SIZE = {6: 4_000, 8: 2_000, 12: 300, 18: 150}
 _TITLES = {Mode.PEGS: "Marks", Mode.CLASSIC: "Points"}
 _ROOT = Path(__file__).parents[1]
-_PAGE = """# Game balance
+_PAGE_TEMPLATE = """# Game balance
 
 These tables show how often a player wins on each level. Each of three simulated players guesses a random untried
 code that is consistent with the answers it remembers: the last two, the last three, or all of them. The player that
@@ -179,9 +179,9 @@ A test checks that:
 - careful players win 80 to 92% of `easy` games, the level of the daily puzzle on weekdays;
 - each level is clearly harder than the one before.
 """
-_MODULE = '''"""Puzzle difficulty: the guesses that simulated players needed. Written by `python -m bench.balance`.
+_MODULE_TEMPLATE = '''"""Puzzle difficulty: the guesses that simulated players needed.
 
-docs/contributing/balance.md shows them.
+`python -m bench.balance` generates this file, and docs/contributing/balance.md explains the results.
 """
 
 from __future__ import annotations
@@ -241,10 +241,12 @@ def main() -> None:
             measured[puzzle] = measure(puzzle, _GAMES_BY_KEYBOARD_SIZE[level.size])
             print(_row(measured[puzzle]), flush=True)
     tables = "\n".join(line for mode in ANSWER_TYPES for line in _table(mode, measured)).rstrip()
-    (_ROOT / "docs/contributing/balance.md").write_text(_PAGE.format(tables=tables), encoding="utf-8")
+    (_ROOT / "docs/contributing/balance.md").write_text(
+        _PAGE_TEMPLATE.format(tables=tables), encoding="utf-8"
+    )
     rows = "\n".join(map(_row, measured.values()))
     module = _ROOT / "codemojex/game/difficulty.py"
-    module.write_text(_MODULE.format(of=SAMPLE_SIZE, rows=rows), encoding="utf-8")
+    module.write_text(_MODULE_TEMPLATE.format(of=SAMPLE_SIZE, rows=rows), encoding="utf-8")
     subprocess.run(["ruff", "format", str(module)], check=True)
 
 

@@ -16,7 +16,7 @@ from emq.keys import Keyspace
 from emq.queue.batches import CHUNK, CLAIM_SLICE
 from emq.scripts import script
 
-IN_FLIGHT = 4
+MAX_CALLS_IN_FLIGHT = 4
 """The number of pipelined calls kept in flight, so that the server never waits for the client."""
 
 _LEASE_MS = 30_000
@@ -56,7 +56,7 @@ class BareConnection:
         replies: list[Reply] = []
         for sent, call in enumerate(calls, 1):
             self._socket.sendall(call)
-            if sent >= IN_FLIGHT:
+            if sent >= MAX_CALLS_IN_FLIGHT:
                 replies.append(self._read())
         return replies + [self._read() for _ in range(len(calls) - len(replies))]
 

@@ -192,8 +192,8 @@ def cpu_profile(plan: Plan) -> Raw:
     return {
         "cores": os.cpu_count(),
         "report": report.as_dict(),
-        "us_by_function": {role: _rounded(each.parts) for role, each in costs.items()},
-        "us_by_package": {role: _rounded(each.codes) for role, each in costs.items()},
+        "us_by_function": {role: _round_costs(each.parts) for role, each in costs.items()},
+        "us_by_package": {role: _round_costs(each.codes) for role, each in costs.items()},
     }
 
 
@@ -201,7 +201,7 @@ def _typed_guess_options(rate: int, seconds: int) -> Raw:
     return _PRIVATE_CHAT_OPTIONS | {"rate": rate, "players": PLAYERS_PER_RATE * rate, "seconds": seconds}
 
 
-def _rounded(costs: Mapping[str, float]) -> dict[str, float]:
+def _round_costs(costs: Mapping[str, float]) -> dict[str, float]:
     return {name: round(us, 1) for name, us in sorted(costs.items(), key=lambda item: -item[1])}
 
 

@@ -27,7 +27,7 @@ from codemojex.swarm.report import Report, Snapshot
 from codemojex.swarm.running import swarm
 
 ROOT = Path(__file__).parents[1]
-_INTERVAL_S = 0.005
+_SAMPLE_INTERVAL_S = 0.005
 _ROLES = ("bot", "worker", "notifier")
 _MIN_SHARE = 0.02  # rows below this fraction of a process's CPU time are merged into one row
 _TRANSACTION_PATHS = ("codemojex/store/engine.py", "codemojex/store/sqlite.py", "codemojex/store/postgres")
@@ -56,7 +56,7 @@ class Sampler:
 
     def __enter__(self) -> Sampler:
         signal.signal(signal.SIGPROF, self._sample)
-        signal.setitimer(signal.ITIMER_PROF, _INTERVAL_S, _INTERVAL_S)
+        signal.setitimer(signal.ITIMER_PROF, _SAMPLE_INTERVAL_S, _SAMPLE_INTERVAL_S)
         return self
 
     def __exit__(self, *_: object) -> None:

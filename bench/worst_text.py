@@ -44,12 +44,12 @@ Run = Callable[[Fill], Awaitable[float]]
 def _parsers() -> dict[str, Callable[[str], object]]:
     keys, known, texts = keyboard(DEFAULT_THEME, Level.HARD), vocabulary(), texts_in("en")
     return {
-        "parsing.emojis": parsing.emojis,
+        "parsing.emojis": parsing.extract_emojis,
         "words.read": lambda text: words.read(text, keys.chars, [keys.places], known),
-        "words.symbol": lambda text: words.symbol(text, keys.chars, known),
+        "words.symbol": lambda text: words.parse_symbol(text, keys.chars, known),
         "overheard.overhear": lambda text: overheard.extract_group_guess(text[:256], keys, known),
         "calendar.read_clock": read_clock,
-        "times.read_time": lambda text: times.read_time(times.keywords(text.split())),
+        "times.read_time": lambda text: times.read_time(times.translate_keywords(text.split())),
         "zones.find": zones.find,
         "options.option": options.option,
         "options.closest_name": options.closest_name,

@@ -32,7 +32,7 @@ def text(value: bytes | str | None, limit: int = 200) -> str:
     return shown if len(shown) <= limit else shown[:limit] + "…"
 
 
-def age(ms: int | None) -> str:
+def format_age(ms: int | None) -> str:
     """Format a duration in the most readable unit."""
     if ms is None:
         return "-"
@@ -45,7 +45,7 @@ def age(ms: int | None) -> str:
     return f"{seconds:.0f} s" if seconds >= 10 else f"{seconds:.2g} s"
 
 
-def moment(ms: int) -> str:
+def format_timestamp(ms: int) -> str:
     """Format Unix milliseconds as a UTC date and time."""
     try:
         return datetime.fromtimestamp(ms / 1_000, UTC).strftime("%Y-%m-%d %H:%M:%S")
@@ -58,7 +58,7 @@ def format_rate(rate: Rate | None) -> str:
     if rate is None:
         return "-"
     seconds = rate.per_ms / 1_000
-    return f"{rate.jobs:,} jobs in {f'{seconds:g} s' if seconds < 120 else age(rate.per_ms)}"
+    return f"{rate.jobs:,} jobs in {f'{seconds:g} s' if seconds < 120 else format_age(rate.per_ms)}"
 
 
 NO_WORKER_HINT = "Is a worker running?"
@@ -78,14 +78,14 @@ def notes(queue: str, counts: Counts, ages: Ages, *, paused: bool, rated: bool) 
         lane_hint = "" if counts.pending else f" Are the lanes paused or limited (`emq lanes {queue}`)?"
         notes.append(f"Jobs are waiting, but none is active. {NO_WORKER_HINT}{lane_hint}")
     if (ages.overdue or 0) > _NO_WORKER_AFTER_MS:
-        notes.append(f"A scheduled job was due {age(ages.overdue)} ago. {NO_WORKER_HINT}")
+        notes.append(f"A scheduled job was due {format_age(ages.overdue)} ago. {NO_WORKER_HINT}")
     if (ages.lapsed or 0) > _NO_WORKER_AFTER_MS:
         notes.append(
-            f"A lease expired {age(ages.lapsed)} ago and its job was not reclaimed. {NO_WORKER_HINT}"
+            f"A lease expired {format_age(ages.lapsed)} ago and its job was not reclaimed. {NO_WORKER_HINT}"
         )
     if (ages.parents or 0) > _STUCK_PARENT_MS and not (counts.waiting or counts.active or counts.scheduled):
         notes.append(
-            f"A parent has waited {age(ages.parents)} for children that are dead, in other queues or were never "
+            f"A parent has waited {format_age(ages.parents)} for children that are dead, in other queues or were never "
             f"enqueued. See `emq browse {queue} parents`."
         )
     if counts.dead:

@@ -24,10 +24,10 @@ class Picklable(Exception):
 
     def __reduce__(self) -> tuple[Any, ...]:
         """Make unpickling bypass the constructor, which pickle would otherwise call with only the message."""
-        return _revived, (type(self), self.args, dict(self.__dict__))
+        return _rebuild_error, (type(self), self.args, dict(self.__dict__))
 
 
-def _revived(kind: type[Picklable], args: tuple[Any, ...], attributes: dict[str, Any]) -> Picklable:
+def _rebuild_error(kind: type[Picklable], args: tuple[Any, ...], attributes: dict[str, Any]) -> Picklable:
     error = kind.__new__(kind, *args)
     error.__dict__.update(attributes)
     return error

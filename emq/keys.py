@@ -24,7 +24,7 @@ NODE_KEYS = (SHARED_BASE + "node:", SHARED_BASE)
 """The KEYS of lua/lease_node.lua."""
 
 VERSION_KEY = SHARED_BASE + "version"
-VERSION = "echomq:3.0.0"
+PROTOCOL_VERSION = "echomq:3.0.0"
 LANE_SUFFIX = ":pending"
 
 _QUEUE_NAME = f"[A-Za-z0-9._-]{{1,{QUEUE_CHARS}}}"

@@ -37,7 +37,7 @@ def require_length(text: str, limit: int, what: str) -> None:
         raise MalformedArgument(f"{what} must be at most {limit:,} characters, not {len(text):,}")
 
 
-def oversized(value: object) -> bool:
+def is_oversized(value: object) -> bool:
     """Return whether text or bytes are longer than `VALUE_BYTES`. Check text before encoding it, which makes a copy."""
     return isinstance(value, (bytes, str)) and len(value) > VALUE_BYTES
 
@@ -47,7 +47,7 @@ def ellipsize(text: str, limit: int) -> str:
     return text if len(text) <= limit else text[: limit - 1] + "…"
 
 
-def truncated(value: bytes, limit: int, size: int | None = None) -> bytes:
+def truncate_bytes(value: bytes, limit: int, size: int | None = None) -> bytes:
     """Return at most ``limit`` bytes of ``value``, ending in a marker if anything was removed.
 
     Args:
@@ -78,7 +78,7 @@ def note(text: str | bytes) -> bytes:
         MalformedPayload: it is neither text nor bytes.
     """
     if isinstance(text, bytes):
-        return truncated(text, NOTE_BYTES)
+        return truncate_bytes(text, NOTE_BYTES)
     if not isinstance(text, str):
         raise MalformedPayload(f"a log line or progress value must be text, not {type(text).__name__}")
     # Encode in pieces, to measure a huge string without making a full copy of it.
@@ -86,4 +86,4 @@ def note(text: str | bytes) -> bytes:
         text[at : at + NOTE_BYTES].encode(errors="backslashreplace") for at in range(0, len(text), NOTE_BYTES)
     )
     head = next(pieces, b"")
-    return truncated(head, NOTE_BYTES, len(head) + sum(map(len, pieces)))
+    return truncate_bytes(head, NOTE_BYTES, len(head) + sum(map(len, pieces)))

@@ -16,7 +16,7 @@ from opentelemetry import propagate, trace
 from opentelemetry.context import Context
 
 from .ids import parse
-from .queue.validation import encoded
+from .queue.validation import encode_payload
 from .results import Again, Dead, Later
 from .worker.handlers import HeldJob
 
@@ -33,7 +33,9 @@ def enveloped(payload: str | bytes) -> bytes:
     """
     carrier: dict[str, str] = {}
     propagate.inject(carrier)
-    return (_ENVELOPE_PREFIX + json.dumps(carrier).encode() + b"\n" if carrier else b"") + encoded(payload)
+    return (_ENVELOPE_PREFIX + json.dumps(carrier).encode() + b"\n" if carrier else b"") + encode_payload(
+        payload
+    )
 
 
 async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:

@@ -12,11 +12,11 @@ from typing import Literal, Self
 
 from .connection.resp import Reply, ServerError, Word, checked
 from .keys import Keyspace
-from .limits import KIB, MIB, original_size, truncated
+from .limits import KIB, MIB, original_size, truncate_bytes
 from .queue.flows import CHILD_OUTCOMES, read_children
 from .queue.jobs import Queue
 from .queue.repeats import REPEAT_FIELDS, Repeat, read_repeat
-from .queue.views import DEAD_FIELDS, FIELDS, DeadLetter, JobRow, dead_letter, job_row
+from .queue.views import DEAD_FIELDS, JOB_ROW_FIELDS, DeadLetter, JobRow, dead_letter, job_row
 from .results import Children
 from .scripts import script
 
@@ -42,7 +42,7 @@ class Excerpt(bytes):
     @classmethod
     def of(cls, head: bytes, size: int, tail: bytes = b"") -> Self:
         """Return the excerpt of a value of ``size`` bytes that begins with ``head`` and ends with ``tail``."""
-        excerpt = cls(truncated(head, len(head), original_size(size, tail)))
+        excerpt = cls(truncate_bytes(head, len(head), original_size(size, tail)))
         excerpt.size = size
         return excerpt
 
@@ -70,7 +70,7 @@ class Previews:
     async def jobs(self, due_ms: Mapping[str, int | None]) -> AsyncIterator[JobRow]:
         """Yield a summary of each job, given its id and due time."""
         ids = list(due_ms)
-        async for index, values in self._rows([self._keys.job(id) for id in ids], FIELDS):
+        async for index, values in self._rows([self._keys.job(id) for id in ids], JOB_ROW_FIELDS):
             yield job_row(ids[index], values, due_ms[ids[index]])
 
     async def dead_letters(self, ids: Sequence[str]) -> AsyncIterator[DeadLetter]:

@@ -32,7 +32,7 @@ from .ids import mint
 from .keys import Keyspace
 from .queue.admin import parse_scores
 from .queue.jobs import Queue
-from .queue.validation import encoded
+from .queue.validation import encode_payload
 from .results import Children
 from .worker.handlers import BatchHandler, EachHandler
 from .worker.job import HeldJob, JobRecords
@@ -193,7 +193,7 @@ class LocalRecords(JobRecords):
 
     async def checkpoint(self, lease: Lease, data: str | bytes) -> None:
         lease.check()
-        self.kept = encoded(data)
+        self.kept = encode_payload(data)
 
     async def restore(self, lease: Lease) -> bytes | None:
         return self.kept
@@ -227,4 +227,4 @@ def held_job(
     id = id or mint("JOB")
     lease = Lease(id, attempt, until=now() + LEASE_S, renew_at=now() + LEASE_S, on_lost=None)
     records = LocalRecords(checkpoint, children or Children({}, {}), state, source)
-    return HeldJob(id, encoded(payload), attempt, attempt, group, lease, max_attempts, records)
+    return HeldJob(id, encode_payload(payload), attempt, attempt, group, lease, max_attempts, records)

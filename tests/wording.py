@@ -19,7 +19,7 @@ from codemojex.testing.chats import Chat
 from codemojex.testing.participants import Participant
 from codemojex.texts import options
 from codemojex.texts.language import language as load_language
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 from tests.texts.catalogs import nodes, variables
 
 # Stands in for an omitted variable. It is a number because messages may select on it or group its digits.
@@ -33,7 +33,7 @@ def message_text(key: str, /, *, language: str = "en", **values: object) -> str:
     """Return a message as the player sees it, without markup. All of its variables are required."""
     if missing := _omitted_variables(key, values):
         raise LookupError(f"message {key!r} needs the variables {missing}")
-    return plain(load_language(language).say(key, **values))
+    return to_plain_text(load_language(language).say(key, **values))
 
 
 def option_name(value: str) -> str:

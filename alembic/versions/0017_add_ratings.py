@@ -14,7 +14,7 @@ import sqlalchemy as sa
 
 from alembic import op
 from codemojex.game.modes import Mode
-from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, change
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, compute_rating_change
 
 revision = "0017"
 down_revision = "0016"
@@ -95,7 +95,9 @@ def _history(games: Iterator[Any]) -> tuple[list[dict[str, Any]], list[dict[str,
     for game in games:
         stopped = (bool(game.in_company) or game.kind == "daily") and game.guesses < game.guess_limit
         puzzle = Puzzle(game.places, game.symbols, game.guess_limit, Mode(game.mode))
-        moved = change(rating, len(moves), puzzle, Attempt(game.guesses + game.hints, game.cracked, stopped))
+        moved = compute_rating_change(
+            rating, len(moves), puzzle, Attempt(game.guesses + game.hints, game.cracked, stopped)
+        )
         if moved is None:
             continue
         rating += moved

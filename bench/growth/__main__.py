@@ -11,7 +11,7 @@ from pathlib import Path
 from bench import records
 from bench.databases import databases
 from bench.growth import game, queue
-from bench.growth.tables import by_batch, by_depth
+from bench.growth.tables import format_batch_table, format_depth_table
 from bench.rig import server, server_name
 from codemojex.concurrency import runtime
 
@@ -26,19 +26,19 @@ Only the ratios carry over to other machines.
 {machine}
 """
 
-DEPTH = """## The queue, by number of jobs
+QUEUE_DEPTH_SECTION = """## The queue, by number of jobs
 
 {jobs:,} jobs of 100 bytes are enqueued, claimed in batches of 100, and completed. Each column heading is the
 number of other jobs that are waiting or active. Each lane has ten
 waiting jobs.
 """
 
-BATCH = """## The queue, by batch size
+QUEUE_BATCH_SECTION = """## The queue, by batch size
 
 The time per job for a single call at each batch size.
 """
 
-STORED = """## The game on {name}, by database size
+DATABASE_SIZE_SECTION = """## The game on {name}, by database size
 
 {batch} players each make one guess. The guesses are admitted, scored and answered in batches, and {ended} games
 end because their players give up. Each column heading is the number of stored guesses. The database holds one game
@@ -47,7 +47,7 @@ halfway down the /top leaderboard, which computes ranks only for the first 10,00
 every row.
 """
 
-GUESSES = """## The game on {name}, by batch size
+GUESS_BATCH_SECTION = """## The game on {name}, by batch size
 
 The time per guess at each batch size.
 """
@@ -68,24 +68,28 @@ async def _sections(rounds: int, limit: int) -> AsyncIterator[str]:
     async with server() as url:
         where = f"{records.machine()}, {await server_name(url)} on a Unix socket, commit {records.commit()}"
         yield HEAD.format(rounds=rounds, machine=f"Measured on {where}.")
-        yield DEPTH.format(jobs=queue.JOBS)
-        yield by_depth("by stored jobs", await queue.depths(url, _up_to(limit, queue.DEPTHS), rounds))
-        yield BATCH
-        yield by_batch(await queue.batches(url, queue.BATCHES, rounds))
+        yield QUEUE_DEPTH_SECTION.format(jobs=queue.JOBS_PER_ROUND)
+        yield format_depth_table(
+            "by stored jobs", await queue.measure_depths(url, _sizes_up_to(limit, queue.DEPTHS), rounds)
+        )
+        yield QUEUE_BATCH_SECTION
+        yield format_batch_table(await queue.measure_batch_sizes(url, queue.BATCH_SIZES, rounds))
     with contextlib.ExitStack() as stack:
-        sizes = _up_to(limit, game.DATABASE_SIZES)
+        sizes = _sizes_up_to(limit, game.DATABASE_SIZES)
         found = {size: stack.enter_context(databases()) for size in sizes}
         for name in found[sizes[0]]:
-            yield STORED.format(name=name, batch=game.BATCH, ended=game.GAMES_ENDED_PER_ROUND)
+            yield DATABASE_SIZE_SECTION.format(
+                name=name, batch=game.DEFAULT_BATCH_SIZE, ended=game.GAMES_ENDED_PER_ROUND
+            )
             urls = {size: each[name] for size, each in found.items()}
-            yield by_depth("by stored guesses", await game.stored(urls, rounds))
+            yield format_depth_table("by stored guesses", await game.measure_database_sizes(urls, rounds))
     with databases() as empty:
         for name, url in empty.items():
-            yield GUESSES.format(name=name)
-            yield by_batch(await game.batches(url, game.BATCHES, rounds))
+            yield GUESS_BATCH_SECTION.format(name=name)
+            yield format_batch_table(await game.measure_batch_sizes(url, game.BATCH_SIZES, rounds))
 
 
-def _up_to(limit: int, sizes: Sequence[int]) -> list[int]:
+def _sizes_up_to(limit: int, sizes: Sequence[int]) -> list[int]:
     """Return the sizes that do not exceed ``limit``. The smallest size is always included."""
     return [size for size in sizes if size <= max(limit, min(sizes))]
 

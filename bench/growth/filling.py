@@ -42,7 +42,7 @@ Sql: TypeAlias = ColumnElement[Any]
 
 GUESSES_PER_GAME = 10
 GAMES_PER_PLAYER = 10
-FIRST_PLAYER = 6_000_000_000
+FIRST_PLAYER_ID = 6_000_000_000
 
 _SECRET, _NONCE = "🍎🍌🍇🍓🍒🍍", "00112233445566778899aabbccddeeff"
 _GUESSES = ("🥝🍑🍋🍉🍈🍐", "🍍🍒🍓🍇🍌🍎", "🍌🍎🍇🍓🍒🍍")
@@ -50,7 +50,7 @@ _PLAYED_AT = datetime.now(UTC) - timedelta(hours=2)
 # Generated ids count down from here. They cannot collide with the ids that the database assigns, which continue above
 # the highest id (SQLite) or start far below it (PostgreSQL).
 _MAX_GENERATED_ID = 1_000_000_000
-LAST_MESSAGE = 2 * _MAX_GENERATED_ID  # an upper bound on the generated message ids
+MAX_MESSAGE_ID = 2 * _MAX_GENERATED_ID  # an upper bound on the generated message ids
 # A typical result notice's data, so that rows have a realistic size.
 _RESULT_DATA = (
     '{"name": "Player", "player_id": 6000000000, "symbols": ["🍍", "🍒", "🍓", "🍇", "🍌", "🍎"], "total": 240, '
@@ -81,20 +81,20 @@ async def fill(store: Store, before: int, after: int, owner: int | None = None) 
 
 def player_id_at(index: int) -> int:
     """Return the id of the generated player with this zero-based index."""
-    return FIRST_PLAYER + index
+    return FIRST_PLAYER_ID + index
 
 
 def _insert_players(tx: Connection, first: int, end: int) -> None:
     n = _numbers(first, end)
     name = "Player " + cast(n, String)
-    player_row = {"id": n + FIRST_PLAYER, "first_name": name, "language": literal("en")}
+    player_row = {"id": n + FIRST_PLAYER_ID, "first_name": name, "language": literal("en")}
     _insert(
         tx, schema.players, **player_row, created_at=_timestamp(_PLAYED_AT), seen_at=_timestamp(_PLAYED_AT)
     )
     room = {
         "id": _MAX_GENERATED_ID - n,
         "kind": literal(RoomKind.PRIVATE.value),
-        "chat_id": n + FIRST_PLAYER,
+        "chat_id": n + FIRST_PLAYER_ID,
         "title": name,
     }
     _insert(tx, schema.rooms, **room, created_at=_timestamp(_PLAYED_AT))
@@ -103,7 +103,7 @@ def _insert_players(tx: Connection, first: int, end: int) -> None:
 def _insert_games(tx: Connection, first: int, end: int, owner: int | None) -> None:
     n = _numbers(first, end)
     index = _player_index(n, owner)
-    game, player, closed_at = _MAX_GENERATED_ID - n, index + FIRST_PLAYER, _closed_at(tx, n)
+    game, player, closed_at = _MAX_GENERATED_ID - n, index + FIRST_PLAYER_ID, _closed_at(tx, n)
     constants = {
         "mode": Mode.CLASSIC.value,
         "level": Level.HARD.value,
@@ -150,7 +150,7 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
     n = _numbers(first, end)
     game_index = n // GUESSES_PER_GAME
     index = _player_index(game_index, owner)
-    game, player, number = _MAX_GENERATED_ID - game_index, index + FIRST_PLAYER, n % GUESSES_PER_GAME + 1
+    game, player, number = _MAX_GENERATED_ID - game_index, index + FIRST_PLAYER_ID, n % GUESSES_PER_GAME + 1
     blocked = index % 10 == 9  # one player in ten has blocked the bot
     played_at, scored = _timestamp(_PLAYED_AT), _timestamp(_PLAYED_AT + timedelta(seconds=1))
     if owner is None:
@@ -204,7 +204,7 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
 
 def _insert_seasons(tx: Connection, first: int, end: int) -> None:
     finishes = schema.finishes
-    in_player_range = finishes.c.player_id.between(first + FIRST_PLAYER, end - 1 + FIRST_PLAYER)
+    in_player_range = finishes.c.player_id.between(first + FIRST_PLAYER_ID, end - 1 + FIRST_PLAYER_ID)
     for key in (month_of(local_day(_PLAYED_AT, "UTC")), ALL_TIME):
         row = (
             literal(GLOBAL_SCOPE, BigInteger),
@@ -223,7 +223,7 @@ def _insert_seasons(tx: Connection, first: int, end: int) -> None:
 
 def _insert_points(tx: Connection, first: int, end: int) -> None:
     result, total = schema.finishes.c, schema.totals.c
-    ids = first + FIRST_PLAYER, end - 1 + FIRST_PLAYER
+    ids = first + FIRST_PLAYER_ID, end - 1 + FIRST_PLAYER_ID
     earned = case((schema.games.c.closed_reason == "gave_up", 0), else_=result.points)
     summed = (
         select(result.player_id, func.count(), literal(0), literal(0))

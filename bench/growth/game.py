@@ -36,8 +36,8 @@ from codemojex.texts import texts_in
 from codemojex.upkeep.queries import retention, sweep
 
 DATABASE_SIZES = (10_000, 100_000, 1_000_000)
-BATCHES = (1, 10, 100, 400)  # guesses per batch; one per player, since guesses cost more in longer games
-BATCH = 100
+BATCH_SIZES = (1, 10, 100, 400)  # guesses per batch; one per player, since guesses cost more in longer games
+DEFAULT_BATCH_SIZE = 100
 GAMES_ENDED_PER_ROUND = 10
 
 Read = Callable[[Connection], object]
@@ -54,8 +54,8 @@ class Workload:
 
     def steps(self) -> list[Work]:
         """Return every step to measure, except the audit."""
-        guess = partial(self.guess, BATCH)
-        return [guess, self.end_games, self.time_reads, self.forget_old, self.export_player, self.forget]
+        guess = partial(self.guess, DEFAULT_BATCH_SIZE)
+        return [guess, self.end_games, self.time_reads, self.time_cleanup, self.export_player, self.forget]
 
     async def open_games(self) -> None:
         """Open a game for every player and deliver the resulting messages."""
@@ -113,7 +113,7 @@ class Workload:
             )
         }
 
-    async def forget_old(self) -> Timings:
+    async def time_cleanup(self) -> Timings:
         """Time the cleanup that the sweep runs every ten minutes."""
         old = datetime.now(UTC) - timedelta(hours=72)
         return {
@@ -157,7 +157,7 @@ class Workload:
         return time.perf_counter() - began
 
 
-async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Timings]:
+async def measure_database_sizes(urls: Mapping[int, str], rounds: int) -> dict[int, Timings]:
     """Time the same steps on databases of each size.
 
     Args:
@@ -182,7 +182,7 @@ async def stored(urls: Mapping[int, str], rounds: int) -> dict[int, Timings]:
         return {size: found[size] | audit_timings[size] for size in urls}
 
 
-async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
+async def measure_batch_sizes(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
     """Time guess processing at each batch size, on a nearly empty database."""
     store = open_store(url)
     try:

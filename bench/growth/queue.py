@@ -9,8 +9,8 @@ import emq
 from bench.growth.tables import Timings, Work, measure, measure_interleaved
 
 DEPTHS = (10_000, 100_000, 1_000_000)
-BATCHES = (10, 100, 1_000, 10_000)
-JOBS = 2_000  # jobs processed in each round
+BATCH_SIZES = (10, 100, 1_000, 10_000)
+JOBS_PER_ROUND = 2_000  # jobs processed in each round
 LEASE_MS = 3_600_000
 
 _PAYLOAD = b"x" * 100
@@ -40,16 +40,16 @@ class PendingQueue:
     async def run_round(self) -> Timings:
         """Time enqueueing, claiming, extending and completing a batch of jobs."""
         took = {"enqueue": 0.0, "claim": 0.0, "complete": 0.0}
-        for _ in range(0, JOBS, _CALL_BATCH_SIZE):
-            took["enqueue"] += await _timed(lambda: self._enqueue(_CALL_BATCH_SIZE))
+        for _ in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
+            took["enqueue"] += await _time_step(lambda: self._enqueue(_CALL_BATCH_SIZE))
         held: HeldLeases = []
-        took["claim"] = await _timed(lambda: _claim(self._queue, JOBS, 100, held))
-        took["extend"] = await _timed(lambda: self._queue.extend_locks(held[:1_000], LEASE_MS))
-        for at in range(0, JOBS, _CALL_BATCH_SIZE):
-            took["complete"] += await _timed(
+        took["claim"] = await _time_step(lambda: _claim(self._queue, JOBS_PER_ROUND, 100, held))
+        took["extend"] = await _time_step(lambda: self._queue.extend_locks(held[:1_000], LEASE_MS))
+        for at in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
+            took["complete"] += await _time_step(
                 lambda at=at: self._queue.complete_many(held[at : at + _CALL_BATCH_SIZE])
             )  # type: ignore[misc]
-        took["stats"] = await _timed(self._queue.counts)
+        took["stats"] = await _time_step(self._queue.counts)
         return {f"{name}, others waiting": seconds for name, seconds in took.items()}
 
     async def _enqueue(self, count: int) -> None:
@@ -67,13 +67,13 @@ class ActiveQueue(PendingQueue):
 
     async def run_round(self) -> Timings:
         """Time claiming, extending and completing more jobs, and a reap that finds no expired lease."""
-        for _ in range(0, JOBS, _CALL_BATCH_SIZE):
+        for _ in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
             await self._enqueue(_CALL_BATCH_SIZE)
         held: HeldLeases = []
-        took = {"claim": await _timed(lambda: _claim(self._queue, JOBS, 100, held))}
-        took["extend"] = await _timed(lambda: self._queue.extend_locks(held[:1_000], LEASE_MS))
-        took["complete"] = await _timed(lambda: self._queue.complete_many(held))
-        took["reap"] = await _timed(lambda: self._queue.reap(1_000))
+        took = {"claim": await _time_step(lambda: _claim(self._queue, JOBS_PER_ROUND, 100, held))}
+        took["extend"] = await _time_step(lambda: self._queue.extend_locks(held[:1_000], LEASE_MS))
+        took["complete"] = await _time_step(lambda: self._queue.complete_many(held))
+        took["reap"] = await _time_step(lambda: self._queue.reap(1_000))
         return {f"{name}, others active": seconds for name, seconds in took.items()}
 
 
@@ -96,14 +96,14 @@ class LanedQueue:
         """Time enqueueing, claiming and completing a batch of jobs."""
         lanes = self._depth // _JOBS_PER_LANE
         took = {"enqueue": 0.0}
-        for at in range(0, JOBS, _CALL_BATCH_SIZE):
-            took["enqueue"] += await _timed(
+        for at in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
+            took["enqueue"] += await _time_step(
                 lambda at=at: self._enqueue(_CALL_BATCH_SIZE, lanes, self._lane_offset + at)
             )  # type: ignore[misc]
-        self._lane_offset += JOBS
+        self._lane_offset += JOBS_PER_ROUND
         held: HeldLeases = []
-        took["claim"] = await _timed(lambda: _claim(self._lanes, JOBS, 100, held))
-        took["complete"] = await _timed(lambda: self._lanes.complete_many(held))
+        took["claim"] = await _time_step(lambda: _claim(self._lanes, JOBS_PER_ROUND, 100, held))
+        took["complete"] = await _time_step(lambda: self._lanes.complete_many(held))
         return {f"{name}, others in lanes": seconds for name, seconds in took.items()}
 
     async def _enqueue(self, count: int, lanes: int, first: int) -> None:
@@ -111,7 +111,7 @@ class LanedQueue:
         await self._lanes.enqueue_many([(group, emq.mint("JOB"), _PAYLOAD) for group in groups])
 
 
-async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
+async def measure_depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
     """Time the same steps on queues of each size."""
     async with emq.connect(url) as conn:
         await conn.command("FLUSHALL")
@@ -129,7 +129,7 @@ async def depths(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timin
         return found
 
 
-async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
+async def measure_batch_sizes(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
     """Time each step at each batch size, on an otherwise empty queue."""
     async with emq.connect(url) as conn:
         jobs = conn.queue("growth.b")
@@ -137,13 +137,13 @@ async def batches(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timi
         async def run_round(size: int) -> Timings:
             pairs = [(emq.mint("JOB"), _PAYLOAD) for _ in range(size)]
             verdicts: list[emq.Verdict] = []
-            took = {"`enqueue_many`": await _timed(lambda: _enqueue(jobs, pairs, verdicts))}
+            took = {"`enqueue_many`": await _time_step(lambda: _enqueue(jobs, pairs, verdicts))}
             if refused := {str(verdict) for verdict in verdicts} - {"enqueued"}:
                 raise RuntimeError(f"some jobs were not enqueued: {', '.join(sorted(refused))}")
             held: HeldLeases = []
-            took["`claim_batch`"] = await _timed(lambda: _claim(jobs, size, size, held))
-            took["`extend_locks`"] = await _timed(lambda: jobs.extend_locks(held, LEASE_MS))
-            took["`complete_many`"] = await _timed(lambda: jobs.complete_many(held))
+            took["`claim_batch`"] = await _time_step(lambda: _claim(jobs, size, size, held))
+            took["`extend_locks`"] = await _time_step(lambda: jobs.extend_locks(held, LEASE_MS))
+            took["`complete_many`"] = await _time_step(lambda: jobs.complete_many(held))
             return took
 
         # Small batches are repeated more often, because they are more sensitive to noise.
@@ -171,7 +171,7 @@ async def _claim(jobs: emq.Queue | emq.Lanes, count: int, batch_size: int, held:
         held += [(claim.id, claim.token) for claim in claims]
 
 
-async def _timed(step: Callable[[], Awaitable[object]]) -> float:
+async def _time_step(step: Callable[[], Awaitable[object]]) -> float:
     began = time.perf_counter()
     await step()
     return time.perf_counter() - began

@@ -32,7 +32,7 @@ async def measure_interleaved(works: Mapping[int, Sequence[Work]], rounds: int) 
     }
 
 
-def by_depth(label: str, found: Mapping[int, Timings]) -> str:
+def format_depth_table(label: str, found: Mapping[int, Timings]) -> str:
     """Return a table of each step's time in ms at each size, and its ratio to the time at the smallest size."""
     sizes = sorted(found)
     head = [f"{size:,}" for size in sizes] + [f"{size // sizes[0]}x" for size in sizes[1:]]
@@ -44,7 +44,7 @@ def by_depth(label: str, found: Mapping[int, Timings]) -> str:
     return "\n".join(lines)
 
 
-def by_batch(found: Mapping[int, Timings]) -> str:
+def format_batch_table(found: Mapping[int, Timings]) -> str:
     """Return a table of microseconds per item at each batch size.
 
     The last column divides the cost at the largest batch size by the lowest cost in the row.

@@ -27,17 +27,17 @@ def render(records: Mapping[str, Record]) -> str:
         cpu.section(data.get("profile")),
         queues.section(data.get("queues")),
     )
-    return blocks(_INTRO, provenance(records), *sections, _METHOD) + "\n"
+    return blocks(_INTRO, describe_provenance(records), *sections, _METHOD) + "\n"
 
 
 def write(folder: Path, records: Mapping[str, Record]) -> None:
     """Write the page and its chart into ``folder``."""
     (folder / "README.md").write_text(render(records), "utf-8")
     if "load" in records:
-        (folder / production.CHART).write_text(production.chart(records["load"].data), "utf-8")
+        (folder / production.CHART_PATH).write_text(production.chart(records["load"].data), "utf-8")
 
 
-def provenance(records: Mapping[str, Record]) -> str:
+def describe_provenance(records: Mapping[str, Record]) -> str:
     """Describe where the results come from, with a warning unless they all come from one commit and machine."""
     sources: dict[str, list[str]] = {}
     for name, record in records.items():

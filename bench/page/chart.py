@@ -21,7 +21,7 @@ class Point(NamedTuple):
     p99: float
 
 
-def svg(series: Mapping[str, Sequence[Point]]) -> str:
+def render_svg(series: Mapping[str, Sequence[Point]]) -> str:
     """Return the chart, with a solid p99 line and a dashed median for each series, on a logarithmic scale."""
     points = [point for each in series.values() for point in each]
     rates = sorted({point.rate for point in points})

@@ -8,7 +8,7 @@ from bench.page.markdown import blocks, not_measured_note, table
 from bench.records import Raw
 
 _TITLE = "## CPU profile"
-_OTHER = "Everything else"
+_OTHER_STEP = "Everything else"
 # Pairs of (path prefix, step name). A function belongs to the step of the first prefix that matches it.
 _STEPS = (
     ("codemojex/bot/polling", "Fetch updates"),
@@ -30,9 +30,9 @@ def section(data: Raw | None) -> str:
     """Render this section from the "profile" benchmark's results."""
     if data is None:
         return blocks(_TITLE, not_measured_note("This", "profile"))
-    by_role = {role: _by_step(costs) for role, costs in data["us_by_function"].items()}
+    by_role = {role: _sum_by_step(costs) for role, costs in data["us_by_function"].items()}
     total = sum(by_role.values(), Counter[str]())
-    steps = sorted(total, key=lambda step: (step == _OTHER, -total[step]))
+    steps = sorted(total, key=lambda step: (step == _OTHER_STEP, -total[step]))
     rows = [
         [step, *(f"{costs[step]:,}" if costs[step] else "" for costs in by_role.values())] for step in steps
     ]
@@ -60,8 +60,10 @@ def _packages(costs: dict[str, float]) -> str:
     return "; ".join(f"{name} ({us / sum(costs.values()):.0%})" for name, us in largest)
 
 
-def _by_step(costs: dict[str, float]) -> Counter[str]:
+def _sum_by_step(costs: dict[str, float]) -> Counter[str]:
     steps: Counter[str] = Counter()
     for function, us in costs.items():
-        steps[next((step for prefix, step in _STEPS if function.startswith(prefix)), _OTHER)] += round(us)
+        steps[next((step for prefix, step in _STEPS if function.startswith(prefix)), _OTHER_STEP)] += round(
+            us
+        )
     return steps

@@ -28,7 +28,7 @@ def not_measured_note(what: str, arguments: str) -> str:
     return f'{what} has not been measured. Run `make bench ARGS="{arguments}"`.'
 
 
-def problems(runs: Iterable[Raw]) -> str:
+def format_failure_warning(runs: Iterable[Raw]) -> str:
     """Return a warning that lists what went wrong in these runs, or an empty string."""
     found = [sentence.rstrip(".") for run in runs for sentence in run["report"]["broken"]]
     return f"**Some runs failed their checks:** {'; '.join(found)}." if found else ""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bench.page.markdown import blocks, not_measured_note, problems, table
+from bench.page.markdown import blocks, format_failure_warning, not_measured_note, table
 from bench.records import Raw
 
 _TITLE = "## The Mini App"
@@ -37,7 +37,7 @@ def section(data: Raw | None) -> str:
         f"About {endings:.0f} games end each second; the player then loads the stats and session, "
         "and starts the next game on a new stream. Players take no notes and ask for no reviews.",
         table(_COLUMNS, map(_row, runs)),
-        (problems(runs) or "Every guess was answered, and every audit was clean.")
+        (format_failure_warning(runs) or "Every guess was answered, and every audit was clean.")
         + f" The bot sent {sum(app['chat_messages'] for app in apps):,} chat messages.",
         "The load is open-loop: latency runs from the moment a guess is due until its result arrives on the stream, "
         "so it includes any wait for a free player.\n"

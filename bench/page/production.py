@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from bench.page.chart import Point, svg
-from bench.page.markdown import blocks, not_measured_note, problems, table
+from bench.page.chart import Point, render_svg
+from bench.page.markdown import blocks, format_failure_warning, not_measured_note, table
 from bench.records import Raw
 
-CHART = "results/latency.svg"
+CHART_PATH = "results/latency.svg"
 
 _COLUMNS = ("Scenario", "Seconds", "Answered/s", "p50, ms", "p99, ms", "429 responses", "Lost")
 _POLL_SIZE = 100  # the most updates that getUpdates returns
@@ -45,7 +45,7 @@ def chart(load: Raw) -> str:
         series.setdefault(run["database"], []).append(
             Point(run["options"]["rate"], latency["p50"], latency["p99"])
         )
-    return svg(series)
+    return render_svg(series)
 
 
 def _setup(runs: Sequence[Raw]) -> str:
@@ -85,7 +85,9 @@ def _checks(runs: Sequence[Raw]) -> str:
     violations = sum(run["report"]["telegram"]["chat_violations"] for run in runs)
     count = f"**{violations:,}** requests" if violations else "No request"
     limits = f"{count} exceeded a per-chat limit."
-    return f"{limits} {problems(runs) or 'Every guess was answered, and every audit was clean.'}"
+    return (
+        f"{limits} {format_failure_warning(runs) or 'Every guess was answered, and every audit was clean.'}"
+    )
 
 
 def _scenarios(runs: Sequence[Raw]) -> str:
@@ -145,7 +147,7 @@ def _groups(runs: Sequence[Raw]) -> str:
 def _load(runs: Sequence[Raw]) -> str:
     latency_ms = runs[0]["options"]["latency-ms"]
     return blocks(
-        f"![Median and 99th percentile latency against the offered load]({CHART})",
+        f"![Median and 99th percentile latency against the offered load]({CHART_PATH})",
         "Latency cannot fall below one round trip: half to fetch the guess and half to send the result.\n"
         f"Polling also limits throughput. A request returns at most {_POLL_SIZE} updates, and the bot "
         "commits them before it asks for more,\n"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from statistics import median
 
-from bench.page.markdown import blocks, not_measured_note, problems, table
+from bench.page.markdown import blocks, format_failure_warning, not_measured_note, table
 from bench.records import Raw
 
 _TITLE = "## Compared with the previous release"
@@ -39,7 +39,7 @@ def section(data: Raw | None, commit: str = "Current") -> str:
         f"The versions alternate in {len(peak)} pairs of {peak[0]['current']['options']['seconds']} s runs, "
         "and each ratio is computed within a pair.",
         table(["", data["release"], commit, "Ratio", "Range of ratios"], rows),
-        problems(pair[version] for pair in data["pairs"] for version in ("release", "current")),
+        format_failure_warning(pair[version] for pair in data["pairs"] for version in ("release", "current")),
     )
 
 

@@ -62,11 +62,13 @@ async def compare(choice: ComparisonOptions, command: str, report: Path | None) 
         async with emq.connect(url) as conn, start_lineup(conn, choice.peers) as lineup:
             for operation, title, text in () if choice.leases_only else _RATE_SECTIONS:
                 operations[operation] = await lineup.compare(operation, choice.jobs, choice.rounds)
-                parts.append(page.rates(title, text, operations[operation], memory=operation == "drain"))
+                parts.append(
+                    page.render_rates(title, text, operations[operation], memory=operation == "drain")
+                )
                 print(parts[-1], "\n", flush=True)
             rounds = choice.rounds * _LEASE_ROUNDS_FACTOR
             operations["extend"] = await lineup.compare("extend", LEASES, rounds)
-            parts.append(page.leases(operations["extend"], rounds))
+            parts.append(page.render_leases(operations["extend"], rounds))
             print(parts[-1], "\n", flush=True)
     if report is not None:
         head = page.head(f"{setup}, at commit {records.commit()}", command, choice.rounds)

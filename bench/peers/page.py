@@ -48,7 +48,7 @@ def head(machine: str, command: str, rounds: int) -> str:
     return HEAD.format(machine=machine, command=command, rounds=rounds, run_s=TARGET_RUN_S)
 
 
-def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: bool = False) -> str:
+def render_rates(title: str, text: str, contenders: Sequence[Contender], *, memory: bool = False) -> str:
     """Return a table of jobs per second, fastest first, with the ratio of emq's rates to each contender's."""
     measured = sorted(
         (contender for contender in contenders if contender.error is None),
@@ -72,7 +72,7 @@ def rates(title: str, text: str, contenders: Sequence[Contender], *, memory: boo
     return _section(title, text, listing, *_failures(contenders))
 
 
-def leases(contenders: Sequence[Contender], rounds: int) -> str:
+def render_leases(contenders: Sequence[Contender], rounds: int) -> str:
     """Return a table of the time to extend many leases, in milliseconds."""
     measured = sorted(
         (contender for contender in contenders if contender.error is None),

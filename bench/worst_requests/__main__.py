@@ -13,7 +13,7 @@ from collections import Counter, defaultdict
 from pathlib import Path
 from typing import NamedTuple
 
-from bench.worst_requests.cases import Request, variants
+from bench.worst_requests.cases import Request, worst_case_variants
 from bench.worst_requests.listeners import ordinary_requests, send_request
 from codemojex.concurrency import runtime
 from codemojex.testing.servers import Databases, queue_server
@@ -55,7 +55,7 @@ async def measure(servers: Servers, listeners: list[str]) -> bool:
             if listeners and request.listener not in listeners:
                 continue
             ordinary_ms, _ = await cpu_ms(request)
-            for part, variant in variants(request):
+            for part, variant in worst_case_variants(request):
                 ms, status = await cpu_ms(variant)
                 name = f"{request.method} {request.path[-40:]}: {part!a} ({status})"
                 costs[request.listener].append(Cost(ms, ms / ordinary_ms, name))

@@ -102,7 +102,7 @@ class Request:
         return (urlencode(self.fields) if self.is_form else json.dumps(self.fields)).encode()
 
 
-def variants(request: Request) -> Iterator[tuple[str, Request]]:
+def worst_case_variants(request: Request) -> Iterator[tuple[str, Request]]:
     """Yield each worst-case copy of a request, with a label that names the filled part and the filler."""
     for fill in FILLERS:
         for start in _HEADERS:

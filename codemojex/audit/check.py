@@ -194,27 +194,27 @@ def find_changes(tx: Connection, since: datetime) -> dict[str, Any]:
     or notice, or if one of its players is forgotten.
     """
     bound: dict[str, Any] = {"since": since}
-    bound["since_guess"] = tx.execute(_LAST_GUESS, bound).scalar() or ""
-    bound["since_notice"] = tx.execute(_LAST_NOTICE, bound).scalar() or ""
-    changed_notices = tx.execute(_CHANGED_NOTICES, bound).all()
+    bound["since_guess"] = tx.execute(_SELECT_LAST_GUESS_ID, bound).scalar() or ""
+    bound["since_notice"] = tx.execute(_SELECT_LAST_NOTICE_ID, bound).scalar() or ""
+    changed_notices = tx.execute(_SELECT_CHANGED_NOTICES, bound).all()
     bound["notices"] = [row.id for row in changed_notices]
     notice_games = {row.game_id for row in changed_notices if row.game_id is not None}
-    bound["games"] = sorted(notice_games.union(tx.execute(_CHANGED_GAMES, bound).scalars()))
-    bound["since_day"] = tx.execute(_FIRST_DAY, bound).scalar_one()
+    bound["games"] = sorted(notice_games.union(tx.execute(_SELECT_CHANGED_GAMES, bound).scalars()))
+    bound["since_day"] = tx.execute(_SELECT_FIRST_CHANGED_DAY, bound).scalar_one()
     return bound
 
 
 _since_notice: BindParameter[str] = bindparam("since_notice")
 # Ids sort by creation time, so scanning backward from the newest id reads only the rows created since the checkpoint.
-_LAST_GUESS = (
+_SELECT_LAST_GUESS_ID = (
     select(guesses.c.id).where(guesses.c.admitted_at < _SINCE).order_by(guesses.c.id.desc()).limit(1)
 )
-_LAST_NOTICE = (
+_SELECT_LAST_NOTICE_ID = (
     select(notices.c.id).where(notices.c.created_at < _SINCE).order_by(notices.c.id.desc()).limit(1)
 )
 _notice_ids = select(notices.c.id, notices.c.game_id)
-_CHANGED_NOTICES = union(_notice_ids.where(notices.c.id > _since_notice), _notice_ids.where(PENDING))
-_CHANGED_GAMES = union(
+_SELECT_CHANGED_NOTICES = union(_notice_ids.where(notices.c.id > _since_notice), _notice_ids.where(PENDING))
+_SELECT_CHANGED_GAMES = union(
     select(games.c.id).where(
         or_(games.c.state == IS_OPEN, games.c.closed_at.is_(None), games.c.closed_at >= _SINCE)
     ),
@@ -226,7 +226,7 @@ _CHANGED_GAMES = union(
     .where(players.c.id < MIN_CHAT_ID, players.c.created_at >= _SINCE),
 )
 # If no daily has changed, fall back to "9", which sorts after every date and so matches no day.
-_FIRST_DAY = (
+_SELECT_FIRST_CHANGED_DAY = (
     select(func.coalesce(func.min(rooms.c.day), "9"))
     .join(games, games.c.room_id == rooms.c.id)
     .where(in_list(games.c.id, "games"))

@@ -107,7 +107,7 @@ def _premature_notices() -> AnySelect:
 
     A correct guess in a daily puzzle is exempt, because it is reported immediately, and only to its player.
     """
-    reveals = notices.c.kind.in_(kinds.having(Trait.REVEALS_SECRET))
+    reveals = notices.c.kind.in_(kinds.names_with_trait(Trait.REVEALS_SECRET))
     crack = exists().where(guesses.c.id == notices.c.guess_id, is_crack())
     return (
         select(notices.c.id)

@@ -37,13 +37,15 @@ def points_checks() -> Iterator[Check]:
     yield Check(
         "totals_wrong",
         "A player's totals match their games and their all-time points.",
-        _players_where(totals, ~matches_global_board | _differs(totals, _TOTALS_AGGREGATES)),
+        _players_where(totals, ~matches_global_board | _differs_from_results(totals, _TOTALS_AGGREGATES)),
     )
     in_scope = or_(points.c.scope == GLOBAL_SCOPE, rooms.c.chat_id == points.c.scope)
     yield Check(
         "points_wrong",
         "A player's all-time points on each leaderboard match their games.",
-        _players_where(points, points.c.period == ALL_TIME, _differs(points, _BOARD_AGGREGATES, in_scope)),
+        _players_where(
+            points, points.c.period == ALL_TIME, _differs_from_results(points, _BOARD_AGGREGATES, in_scope)
+        ),
     )
     no_totals = ~exists().where(totals.c.player_id == finishes.c.player_id)
     no_group_row = rooms.c.kind.in_(GROUP_ROOM_KINDS) & ~_has_all_time_row(
@@ -77,7 +79,7 @@ def _has_all_time_row(
     )
 
 
-def _differs(
+def _differs_from_results(
     table: Table, expected: Mapping[str, ColumnElement[Any]], *conditions: ColumnElement[bool]
 ) -> ColumnElement[bool]:
     """Return SQL that is true if a row of ``table`` disagrees with the aggregates of its player's results."""

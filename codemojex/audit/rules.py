@@ -81,7 +81,7 @@ def _invalid_guesses(tx: Connection, since: Mapping[str, Any] | None) -> tuple[l
 def _all_guesses(tx: Connection) -> Iterator[AnyRow]:
     after = ""
     while rows := tx.execute(
-        _GUESSES.where(guesses.c.id > after).order_by(guesses.c.id).limit(_BATCH_SIZE)
+        _SELECT_GUESSES.where(guesses.c.id > after).order_by(guesses.c.id).limit(_BATCH_SIZE)
     ).all():
         yield from rows
         after = rows[-1].id
@@ -89,7 +89,7 @@ def _all_guesses(tx: Connection) -> Iterator[AnyRow]:
 
 def _guesses_in_games(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRow]:
     for batch in chunks(game_ids, _BATCH_SIZE // 10):
-        yield from tx.execute(_GUESSES.where(in_list(guesses.c.game_id, "games")), {"games": batch})
+        yield from tx.execute(_SELECT_GUESSES.where(in_list(guesses.c.game_id, "games")), {"games": batch})
 
 
 def _invalid_streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
@@ -118,7 +118,7 @@ def _invalid_streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[st
         after = rows[-1].player_id, rows[-1].day
 
 
-_GUESSES = (
+_SELECT_GUESSES = (
     select(guesses.c.id, guesses.c.symbols, guesses.c.points, guesses.c.exact, guesses.c.misplaced)
     .add_columns(games.c.secret, games.c.keyboard, games.c.level)
     .join(games, games.c.id == guesses.c.game_id)

@@ -64,7 +64,7 @@ def standings_checks() -> Iterator[Check]:
         _all_time_players(
             or_(
                 *(
-                    seasons.c[name] != _from_finishes(name) + _from_sums(name)
+                    seasons.c[name] != _recompute_from_finishes(name) + _deleted_games_contribution(name)
                     for name in _SUMS_COLUMN_BY_SEASON_COLUMN
                 )
             )
@@ -129,7 +129,7 @@ def is_being_forgotten(player_id: ColumnElement[int]) -> ColumnElement[bool]:
     return exists().where(requests.c.player_id == player_id, requests.c.kind == RequestKind.FORGET)
 
 
-def _from_finishes(name: str) -> Any:
+def _recompute_from_finishes(name: str) -> Any:
     """Return SQL that recomputes a column of `seasons` from `finishes`."""
     is_global = seasons.c.scope == GLOBAL_SCOPE
     is_win = case((is_global, finishes.c.cracked), else_=finishes.c.won)
@@ -154,7 +154,7 @@ def _from_finishes(name: str) -> Any:
 _SUMS_COLUMN_BY_SEASON_COLUMN = {"rating": "moved", "games": "games", "wins": "wins"}
 
 
-def _from_sums(name: str) -> Any:
+def _deleted_games_contribution(name: str) -> Any:
     """Return SQL for the amount that deleted games contribute to a column of `seasons`."""
     same_row = sums.c.scope == seasons.c.scope, sums.c.player_id == seasons.c.player_id
     return (

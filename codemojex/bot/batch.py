@@ -168,7 +168,7 @@ class Batch:
 
     def run(self) -> None:
         """Process and record every update, then append their effects to the session's effects in batch order."""
-        self.session.cache.expected = _text_senders(self.raws)
+        self.session.cache.expected = _text_sender_ids(self.raws)
         pending_updates = self._deduplicate()
         waiting = [pending for pending in pending_updates if not self._screen(pending)]
         while waiting:
@@ -397,7 +397,7 @@ def _read_guess(pending: _PendingUpdate, snapshot: BatchSnapshot) -> Reading:
         return Skipped.NEEDS_HANDLER
 
 
-def _text_senders(batch: Sequence[RawUpdate]) -> frozenset[int]:
+def _text_sender_ids(batch: Sequence[RawUpdate]) -> frozenset[int]:
     found = (part(part(raw, "message"), "from").get("id") for raw in batch if text_of(raw))
     return frozenset(id for id in found if is_id(id))
 

@@ -50,7 +50,9 @@ async def _publish(
     """Update each language's text, but only if the current one is empty or was published by the bot."""
     now, digests = datetime.now(UTC), sorted({_digest(text) for text in texts.values()})
     await store.transact(lambda tx: [once.record_if_new(tx, bot_id, digest, now) for digest in digests])
-    own_digests = _V0_1_DIGESTS | {_digest("")} | await store.read(lambda tx: once.subjects(tx, bot_id))
+    own_digests = (
+        _V0_1_DIGESTS | {_digest("")} | await store.read(lambda tx: once.recorded_subjects(tx, bot_id))
+    )
 
     # The text without a language code is the fallback for all other languages.
     fallback = await read(None)

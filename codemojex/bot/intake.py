@@ -187,7 +187,7 @@ class Intake:
                     event_key="update.batch_split",
                     updates=len(batch),
                     error=type(error).__name__,
-                    **_log_ids(batch),
+                    **_id_log_fields(batch),
                 )
                 await self._commit(batch[:middle], admins, were_held=were_held)
                 await self._commit(batch[middle:], admins, were_held=were_held)
@@ -285,7 +285,7 @@ class Intake:
         careful, self._careful = self._careful, True  # stays True until this attempt has committed
         batch = Batch(session, self._router, admins, raws, careful)
         try:
-            with bound_contextvars(**_log_ids(raws)):
+            with bound_contextvars(**_id_log_fields(raws)):
                 if were_held:
                     updates.release_held(session.tx, [raw["update_id"] for raw in raws])
                 batch.run()
@@ -300,7 +300,7 @@ class _LockTimeout(Exception):
     """Another transaction holds a lock that a batch needs. The error message tells the operator what to do."""
 
 
-def _log_ids(raws: Sequence[RawUpdate]) -> dict[str, str]:
+def _id_log_fields(raws: Sequence[RawUpdate]) -> dict[str, str]:
     return id_fields(update=[raw["update_id"] for raw in raws])
 
 
@@ -308,7 +308,7 @@ def _log_outcomes(batch: Sequence[RawUpdate], processed: Batch) -> None:
     """Log the outcome of each update, with the ids of the guesses and notices it created."""
     for index, (outcome, effects) in sorted(processed.results.items()):
         guesses, notices = [job.id for job in effects.guesses], [ref.id for ref in effects.notices]
-        log_fields = _log_ids([batch[index]]) | id_fields(guess=guesses, notice=notices)
+        log_fields = _id_log_fields([batch[index]]) | id_fields(guess=guesses, notice=notices)
         log.debug("update committed", event_key="update.committed", outcome=str(outcome), **log_fields)
 
 

@@ -26,7 +26,7 @@ from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate
 from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 from codemojex.config.proxy import Proxy
-from codemojex.net.bot_api import AiohttpRequest, describe_error, pause_s
+from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
 from codemojex.store.engine import StoreDown
 
 log = structlog.get_logger(__name__)
@@ -284,7 +284,7 @@ class Poller:
 
     async def _back_off(self, error: TelegramError, *, webhook_is_set: bool = False) -> None:
         """Wait for as long as Telegram asks, or with exponential backoff."""
-        seconds = pause_s(error, self._retry)
+        seconds = retry_delay_s(error, self._retry)
         self.last_error = describe_error(error)
         if should_log(self._retry.failures):
             tries = self._retry.failures

@@ -11,7 +11,7 @@ from datetime import UTC, datetime
 from typing import Any, TypeGuard
 
 from codemojex.compat import buttons
-from codemojex.game.parsing import MAX_CODE_POINTS, emojis
+from codemojex.game.parsing import MAX_CODE_POINTS, extract_emojis
 from codemojex.play.admission.batches import PlainMessage
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.people.players import Person, full_name
@@ -245,7 +245,7 @@ def parse_plain_message(raw: RawUpdate) -> PlainMessage | None:
     if type(date) is not int or not 0 <= date < _MAX_DATE or not is_id(number) or number <= 0:
         return None
     at = datetime.fromtimestamp(date, UTC)
-    return PlainMessage(person, chat, number, at, raw["update_id"], emojis(text))
+    return PlainMessage(person, chat, number, at, raw["update_id"], extract_emojis(text))
 
 
 def ordering_keys(raw: RawUpdate) -> frozenset[int]:

@@ -15,7 +15,7 @@ from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer
 from codemojex.play.outbox.menus import is_menu
 from codemojex.texts import Texts
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 _MAX_TOAST_LENGTH = 200  # Telegram's limit on the length of a callback query answer
 
@@ -153,9 +153,9 @@ class Turn:
         if self.update.message is not None and (suggestion := self.texts.suggest_fix(refusal, self.text)):
             text, buttons = suggestion
         if self.pressed is not None and buttons is None:
-            self.toast(plain(text), alert=True)
+            self.toast(to_plain_text(text), alert=True)
         elif self.update.callback_query is not None:
-            self.toast(plain(text))
+            self.toast(to_plain_text(text))
         elif self.update.message is not None and not (self.quiet and isinstance(refusal, GuessRefused)):
             self.reply(text, buttons)
 

@@ -29,7 +29,7 @@ from codemojex.bot.raw_updates import MAX_BYTES, InvalidUpdate, RawUpdate, is_js
 from codemojex.concurrency.batcher import Batcher
 from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
 from codemojex.config.settings import WEBHOOK_SECRET, Settings
-from codemojex.net.bot_api import describe_error, pause_s
+from codemojex.net.bot_api import describe_error, retry_delay_s
 from codemojex.net.http_listener import Budget, HttpListener, read_body
 from codemojex.net.http_server import media_type
 from codemojex.net.open_files import file_shares
@@ -225,7 +225,7 @@ class Webhook:
             except InvalidToken:
                 raise
             except TelegramError as error:
-                seconds = pause_s(error, retry)
+                seconds = retry_delay_s(error, retry)
                 self.last_error = describe_error(error)
                 if should_log(retry.failures):
                     log.warning(

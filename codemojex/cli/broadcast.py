@@ -120,12 +120,12 @@ def _render(text: str, ru: str) -> dict[str, str]:
 
 
 def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: bool) -> None:
-    from codemojex.texts.markup import plain
+    from codemojex.texts.markup import to_plain_text
     from codemojex.upkeep.queries import broadcasts
     from emq.display import format_count
 
     counts = read(lambda tx, _: broadcasts.count_recipients(tx))
-    texts = {code: plain(message) for code, message in messages.items()}
+    texts = {code: to_plain_text(message) for code, message in messages.items()}
     recipients = {code: counts.get(code, 0) for code in texts}
     audience = format_count(sum(recipients.values()), "player")
     preview = "".join(

@@ -10,7 +10,7 @@ import structlog
 import typer
 
 from codemojex.cli import echo
-from codemojex.config.settings import NAMES, Settings, misspelt_names, read_settings, unknown_names
+from codemojex.config.settings import SETTING_NAMES, Settings, misspelt_names, read_settings, unknown_names
 from codemojex.config.sources import current_file, find_sources, settings_file
 
 log = structlog.get_logger(__name__)
@@ -83,7 +83,7 @@ def _warn_about_ignored_file_entries(settings: Settings) -> None:
     file = current_file()
     if file is None:
         return
-    for name, source in find_sources(NAMES, file).items():
+    for name, source in find_sources(SETTING_NAMES, file).items():
         if source.line and file.entries[name].blank_reference:
             log.warning(
                 "setting refers to an unset variable; using its default",

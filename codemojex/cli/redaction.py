@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-HIDDEN = "***"
+REDACTED_PLACEHOLDER = "***"
 
 _HOST_PATTERN = r"(?:\[[0-9A-Fa-f:.]+\]|[\w.%-]*)(?::[0-9]{1,5})?"
 _URL_PATTERN = re.compile(
@@ -20,11 +20,13 @@ def redact_url(url: str, *, secret_path: bool = False) -> str:
         return url
     parts = _URL_PATTERN.fullmatch(url)
     if parts is None:
-        return HIDDEN
-    login = "" if parts["password"] is None else f"{parts['user'] or ''}{HIDDEN}@"
+        return REDACTED_PLACEHOLDER
+    login = "" if parts["password"] is None else f"{parts['user'] or ''}{REDACTED_PLACEHOLDER}@"
     path = parts["path"] or ""
     if secret_path and path.strip("/"):
-        path = f"/{HIDDEN}"
+        path = f"/{REDACTED_PLACEHOLDER}"
     options = parts["query"].split("&") if parts["query"] else []
-    query = "&".join(option if _PUBLIC_OPTION.fullmatch(option) else HIDDEN for option in options)
+    query = "&".join(
+        option if _PUBLIC_OPTION.fullmatch(option) else REDACTED_PLACEHOLDER for option in options
+    )
     return f"{parts['scheme']}{login}{parts['hosts']}{path}{query and '?'}{query}"

@@ -11,9 +11,9 @@ from pydantic import SecretStr
 from codemojex.cli import echo
 from codemojex.cli.common import load_settings
 from codemojex.cli.output import show_json, show_table
-from codemojex.cli.redaction import HIDDEN, redact_url
+from codemojex.cli.redaction import REDACTED_PLACEHOLDER, redact_url
 from codemojex.config.proxy import Proxy
-from codemojex.config.settings import NAMES, Settings, read_settings, settings_file
+from codemojex.config.settings import SETTING_NAMES, Settings, read_settings, settings_file
 from codemojex.config.sources import current_file, find_sources
 
 
@@ -36,7 +36,7 @@ def _show_effective(loaded: Settings, as_json: bool) -> None:
     values = loaded.model_dump() | {"codemojex_home": loaded.home, "database_url": loaded.store_url}
     found = {
         name: {"value": _redact(name, values[name.lower()]), "source": source.kind, "line": source.line}
-        for name, source in find_sources(NAMES, current_file()).items()
+        for name, source in find_sources(SETTING_NAMES, current_file()).items()
     }
     if loaded.home != loaded.codemojex_home.expanduser():
         found["CODEMOJEX_HOME"] |= {"source": "XDG_DATA_HOME", "line": None}
@@ -53,7 +53,7 @@ def _show_effective(loaded: Settings, as_json: bool) -> None:
 
 def _redact(name: str, value: object) -> object:
     if isinstance(value, SecretStr):
-        return HIDDEN
+        return REDACTED_PLACEHOLDER
     if name == "TELEGRAM_PROXY" and isinstance(value, str):
         return str(Proxy.parse(value))
     if isinstance(value, str) and (name.endswith("_URL") or "://" in value):

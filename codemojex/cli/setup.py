@@ -23,7 +23,7 @@ from codemojex.cli.redaction import redact_url
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
-from codemojex.config.settings import NAMES, BadSettings, Settings, read_settings, settings_file
+from codemojex.config.settings import SETTING_NAMES, BadSettings, Settings, read_settings, settings_file
 from codemojex.config.sources import current_file, find_sources
 
 if TYPE_CHECKING:
@@ -104,7 +104,7 @@ def _open_settings_file() -> EnvFile:
         raise BadSettings(f"Cannot write the settings file {path}: its folder does not exist.")
     file = (path.exists() and current_file()) or EnvFile(path, _FILE_HEADER)
     # Check every line, even overridden ones, because a stray quote could lose settings when the file is rewritten.
-    file.check(NAMES)
+    file.check(SETTING_NAMES)
     return file
 
 
@@ -117,7 +117,7 @@ def _save_settings(file: EnvFile, saved: Mapping[str, str], token: str, replace:
     token, username = (
         _verify_token(settings, settings.token()) if settings.telegram_token else _ask_for_token(settings)
     )
-    wanted = {name: value for name in NAMES if (value := os.environ.get(name, "").strip("\r\n"))} | {
+    wanted = {name: value for name in SETTING_NAMES if (value := os.environ.get(name, "").strip("\r\n"))} | {
         "TELEGRAM_TOKEN": token
     }
     changes = {name: value for name, value in wanted.items() if saved.get(name) != value}

@@ -26,10 +26,10 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
     if not turns:
         return reply_to(question, kinds.COACH_WAITS, edits)
     if question.helps:
-        tip = _help_data(request.symbols, turns, random.Random(seed))
+        tip = _tip_data(request.symbols, turns, random.Random(seed))
         return reply_to(question, kinds.COACH_HELPS, payloads.CoachTip({**tip, **edits}))
     rng = random.Random("".join(guess.symbols for guess in request.guesses))
-    reviewed = _review(request.symbols, turns, rng)
+    reviewed = _review_data(request.symbols, turns, rng)
     return reply_to(question, kinds.COACH_REVIEWS, payloads.CoachReview({**reviewed, **edits}))
 
 
@@ -49,7 +49,7 @@ def _to_turn(request: OpenQuestion, guess: ScoredGuess) -> GuessResult:
     return GuessResult(tuple(request.symbols.index(symbol) for symbol in guess.symbols), answer)
 
 
-def _help_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachTip:
+def _tip_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachTip:
     before = remaining = all_codes(len(symbols), len(turns[0].guess))
     for turn in turns:
         before, remaining = remaining, remaining.after(turn.guess, turn.answer)
@@ -63,7 +63,7 @@ def _fact_data(symbols: str, fact: Fact) -> payloads.PlaceFact | payloads.CountF
     return {"symbols": _to_symbols(symbols, fact.symbols), "number": fact.number}
 
 
-def _review(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachReview:
+def _review_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachReview:
     verdicts = review(len(symbols), turns, rng)
     return {"guesses": [_verdict_data(symbols, *each) for each in zip(turns, verdicts, strict=True)]}
 

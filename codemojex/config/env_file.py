@@ -23,10 +23,10 @@ _SIZE_LIMIT_TEXT = f"{MAX_BYTES // 2**20} MiB"
 
 _NEWLINE = re.compile(r"\r\n?|\n")
 # Byte order marks and zero-width spaces at the start of a line, and the end-of-file mark of Windows' `copy`.
-_INVISIBLE = re.compile(r"^[\ufeff\u200b]+|\x1a\Z", re.MULTILINE)
+_INVISIBLE_CHARACTERS = re.compile(r"^[\ufeff\u200b]+|\x1a\Z", re.MULTILINE)
 _UNDECODED_BYTES = re.compile(r"[\udc80-\udcff]")
 # An assignment in any common syntax: dotenv, cmd, PowerShell, Dockerfile, YAML, JSON or a pasted table.
-_ASSIGNMENT = re.compile(
+_ASSIGNMENT_PATTERN = re.compile(
     r"""[\s{"'-]*(?i:(?:export|setx?|env|declare\ -x)\s+"?|\$env:)?(?P<name>\w+)["']?(?:\s*[=:]|\s+[^\s\#])""",
     re.VERBOSE,
 )
@@ -59,7 +59,9 @@ class EnvFile:
     def __init__(self, path: Path, text: str) -> None:
         self.path = path.absolute()
         self._newline = "\r\n" if "\r\n" in text else "\n"
-        self._bindings = list(parse_stream(io.StringIO(_INVISIBLE.sub("", _NEWLINE.sub("\n", text)))))
+        self._bindings = list(
+            parse_stream(io.StringIO(_INVISIBLE_CHARACTERS.sub("", _NEWLINE.sub("\n", text))))
+        )
         self.entries: dict[str, Entry] = {}
         for entry in {entry.name: entry for entry in self._assignments()}.values():
             # If a name is assigned in both lower and upper case, an empty `name=` does not override `NAME=value`.
@@ -141,12 +143,12 @@ class EnvFile:
                 yield Entry(
                     binding.key, first, value, _value_problem(raw), blank_reference=bool(raw and not value)
                 )
-            elif found := _ASSIGNMENT.match(lines[0]):
+            elif found := _ASSIGNMENT_PATTERN.match(lines[0]):
                 yield Entry(
                     found["name"], first, problem="must be written as NAME=value, with matching quotes"
                 )
             for number, line in enumerate(lines[1:], first + 1):
-                if found := _ASSIGNMENT.match(line):
+                if found := _ASSIGNMENT_PATTERN.match(line):
                     yield Entry(found["name"], number, problem=f"is inside a quote opened on line {first}")
 
 

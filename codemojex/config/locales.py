@@ -5,5 +5,8 @@ from __future__ import annotations
 from importlib.resources import files
 
 DEFAULT = "en"
-LOCALES = files("codemojex") / "texts" / "locales"
-LANGUAGES = (DEFAULT, *sorted({folder.name for folder in LOCALES.iterdir() if folder.is_dir()} - {DEFAULT}))
+LOCALES_DIR = files("codemojex") / "texts" / "locales"
+LANGUAGES = (
+    DEFAULT,
+    *sorted({folder.name for folder in LOCALES_DIR.iterdir() if folder.is_dir()} - {DEFAULT}),
+)

@@ -46,14 +46,14 @@ log = logging.getLogger(__name__)
 
 _TELEGRAM_API = "https://api.telegram.org"
 _ALL_INTERFACES = ("0.0.0.0", "::")  # noqa: S104
-_QUEUE_NAME = re.compile(r"[A-Za-z0-9._-]{1,128}")
+_QUEUE_NAME_PATTERN = re.compile(r"[A-Za-z0-9._-]{1,128}")
 WEBHOOK_SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
-_BOT_ID = re.compile(r"\s*([0-9]{1,18}):")
+_BOT_ID_PATTERN = re.compile(r"\s*([0-9]{1,18}):")
 _URL_WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\.{0,2}\\")
 _SQLITE_URL = re.compile(r"sqlite[+\w]*:///(?P<path>[^?]+)")
 _QUOTES = "\"'`«„“”\u2018\u2019"
-_LISTEN_ADDRESS = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
+_LISTEN_ADDRESS_PATTERN = re.compile(r"(?P<host>\[[0-9A-Fa-f:.]+\]|[^\s:\[\]]+):(?P<port>[0-9]{1,5})")
 
 
 class BadSettings(CommandError):
@@ -123,7 +123,7 @@ def _check_proxy(value: str | None) -> str | None:
 
 def is_queue_name(value: str) -> bool:
     """Return whether ``value`` is a valid name for a queue."""
-    return bool(_QUEUE_NAME.fullmatch(value)) and value != "emq"
+    return bool(_QUEUE_NAME_PATTERN.fullmatch(value)) and value != "emq"
 
 
 def _check_queue_name(value: str) -> str:
@@ -165,7 +165,7 @@ def _check_miniapp_url(value: str | None) -> str | None:
 def _check_address(value: str) -> str:
     if value.startswith(":"):
         value = f"0.0.0.0{value}"  # noqa: S104
-    found = _LISTEN_ADDRESS.fullmatch(value)
+    found = _LISTEN_ADDRESS_PATTERN.fullmatch(value)
     if found is None or int(found["port"]) > 65_535:
         raise ValueError("must be host:port, like 127.0.0.1:8080 or [::1]:8080, or :8080 for all interfaces")
     return value
@@ -217,7 +217,7 @@ class Settings(BaseSettings):
             file = (
                 current_file() if _env_file is ... else EnvFile.read(Path(_env_file)) if _env_file else None
             )
-            sources = find_sources([name for name in NAMES if name.lower() not in overrides], file)
+            sources = find_sources([name for name in SETTING_NAMES if name.lower() not in overrides], file)
             proxy_variables = standard_variables(file)
         except EnvFileError as error:
             raise BadSettings(str(error)) from None
@@ -336,7 +336,7 @@ class Settings(BaseSettings):
     @property
     def bot_id(self) -> int | None:
         """The bot id with which TELEGRAM_TOKEN begins; None without a token of that form."""
-        found = _BOT_ID.match(self.telegram_token.get_secret_value()) if self.telegram_token else None
+        found = _BOT_ID_PATTERN.match(self.telegram_token.get_secret_value()) if self.telegram_token else None
         return int(found[1]) if found else None
 
     @property
@@ -435,7 +435,7 @@ class Settings(BaseSettings):
         return self.telegram_token.get_secret_value().strip()
 
 
-NAMES = tuple(name.upper() for name in Settings.model_fields)
+SETTING_NAMES = tuple(name.upper() for name in Settings.model_fields)
 
 
 def read_settings(**overrides: Any) -> Settings:
@@ -482,7 +482,7 @@ def unknown_names() -> list[UnknownName]:
     """Return the unknown names in the settings file. A name without a value is skipped: it may be a pasted secret."""
     file = current_file()
     entries = file.entries.items() if file else ()
-    known = {*NAMES, *STANDARD_PROXY_VARIABLES}
+    known = {*SETTING_NAMES, *STANDARD_PROXY_VARIABLES}
     return [
         UnknownName(entry.name, _closest_setting(name))
         for name, entry in entries
@@ -492,7 +492,7 @@ def unknown_names() -> list[UnknownName]:
 
 def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownName]:
     """Return the environment variables that look like a misspelling of an unset setting."""
-    known = set(NAMES)
+    known = set(SETTING_NAMES)
     absent = sorted(known - {name.upper() for name in environment})
     found = []
     for name in environment:
@@ -505,7 +505,7 @@ def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownN
 
 def _closest_setting(name: str) -> str | None:
     """Return the setting that ``name`` resembles: TELEGRAM_TOKEN for TELEGRAM_TOKN or TOKEN, else None."""
-    close = get_close_matches(name, NAMES, 1, _FILE_SIMILARITY)
+    close = get_close_matches(name, SETTING_NAMES, 1, _FILE_SIMILARITY)
     words = set(name.split("_"))
-    containing_words = [each for each in NAMES if words < set(each.split("_"))]
+    containing_words = [each for each in SETTING_NAMES if words < set(each.split("_"))]
     return next(iter([*close, *containing_words]), None)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-SYSTEMS = {"Linux": "Linux", "Darwin": "macOS"}
+SUPPORTED_SYSTEMS = {"Linux": "Linux", "Darwin": "macOS"}
 """Display names of the supported systems, by ``platform.system()``."""
 
 MINIMUM_VERSIONS = {"Valkey": "7.2", "Redis": "7.0", "PostgreSQL": "13", "SQLite": "3.35"}

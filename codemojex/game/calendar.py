@@ -56,7 +56,7 @@ def next_at(minute: int, now: datetime, tz: str) -> datetime:
     return at if at >= now else at_minute(local_day(day_end(today, tz), tz), minute, tz)
 
 
-_CLOCK = re.compile(
+_CLOCK_PATTERN = re.compile(
     r"""(?P<hour>[0-9]{1,2}) (?: [ ]?[-:.,hч]?[ ]? (?P<minute>[0-5][0-9]) (?::00)? | [hч] )?
     (?: [ ]? (?P<half>[ap]) (?:\.?[ ]?m)? )? \.?""",
     re.VERBOSE | re.IGNORECASE,
@@ -68,7 +68,7 @@ def read_clock(text: str) -> int | None:
 
     Returns None for any other text.
     """
-    match = _CLOCK.fullmatch(text)
+    match = _CLOCK_PATTERN.fullmatch(text)
     if match is None:
         return None
     hour, meridiem = int(match["hour"]), (match["half"] or "").lower()

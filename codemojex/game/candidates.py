@@ -112,7 +112,7 @@ def feedback_digits(table: Table, guess: Code, answer: type[Answer]) -> list[lis
     return [_add_bitwise(columns)]
 
 
-def matching(table: Table, among: int, guess: Code, answer: Answer) -> int:
+def filter_by_answer(table: Table, among: int, guess: Code, answer: Answer) -> int:
     """Return the codes in ``among`` that would give ``answer`` to ``guess``."""
     for number, digits in zip(answer.expected_sums, feedback_digits(table, guess, type(answer)), strict=True):
         if not 0 <= number < 1 << len(digits):
@@ -123,7 +123,7 @@ def matching(table: Table, among: int, guess: Code, answer: Answer) -> int:
     return among
 
 
-def number_of(table: Table, among: int, symbols: Sequence[int]) -> int | None:
+def count_symbols_in_code(table: Table, among: int, symbols: Sequence[int]) -> int | None:
     """Return how many of ``symbols`` each code in ``among`` contains, or None if the codes disagree."""
     number = 0
     for digit, codes in enumerate(_add_bitwise([[table.containing[symbol] for symbol in symbols]])):
@@ -155,7 +155,9 @@ class Candidates:
     def after(self, guess: Code, answer: Answer) -> Candidates:
         """Return the candidates that would give ``answer`` to ``guess``."""
         tables = _tables(self.symbols, self.places)
-        parts = ((first, matching(tables[first], bitset, guess, answer)) for first, bitset in self.parts)
+        parts = (
+            (first, filter_by_answer(tables[first], bitset, guess, answer)) for first, bitset in self.parts
+        )
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
     def intersection(self, other: Candidates) -> Candidates:
@@ -164,9 +166,9 @@ class Candidates:
         parts = ((first, bitset & other_parts.get(first, 0)) for first, bitset in self.parts)
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
-    def number_of(self, symbols: Sequence[int]) -> int | None:
+    def count_in_secret(self, symbols: Sequence[int]) -> int | None:
         """Return how many of ``symbols`` are in the secret, or None if that is not yet certain."""
-        found = {number_of(table, bitset, symbols) for table, bitset in self._tables()}
+        found = {count_symbols_in_code(table, bitset, symbols) for table, bitset in self._tables()}
         return found.pop() if len(found) == 1 else None
 
     def is_at(self, symbol: int, place: int) -> bool | None:
@@ -197,7 +199,7 @@ class Candidates:
         for first, bitset in self.parts:
             for _ in range(halvings):
                 bitset &= noise >> rng.getrandbits(offset)
-            yield (_code_at(self.symbols, self.places, first, number) for number in _set_bits(bitset))
+            yield (_code_at(self.symbols, self.places, first, number) for number in _set_bit_indexes(bitset))
 
     def _tables(self) -> Iterator[tuple[Table, int]]:
         tables = _tables(self.symbols, self.places)
@@ -324,7 +326,7 @@ def _code_at(symbols: int, places: int, first: int, number: int) -> Code:
     return tuple(code)
 
 
-def _set_bits(bits: int) -> Iterator[int]:
+def _set_bit_indexes(bits: int) -> Iterator[int]:
     """Yield the indexes of the set bits, lowest first."""
     binary = f"{bits:b}"[::-1]
     index = binary.find("1")

@@ -23,9 +23,9 @@ from codemojex.game.candidates import (
     Table,
     all_codes,
     build_table,
+    count_symbols_in_code,
     feedback_digits,
-    matching,
-    number_of,
+    filter_by_answer,
 )
 
 MAX_SCORE = 99
@@ -99,7 +99,7 @@ def _review_guess(
         ((_guess_value(table, code, answer_type), code) for code in alternatives), key=lambda each: each[0]
     )
     value = _guess_value(table, turn.guess, answer_type)
-    ruled_out = tuple(symbol for symbol in turn.guess if remaining.number_of([symbol]) == 0)
+    ruled_out = tuple(symbol for symbol in turn.guess if remaining.count_in_secret([symbol]) == 0)
     return GuessReview(
         len(remaining),
         after,
@@ -136,7 +136,7 @@ def _luck(table: Table, turn: GuessResult) -> int:
 
     Feedback that leaves equally many codes counts half.
     """
-    actual = matching(table, table.all_codes, turn.guess, turn.answer).bit_count()
+    actual = filter_by_answer(table, table.all_codes, turn.guess, turn.answer).bit_count()
     sizes = [codes.bit_count() for codes in _partition_by_answer(table, turn.guess, type(turn.answer))]
     worse = sum(size for size in sizes if size > actual) + sum(size for size in sizes if size == actual) / 2
     return round(MAX_SCORE * worse / table.all_codes.bit_count())
@@ -153,7 +153,7 @@ def _partition_by_answer(table: Table, guess: Code, answer_type: type[Answer]) -
 
 def _is_consistent(code: Code, turn: GuessResult, symbols: int) -> bool:
     """Return whether ``code`` is consistent with the feedback in ``turn``."""
-    return matching(build_table([code], symbols), 1, turn.guess, turn.answer) == 1
+    return filter_by_answer(build_table([code], symbols), 1, turn.guess, turn.answer) == 1
 
 
 @dataclass(frozen=True, slots=True)
@@ -200,7 +200,7 @@ def deduce(
 def _certain_facts(remaining: Candidates, rng: RandomSource) -> Iterator[Fact]:
     """Yield the facts that are certain, the most helpful first."""
     symbols, places = range(remaining.symbols), range(remaining.places)
-    numbers = {symbol: remaining.number_of([symbol]) for symbol in symbols}
+    numbers = {symbol: remaining.count_in_secret([symbol]) for symbol in symbols}
     present = [symbol for symbol in symbols if numbers[symbol] == 1]
     for symbol in present:
         yield from (PositionFact(symbol, place, True) for place in places if remaining.is_at(symbol, place))
@@ -222,15 +222,15 @@ def _group_facts(remaining: Candidates, symbols: Sequence[int], rng: RandomSourc
     for size in (2, 3):
         for group in combinations(symbols, size):
             # Check the sample first, because a fact that fails there needs no check against all codes.
-            number = number_of(sample, sample.all_codes, group)
-            if number is not None and remaining.number_of(group) == number:
+            number = count_symbols_in_code(sample, sample.all_codes, group)
+            if number is not None and remaining.count_in_secret(group) == number:
                 yield CountFact(group, number)
 
 
 def _is_certain(remaining: Candidates, fact: Fact) -> bool:
     if isinstance(fact, PositionFact):
         return remaining.is_at(fact.symbol, fact.place) is fact.is_there
-    return remaining.number_of(fact.symbols) == fact.number
+    return remaining.count_in_secret(fact.symbols) == fact.number
 
 
 def _is_stated_by(turn: GuessResult, fact: Fact) -> bool:

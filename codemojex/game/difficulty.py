@@ -1,6 +1,6 @@
-"""Puzzle difficulty: the guesses that simulated players needed. Written by `python -m bench.balance`.
+"""Puzzle difficulty: the guesses that simulated players needed.
 
-docs/contributing/balance.md shows them.
+`python -m bench.balance` generates this file, and docs/contributing/balance.md explains the results.
 """
 
 from __future__ import annotations

@@ -56,7 +56,7 @@ _LEVELS: Mapping[Level, _LevelSpec] = MappingProxyType(
     }
 )
 
-LENGTHS = frozenset(level.places for level in Level)
+CODE_LENGTHS = frozenset(level.places for level in Level)
 """The code lengths of all levels."""
 
 
@@ -115,14 +115,14 @@ def keyboard(theme: str = DEFAULT_THEME, level: Level = Level.NORMAL) -> Keyboar
     return Keyboard(theme, level, THEMES[theme].symbols[: level.size])
 
 
-def fits(secret: Sequence[str], level: Level, theme: str = DEFAULT_THEME) -> bool:
+def is_valid_secret(secret: Sequence[str], level: Level, theme: str = DEFAULT_THEME) -> bool:
     """Return whether ``secret`` is a possible code for this level and theme."""
     return len(secret) == level.places and set(secret) <= set(keyboard(theme, level).chars)
 
 
 def easiest_level_for(secret: Sequence[str], theme: str = DEFAULT_THEME) -> Level | None:
     """Return the easiest level at which ``secret`` is a possible code, or None if there is none."""
-    return next((level for level in Level if fits(secret, level, theme)), None)
+    return next((level for level in Level if is_valid_secret(secret, level, theme)), None)
 
 
 @lru_cache(maxsize=1_024)

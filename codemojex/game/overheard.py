@@ -8,8 +8,8 @@ from typing import Final, NamedTuple
 import regex
 
 from codemojex.game import words
-from codemojex.game.keyboards import LENGTHS, Keyboard
-from codemojex.game.parsing import MAX_CODE_POINTS, clusters, is_emoji
+from codemojex.game.keyboards import CODE_LENGTHS, Keyboard
+from codemojex.game.parsing import MAX_CODE_POINTS, is_emoji, split_graphemes
 from codemojex.game.words import Vocabulary
 
 MAX_WORDS: Final = 5
@@ -33,7 +33,7 @@ def may_contain_guess(text: str, vocabulary: Vocabulary) -> bool:
     """Return whether ``text`` may be a guess in some game. Most conversation fails this test."""
     if len(text) > MAX_CODE_POINTS:
         return False
-    return bool(_bare_emojis(text)) or len(_named_symbols(text, vocabulary)) >= min(LENGTHS)
+    return bool(_bare_emojis(text)) or len(_named_symbols(text, vocabulary)) >= min(CODE_LENGTHS)
 
 
 def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -> Overheard | None:
@@ -49,7 +49,7 @@ def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -
         return None
     word_count = len(_WORD.findall(text))
     # Punctuation and list numbers may stand between the symbols of a code.
-    tokens = [each for each in clusters(text) if is_emoji(each) or each[0].isalpha()]
+    tokens = [each for each in split_graphemes(text) if is_emoji(each) or each[0].isalpha()]
     runs = [tuple(run) for known, run in groupby(tokens, keyboard.chars.__contains__) if known]
     if len(runs) == 1 and _is_code(runs[0], keyboard) and word_count <= MAX_WORDS:
         return Overheard(runs[0], with_words=word_count > 0)
@@ -67,12 +67,12 @@ def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -
 
 def _bare_emojis(text: str) -> tuple[str, ...]:
     """Return the emojis in ``text``, or an empty tuple if it contains any word."""
-    return () if _WORD.search(text) else tuple(filter(is_emoji, clusters(text)))
+    return () if _WORD.search(text) else tuple(filter(is_emoji, split_graphemes(text)))
 
 
 def _named_symbols(text: str, vocabulary: Vocabulary) -> tuple[str, ...]:
     """Return the emojis that a text contains or names in full. Prefixes, key letters and key numbers are ignored."""
-    return words.read(text, (), LENGTHS, vocabulary).symbols
+    return words.read(text, (), CODE_LENGTHS, vocabulary).symbols
 
 
 def _is_code(symbols: tuple[str, ...], keyboard: Keyboard) -> bool:

@@ -34,7 +34,7 @@ _SELECTORS = str.maketrans("", "", "\ufe0e\ufe0f")
 _EMOJI = regex.compile(r"\p{Emoji_Presentation}|\p{Extended_Pictographic}|\p{Regional_Indicator}")
 
 
-def clusters(text: str) -> list[str]:
+def split_graphemes(text: str) -> list[str]:
     """Split ``text`` into grapheme clusters, dropping invisible characters and separators. Runs in linear time."""
     found = map(without_selectors, _CLUSTER.findall(_IGNORED_CHARACTERS.sub("", text)))
     return [cluster for cluster in found if cluster]
@@ -49,7 +49,7 @@ def parse_guess(text: str, keyboard: Keyboard) -> tuple[str, ...]:
     """
     if len(text) > MAX_CODE_POINTS:
         raise TooLong(len(text), MAX_CODE_POINTS, keyboard.places)
-    return check_guess(clusters(text), keyboard)
+    return check_guess(split_graphemes(text), keyboard)
 
 
 def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
@@ -76,12 +76,12 @@ def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
 
 def looks_like_guess(text: str) -> bool:
     """Return whether ``text`` consists only of emojis, which makes it a guess, whether valid or not."""
-    return bool(emojis(text))
+    return bool(extract_emojis(text))
 
 
-def emojis(text: str) -> list[str]:
+def extract_emojis(text: str) -> list[str]:
     """Return the symbols of ``text`` if all of them are emojis, otherwise an empty list."""
-    found = clusters(text[:MAX_CODE_POINTS])
+    found = split_graphemes(text[:MAX_CODE_POINTS])
     return found if all(map(is_emoji, found)) else []
 
 

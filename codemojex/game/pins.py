@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from codemojex.game.keyboards import Keyboard
-from codemojex.game.parsing import MAX_CODE_POINTS, check_guess, clusters
+from codemojex.game.parsing import MAX_CODE_POINTS, check_guess, split_graphemes
 from codemojex.game.refusals import (
     BadPosition,
     Empty,
@@ -34,7 +34,7 @@ def read_guess(text: str, pins: Sequence[str | None], keyboard: Keyboard) -> tup
     """
     if len(text) > MAX_CODE_POINTS:
         raise TooLong(len(text), MAX_CODE_POINTS, keyboard.places)
-    return merge(clusters(text), pins, keyboard)
+    return merge(split_graphemes(text), pins, keyboard)
 
 
 def merge(symbols: Sequence[str], pins: Sequence[str | None], keyboard: Keyboard) -> tuple[str, ...]:
@@ -75,7 +75,7 @@ def with_pin(pins: Sequence[str | None], position: int, text: str, keyboard: Key
         PinTaken: the symbol is already pinned to another position.
     """
     check_position(position, keyboard.places)
-    found = clusters(text[:MAX_CODE_POINTS])
+    found = split_graphemes(text[:MAX_CODE_POINTS])
     if len(found) != 1:
         raise NotOneSymbol(len(found))
     [symbol] = found

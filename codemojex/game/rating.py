@@ -59,7 +59,7 @@ class Attempt:
     coached: bool = False
 
 
-def change(rating: int, games: int, puzzle: Puzzle, attempt: Attempt) -> int | None:
+def compute_rating_change(rating: int, games: int, puzzle: Puzzle, attempt: Attempt) -> int | None:
     """Return the rating change for one game.
 
     Args:

@@ -15,7 +15,7 @@ from typing import Protocol
 from codemojex.game.keyboards import Keyboard
 
 _SEPARATOR = "\x1e"
-_NONCE = re.compile(r"[0-9a-f]{32}")
+_NONCE_PATTERN = re.compile(r"[0-9a-f]{32}")
 
 
 class RandomSource(Protocol):
@@ -37,14 +37,14 @@ def commitment(symbols: Sequence[str], nonce: str) -> str:
     Raises:
         ValueError: the nonce is not 32 lowercase hex digits.
     """
-    if not _NONCE.fullmatch(nonce):
+    if not _NONCE_PATTERN.fullmatch(nonce):
         raise ValueError("a nonce must be 32 lowercase hex digits")
     return hashlib.sha256(_SEPARATOR.join([*symbols, nonce]).encode()).hexdigest()
 
 
 def verify(symbols: Sequence[str], nonce: str, committed: str) -> bool:
     """Return whether ``committed`` is the commitment to these symbols and this nonce."""
-    return bool(_NONCE.fullmatch(nonce)) and hmac.compare_digest(
+    return bool(_NONCE_PATTERN.fullmatch(nonce)) and hmac.compare_digest(
         commitment(symbols, nonce).encode(), committed.encode()
     )
 

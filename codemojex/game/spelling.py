@@ -11,7 +11,7 @@ Meaning = TypeVar("Meaning")
 _MIN_LENGTH, _MAX_LENGTH = 3, 32
 
 
-def closest(word: str, known: Mapping[str, Meaning], similarity: float = 0.65) -> Meaning | None:
+def closest_match(word: str, known: Mapping[str, Meaning], similarity: float = 0.65) -> Meaning | None:
     """Return the value of the key in ``known`` closest to ``word``, or None if no key is similar enough.
 
     The result is only a guess: offer it to the player instead of acting on it.

@@ -56,7 +56,7 @@ def extend_run(run: Run | None, day: date) -> Run:
     return Run(day, kept + 1, missed)
 
 
-def runs(days: Iterable[date]) -> Iterator[Run]:
+def iter_runs(days: Iterable[date]) -> Iterator[Run]:
     """Yield the streak as of each finished day. ``days`` must be sorted."""
     run = None
     for day in days:

@@ -52,7 +52,7 @@ class Advice:
     symbols: str = ""
 
 
-def advice(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
+def choose_advice(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
     """Return the tip for the last of ``answers``; None after a correct guess or after `MAX_TIPS` guesses."""
     if not 0 < len(answers) <= MAX_TIPS:
         return None
@@ -88,8 +88,8 @@ def _find_new_deduction(keyboard: Sequence[str], answers: Sequence[ScoredGuess])
     containing = dict(zip(keyboard, _candidates_by_key(len(keyboard), places), strict=True))
     before = (1 << total) - 1
     for answer in earlier:
-        before = _matching(before, containing, answer)
-    after = _matching(before, containing, last)
+        before = _filter_by_answer(before, containing, answer)
+    after = _filter_by_answer(before, containing, last)
     # Prefer a symbol that was not in the previous guess, because the deduction is easier to follow.
     for symbol in sorted(last.symbols, key=lambda symbol: symbol in earlier[-1].symbols):
         was_uncertain = before & containing[symbol] not in (0, before)
@@ -105,7 +105,7 @@ def _candidates_by_key(keys: int, places: int) -> tuple[int, ...]:
     return tuple(sum(1 << bit for bit, each in enumerate(candidates) if key in each) for key in range(keys))
 
 
-def _matching(candidates: int, containing: Mapping[str, int], answer: ScoredGuess) -> int:
+def _filter_by_answer(candidates: int, containing: Mapping[str, int], answer: ScoredGuess) -> int:
     """Return the candidates that have as many symbols in common with the guess as its result says."""
     sharing = [candidates]  # sharing[n]: the candidates that contain n of the symbols seen so far
     for symbol in answer.symbols:

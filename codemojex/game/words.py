@@ -15,7 +15,7 @@ from typing import Final
 import regex
 
 from codemojex.game.parsing import MAX_CODE_POINTS, is_emoji, without_selectors
-from codemojex.game.spelling import closest
+from codemojex.game.spelling import closest_match
 
 _MAX_NAME_WORDS: Final = 3
 """The maximum number of words in an emoji's name."""
@@ -90,7 +90,7 @@ def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabular
         keyboard: the emojis in display order.
         lengths: the valid lengths of a guess: the code's length, and the number of unpinned positions.
     """
-    tokens = _tokens(text[:MAX_CODE_POINTS])
+    tokens = _tokenize(text[:MAX_CODE_POINTS])
     if any(len(token) > 1 for token in tokens):  # otherwise "a" and "i" are key letters, not fillers
         tokens = [token for token in tokens if normalize_name(token) not in vocabulary.fillers]
     reader = _Reader(
@@ -118,17 +118,17 @@ def symbols(
     Use this for input that is known to be a guess and cannot be conversation.
     """
     reader = _Reader(keyboard, lengths, vocabulary, joined=True, any_length=True)
-    reader.read(_tokens(text[:MAX_CODE_POINTS]))
+    reader.read(_tokenize(text[:MAX_CODE_POINTS]))
     return None if reader.unknown_words else tuple(reader.symbols)
 
 
-def symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
+def parse_symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> str:
     """Return the one symbol that ``text`` names, allowing for typos; otherwise ``text`` itself."""
     reading = read(text, keyboard, (1,), vocabulary)
     if len(reading.symbols) == 1 and not reading.unknown_words:
         return reading.symbols[0]
     lenient = _Reader(keyboard, (1,), vocabulary, joined=False, typos=True)
-    lenient.read(_tokens(text[:MAX_CODE_POINTS]))
+    lenient.read(_tokenize(text[:MAX_CODE_POINTS]))
     return lenient.symbols[0] if len(lenient.symbols) == 1 and not lenient.unknown_words else text
 
 
@@ -143,7 +143,7 @@ def symbol_for_key(token: str, keyboard: Sequence[str]) -> str | None:
     return keyboard[index] if 0 <= index < len(keyboard) else None
 
 
-def _tokens(text: str) -> list[str]:
+def _tokenize(text: str) -> list[str]:
     """Split ``text`` into words, numbers and emojis, dropping everything else."""
     plain = _NUMBERING.sub(" ", text.translate(_KEYCAPS).replace("_", " "))
     found = (token if token[0].isalnum() else without_selectors(token) for token in _TOKEN.findall(plain))
@@ -252,14 +252,14 @@ class _Reader:
         found = {char for name, char in self._names.items() if name.startswith(prefix)}
         if len(found) == 1:
             return found.pop(), 1
-        return (closest(prefix, self._names) if self._allow_typos and not found else None), 1
+        return (closest_match(prefix, self._names) if self._allow_typos and not found else None), 1
 
     def _misspelled_phrase(self, pair: Sequence[str]) -> str | None:
         """Return the emoji whose two-word name two tokens resemble, as "ice craem" does."""
         if len(pair) < 2 or not all(token.isalpha() for token in pair):
             return None
         phrases = {name: char for name, char in self._names.items() if " " in name}
-        return closest(normalize_name(" ".join(pair)), phrases, _PHRASE_SIMILARITY)
+        return closest_match(normalize_name(" ".join(pair)), phrases, _PHRASE_SIMILARITY)
 
     def _symbols_for_keys(self, token: str) -> list[str] | None:
         """Return the symbols for a run of key letters or digits, or None if a character is not a key."""

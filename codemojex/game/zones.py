@@ -23,7 +23,7 @@ POPULAR_ZONES = tuple(
 )
 """The zones offered on buttons. If several show the same local time, the first one listed is the default."""
 
-_OFFSET = re.compile(
+_OFFSET_PATTERN = re.compile(
     r"(?:utc|gmt)? ?([-+\N{MINUS SIGN}]) ?([0-9]{1,2})(?:[:.]?(00|15|30|45))?", re.IGNORECASE
 )
 _VALID_OFFSET_MINUTES = range(-12 * 60, 14 * 60 + 1)
@@ -38,14 +38,14 @@ def load(zone: str) -> tzinfo:
 
 
 @cache
-def names() -> frozenset[str]:
+def zone_names() -> frozenset[str]:
     """Return the names in the tz database."""
     return frozenset(available_timezones() - {"localtime", "Factory"})
 
 
 def is_valid(zone: str) -> bool:
     """Return whether `load` knows the zone."""
-    return read_offset(zone) is not None or zone in names()
+    return read_offset(zone) is not None or zone in zone_names()
 
 
 def offset(zone: str, at: datetime) -> int:
@@ -55,14 +55,14 @@ def offset(zone: str, at: datetime) -> int:
 
 def read_offset(text: str) -> int | None:
     """Parse an offset such as ``UTC+3``, ``GMT-5`` or ``+5:30`` into minutes. Return None for any other text."""
-    found = _OFFSET.fullmatch(text)
+    found = _OFFSET_PATTERN.fullmatch(text)
     if found is None:
         return None
     minutes = (int(found[2]) * 60 + int(found[3] or 0)) * (1 if found[1] == "+" else -1)
     return minutes if minutes in _VALID_OFFSET_MINUTES else None
 
 
-def fixed(minutes: int) -> str:
+def fixed_offset_name(minutes: int) -> str:
     """Return the name of the zone that is always this many minutes ahead of UTC."""
     return "UTC{}{:02}:{:02}".format("-" if minutes < 0 else "+", *divmod(abs(minutes), 60))
 
@@ -72,4 +72,7 @@ def zone_for_clock(minute: int, now: datetime, likely: Iterable[str]) -> str:
     # Round to 15 minutes: every offset is a multiple of that, and the typed time may be slightly out of date.
     utc_offset = round((minute - now.timestamp() // 60) / 15) * 15 % (24 * 60)
     matching = (zone for zone in likely if offset(zone, now) % (24 * 60) == utc_offset)
-    return next(matching, fixed(utc_offset if utc_offset in _VALID_OFFSET_MINUTES else utc_offset - 24 * 60))
+    return next(
+        matching,
+        fixed_offset_name(utc_offset if utc_offset in _VALID_OFFSET_MINUTES else utc_offset - 24 * 60),
+    )

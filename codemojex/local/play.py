@@ -48,7 +48,7 @@ from codemojex.process.wiring import App
 from codemojex.telemetry.logs import start_logs
 from codemojex.texts import texts_in
 from codemojex.texts.console import ConsoleTexts, console
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 from codemojex.texts.symbols import vocabulary
 
 # In POSIX order of precedence: the first variable that is set wins.
@@ -105,7 +105,7 @@ class CurrentGame:
         self._board = self._board if game is None else game.keyboard
         self._pins = no_pins(self._board.places)
         if game is not None:
-            self._pins = drafts.pinned(tx, game, self._id)
+            self._pins = drafts.load_pins(tx, game, self._id)
         self._language = addressees.known_languages(tx, [self._id]).get(
             self._id, languages.language_for(self._client_language)
         )
@@ -116,16 +116,16 @@ class CurrentGame:
             return ""
         view, texts = boards.board(tx, game.id, self._id), texts_in(self._language)
         past = self.words().past_guesses(boards.delivered_guesses(tx, game, self._id))
-        slots = drafts.pinned(tx, game, self._id)
+        slots = drafts.load_pins(tx, game, self._id)
         status = [*texts.board(view, datetime.now(UTC)), *([texts.pinned(slots)] if any(slots) else [])]
-        return "\n\n".join(filter(None, [past, *map(plain, status)]))
+        return "\n\n".join(filter(None, [past, *map(to_plain_text, status)]))
 
     def _running_game(self, tx: Connection) -> GameView | None:
         now = datetime.now(UTC)
         room = rooms.enter(tx, ChatRef(id=self._id, type="private", title=self._name), now)
         with contextlib.suppress(DayOver):
             room = routing.find_room(tx, self._id, room, now, self._app.settings.daily_tz)
-        return games.running(tx, room)
+        return games.find_open_game(tx, room)
 
 
 def locale_language(environ: Mapping[str, str]) -> str:
@@ -149,7 +149,11 @@ async def play_locally(options: PlayOptions) -> int:
     """
     setup = read_options(options)
     isolation = await isolation_overrides(read_settings(_env_file=None, webhook_url=None))
-    with _home_folder(options.ephemeral) as home, saved_games.locked(home), contextlib.ExitStack() as stack:
+    with (
+        _home_folder(options.ephemeral) as home,
+        saved_games.lock_folder(home),
+        contextlib.ExitStack() as stack,
+    ):
         listener = (
             stack.enter_context(contextlib.closing(Listener(home / "page.key"))) if options.web else None
         )
@@ -298,12 +302,12 @@ async def _wait_until_idle(telegram: LocalTelegram, app: wiring.App, current: Cu
     """
     async with asyncio.timeout(_ANSWER_TIMEOUT_S):
         # Poll, because no single signal covers Telegram, the queue and the database.
-        while await _busy(telegram, app):  # noqa: ASYNC110
+        while await _is_busy(telegram, app):  # noqa: ASYNC110
             await asyncio.sleep(0.01)
         await current.refresh()  # if this input started a game, the next input must use that game's letters
 
 
-async def _busy(telegram: LocalTelegram, app: wiring.App) -> bool:
+async def _is_busy(telegram: LocalTelegram, app: wiring.App) -> bool:
     return bool(telegram.pending()) or await app.store.read(has_pending_work)
 
 
@@ -318,7 +322,7 @@ def _home_folder(ephemeral: bool) -> Iterator[Path]:
         old_home = settings.codemojex_home.expanduser()  # early 0.1.0 ignored XDG_DATA_HOME
         if outcome := saved_games.import_legacy_games(old_home, settings.make_home()):
             sys.stderr.write(f"codemojex: {outcome}\n")
-        home = settings.home / saved_games.FOLDER
+        home = settings.home / saved_games.SAVED_GAMES_FOLDER
         home.mkdir(mode=0o700, exist_ok=True)
         yield home
         return

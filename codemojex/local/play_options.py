@@ -9,8 +9,8 @@ from dataclasses import dataclass, replace
 
 from codemojex.config.settings import BadSettings
 from codemojex.game.keyboards import (
+    CODE_LENGTHS,
     DEFAULT_THEME,
-    LENGTHS,
     THEMES,
     Keyboard,
     Level,
@@ -18,7 +18,7 @@ from codemojex.game.keyboards import (
     keyboard,
 )
 from codemojex.game.modes import DEFAULT_MODE, Mode
-from codemojex.game.parsing import clusters, parse_guess
+from codemojex.game.parsing import parse_guess, split_graphemes
 from codemojex.game.refusals import GuessRefused
 from codemojex.local.terminal import Letters, assign_letters
 from codemojex.play.rooms.game_options import RequestedOptions
@@ -104,8 +104,8 @@ def _parse_secret(options: PlayOptions, given_level: Level | None) -> tuple[Keyb
     largest = keyboard(options.theme, given_level or Level.EXPERT)
     letters = Letters(assign_letters(largest.chars, console()), names=vocabulary().names)
     text = "".join(letters.symbols(options.secret) or [options.secret])
-    symbols = clusters(text)
-    if given_level is None and len(symbols) not in LENGTHS:
+    symbols = split_graphemes(text)
+    if given_level is None and len(symbols) not in CODE_LENGTHS:
         raise BadSettings(f"--secret: {Texts().bad_length(len(symbols))}")
     level = given_level or easiest_level_for(symbols, options.theme) or _largest_level(len(symbols))
     board = keyboard(options.theme, level)

@@ -20,7 +20,7 @@ from codemojex.config.errors import CommandError
 from codemojex.local.web.storage import PERSON_IDS
 from codemojex.store import sqlite
 
-FOLDER = "play"
+SAVED_GAMES_FOLDER = "play"
 
 TERMINAL_PLAYER_ID = 5_000_000_001
 """The Telegram id of the player at the terminal. Saved games refer to it."""
@@ -31,7 +31,7 @@ _ADOPTED_MARKER_FILE = "play.adopted"
 
 
 @contextlib.contextmanager
-def locked(folder: Path) -> Iterator[None]:
+def lock_folder(folder: Path) -> Iterator[None]:
     """Lock ``folder``, so that only one `play` process uses it at a time.
 
     Each process runs its own simulated Telegram. If two shared a database, replies could go to the wrong process.
@@ -61,24 +61,24 @@ def import_legacy_games(old_home: Path, home: Path) -> str | None:
     """
     if not (old_home / _COUNTERS_FILE).exists() or (home / _ADOPTED_MARKER_FILE).exists():
         return None
-    with locked(old_home):
+    with lock_folder(old_home):
         try:
-            outcome = _adopt(old_home, home)
+            outcome = _copy_legacy_games(old_home, home)
         except (sqlite3.Error, OSError) as error:
             return f"Cannot copy the saved games in {old_home}: {error}. The next start will try again."
         (home / _ADOPTED_MARKER_FILE).write_text(f"{outcome}\n", "utf-8")
     return outcome
 
 
-def _adopt(old_home: Path, home: Path) -> str:
+def _copy_legacy_games(old_home: Path, home: Path) -> str:
     database = old_home / _DATABASE_FILE
     if database.exists() and _is_used_by_real_bot(database):
         return f"Your earlier games were not copied, because a bot also uses {database}. They remain there."
     homes = itertools.chain([home], (home / f"earlier-{number}" for number in itertools.count(1)))
-    vacant_home = next(each for each in homes if not any((each / FOLDER).glob("*")))
-    _copy(old_home, vacant_home / FOLDER)
+    vacant_home = next(each for each in homes if not any((each / SAVED_GAMES_FOLDER).glob("*")))
+    _copy(old_home, vacant_home / SAVED_GAMES_FOLDER)
     if vacant_home == home:
-        return f"Copied your saved games from {old_home} to {home / FOLDER}."
+        return f"Copied your saved games from {old_home} to {home / SAVED_GAMES_FOLDER}."
     return (
         "You also have saved games from an earlier version. To play those, run: "
         f"CODEMOJEX_HOME={shlex.quote(str(vacant_home))} codemojex play"
@@ -101,7 +101,7 @@ def _copy(source: Path, target: Path) -> None:
     """Copy saved games atomically. The queue is not copied, because it is rebuilt from the database."""
     target.parent.mkdir(mode=0o700, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
-        staged = Path(scratch, FOLDER)
+        staged = Path(scratch, SAVED_GAMES_FOLDER)
         staged.mkdir(mode=0o700)
         if (source / _DATABASE_FILE).exists():  # there is no SQLite file if DATABASE_URL was set
             sqlite.copy(str(source / _DATABASE_FILE), str(staged / _DATABASE_FILE))

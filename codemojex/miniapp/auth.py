@@ -19,10 +19,10 @@ from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.init_data import secret_key, verified_fields
 from codemojex.play.actions.types import Person
 
-LIFETIME = timedelta(hours=48)
+INIT_DATA_LIFETIME = timedelta(hours=48)
 """How long initData is accepted. Telegram's clients reuse it for up to a day, and the app may stay open for another."""
 
-CLOCK_SKEW = timedelta(minutes=10)
+MAX_CLOCK_SKEW = timedelta(minutes=10)
 """How far ``auth_date`` may lie in the future."""
 
 MAX_BYTES = 8 * 1024
@@ -94,7 +94,7 @@ class Authenticator:
                 raise ApiError("auth_invalid", "initData is malformed, or was not signed for this bot")
             issued_at = _parse_auth_date(fields.get("auth_date", ""))
             self._confirm_time(issued_at)
-            if issued_at > self._clock() + CLOCK_SKEW:
+            if issued_at > self._clock() + MAX_CLOCK_SKEW:
                 raise ApiError("auth_invalid", "auth_date is in the future; check the server's clock")
             if len(self._launches) >= _MAX_CACHED_LAUNCHES:
                 self._launches.clear()
@@ -110,7 +110,7 @@ def _parse_launch(fields: Mapping[str, str], issued_at: datetime) -> Launch:
     optional = (_storable_text(user.get(name)) for name in ("last_name", "username", "language_code"))
     person = Person(id, _storable_text(first_name) or "", *optional)
     reachable = user.get("allows_write_to_pm") is True
-    return Launch(person, fields.get("start_param", ""), reachable, issued_at + LIFETIME)
+    return Launch(person, fields.get("start_param", ""), reachable, issued_at + INIT_DATA_LIFETIME)
 
 
 def _parse_auth_date(text: str) -> datetime:

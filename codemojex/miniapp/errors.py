@@ -18,7 +18,7 @@ class ApiError(Exception):
     """A request that the API itself rejects, as opposed to one that the game refuses.
 
     Attributes:
-        reason: a key of `STATUSES`.
+        reason: a key of `STATUS_BY_REASON`.
         detail: the cause, in English, for the client's developer. It must not quote the launch data.
         headers: additional response headers.
     """
@@ -68,7 +68,7 @@ _REASONS_BY_STATUS = {
     503: ("unavailable", "under_maintenance", "membership_unknown", "server_full"),
 }
 
-STATUSES: Mapping[str, int] = MappingProxyType(
+STATUS_BY_REASON: Mapping[str, int] = MappingProxyType(
     {reason: status for status, reasons in _REASONS_BY_STATUS.items() for reason in reasons}
 )
 """The status for each reason. Any other refusal conflicts with the state of a game, and gets 409."""
@@ -92,7 +92,7 @@ def error_object(error: Rejection, language: Language) -> dict[str, str]:
 
 def error_response(error: Rejection, language: Language) -> web.Response:
     """Return the response for an error."""
-    status = STATUSES.get(error.reason, 409)
+    status = STATUS_BY_REASON.get(error.reason, 409)
     response = json_response({"error": error_object(error, language)}, status)
     if status == 401:
         response.headers["WWW-Authenticate"] = "tma"

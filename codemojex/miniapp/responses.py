@@ -7,7 +7,7 @@ from types import MappingProxyType
 import orjson
 from aiohttp import web
 
-HEADERS = MappingProxyType(
+DEFAULT_HEADERS = MappingProxyType(
     {
         "Cache-Control": "no-store",
         "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
@@ -25,9 +25,11 @@ def dumps(value: object) -> bytes:
 
 def json_response(value: object, status: int = 200) -> web.Response:
     """Return a response with ``value`` as its body."""
-    return web.Response(body=dumps(value), status=status, content_type="application/json", headers=HEADERS)
+    return web.Response(
+        body=dumps(value), status=status, content_type="application/json", headers=DEFAULT_HEADERS
+    )
 
 
 def no_content() -> web.Response:
     """Return an empty response with status 204."""
-    return web.Response(status=204, headers=HEADERS)
+    return web.Response(status=204, headers=DEFAULT_HEADERS)

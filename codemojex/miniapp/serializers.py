@@ -25,7 +25,7 @@ from codemojex.play.actions.miniapp.types import (
 from codemojex.texts import coach
 from codemojex.texts.deep_links import room_link
 from codemojex.texts.language import Language
-from codemojex.texts.markup import looks_blank, plain
+from codemojex.texts.markup import looks_blank, to_plain_text
 
 Json = dict[str, Any]
 
@@ -108,7 +108,7 @@ def review(data: Mapping[str, Any], language: Language) -> Json:
     guesses = data["guesses"]
     skill, luck = coach.skill_and_luck(guesses)
     return {
-        "lesson": plain(coach.lesson(language, guesses)),
+        "lesson": to_plain_text(coach.lesson(language, guesses)),
         "skill": skill,
         "luck": luck,
         "guesses": [
@@ -118,7 +118,7 @@ def review(data: Mapping[str, Any], language: Language) -> Json:
                 "after": guess["after"],
                 "skill": guess["skill"],
                 "luck": guess["luck"],
-                "comment": plain(coach.comment(language, guess)),
+                "comment": to_plain_text(coach.comment(language, guess)),
             }
             for guess in guesses
         ],
@@ -132,7 +132,7 @@ def links_open_app(bot: Bot) -> bool:
 
 def name(text: str, language: Language) -> str:
     """Return a player's name unchanged, or a placeholder if it looks blank. Clients must display it as text."""
-    return plain(language.say("api-nameless")) if looks_blank(text) else text
+    return to_plain_text(language.say("api-nameless")) if looks_blank(text) else text
 
 
 def _score(score: Feedback) -> Json:

@@ -14,13 +14,13 @@ from urllib.parse import unquote, urlsplit
 from aiohttp import web
 
 from codemojex.config.locales import LANGUAGES
-from codemojex.miniapp.responses import HEADERS, dumps
-from codemojex.texts.miniapp import strings
+from codemojex.miniapp.responses import DEFAULT_HEADERS, dumps
+from codemojex.texts.miniapp import export_strings
 
 STATIC = Path(__file__).with_name("static")
 
-TELEGRAM_SCRIPT = "https://telegram.org/js/telegram-web-app.js"
-TELEGRAM_WEB = "https://web.telegram.org"
+TELEGRAM_SCRIPT_URL = "https://telegram.org/js/telegram-web-app.js"
+TELEGRAM_WEB_ORIGIN = "https://web.telegram.org"
 
 # In an iframe, Telegram's script adds an empty <style> element, which this hash allows. The scrollbar styles that
 # Telegram Web later puts in that element stay blocked.
@@ -46,7 +46,7 @@ class File:
         self._etag = hashlib.sha256(content).hexdigest()[:20]
         self._content_type = content_type
         caching = {"Cache-Control": "no-cache", "ETag": f'W/"{self._etag}"', "Vary": "Accept-Encoding"}
-        self._headers = {**HEADERS, **caching, **(headers or {})}
+        self._headers = {**DEFAULT_HEADERS, **caching, **(headers or {})}
 
     def response(self, request: web.BaseRequest) -> web.Response:
         """Return the file, compressed if the client accepts that, or 304 if the client's copy is current."""
@@ -82,12 +82,12 @@ class Site:
             if file.suffix in _CONTENT_TYPES and file.is_file()
         }
         for code in LANGUAGES:
-            self.files[f"texts/{code}.json"] = File(dumps(strings(code)), "application/json")
+            self.files[f"texts/{code}.json"] = File(dumps(export_strings(code)), "application/json")
         self.files[""] = _build_page(f"/{path}/" if path else "/", host)
 
 
 def _build_page(base: str, host: str | None) -> File:
-    script = TELEGRAM_SCRIPT if host is None else f"{host}/js/telegram-web-app.js"
+    script = TELEGRAM_SCRIPT_URL if host is None else f"{host}/js/telegram-web-app.js"
     page = (STATIC / "index.html").read_text("utf-8").replace("{{telegram_script}}", html.escape(script))
     # Relative URLs must also resolve when the page is opened without its trailing slash. A redirect cannot do that:
     # behind a proxy that strips the path, the server does not see whether the slash was there.
@@ -100,7 +100,7 @@ def _build_page(base: str, host: str | None) -> File:
         "connect-src": "'self'",
         "base-uri": "'self'",
         "form-action": "'none'",
-        "frame-ancestors": TELEGRAM_WEB if host is None else _local_origins(host),
+        "frame-ancestors": TELEGRAM_WEB_ORIGIN if host is None else _local_origins(host),
     }
     header = "; ".join(f"{directive} {sources}" for directive, sources in policy.items())
     return File(page.encode(), "text/html; charset=utf-8", {"Content-Security-Policy": header})

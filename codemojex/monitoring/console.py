@@ -18,7 +18,7 @@ from sqlalchemy import Connection
 import emq
 from codemojex.config.settings import Settings
 from codemojex.monitoring.health import Health
-from codemojex.monitoring.health_panel import banners, processes
+from codemojex.monitoring.health_panel import processes, render_banners
 from codemojex.monitoring.queries import reports
 from codemojex.monitoring.queries.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
 from codemojex.play.admission.updates import replay
@@ -32,7 +32,7 @@ from emq.console.history import History
 from emq.console.markup import Content, Html, Points, ago, button, chart, join, table, tag
 from emq.console.pages import definition_list, live
 from emq.console.site import Answer, Page, Request, Section, unavailable_page
-from emq.display import age, format_count
+from emq.display import format_age, format_count
 from emq.ids import is_valid
 
 _MAX_CHART_GUESSES = 2_000
@@ -70,7 +70,7 @@ class Snapshot:
             reports.latest_guesses(tx, _MAX_CHART_GUESSES),
             reports.waiting_chats(tx, _FETCH_LIMIT),
             reports.poisoned_updates(tx, _FETCH_LIMIT),
-            reports.last_seen(tx),
+            reports.last_update_time(tx),
         )
 
 
@@ -215,11 +215,14 @@ def health(snapshot: Snapshot, queues: History, depths: Points, process: Process
         ("Open games", f"{backlog.games_open:,}"),
         (
             "Unscored guesses",
-            [f"{backlog.unscored:,}", tag("small", f" oldest {age(unscored)}") if unscored else None],
+            [f"{backlog.unscored:,}", tag("small", f" oldest {format_age(unscored)}") if unscored else None],
         ),
         (
             "Pending messages",
-            [f"{backlog.pending_notices:,}", tag("small", f" oldest {age(pending)}") if pending else None],
+            [
+                f"{backlog.pending_notices:,}",
+                tag("small", f" oldest {format_age(pending)}") if pending else None,
+            ],
         ),
         ("Last update received", ago(_unix_ms(snapshot.seen_at)) or "none yet"),
     ]
@@ -227,7 +230,7 @@ def health(snapshot: Snapshot, queues: History, depths: Points, process: Process
         [
             live(
                 "health",
-                banners(snapshot.health, queues, snapshot.failed_updates),
+                render_banners(snapshot.health, queues, snapshot.failed_updates),
                 processes(snapshot.health.roles),
                 tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
                 definition_list(facts),
@@ -295,7 +298,7 @@ def _p90(times: Sequence[GuessTimes], stage: str) -> float | None:
 
 
 def _format_duration(seconds: float) -> str:
-    return age(round(seconds * 1_000))
+    return format_age(round(seconds * 1_000))
 
 
 def _unix_ms(at: datetime | None) -> int | None:
@@ -403,7 +406,7 @@ def _game_link(number: int) -> Html:
 
 
 def _latency_cell(guess: GuessTimes, at: datetime | None) -> Content:
-    return tag("em", "pending") if at is None else age(_age_ms(guess.admitted_at, at))
+    return tag("em", "pending") if at is None else format_age(_age_ms(guess.admitted_at, at))
 
 
 def _guess_table(times: Sequence[GuessTimes]) -> Html:
@@ -455,7 +458,7 @@ def _scoring_batches_section(newest: Sequence[GuessTimes]) -> Html | None:
     )
     bursts = [(at, [*batch]) for at, batch in groupby(scored, lambda times: times[0])][:_MAX_BATCHES_SHOWN]
     rows = [
-        (ago(_unix_ms(at)), len(batch), age(max(_age_ms(since, at) or 0 for _, since in batch)))
+        (ago(_unix_ms(at)), len(batch), format_age(max(_age_ms(since, at) or 0 for _, since in batch)))
         for at, batch in bursts
     ]
     columns = ("Scored", "Guesses", "Longest wait")
@@ -474,7 +477,7 @@ def trace(id: str, steps: Sequence[Step], queue: str) -> Html:
             tag("time", f"{step.at:%H:%M:%S.%f}"[:-3], title=f"{step.at:%Y-%m-%d} UTC")
             if step.at
             else tag("em", "not yet"),
-            f"+{age(_age_ms(first, step.at))}" if step.at else None,
+            f"+{format_age(_age_ms(first, step.at))}" if step.at else None,
             tag("p", step.about) if step.about else None,
         )
         for step in steps

@@ -10,14 +10,14 @@ from codemojex.monitoring.queries.reports import PoisonedUpdate
 from codemojex.monitoring.roles import RoleState, RoleStatus
 from emq.console.history import History
 from emq.console.markup import Content, Html, table, tag
-from emq.display import age
+from emq.display import format_age
 
 _OVERDUE_AFTER = timedelta(minutes=1)
 _RECENT_MINUTES = 15
 _ENDED_PROCESSES_SHOWN = 3
 
 
-def banners(health: Health, queues: History, failed: Sequence[PoisonedUpdate]) -> list[Html]:
+def render_banners(health: Health, queues: History, failed: Sequence[PoisonedUpdate]) -> list[Html]:
     """Render failures in red and warnings in amber, or one green banner if there are none."""
     problems = [
         *(_banner(text, "note bad") for text in _failures(health, queues)),
@@ -67,7 +67,11 @@ def _warnings(health: Health, queues: History, failed: Sequence[PoisonedUpdate])
 
 
 def _age_if_overdue(since: datetime | None, now: datetime) -> str | None:
-    return age((now - since) // timedelta(milliseconds=1)) if since and now - since > _OVERDUE_AFTER else None
+    return (
+        format_age((now - since) // timedelta(milliseconds=1))
+        if since and now - since > _OVERDUE_AFTER
+        else None
+    )
 
 
 def processes(roles: Sequence[RoleStatus]) -> Html:

@@ -27,7 +27,7 @@ from codemojex.telemetry.redaction import redact_secrets
 
 log = structlog.get_logger(__name__)
 
-INTERVAL_S = 10.0
+HEARTBEAT_INTERVAL_S = 10.0
 _CHECK_INTERVAL_S = 1.0
 _SHUTDOWN_TIMEOUT_S = 1.0
 _NOT_READY_STATES = {"starting": ProcessState.STARTING, "standing by": ProcessState.STANDBY}
@@ -36,7 +36,7 @@ _Reports = Mapping[Role, tuple[ProcessState, str]]
 
 
 class HeartbeatWriter:
-    """Writes each role's state to the database every `INTERVAL_S`, whenever the state changes, and at shutdown.
+    """Writes each role's state to the database every `HEARTBEAT_INTERVAL_S`, on each change, and at shutdown.
 
     It runs on the event loop, so a blocked loop stops the heartbeats too.
 
@@ -69,7 +69,7 @@ class HeartbeatWriter:
             reports = self._reports()
             states = {role: state for role, (state, _) in reports.items()}
             if (states != written or time.monotonic() >= due) and await self._write(reports):
-                written, due = states, time.monotonic() + INTERVAL_S
+                written, due = states, time.monotonic() + HEARTBEAT_INTERVAL_S
             await sleep_unless_stopped(self._stop, _CHECK_INTERVAL_S)
         # A role that never became ready stays "starting", so that failed starts do not count as restarts.
         started = [role for role, (state, _) in self._reports().items() if state is not ProcessState.STARTING]

@@ -19,7 +19,7 @@ from emq.queue.metrics import Metric, of_queue
 
 T = TypeVar("T")
 
-CACHE_S = 1.0
+CACHE_TTL_S = 1.0
 TIMEOUT_S = 2.0
 
 
@@ -48,12 +48,12 @@ class Probe(Generic[T]):
         self._task: asyncio.Task[None] | None = None
 
     async def refresh(self) -> None:
-        """Update ``result`` and ``error`` unless the last check began less than `CACHE_S` ago.
+        """Update ``result`` and ``error`` unless the last check began less than `CACHE_TTL_S` ago.
 
         A check that takes longer than `TIMEOUT_S` counts as failed.
         """
         if self._task is None:
-            if time.monotonic() - self._started_at < CACHE_S:
+            if time.monotonic() - self._started_at < CACHE_TTL_S:
                 return
             self._started_at = time.monotonic()
             self._task = asyncio.create_task(self._run_check(), name="ops: probe")

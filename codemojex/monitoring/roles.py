@@ -13,7 +13,7 @@ from codemojex.store import heartbeats
 from codemojex.store.clock import database_time
 from codemojex.store.heartbeats import Heartbeat, ProcessState, Role, is_recent
 from codemojex.store.schema import guesses, notices, updates
-from emq.display import age, format_count
+from emq.display import format_age, format_count
 
 _PAST_ACTIVITY_BY_ROLE = {
     Role.BOT: exists().select_from(updates),
@@ -72,7 +72,7 @@ class RoleStatus:
 
     def last_seen(self, process: Heartbeat) -> str:
         """Return the age of a heartbeat for display, such as "4 s ago"."""
-        return f"{age(int(self.age_s(process)) * 1_000)} ago"
+        return f"{format_age(int(self.age_s(process)) * 1_000)} ago"
 
     def state_of(self, process: Heartbeat) -> str:
         """Return a process's reported state, or "lost" if its heartbeats ended without a clean shutdown."""

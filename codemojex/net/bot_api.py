@@ -92,7 +92,7 @@ class AiohttpRequest(BaseRequest):
         """Create the session. Connections are opened on demand."""
         if self._session is None:
             self._session = aiohttp.ClientSession(
-                connector=_connector(
+                connector=_make_connector(
                     self._proxy, limit=self._connections, keepalive_timeout=_KEEPALIVE_TIMEOUT_S
                 ),
                 proxy=_http_proxy_url(self._proxy),
@@ -238,7 +238,7 @@ def _describe_cause(error: Exception) -> str:
     return type(error).__name__
 
 
-def _connector(proxy: Proxy | None, **options: Any) -> aiohttp.TCPConnector:
+def _make_connector(proxy: Proxy | None, **options: Any) -> aiohttp.TCPConnector:
     if proxy is None or not proxy.is_socks:
         return aiohttp.TCPConnector(**options)
     from codemojex.net.socks import SocksConnector
@@ -292,7 +292,7 @@ def wait_s(error: RetryAfter) -> float:
 _MAX_FLOOD_WAIT_S = 300.0
 
 
-def pause_s(error: TelegramError, retry: Retry) -> float:
+def retry_delay_s(error: TelegramError, retry: Retry) -> float:
     """Return the seconds to wait before a retry: Telegram's flood wait up to five minutes, otherwise the backoff."""
     backoff_s = retry.next_s()
     return min(wait_s(error), _MAX_FLOOD_WAIT_S) if isinstance(error, RetryAfter) else backoff_s

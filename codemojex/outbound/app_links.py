@@ -32,4 +32,6 @@ class AppLinks:
 
 def group_app_link(username: str, bot_token: str, chat_id: int, thread_id: int = 0) -> str:
     """Return the link that opens the game of a group or topic in the bot's main Mini App."""
-    return f"https://t.me/{username}?startapp=g_{group_links.token(bot_token.encode(), chat_id, thread_id)}"
+    return (
+        f"https://t.me/{username}?startapp=g_{group_links.make_token(bot_token.encode(), chat_id, thread_id)}"
+    )

@@ -16,7 +16,7 @@ from codemojex.game.modes import Mode
 from codemojex.game.scoring import max_points
 from codemojex.outbound import render_cards
 from codemojex.outbound.limits.rate_limits import Budgets
-from codemojex.outbound.messages import CatchUp, Housekeeping, Outgoing, Reaction, guesses_of
+from codemojex.outbound.messages import CatchUp, Housekeeping, Outgoing, Reaction, guess_ids_of
 from codemojex.play.outbox import board_messages, cards, kinds
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card
@@ -113,7 +113,7 @@ class GroupBoard:
 
     def _seconds_until_move(self, *, requested: bool, quiet: bool) -> float:
         """Return the seconds until the board may move again."""
-        if requested and self.card.message_id == board_messages.first_message(self.tx, self.card):
+        if requested and self.card.message_id == board_messages.first_message_id(self.tx, self.card):
             return 0.0
         posted_at = board_messages.posted_at(self.tx, self.card)
         if posted_at is None:
@@ -129,7 +129,7 @@ class GroupBoard:
             move = request and CatchUp(self.card.id, self.budgets.board_lag_s, move_to=request.thread_id)
             return self._board(others, catch_up=move)
         results = [notice for notice in unseen if notice.thread_id == unseen[0].thread_id]
-        lines = feed(self.tx, self.view.game, guesses_of(results), len(results)).lines
+        lines = feed(self.tx, self.view.game, guess_ids_of(results), len(results)).lines
         catch_up = CatchUp(self.card.id, self.budgets.board_lag_s)
         return self._message(results, self.texts.guess_results(lines, self.view.game))._replace(
             thread_id=results[0].thread_id,
@@ -144,14 +144,14 @@ class GroupBoard:
         """Return the board as an edit, or as a new message in the thread ``repost_thread_id``."""
         results = [notice for notice in shown if notice.card_id is None]
         page_size = PAGE_SIZE if self.view.game.open else MAX_FEED_LINES
-        page = render_cards.page(shown)
-        guesses = feed(self.tx, self.view.game, guesses_of(results), page_size, page)
+        page = render_cards.requested_page(shown)
+        guesses = feed(self.tx, self.view.game, guess_ids_of(results), page_size, page)
         view = self.view._replace(
             guesses=guesses.lines, page=page, pages=max(1, -(-guesses.total // page_size))
         )
         rendered = self.texts.card(view, self.now, sees_all=self.chat.sees_all)
         should_react = len(results) == 1 and not self._is_enabled("quiet") and not self._is_enabled("clean")
-        housekeeping = self._housekeeping(
+        housekeeping = self._plan_housekeeping(
             new=repost_thread_id is not None, last=any(map(cards.is_final, shown))
         )
         return self._message(shown, rendered.text)._replace(
@@ -160,11 +160,11 @@ class GroupBoard:
             card_id=self.card.id,
             edits=self.card.message_id if repost_thread_id is None else None,
             silent=self.card.message_id is not None,
-            reaction=reaction(results[0]) if should_react else None,
+            reaction=choose_reaction(results[0]) if should_react else None,
             housekeeping=replace(housekeeping, removes=self._guesses_to_delete(results), catch_up=catch_up),
         )
 
-    def _housekeeping(self, *, new: bool, last: bool) -> Housekeeping:
+    def _plan_housekeeping(self, *, new: bool, last: bool) -> Housekeeping:
         """Return the follow-up actions after a board is sent: pinning, unpinning and cleaning up its old messages.
 
         A game's first board is pinned until the game ends. After a repost, the old message is replaced by a short note.
@@ -173,7 +173,7 @@ class GroupBoard:
         """
         if not new and not last:
             return Housekeeping()
-        first = board_messages.first_message(self.tx, self.card)
+        first = board_messages.first_message_id(self.tx, self.card)
         # Only an admin can pin, and admins receive every message.
         pinning = self.chat.sees_all and not preferences.is_chosen(self.chat, "pin", "off")
         pinned, old = first if pinning else None, self.card.message_id if new else None
@@ -189,7 +189,7 @@ class GroupBoard:
 
     def _message(self, notices: Sequence[Notice], text: Html) -> Outgoing:
         ids, attempt = tuple(notice.id for notice in notices), notices[0].sends + 1
-        return Outgoing(self.card.chat_id, 0, ids, attempt, self.now, text, guess_ids=guesses_of(notices))
+        return Outgoing(self.card.chat_id, 0, ids, attempt, self.now, text, guess_ids=guess_ids_of(notices))
 
     def _guesses_to_delete(self, results: Sequence[Notice]) -> tuple[int, ...]:
         """Return the guess messages to delete, if the group has the `clean` setting on."""
@@ -205,7 +205,7 @@ def _is_typed(notice: Notice) -> bool:
     return notice.card_id is None and notice.reply_to is not None and notice.reply_to > 0
 
 
-def reaction(result: Notice) -> Reaction | None:
+def choose_reaction(result: Notice) -> Reaction | None:
     """Return the reaction to a typed guess. It reveals no more than the game's mode does."""
     if result.kind != kinds.RESULT.name or result.reply_to is None or not _is_typed(result):
         return None

@@ -21,7 +21,7 @@ from codemojex.play.outbox.outbox import Notice
 from codemojex.store.engine import is_outage
 from codemojex.telemetry.logs import id_fields
 from codemojex.texts import Texts
-from codemojex.texts.markup import Html, fits
+from codemojex.texts.markup import Html, fits_in_message
 
 log = structlog.get_logger(__name__)
 
@@ -227,7 +227,7 @@ NOT_STARTED = Unsent(None, unreachable=False, reason="the request was not starte
 
 
 _SEPARATOR = "\n\n"
-_FILE_KINDS = kinds.having(Trait.FILE)
+_FILE_KINDS = kinds.names_with_trait(Trait.FILE)
 
 Markup = dict[str, Any] | None
 
@@ -289,7 +289,7 @@ def render(notice: Notice, texts: Texts, now: datetime) -> Outgoing | None:
             event_key="notice.render_failed",
             kind=notice.kind,
             error=type(error).__name__,
-            **id_fields(notice=[notice.id], guess=guesses_of([notice])),
+            **id_fields(notice=[notice.id], guess=guess_ids_of([notice])),
         )
         return None
 
@@ -306,9 +306,9 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
         text=texts.notice(notice.kind, notice.data),
         markup=notice.data.get("markup") or texts.buttons(notice.kind, notice.data, notice.game_id),
         reply_to=guess if guess is not None and guess > 0 else None,
-        guess_ids=guesses_of([notice]),
+        guess_ids=guess_ids_of([notice]),
         edits=notice.data.get("edits"),
-        document=_document(notice),
+        document=_decode_document(notice),
         picture=ResultCard.read(notice.data["card"])
         if notice.kind == kinds.PICTURE.name and can_draw()
         else None,
@@ -325,12 +325,12 @@ def _is_win(notice: Notice) -> bool:
     return notice.chat_id > 0 and bool(won)
 
 
-def guesses_of(notices: Sequence[Notice]) -> tuple[str, ...]:
+def guess_ids_of(notices: Sequence[Notice]) -> tuple[str, ...]:
     """Return the ids of the guesses whose results these notices deliver."""
     return tuple(notice.guess_id for notice in notices if notice.guess_id is not None)
 
 
-def _document(notice: Notice) -> Document | None:
+def _decode_document(notice: Notice) -> Document | None:
     if notice.kind != kinds.DOCUMENT.name:
         return None
     packed = notice.data.get("packed")
@@ -349,11 +349,11 @@ def _merge(
     merged = message.text if text is None else Html(f"{message.text}{_SEPARATOR}{text}")
     compatible = (notice.thread_id, notice.sends) == (first.thread_id, first.sends)
     standalone = notice.kind in _FILE_KINDS or notice.data.get("edits") is not None
-    if not compatible or standalone or not fits(merged):
+    if not compatible or standalone or not fits_in_message(merged):
         return None
     return message._replace(
         ids=(*message.ids, notice.id),
-        guess_ids=message.guess_ids + guesses_of([notice]),
+        guess_ids=message.guess_ids + guess_ids_of([notice]),
         text=merged,
         markup=markup,
         reply_to=None,

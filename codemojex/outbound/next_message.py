@@ -87,12 +87,16 @@ def _read_groups(tx: Connection, chat_id: int) -> list[MessageGroup]:
     """Read each group with its own query, for a chat whose backlog did not fit in the batch query."""
     chat_cards = cards.cards_with_pending_notices(tx, chat_id)
     groups = [
-        MessageGroup(outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.shown_by(card)), card)
+        MessageGroup(
+            outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.shown_by_condition(card)), card
+        )
         for card in chat_cards
     ]
     return [
         *groups,
-        MessageGroup(outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.not_shown_by(chat_cards))),
+        MessageGroup(
+            outbox.pending_notices(tx, chat_id, MAX_GROUP_SIZE, cards.not_shown_by_condition(chat_cards))
+        ),
     ]
 
 
@@ -293,7 +297,8 @@ class ChatSelection:
             return board.next_message(pending)
         # A card never moves below the message that announces the end of its game.
         view = view._replace(
-            out_of_sight=view.out_of_sight and (view.game.open or ending), page=render_cards.page(pending)
+            out_of_sight=view.out_of_sight and (view.game.open or ending),
+            page=render_cards.requested_page(pending),
         )
         return render_cards.render(self.tx, card, pending, view, self.texts, self.now)
 

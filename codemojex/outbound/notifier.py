@@ -401,7 +401,7 @@ class Notifier:
         now = self._clock.monotonic()
         if (wait_s := self._schedule.reserve(chat_id, now) - now) > 0:
             await self._clock.wait(asyncio.Event(), wait_s)
-        while (delayed := await self.throttle.permit(chat_id, Priority.REPLY)) is not None:
+        while (delayed := await self.throttle.wait_for_permit(chat_id, Priority.REPLY)) is not None:
             await self._clock.wait(asyncio.Event(), delayed.wait_s or 1.0)
 
     async def _catch_up(self, chat_id: int, update: CatchUp, notice_id: str) -> None:

@@ -8,7 +8,7 @@ from datetime import datetime
 import structlog
 from sqlalchemy import Connection
 
-from codemojex.outbound.messages import Outgoing, guesses_of
+from codemojex.outbound.messages import Outgoing, guess_ids_of
 from codemojex.play.outbox import cards as card_queries
 from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.outbox.outbox import Notice
@@ -70,7 +70,7 @@ def render(
         claimed_at=now,
         text=rendered.text,
         markup=rendered.keys,
-        guess_ids=guesses_of(results),
+        guess_ids=guess_ids_of(results),
         card_id=card.id,
         edits=None if repost else card.message_id,
         # The old message is deleted first, so that a crash leaves no stale buttons.
@@ -88,7 +88,7 @@ def is_needed(tx: Connection, card: Card, pending: Sequence[Notice], view: CardV
     return card.kind is CardKind.POST or view.playing or results or not card_queries.is_gone(tx, card)
 
 
-def page(pending: Sequence[Notice]) -> int:
+def requested_page(pending: Sequence[Notice]) -> int:
     """Return the page number that a player last requested. A new result resets it to 1."""
     if any(notice.card_id is None for notice in pending):
         return 1

@@ -19,7 +19,7 @@ from codemojex.outbound.limits.rate_limits import Budgets, TokenBucket
 from codemojex.outbound.outage import send_backoff
 from codemojex.play.outbox.priority import Priority
 
-_PRUNE_EVERY = 1_024
+_MIN_PRUNE_THRESHOLD = 1_024
 _PRIORITIES = tuple(Priority)
 
 
@@ -70,7 +70,7 @@ class ChatSchedule:
     _busy: dict[int, Priority] = field(default_factory=dict)
     _woken_while_busy: dict[int, Priority] = field(default_factory=dict)
     _chats: dict[int, _Chat] = field(default_factory=dict)
-    _prune_threshold: int = _PRUNE_EVERY
+    _prune_threshold: int = _MIN_PRUNE_THRESHOLD
 
     def __post_init__(self) -> None:
         self.overall = BotBudget(self.budgets)
@@ -248,7 +248,7 @@ class ChatSchedule:
             return
         for chat_id in [id for id, chat in self._chats.items() if self._is_idle(id, chat, now)]:
             del self._chats[chat_id]
-        self._prune_threshold = 2 * len(self._chats) + _PRUNE_EVERY
+        self._prune_threshold = 2 * len(self._chats) + _MIN_PRUNE_THRESHOLD
 
     def _is_idle(self, chat_id: int, chat: _Chat, now: float) -> bool:
         return chat_id not in self._busy and not chat.retry.failures and chat.idle_at() <= now

@@ -58,7 +58,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
 from codemojex.telemetry.histogram import Histogram
-from codemojex.texts.markup import Html, plain
+from codemojex.texts.markup import Html, to_plain_text
 from emq import parse
 
 log = structlog.get_logger(__name__)
@@ -91,7 +91,7 @@ async def request(
     Raises:
         telegram.error.TelegramError: the request failed.
     """
-    text = message.text if markup else plain(message.text)
+    text = message.text if markup else to_plain_text(message.text)
     if message.document is not None:
         return await _send_document(bot, message, message.document, text, timeout_s, markup=markup)
     if message.picture is not None:
@@ -437,7 +437,7 @@ class MessageSender:
         if message.attempt > 1 and not probed and (failure := await self._check_reachable()) is not None:
             return failure
         # Request the permit after the claim, so that no permit is wasted on a message that another process sends.
-        delayed = await self._throttle.permit(message.chat_id, priority)
+        delayed = await self._throttle.wait_for_permit(message.chat_id, priority)
         if delayed is not None:
             return delayed
         if message.replaces is not None:

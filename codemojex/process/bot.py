@@ -23,7 +23,7 @@ from codemojex.coach.requests import CoachRequests
 from codemojex.concurrency.retry import Retry, should_log
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.parts import BotParts, OutboundParts
-from codemojex.net.bot_api import describe_error, pause_s
+from codemojex.net.bot_api import describe_error, retry_delay_s
 from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.outbound.limits.rate_limits import SendRate
@@ -144,7 +144,7 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
 
     answers = CallbackAnswers(bot)
     outage_notifier = OutageNotifier(app.store, app.bursts.is_troubled, wake_chats, app.clock)
-    rules = _rules(app)
+    rules = _build_rules(app)
     privacy_worker = PrivacyWorker(app.store, app.announce, rules.mark, settings.daily_tz, app.clock)
     coach_requests = CoachRequests(GuessLanes(app.queue, settings.coach_queue), app.store)
 
@@ -175,7 +175,7 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
     ]
 
 
-def _rules(app: App) -> Rules:
+def _build_rules(app: App) -> Rules:
     settings, overrides = app.settings, app.overrides
     return Rules(
         limits=app.limits,
@@ -221,7 +221,7 @@ async def _initialize_with_retry(bot: Bot) -> None:
         except InvalidToken:
             raise
         except TelegramError as error:
-            seconds = pause_s(error, retry)
+            seconds = retry_delay_s(error, retry)
             if should_log(retry.failures):
                 log.warning(
                     "cannot reach Telegram; retrying",

@@ -127,13 +127,13 @@ class QueueGuard:
         """Check the queues before the process uses them, and before its bot claims the database."""
         with self._suppress_server_errors():
             try:
-                await self._owners.check(await self._claimant())
+                await self._owners.check(await self._read_claimant())
             except ForeignQueue as error:
                 if error.owner is not None:
                     raise
                 # A worker of this deployment may have started just now, and not yet have sent its first heartbeat.
                 await asyncio.sleep(_RECHECK_DELAY_S)
-                await self._owners.check(await self._claimant())
+                await self._owners.check(await self._read_claimant())
 
     async def claim(self) -> None:
         """Claim the queues for the database's bot, if it has one."""
@@ -157,7 +157,7 @@ class QueueGuard:
         """Make `run` return."""
         self._stop.set()
 
-    async def _claimant(self) -> Claimant:
+    async def _read_claimant(self) -> Claimant:
         if self._simulated:
             return Claimant(None)
         return await self._store.read(lambda tx: read_claimant(tx, self.settings.bot_id))

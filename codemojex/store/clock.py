@@ -17,7 +17,7 @@ from codemojex.store.deployment import record_write_check
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.schema import deployment, updates
-from codemojex.store.steady_time import MAX_STEP, SteadyTime
+from codemojex.store.steady_time import MAX_CLOCK_STEP, SteadyTime
 
 log = structlog.get_logger(__name__)
 
@@ -26,7 +26,7 @@ _MAX_SKEW = timedelta(seconds=2)  # far more than the error of a clock that NTP 
 _MAX_DOWNTIME = timedelta(days=1)  # longer downtime is indistinguishable from a clock jump
 # macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
 _UPTIME_CLOCK_ID: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
-_LAST_UPDATE_AT = select(updates.c.seen_at).order_by(updates.c.update_id.desc()).limit(1)
+_SELECT_LAST_UPDATE_TIME = select(updates.c.seen_at).order_by(updates.c.update_id.desc()).limit(1)
 
 
 def machine_time() -> datetime:
@@ -82,7 +82,7 @@ class SharedClock:
         """
         clock = await cls.of(store)
         recorded, now = await store.read(clock._recorded_time), clock()
-        if recorded is not None and not -MAX_STEP <= now - recorded <= _MAX_DOWNTIME:
+        if recorded is not None and not -MAX_CLOCK_STEP <= now - recorded <= _MAX_DOWNTIME:
             clock._start_at(recorded).follow(now)
         return clock
 
@@ -102,7 +102,7 @@ class SharedClock:
             StoreDown: the database is unavailable. The clock keeps running.
         """
         if self._store.kind != "SQLite":
-            self._record_skew(await self._store.read(_skew))
+            self._record_skew(await self._store.read(_measure_skew))
         now = self._system_time()
         (self._time or self._start_at(now)).follow(now)
 
@@ -146,7 +146,7 @@ class SharedClock:
         """Return the game's time when a process last ran; None if none has recorded it."""
         recorded: datetime | None = tx.scalar(select(deployment.c.written_at))
         # Earlier releases do not keep `written_at` current, but they do timestamp the updates that they process.
-        updated: datetime | None = tx.scalar(_LAST_UPDATE_AT)
+        updated: datetime | None = tx.scalar(_SELECT_LAST_UPDATE_TIME)
         return updated if recorded and updated and recorded < updated <= self._system_time() else recorded
 
     def _record_skew(self, skew: timedelta) -> None:
@@ -163,7 +163,7 @@ def confirm_time(clock: Callable[[], datetime], telegram_date: datetime) -> None
         clock.confirm(telegram_date)
 
 
-def _skew(tx: Connection) -> timedelta:
+def _measure_skew(tx: Connection) -> timedelta:
     """Return how far this machine's clock is ahead of the database server's."""
     server_time = database_time(tx)
     return machine_time() - server_time

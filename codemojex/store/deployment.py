@@ -35,10 +35,10 @@ def record_write_check(tx: Connection, now: datetime) -> None:
 
 def free_connections(tx: Connection) -> int | None:
     """Return how many more connections the server accepts, or None for SQLite, which has no limit."""
-    return None if tx.dialect.name == "sqlite" else int(tx.execute(_FREE_CONNECTIONS).scalar_one())
+    return None if tx.dialect.name == "sqlite" else int(tx.execute(_COUNT_FREE_CONNECTIONS).scalar_one())
 
 
-_FREE_CONNECTIONS = text("""
+_COUNT_FREE_CONNECTIONS = text("""
 SELECT current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int - count(*)
 FROM pg_stat_activity WHERE backend_type = 'client backend'
 """)

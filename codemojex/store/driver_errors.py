@@ -90,7 +90,7 @@ _SQLSTATE_BY_MESSAGE = (
 )
 
 # Matches the driver's errors about invalid URL options, which it raises before it contacts a server.
-_INVALID_OPTION = re.compile(
+_INVALID_OPTION_PATTERN = re.compile(
     r"invalid connection option|bad value for connect|connection is bad: .*\binvalid \w+ (value|number)"
 )
 
@@ -172,7 +172,7 @@ def is_out_of_file_descriptors(error: BaseException) -> bool:
     return isinstance(error, OSError) and error.errno in (errno.EMFILE, errno.ENFILE)
 
 
-def reason_of(error: DBAPIError) -> str:
+def driver_message(error: DBAPIError) -> str:
     """Return the driver's message as one short line. It never includes the password."""
     lines = str(error.orig).strip().splitlines() or [type(error.orig).__name__]
     return lines[0][:200].rstrip(".")
@@ -180,7 +180,7 @@ def reason_of(error: DBAPIError) -> str:
 
 def describe_outage(error: DBAPIError | OSError, url: URL) -> str:
     """Describe the problem with the database at ``url``, the fix, and the driver's message."""
-    reason = reason_of(error) if isinstance(error, DBAPIError) else str(error)
+    reason = driver_message(error) if isinstance(error, DBAPIError) else str(error)
     if is_out_of_file_descriptors(error):
         outage = _OUT_OF_DESCRIPTORS
     elif url.get_backend_name() == "sqlite":
@@ -227,7 +227,7 @@ def _classify_postgres(cause: BaseException | None) -> Fault:
             if state.startswith(_STATEMENT_CLASSES) and state not in _DEPLOYMENT_STATES
             else Fault.OUTAGE
         )
-    if _INVALID_OPTION.search(str(cause)):
+    if _INVALID_OPTION_PATTERN.search(str(cause)):
         return Fault.OPTION
     if isinstance(cause, psycopg.ProgrammingError):
         return Fault.STATEMENT

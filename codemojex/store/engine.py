@@ -30,8 +30,8 @@ from codemojex.store.driver_errors import (
     Fault,
     classify_error,
     describe_outage,
+    driver_message,
     is_out_of_file_descriptors,
-    reason_of,
 )
 from codemojex.store.errors import (
     MalformedDatabaseUrl,
@@ -41,7 +41,7 @@ from codemojex.store.errors import (
     TryAgain,
     UncertainCommit,
 )
-from codemojex.store.sqlite import FileReplacementDetector, begin, in_thread, prepare
+from codemojex.store.sqlite import FileReplacementDetector, begin, prepare, run_in_thread
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.wal import WriteAheadLog
 
@@ -161,7 +161,7 @@ class Store:
         # This process's SQLite writers wait on this lock in arrival order. SQLite's file lock, which coordinates
         # separate processes, does not serve waiters in order.
         self._write_lock: asyncio.Lock | None = asyncio.Lock() if self._is_sqlite else None
-        self._engine = _engine(url, connections)
+        self._engine = _build_engine(url, connections)
         self._files = FileReplacementDetector(url.database or "") if self._is_sqlite else None
         self._log = WriteAheadLog(self.file, self._write_lock) if self.file and self._write_lock else None
         if self._files:
@@ -305,7 +305,7 @@ class Store:
             self.counts.waited_s += time.monotonic() - requested_at
             if mode.changed is not None:
                 changes.collect(tx, mode.changed)
-            result = in_thread(fn, tx) if mode.long and self._is_sqlite else fn(tx)
+            result = run_in_thread(fn, tx) if mode.long and self._is_sqlite else fn(tx)
             if isinstance(result, CoroutineType):
                 result = run_async(fn, tx, result)
             if mode.writes:
@@ -350,15 +350,15 @@ def translate_error(error: DBAPIError, url: URL) -> StoreError | TryAgain | None
     """Translate a driver error into the store's exception, or return None if the statement is at fault."""
     fault = classify_error(error)
     if fault in (Fault.CONFLICT, Fault.LOCKED):
-        return TryAgain(reason_of(error))
+        return TryAgain(driver_message(error))
     if fault is Fault.OUTAGE:
         return StoreDown(describe_outage(error, url))
     if fault is Fault.OPTION:
-        return MalformedDatabaseUrl(f"DATABASE_URL has an invalid option: {reason_of(error)}.")
+        return MalformedDatabaseUrl(f"DATABASE_URL has an invalid option: {driver_message(error)}.")
     return None
 
 
-def _engine(url: URL, connections: int) -> Engine:
+def _build_engine(url: URL, connections: int) -> Engine:
     # Hide parameters, because error messages are logged and a settlement's parameters contain the secret.
     options: dict[str, Any] = {"pool_size": connections, "max_overflow": 0, "hide_parameters": True}
     options["pool_use_lifo"] = True  # the last connection used has the statements, plans and pages cached
@@ -366,7 +366,7 @@ def _engine(url: URL, connections: int) -> Engine:
         engine = create_engine(
             url.set(drivername="sqlite+codemojex"),
             poolclass=AsyncAdaptedQueuePool,
-            connect_args={"check_same_thread": False},  # see `in_thread`
+            connect_args={"check_same_thread": False},  # see `run_in_thread`
             **options,
         )
         event.listen(engine, "connect", prepare)

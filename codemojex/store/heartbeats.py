@@ -14,10 +14,10 @@ from codemojex.store.clock import database_time
 from codemojex.store.schema import heartbeats
 from codemojex.store.statements import upsert
 
-RETENTION = timedelta(minutes=10)
+HEARTBEAT_RETENTION = timedelta(minutes=10)
 # A process counts as down after this long without a heartbeat. That is long enough for a restart or three missed
 # heartbeats, and short enough to report a failure within a minute.
-TIMEOUT = timedelta(seconds=40)
+HEARTBEAT_TIMEOUT = timedelta(seconds=40)
 
 
 class Role(StrEnum):
@@ -61,9 +61,9 @@ class Heartbeat:
 
 
 def is_recent(at: datetime, now: datetime) -> bool:
-    """Return whether a time is within `TIMEOUT` of ``now``."""
+    """Return whether a time is within `HEARTBEAT_TIMEOUT` of ``now``."""
     # Compare in both directions, because a dead process's heartbeat is in the future after the clock is set back.
-    return abs(now - at) <= TIMEOUT
+    return abs(now - at) <= HEARTBEAT_TIMEOUT
 
 
 def release_number(version: str) -> int:
@@ -82,7 +82,7 @@ def record(tx: Connection, reports: Sequence[Heartbeat]) -> None:
     save = insert.on_conflict_do_update(index_elements=["process_id", "role"], set_=changes)
     for report in reports:
         tx.execute(save, asdict(report))
-        expired = heartbeats.c.seen_at < report.seen_at - RETENTION
+        expired = heartbeats.c.seen_at < report.seen_at - HEARTBEAT_RETENTION
         tx.execute(heartbeats.delete().where(heartbeats.c.role == report.role, expired))
 
 

@@ -33,7 +33,7 @@ OBSOLETE_INDEXES = {
 }
 """Indexes that only older versions need, with the statements that drop them once those versions have stopped."""
 
-_EXISTING_INDEXES = {
+_SELECT_INDEX_NAMES = {
     "sqlite": text("SELECT name FROM sqlite_master WHERE type = 'index'"),
     # Count only valid indexes, because a failed build leaves an invalid index behind.
     "postgresql": text(
@@ -45,7 +45,7 @@ _EXISTING_INDEXES = {
 
 def missing_indexes(tx: Connection) -> dict[str, bool]:
     """Map the name of each missing index to whether it is unique."""
-    existing = set(tx.execute(_EXISTING_INDEXES[tx.dialect.name]).scalars())
+    existing = set(tx.execute(_SELECT_INDEX_NAMES[tx.dialect.name]).scalars())
     return {
         name: _is_unique(index_or_constraint)
         for name, index_or_constraint in _declared_indexes(tx.dialect.name)
@@ -60,7 +60,7 @@ def repair_indexes(connection: Connection) -> list[str]:
         SchemaError: duplicate rows prevent a unique index.
     """
     dialect = connection.dialect.name
-    existing = set(connection.execute(_EXISTING_INDEXES[dialect]).scalars())
+    existing = set(connection.execute(_SELECT_INDEX_NAMES[dialect]).scalars())
     created = []
     for name, index_or_constraint in _declared_indexes(dialect):
         if name in existing:
@@ -91,7 +91,7 @@ def drop_obsolete_indexes(connection: Connection) -> None:
 def has_obsolete_indexes(connection: Connection) -> bool:
     """Return whether any index exists that only older versions need."""
     return not set(OBSOLETE_INDEXES).isdisjoint(
-        connection.execute(_EXISTING_INDEXES[connection.dialect.name]).scalars()
+        connection.execute(_SELECT_INDEX_NAMES[connection.dialect.name]).scalars()
     )
 
 
@@ -102,10 +102,10 @@ def _declared_indexes(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:
         # Skip constraints on SQLite, where they are part of the table and so cannot go missing.
         for constraint in each.constraints if dialect == "postgresql" else ():
             if isinstance(constraint, UniqueConstraint | PrimaryKeyConstraint):
-                yield _name(constraint), constraint
+                yield _constraint_name(constraint), constraint
 
 
-def _name(constraint: Constraint) -> str:
+def _constraint_name(constraint: Constraint) -> str:
     return str(constraint.name)
 
 

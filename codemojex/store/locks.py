@@ -64,14 +64,14 @@ def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
     return known - set(free.scalars())
 
 
-def lock_finishers(tx: Connection, player_ids: Collection[int]) -> None:
+def lock_players_for_scoring(tx: Connection, player_ids: Collection[int]) -> None:
     """Take a lock per player, so that only one worker at a time scores that player's guesses.
 
     Otherwise two workers that score a player's last two guesses would each see the other guess as unscored. This is an
     advisory lock that only scoring takes, so it never waits for a player's own actions.
     """
     if tx.dialect.name == "postgresql":
-        tx.execute(_LOCK_FINISHERS, {"players": sorted(player_ids)})
+        tx.execute(_LOCK_PLAYERS_FOR_SCORING, {"players": sorted(player_ids)})
 
 
 # These frequently used statements are built only once, because on SQLite building one takes longer than running it.
@@ -95,4 +95,4 @@ _LOCK_PLAYER = select(players.c.id).where(players.c.id == bindparam("player")).w
 
 # unnest returns rows in array order, so all transactions take the locks in the same order.
 _PLAYER_IDS = func.unnest(cast(bindparam("players"), ARRAY(TelegramId))).column_valued("id")
-_LOCK_FINISHERS = select(cast(func.pg_advisory_xact_lock(_PLAYER_IDS), Text))
+_LOCK_PLAYERS_FOR_SCORING = select(cast(func.pg_advisory_xact_lock(_PLAYER_IDS), Text))

@@ -23,7 +23,7 @@ RESPONSE_TIMEOUT_S = 30.0
 LONG_RESPONSE_TIMEOUT_S = 900.0
 
 # These options detect a failed connection attempt or a dead peer within seconds.
-OPTIONS: dict[str, Any] = {
+CONNECT_OPTIONS: dict[str, Any] = {
     "connect_timeout": 5,
     "keepalives_idle": 10,
     "keepalives_interval": 5,
@@ -53,13 +53,13 @@ def response_timeout(*, long: bool) -> Iterator[None]:
 # The timeouts bound how long locks are waited for and kept. Without them, a paused or disconnected process would
 # block every worker that needs its rows. Commits wait for the disk even if the server's default says otherwise, because
 # Telegram forgets an update once it is acknowledged. Only DATABASE_URL can turn that off, as the tests do.
-_SETTINGS = f"""
+_SETTINGS_SQL = f"""
 SELECT set_config('idle_in_transaction_session_timeout', '{_IDLE_TIMEOUT_MS}', {{local}}),
        set_config('lock_timeout', '{round(LOCK_TIMEOUT_S * 1_000)}', {{local}}),
        (SELECT set_config(name, 'on', {{local}}) FROM pg_settings
         WHERE name = 'synchronous_commit' AND setting = 'off' AND source <> 'client')
 """  # noqa: S608 (only constants are interpolated)
-_LOCAL_SETTINGS = _SETTINGS.format(local="true")
+_LOCAL_SETTINGS_SQL = _SETTINGS_SQL.format(local="true")
 
 # A typical transaction reads a few recent rows by their keys, so one query plan suits every call. With its default
 # settings, PostgreSQL would replan the query for a small batch on each call, which takes longer than running it, and
@@ -92,7 +92,7 @@ def prepare(connection: Any, record: Any) -> None:
     try:
         cursor.execute("SELECT pg_backend_pid()")
         if cursor.fetchone()[0] == driver.info.backend_pid:
-            cursor.execute(f"{_SETTINGS.format(local='false')}; {_SET_PLANNER_SQL}")
+            cursor.execute(f"{_SETTINGS_SQL.format(local='false')}; {_SET_PLANNER_SQL}")
             driver.prepare_threshold, driver.prepared_max = 1, _MAX_PREPARED_STATEMENTS
             record.info[_PLANNED_AT_KEY] = time.monotonic()
         else:
@@ -119,7 +119,7 @@ def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) ->
         info[_PLANNED_AT_KEY] = now
     connection.exec_driver_sql(
         ("BEGIN" if writes else "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
-        + (f"; {_LOCAL_SETTINGS}" if pooled else f"; {_RESET_PLANNER_SQL}" if long else "")
+        + (f"; {_LOCAL_SETTINGS_SQL}" if pooled else f"; {_RESET_PLANNER_SQL}" if long else "")
         + ("; DISCARD PLANS" if replan else "")
         + ("" if durable else "; SET LOCAL synchronous_commit = off")
     )
@@ -131,7 +131,7 @@ def plan_each_call(tx: Connection) -> None:
     Use this where the number of rows varies widely with the parameters, as in one player's history.
     """
     if tx.dialect.name == "postgresql":
-        tx.exec_driver_sql(PLAN_EACH_CALL)
+        tx.exec_driver_sql(PLAN_EACH_CALL_SQL)
 
 
-PLAN_EACH_CALL = "SET LOCAL plan_cache_mode = force_custom_plan"
+PLAN_EACH_CALL_SQL = "SET LOCAL plan_cache_mode = force_custom_plan"

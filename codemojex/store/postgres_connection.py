@@ -23,12 +23,12 @@ _CANCEL_TIMEOUT_S = 2.0
 
 
 async def connect(engine: Engine) -> psycopg.AsyncConnection[Any]:
-    """Open a connection for ``engine``. Options in its URL override `postgres.OPTIONS`.
+    """Open a connection for ``engine``. Options in its URL override `postgres.CONNECT_OPTIONS`.
 
     The driver starts no transactions of its own; `postgres.begin` does.
     """
     arguments, options = engine.dialect.create_connect_args(engine.url)
-    options = {**postgres.OPTIONS, **options}
+    options = {**postgres.CONNECT_OPTIONS, **options}
     return await _Connection.connect(*arguments, **options, autocommit=True, cursor_factory=_Cursor)
 
 

@@ -30,7 +30,7 @@ from codemojex.store.indexes import (
 from codemojex.store.schema import metadata
 from codemojex.store.sqlite import begin, copy, prepare
 from codemojex.store.urls import database_url, display_url
-from codemojex.store.version_table import OLDEST_COMPATIBLE, Stamp, read_revision
+from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION, Stamp, read_revision
 
 if TYPE_CHECKING:
     from alembic.config import Config
@@ -265,13 +265,13 @@ def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str
         )
     copy_note = _copy_before_change(target, found)
     with version_table.plain_alembic_version(connection):
-        command.downgrade(_config(connection=connection), to)
+        command.downgrade(_alembic_config(connection=connection), to)
     return f"The database at {display_url(target)} went from {found} to revision {to}.{copy_note}"
 
 
 def _with_migration_lock(target: URL, work: Callable[[Connection], T]) -> T:
     """Run ``work`` in one transaction under the migration lock, retrying on lock conflicts."""
-    engine = _engine(target)
+    engine = _build_engine(target)
     deadline = time.monotonic() + _MAX_WAIT_MS / 1_000
     try:
         while True:
@@ -309,7 +309,7 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
     is_current = read_revision(connection) == head()
     repaired = repair_indexes(connection) if is_current else []
     dropped = " Dropped obsolete indexes." if found == head() and has_obsolete_indexes(connection) else ""
-    if is_current and (found is None or found >= OLDEST_COMPATIBLE):
+    if is_current and (found is None or found >= OLDEST_COMPATIBLE_REVISION):
         drop_obsolete_indexes(connection)
     rerun_note = _RERUN_ADVICE if has_obsolete_indexes(connection) else ""
     notes = f"{copy_note}{rerun_note}"
@@ -335,7 +335,7 @@ def create_schema(connection: Connection, wanted: str) -> None:
         _make_tables(connection)
     else:
         _migrate(connection, wanted)
-    if wanted >= OLDEST_COMPATIBLE:
+    if wanted >= OLDEST_COMPATIBLE_REVISION:
         drop_obsolete_indexes(connection)
 
 
@@ -358,7 +358,7 @@ def _migrate(connection: Connection, wanted: str, tz: str = "UTC") -> None:
     from alembic import command
 
     with version_table.plain_alembic_version(connection):
-        command.upgrade(_config(connection=connection, tz=tz), wanted)
+        command.upgrade(_alembic_config(connection=connection, tz=tz), wanted)
 
 
 def require_known(url: URL, found: str) -> None:
@@ -379,7 +379,7 @@ def _ahead_error(url: URL, found: str) -> SchemaAhead:
 
 
 def _known_revisions() -> set[str]:
-    return {script.revision for script in _scripts().walk_revisions()}
+    return {script.revision for script in _script_directory().walk_revisions()}
 
 
 def _lock_migrations(connection: Connection) -> None:
@@ -392,7 +392,7 @@ def _lock_migrations(connection: Connection) -> None:
         connection.exec_driver_sql(f"SET LOCAL lock_timeout = {_LOCK_TIMEOUT_MS}")
 
 
-def _engine(url: URL) -> Engine:
+def _build_engine(url: URL) -> Engine:
     if url.get_backend_name() != "sqlite":
         # Disable prepared statements, because behind a pooler another client may have prepared one with the same name.
         return create_engine(url, connect_args={"prepare_threshold": None})
@@ -436,7 +436,7 @@ def _migrations_dir() -> Path:
     return installed if installed.is_dir() else here.parents[1] / "alembic"
 
 
-def _config(**attributes: object) -> Config:
+def _alembic_config(**attributes: object) -> Config:
     from alembic.config import Config
 
     config = Config(stdout=io.StringIO(), attributes=attributes)
@@ -446,7 +446,7 @@ def _config(**attributes: object) -> Config:
 
 
 @cache
-def _scripts() -> ScriptDirectory:
+def _script_directory() -> ScriptDirectory:
     from alembic.script import ScriptDirectory
 
-    return ScriptDirectory.from_config(_config())
+    return ScriptDirectory.from_config(_alembic_config())

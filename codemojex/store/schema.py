@@ -642,7 +642,7 @@ notices = Table(
 )
 
 
-def _partial(name: str, column: Column[object], condition: str) -> None:
+def _define_partial_index(name: str, column: Column[object], condition: str) -> None:
     """Define a partial index on one column."""
     where = text(condition)
     Index(name, column, sqlite_where=where, postgresql_where=where)
@@ -659,17 +659,17 @@ Index(
 )
 Index("ix_points_board", points.c.scope, points.c.period, points.c.points.desc(), points.c.player_id)
 UNCOUNTED = text("NOT counted")
-_partial("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.text)
-_partial("ix_players_banned", players.c.id, "banned_at IS NOT NULL")
-_partial("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
-_partial("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")
-_partial("ix_games_rematch_of", games.c.rematch_of, "rematch_of IS NOT NULL")
-_partial("ix_games_clock", games.c.closes_at, "state = 'open' AND closes_at IS NOT NULL")
+_define_partial_index("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.text)
+_define_partial_index("ix_players_banned", players.c.id, "banned_at IS NOT NULL")
+_define_partial_index("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
+_define_partial_index("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")
+_define_partial_index("ix_games_rematch_of", games.c.rematch_of, "rematch_of IS NOT NULL")
+_define_partial_index("ix_games_clock", games.c.closes_at, "state = 'open' AND closes_at IS NOT NULL")
 # `enqueued_at` and the score are in no index, so that PostgreSQL can update them without touching the indexes.
-_partial("ix_guesses_waiting", guesses.c.id, "told_at IS NULL AND dropped_at IS NULL")
-_partial("ix_coachings_waiting", coachings.c.job_id, "answered_at IS NULL")
-_partial("ix_reminders_due_at", reminders.c.due_at, "due_at IS NOT NULL")
-_partial("ix_notices_card_id", notices.c.card_id, "card_id IS NOT NULL")
+_define_partial_index("ix_guesses_waiting", guesses.c.id, "told_at IS NULL AND dropped_at IS NULL")
+_define_partial_index("ix_coachings_waiting", coachings.c.job_id, "answered_at IS NULL")
+_define_partial_index("ix_reminders_due_at", reminders.c.due_at, "due_at IS NOT NULL")
+_define_partial_index("ix_notices_card_id", notices.c.card_id, "card_id IS NOT NULL")
 # Matches sent messages other than guess results and cards. Each one moves a card further up in its chat's history.
 STANDALONE_MESSAGES = text("message_id IS NOT NULL AND guess_id IS NULL AND card_id IS NULL")
 Index(

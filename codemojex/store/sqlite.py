@@ -60,7 +60,7 @@ def retry_while_busy(statement: Callable[[], T], wait_ms: int) -> T:
             time.sleep(_POLL_INTERVAL_S)
 
 
-def in_thread(fn: Callable[[Connection], T], tx: Connection) -> T:
+def run_in_thread(fn: Callable[[Connection], T], tx: Connection) -> T:
     """Run a long ``fn(tx)`` in a thread, so that the event loop keeps running. Cancellation interrupts it."""
     driver: Any = tx.connection.driver_connection
 

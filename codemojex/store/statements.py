@@ -190,7 +190,7 @@ class _Rows(TypeDecorator[Collection[Row]]):
         return _dump_for_postgres([{name: row[name] for name in self.names} for row in value or ()])
 
 
-def _utc(value: object) -> datetime:
+def _to_utc(value: object) -> datetime:
     """Convert a datetime to UTC. No other non-JSON type is supported.
 
     Raises:
@@ -205,11 +205,11 @@ def _utc(value: object) -> datetime:
 
 def _dump_for_sqlite(rows: Any) -> str:
     """Serialize rows, with datetimes in the format that `UtcDateTime` stores."""
-    return _dump_json(rows, lambda v: _utc(v).replace(tzinfo=None).isoformat(" ", "microseconds"))
+    return _dump_json(rows, lambda v: _to_utc(v).replace(tzinfo=None).isoformat(" ", "microseconds"))
 
 
 def _dump_for_postgres(rows: Any) -> str:
-    return _dump_json(rows, lambda v: _utc(v).isoformat())
+    return _dump_json(rows, lambda v: _to_utc(v).isoformat())
 
 
 def _dump_json(rows: Any, default: Callable[[Any], str]) -> str:

@@ -15,7 +15,7 @@ import structlog
 
 log = structlog.get_logger(__name__)
 
-MAX_STEP = timedelta(minutes=1)
+MAX_CLOCK_STEP = timedelta(minutes=1)
 """The largest change of the system clock that is followed immediately. A larger change counts as a jump."""
 JUMP_ACCEPTANCE_DELAY = timedelta(hours=1)
 """How long an unconfirmed jump must last to be accepted."""
@@ -52,11 +52,11 @@ class SteadyTime:
         """Adopt the system clock's current time, unless that would be an unconfirmed jump."""
         now, jump = self.now(), self._jump
         offset = system_time - now
-        if abs(offset) <= MAX_STEP:
+        if abs(offset) <= MAX_CLOCK_STEP:
             if jump is not None:
                 log.info("the system clock is back to normal", event_key="clock.jump_reverted")
             self._shift(offset)
-        elif jump is None or abs(offset - jump.offset) > MAX_STEP:
+        elif jump is None or abs(offset - jump.offset) > MAX_CLOCK_STEP:
             self._jump = _Jump(offset, now)
             log.warning(
                 "the system clock jumped, or the bot was stopped for over a day; games and retention keep "
@@ -74,8 +74,8 @@ class SteadyTime:
         offset = system_time - now
         # The event may be hours old, so a timestamp before `now` is weak evidence for a backward jump and must match
         # closely. A timestamp after `now` cannot be explained by age, so a forward jump gets a wider tolerance.
-        tolerance = offset / 2 if offset > timedelta(0) else MAX_STEP
-        if abs(offset) > MAX_STEP and abs(system_time - past_event) <= tolerance:
+        tolerance = offset / 2 if offset > timedelta(0) else MAX_CLOCK_STEP
+        if abs(offset) > MAX_CLOCK_STEP and abs(system_time - past_event) <= tolerance:
             self._accept(offset, "another clock agrees")
 
     def _accept(self, offset: timedelta, reason: str) -> None:

@@ -13,9 +13,9 @@ from typing import NamedTuple
 from sqlalchemy import Connection, column, inspect, select, table
 from sqlalchemy.exc import NoSuchTableError
 
-NAME = "alembic_version"
+TABLE_NAME = "alembic_version"
 
-OLDEST_COMPATIBLE = "0030"
+OLDEST_COMPATIBLE_REVISION = "0030"
 """The oldest schema revision whose release can still use the current schema.
 
 Later migrations only make additions that such a release can ignore.
@@ -24,7 +24,7 @@ A migration that removes or restricts something must set this to its own revisio
 """
 
 _LAST_SINGLE_COLUMN_REVISION = "0030"
-_TABLE = table(NAME, column("version_num"), column("latest_num"))
+_TABLE = table(TABLE_NAME, column("version_num"), column("latest_num"))
 
 
 class Stamp(NamedTuple):
@@ -45,7 +45,7 @@ class Stamp(NamedTuple):
 def read(tx: Connection) -> Stamp | None:
     """Return the database's stamp, or None if it has none."""
     try:
-        names = {each["name"] for each in inspect(tx).get_columns(NAME)}
+        names = {each["name"] for each in inspect(tx).get_columns(TABLE_NAME)}
     except NoSuchTableError:
         return None
     row = tx.execute(select(*(each for each in _TABLE.c if each.name in names))).one_or_none()
@@ -64,7 +64,7 @@ def create(tx: Connection, revision: str) -> None:
         "CREATE TABLE alembic_version (version_num VARCHAR(32) NOT NULL, latest_num VARCHAR(32),"
         " CONSTRAINT alembic_version_pkc PRIMARY KEY (version_num))"
     )
-    tx.execute(_TABLE.insert(), _row(revision))
+    tx.execute(_TABLE.insert(), _row_for_revision(revision))
 
 
 @contextmanager
@@ -76,10 +76,12 @@ def plain_alembic_version(tx: Connection) -> Iterator[None]:
     if (before := read_revision(tx)) is not None:
         tx.execute(_TABLE.update().values(version_num=before))
     yield
-    tx.execute(_TABLE.update().values(_row(tx.execute(select(_TABLE.c.version_num)).scalar_one())))
+    tx.execute(
+        _TABLE.update().values(_row_for_revision(tx.execute(select(_TABLE.c.version_num)).scalar_one()))
+    )
 
 
-def _row(revision: str) -> dict[str, str]:
+def _row_for_revision(revision: str) -> dict[str, str]:
     if revision <= _LAST_SINGLE_COLUMN_REVISION:
         return {"version_num": revision}
-    return {"version_num": min(revision, OLDEST_COMPATIBLE), "latest_num": revision}
+    return {"version_num": min(revision, OLDEST_COMPATIBLE_REVISION), "latest_num": revision}

@@ -34,7 +34,7 @@ log = structlog.get_logger(__name__)
 _CHECKPOINT_RETRY_BYTES = 1024 * 1024  # how much the log must grow before a checkpoint is attempted again
 _READER_WAIT_S = 0.1
 _READER_POLL_S = 0.002
-_THREADS = 4
+_THREAD_COUNT = 4
 
 _fsync = getattr(os, "fdatasync", os.fsync)  # macOS has no fdatasync
 
@@ -44,7 +44,7 @@ def _thread_pool() -> ThreadPoolExecutor:
 
     In the default pool, a sync could have to wait for picture drawing and coach searches.
     """
-    return ThreadPoolExecutor(_THREADS, "sqlite-wal")
+    return ThreadPoolExecutor(_THREAD_COUNT, "sqlite-wal")
 
 
 class _LogFile:
@@ -57,7 +57,7 @@ class _LogFile:
 
     def __init__(self, path: str) -> None:
         self._idle_descriptors: SimpleQueue[int] = SimpleQueue()
-        for _ in range(_THREADS):
+        for _ in range(_THREAD_COUNT):
             descriptor = os.open(path, os.O_RDWR)
             weakref.finalize(self, os.close, descriptor)
             self._idle_descriptors.put(descriptor)

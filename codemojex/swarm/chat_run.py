@@ -11,7 +11,7 @@ from codemojex.swarm.monitor import GuessTimes, Monitor
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.players import Players
 from codemojex.swarm.report import Latency, Report
-from codemojex.swarm.run import TICK_S, Display, Run
+from codemojex.swarm.run import MAX_SLEEP_S, Display, Run
 from codemojex.swarm.setup import InProcessSetup, Setup
 from codemojex.swarm.system import System
 from codemojex.swarm.tapping import TapScheduler
@@ -68,7 +68,7 @@ class ChatRun(Run[Players]):
                 self._offered += missed
                 break
             self._offered += 1
-        return TICK_S
+        return MAX_SLEEP_S
 
     async def _entries(self, monitor: Monitor) -> list[GuessTimes]:
         return await monitor.entries(self._crowd.guesses)

@@ -19,7 +19,11 @@ from codemojex.swarm.setup import BotMessage, GameButtons, Setup
 
 LEVEL = Level.HARD
 # Each player's guess limit with the default settings. Once all players reach it, the chat starts a new game.
-GUESSES = {GameKind.PRIVATE: LEVEL.guesses, GameKind.GROUP: 30, GameKind.DAILY: Level.EASY.guesses}
+GUESS_LIMIT_BY_KIND = {
+    GameKind.PRIVATE: LEVEL.guesses,
+    GameKind.GROUP: 30,
+    GameKind.DAILY: Level.EASY.guesses,
+}
 _TYPING_DELAY_S = 4.0  # the simulated time between selecting a message and sending the reply to it
 _MAX_RECENT_CARDS = 8
 
@@ -47,7 +51,9 @@ class ChatPlayer:
     def free(self) -> bool:
         """Whether the player may send a guess now."""
         chat = self.chat
-        return chat.buttons is not None and self.waiting is None and self.used < GUESSES[chat.kind]
+        return (
+            chat.buttons is not None and self.waiting is None and self.used < GUESS_LIMIT_BY_KIND[chat.kind]
+        )
 
 
 @dataclass(slots=True, eq=False)
@@ -80,7 +86,10 @@ class GameChat:
     @property
     def spent(self) -> bool:
         """Whether every player has run out of guesses and received every result."""
-        return all(player.used >= GUESSES[self.kind] and player.waiting is None for player in self.players)
+        return all(
+            player.used >= GUESS_LIMIT_BY_KIND[self.kind] and player.waiting is None
+            for player in self.players
+        )
 
     @property
     def card(self) -> Message:

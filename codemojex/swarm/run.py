@@ -17,7 +17,7 @@ from codemojex.swarm.setup import InProcessSetup
 from codemojex.swarm.system import System
 from codemojex.swarm.traffic import TrafficMeter
 
-TICK_S = 0.01
+MAX_SLEEP_S = 0.01
 """The longest time that the loop that sends guesses sleeps between iterations."""
 
 _SAMPLE_INTERVAL_S = 1.0
@@ -128,7 +128,7 @@ class Run(ABC, Generic[C]):
             if not self._memory or now >= self._memory[-1].second + _MEMORY_INTERVAL_S:
                 self._sample_memory(now)
             self._raise_if_failed()
-            await asyncio.sleep(min(max(pause_s, _MIN_SLEEP_S), TICK_S))
+            await asyncio.sleep(min(max(pause_s, _MIN_SLEEP_S), MAX_SLEEP_S))
         self._sample_memory(now)
         self._answered_in_window = self._crowd.answered
         self._traffic = None if meter is None else meter.stop(now)

@@ -44,7 +44,7 @@ class TrafficMeter:
         )
 
 
-def limited_calls(responses: Responses) -> int:
+def count_rate_limited_calls(responses: Responses) -> int:
     """Count the messages, edits and pins among these requests."""
     return sum(count for (method, _), count in responses.items() if method in _RATE_LIMITED_METHODS)
 
@@ -53,7 +53,7 @@ def _summarize_calls(responses: Responses, seconds: float) -> Calls:
     limited = [
         (status, count) for (method, status), count in responses.items() if method in _RATE_LIMITED_METHODS
     ]
-    calls = limited_calls(responses)
+    calls = count_rate_limited_calls(responses)
     refused = sum(count for status, count in limited if status == 429)
     accepted = sum(count for status, count in limited if status == 200)
     return Calls(calls, refused, round(refused / max(1, calls), 4), round(accepted / seconds, 1))

@@ -62,13 +62,13 @@ class LeakScan:
         found, self._api_leaks_reported = apps.leaks[self._api_leaks_reported :], len(apps.leaks)
         found += [leak for each in outputs for leak in apps.init_data_in(each.where, each.text)]
         for game in played:
-            patterns = _patterns(game)
+            patterns = _secret_patterns(game)
             for each in outputs:
                 revealed_at = known.get((each.chat_id, game.commitment))
                 if revealed_at is not None and revealed_at <= self._game.clock.shown_at(each.at):
                     continue
                 if self._was_open(game, each.at) and (each.chat_id, game.id) not in finishers:
-                    found += [Leak(game.id, each.where, what) for what in _matches(patterns, each.text)]
+                    found += [Leak(game.id, each.where, what) for what in _find_matches(patterns, each.text)]
         return found
 
     def _was_open(self, game: StoredGame, system_time: datetime) -> bool:
@@ -79,7 +79,7 @@ class LeakScan:
         telegram = self._game.telegram
         new, self._requests_scanned = telegram.requests_seen - self._requests_scanned, telegram.requests_seen
         for request in telegram.requests[-new:] if new else []:
-            for text in _texts(dict(request.params)):
+            for text in _extract_texts(dict(request.params)):
                 yield _Output(request.at, _destination(request), request.chat_id, text)
 
     def _new_lines(self) -> Iterator[_Output]:
@@ -107,7 +107,7 @@ def _destination(request: Request) -> str:
     return f"{request.method} to {request.chat_id}" if request.chat_id else request.method
 
 
-def _patterns(game: StoredGame) -> list[re.Pattern[str]]:
+def _secret_patterns(game: StoredGame) -> list[re.Pattern[str]]:
     """Return the patterns that match a game's secret and its nonce.
 
     If the secret's symbols are adjacent and in order on the keyboard, only the nonce is matched, because every keyboard
@@ -117,18 +117,18 @@ def _patterns(game: StoredGame) -> list[re.Pattern[str]]:
     return [nonce] if game.secret in game.keyboard else [pattern_of(game.secret), nonce]
 
 
-def _matches(patterns: list[re.Pattern[str]], text: str) -> list[str]:
+def _find_matches(patterns: list[re.Pattern[str]], text: str) -> list[str]:
     plain = unescaped(text)
     return [hit[0] for pattern in patterns if (hit := pattern.search(plain))]
 
 
-def _texts(value: Any) -> Iterator[str]:
+def _extract_texts(value: Any) -> Iterator[str]:
     """Yield every text in a request's parameters, including inside JSON and files."""
     if isinstance(value, str):
         yield value
         if value[:1] in ("{", "["):
             try:
-                yield from _texts(json.loads(value))
+                yield from _extract_texts(json.loads(value))
             except ValueError:
                 return
     elif isinstance(value, bytes):
@@ -136,10 +136,10 @@ def _texts(value: Any) -> Iterator[str]:
     elif isinstance(value, dict):
         yield " ".join(str(each) for each in value.values() if isinstance(each, str | int))
         for each in value.values():
-            yield from _texts(each)
+            yield from _extract_texts(each)
     elif isinstance(value, list):
         yield " ".join(str(each) for each in value if isinstance(each, str | int))
         for each in value:
-            yield from _texts(each)
+            yield from _extract_texts(each)
     elif hasattr(value, "__dataclass_fields__"):
-        yield from _texts({field.name: getattr(value, field.name) for field in fields(value)})
+        yield from _extract_texts({field.name: getattr(value, field.name) for field in fields(value)})

@@ -239,7 +239,7 @@ class MiniApp:
     def _receive(self, name: str, data: Any) -> None:
         if name == "game":
             self._board = Board(**data)
-            self._log(f"shows {_summary(self._board)}")
+            self._log(f"shows {_summarize_board(self._board)}")
         elif name == "room":
             self.room = data and Room(**data)
             if self.room:
@@ -263,7 +263,7 @@ class MiniApp:
         self._game.transcript.did("Mini App", self._name, what)
 
 
-def _summary(board: Board) -> str:
+def _summarize_board(board: Board) -> str:
     parts = [f"{board.kind} game {board.id} ({board.level}, {board.mode})"]
     if board.guesses:
         last = board.guesses[-1]

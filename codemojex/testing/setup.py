@@ -90,7 +90,7 @@ async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
     clock = MovableClock(setup.at)
     options = Options(clock=clock.unix, privacy=setup.privacy, budgets=setup.strict)
     async with LocalTelegram(options=options) as telegram, contextlib.AsyncExitStack() as stack:
-        settings = _settings(setup, servers, telegram)
+        settings = _build_settings(setup, servers, telegram)
         telegram.set_main_web_app(settings.miniapp_url)
         log = stack.enter_context(kept_log(settings))
         app, parts = await open_parts(stack, settings, ALL_ROLES, _overrides(setup, clock))
@@ -118,7 +118,7 @@ def _overrides(setup: Setup, clock: MovableClock) -> Overrides:
     return Overrides(default_options, secret, budgets, rng, clock, miniapp_host=setup.miniapp_host)
 
 
-def _settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settings:
+def _build_settings(setup: Setup, servers: Servers, telegram: LocalTelegram) -> Settings:
     """Build the test's settings, ignoring the machine's environment."""
     defaults = {name: each.get_default() for name, each in Settings.model_fields.items()}
     test_values = {

@@ -32,7 +32,9 @@ class Transcript:
         """Record an event in a chat."""
         number = "" if event.message_id is None else f" #{event.message_id}"
         text = (event.detail or event.text or _describe_service_message(event)).replace("\n", _INDENT)
-        self.lines.append(f"{chat} | {who}{_EVENT_LABELS[event.kind]}{number}: {text}{_buttons(event)}")
+        self.lines.append(
+            f"{chat} | {who}{_EVENT_LABELS[event.kind]}{number}: {text}{_format_buttons(event)}"
+        )
 
     def __str__(self) -> str:
         return "\n".join(self.lines) or "(nothing was said)"
@@ -48,6 +50,6 @@ def _describe_service_message(event: Event) -> str:
     return f"({joined} joined)" if joined else f"({left['first_name']} left)" if left else ""
 
 
-def _buttons(event: Event) -> str:
+def _format_buttons(event: Event) -> str:
     rows = [] if event.message is None else event.message.keyboard
     return "".join(_INDENT + " ".join(f"[{button['text']}]" for button in row) for row in rows)

@@ -86,8 +86,8 @@ def _hints(language: Language, hints: int, game: GameView) -> Html:
 def _score(language: Language, row: BoardRow, game: GameView, *, short: bool) -> list[Html]:
     if row.exact is not None:
         if short:
-            return [Html(marks.counts(row.exact, row.misplaced))]
-        return [marks.in_words(language, "board", row.exact, row.misplaced)]
+            return [Html(marks.format_counts(row.exact, row.misplaced))]
+        return [marks.describe_marks(language, "board", row.exact, row.misplaced)]
     return (
         []
         if row.best is None

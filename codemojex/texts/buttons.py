@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 MAX_CALLBACK_BYTES = 64  # Telegram's limit on callback data
 
@@ -29,17 +29,17 @@ def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:
 
 def app_button(label: str, url: str) -> dict[str, Any]:
     """Return a button that opens the Mini App. Use it only in private chats: in a group, Telegram rejects it."""
-    return {"text": plain(label), "web_app": {"url": url}}
+    return {"text": to_plain_text(label), "web_app": {"url": url}}
 
 
 def share_url(text: str, link: str) -> str:
     """Return a URL that lets the user pick a chat and send ``link`` and ``text`` to it, without using inline mode."""
-    return f"https://t.me/share/url?{urlencode({'url': link, 'text': plain(text)}, quote_via=quote)}"
+    return f"https://t.me/share/url?{urlencode({'url': link, 'text': to_plain_text(text)}, quote_via=quote)}"
 
 
-def grid(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:
+def arrange_in_rows(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:
     """Arrange buttons in rows, with as many columns as their labels allow on a phone."""
-    longest = max((len(plain(label)) for label, _ in buttons), default=0)
+    longest = max((len(to_plain_text(label)) for label, _ in buttons), default=0)
     columns = next(
         (columns for columns, max_length in _MAX_LABEL_LENGTHS.items() if longest <= max_length), 1
     )
@@ -52,7 +52,7 @@ _MAX_LABEL_LENGTHS = {6: 5, 5: 7, 4: 9, 3: 13, 2: 19}
 
 def _button(label: str, command: str) -> dict[str, str]:
     if command.startswith("https://"):
-        return {"text": plain(label), "url": command}
+        return {"text": to_plain_text(label), "url": command}
     if not command.startswith("/") or len(command.encode()) > MAX_CALLBACK_BYTES:
         raise ValueError(f"a button's command must be at most {MAX_CALLBACK_BYTES} bytes, not {command!r}")
-    return {"text": plain(label), "callback_data": command}
+    return {"text": to_plain_text(label), "callback_data": command}

@@ -11,7 +11,7 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.cards import CardView
 from codemojex.texts.buttons import app_button, menu
 from codemojex.texts.language import Language
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 Rows = list[Any]
 
@@ -33,11 +33,11 @@ def _group_rows(language: Language, view: CardView) -> Rows:
     """Return the emoji keys of a group, the buttons that page through its guesses, and the link to the Mini App."""
     game = view.game
     rows: Rows = key_rows(game.id, game.keyboard, None)["inline_keyboard"] if view.playing else []
-    pages = [(plain(language.say("card-earlier")), view.page + 1)] if view.page < view.pages else []
-    pages += [(plain(language.say("card-later")), view.page - 1)] if view.page > 1 else []
+    pages = [(to_plain_text(language.say("card-earlier")), view.page + 1)] if view.page < view.pages else []
+    pages += [(to_plain_text(language.say("card-later")), view.page - 1)] if view.page > 1 else []
     last_row = page_row(game.id, *pages)
     if view.playing and view.app_link is not None:
-        last_row.append({"text": plain(language.say("open-app")), "url": view.app_link})
+        last_row.append({"text": to_plain_text(language.say("open-app")), "url": view.app_link})
     return [*rows, last_row] if last_row else rows
 
 
@@ -57,7 +57,10 @@ def _player_rows(language: Language, view: CardView) -> Rows:
     if view.hints < hints.MAX_HINTS:
         taps["card-hint"] = Tap(game.id, ButtonAction.HINT, None)
     taps["card-more"] = Tap(game.id, ButtonAction.PAGE, _MENU_PAGE)
-    return [*markup["inline_keyboard"], [button(plain(language.say(key)), tap) for key, tap in taps.items()]]
+    return [
+        *markup["inline_keyboard"],
+        [button(to_plain_text(language.say(key)), tap) for key, tap in taps.items()],
+    ]
 
 
 def _menu_rows(language: Language, view: CardView) -> Rows:
@@ -72,5 +75,5 @@ def _menu_rows(language: Language, view: CardView) -> Rows:
         choices.append((say("card-give-up"), f"/giveup {view.game.id}"))
     markup = menu([(say("card-help"), "/help"), (say("card-names"), "/rules")], choices)
     app = [] if view.app_link is None else [app_button(say("open-app"), view.app_link)]
-    back = page_row(view.game.id, (plain(say("card-back")), _KEYS_PAGE))
+    back = page_row(view.game.id, (to_plain_text(say("card-back")), _KEYS_PAGE))
     return [*markup["inline_keyboard"], [*back, *app]]

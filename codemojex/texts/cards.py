@@ -19,10 +19,10 @@ from codemojex.play.views.boards import BoardRow, FeedLine
 from codemojex.play.views.cards import CardView
 from codemojex.texts import boards, options, symbols
 from codemojex.texts.card_keys import keys
-from codemojex.texts.language import Language, TextsMixin, blocks, rows
-from codemojex.texts.marks import counts, in_words
-from codemojex.texts.markup import Html, collapsed_quote, fits, looks_blank, short_name
-from codemojex.texts.results import bar
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
+from codemojex.texts.marks import describe_marks, format_counts
+from codemojex.texts.markup import Html, collapsed_quote, fits_in_message, looks_blank, short_name
+from codemojex.texts.results import render_points_bar
 from codemojex.texts.tutorial import tip
 
 PAGE_SIZE = 12
@@ -84,20 +84,22 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     header = [_header(language, view, now)]
     if before_first_guess or not game.open:
         header.append(_fingerprint(language, game))
-    guesses = [line(language, each, game) for each in view.guesses[-MAX_FEED_LINES:]]
+    guesses = [render_guess_line(language, each, game) for each in view.guesses[-MAX_FEED_LINES:]]
     middle = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
     draft = _tip_and_draft(language, view)
     # With a tip, omit the blank line before the draft, or the newest result would be pushed off a small screen.
-    body = rows(*middle, draft) if guesses and tip(language, view) else blocks(rows(*middle), draft)
-    return blocks(rows(*header), _rival_standings(language, view), body)
+    body = rows(*middle, draft) if guesses and tip(language, view) else join_paragraphs(rows(*middle), draft)
+    return join_paragraphs(rows(*header), _rival_standings(language, view), body)
 
 
 def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Html:
     """Render a player's card for a screen reader: the newest result, then the state, then the earlier guesses."""
     *earlier, newest = view.guesses[-MAX_FEED_LINES:]
-    result = language.say("aloud-newest", len(view.guesses), result=line(language, newest, view.game))
-    history = [line(language, each, view.game) for each in earlier]
-    return blocks(
+    result = language.say(
+        "aloud-newest", len(view.guesses), result=render_guess_line(language, newest, view.game)
+    )
+    history = [render_guess_line(language, each, view.game) for each in earlier]
+    return join_paragraphs(
         rows(result, *_explanation(language, view._replace(learning=False))),
         _header(language, view, now),
         _tip_and_draft(language, view),
@@ -148,7 +150,7 @@ def _rules(language: Language, view: CardView) -> list[Html]:
     lines = [say("new-title", places=game.places), _legend(language, game)]
     if view.learning:
         lines.append(say(f"new-{game.mode}"))
-        lines.append(collapsed_quote(rows(*symbols.names(language, game.keyboard.chars))))
+        lines.append(collapsed_quote(rows(*symbols.name_rows(language, game.keyboard.chars))))
     elif view.day is not None:  # a new player has no other game to return to, so needs no such note
         lines.append(say("daily-now"))
     return lines
@@ -171,7 +173,7 @@ def _tip_and_draft(language: Language, view: CardView) -> Html:
     return draft if advice is None else rows(advice, draft)
 
 
-def line(language: Language, guess: FeedLine, game: GameView) -> Html:
+def render_guess_line(language: Language, guess: FeedLine, game: GameView) -> Html:
     """Return one guess with its result. The line uses no formatting entities, as Telegram allows only 100."""
     result = _result(language, guess)
     return Html(f"{guess.symbols} {result}" if result else guess.symbols)
@@ -183,9 +185,9 @@ def _result(language: Language, guess: FeedLine) -> str:
     if _is_correct(guess):
         return "🎉"
     if guess.exact is not None:
-        return f" {counts(guess.exact, guess.misplaced)}"  # a wider gap sets the marks apart from the guess
+        return f" {format_counts(guess.exact, guess.misplaced)}"  # a wider gap sets the marks apart from the guess
     if guess.total is not None:
-        return f"{bar(guess.total, len(guess.symbols), _BAR_CELLS)} {guess.total}"
+        return f"{render_points_bar(guess.total, len(guess.symbols), _BAR_CELLS)} {guess.total}"
     return ""
 
 
@@ -205,7 +207,7 @@ def _explanation(language: Language, view: CardView) -> list[Html]:
         return [language.say("result-crack")] if view.playing else []
     if newest.exact is not None:
         explain = view.learning and view.playing
-        return [in_words(language, "card", newest.exact, newest.misplaced)] if explain else []
+        return [describe_marks(language, "card", newest.exact, newest.misplaced)] if explain else []
     if newest.total is None:
         return [language.say("card-blind")]
     places = view.game.places
@@ -261,11 +263,13 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
     for shown in range(len(ranked), -1, -1):  # the first attempt almost always fits
         omitted = len(view.players) - shown
         more = [say("board-more", omitted)] if omitted else []
-        text = blocks(rows(*header), rows(*ranked[:shown], *more), guesses, instructions)
-        if fits(text):
+        text = join_paragraphs(rows(*header), rows(*ranked[:shown], *more), guesses, instructions)
+        if fits_in_message(text):
             break
     return text
 
 
 def _line_with_name(language: Language, guess: FeedLine, game: GameView) -> Html:
-    return Html(f"{line(language, guess, game)} – {name_for_list(language, guess.name, guess.player_id)}")
+    return Html(
+        f"{render_guess_line(language, guess, game)} – {name_for_list(language, guess.name, guess.player_id)}"
+    )

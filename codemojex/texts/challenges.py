@@ -10,7 +10,7 @@ from codemojex.play.outbox import payloads
 from codemojex.play.rooms.challenges import Challenge
 from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import TextsMixin, blocks, rows
+from codemojex.texts.language import TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
 _HEADLINES = {Outcome.WON: "duel-won", Outcome.LOST: "duel-lost", Outcome.DRAWN: "duel-drawn"}
@@ -43,7 +43,7 @@ class ChallengeTexts(TextsMixin):
             self._say("duel-you", result=self._duel_result(mine)),
             self._say("duel-other", name=name, result=self._duel_result(theirs)),
         )
-        return blocks(
+        return join_paragraphs(
             comparison, self._duel_score(name, DuelScore(**data["score"])) if "score" in data else ""
         )
 

@@ -9,8 +9,8 @@ from codemojex.game.keyboards import Level
 from codemojex.play.outbox import payloads
 from codemojex.texts import options
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language, TextsMixin, blocks, rows
-from codemojex.texts.markup import Html, fits
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
+from codemojex.texts.markup import Html, fits_in_message
 
 _SEPARATOR = " · "
 _GOOD_SKILL_THRESHOLD = 90  # a guess with at least this skill is not criticized
@@ -46,10 +46,10 @@ class CoachTexts(TextsMixin):
 
 def tip(language: Language, data: payloads.CoachTip) -> Html:
     """Render a tip for an open game: the number of possible codes, and one deduction."""
-    return rows(language.say("coach-left", data["left"]), _fact(language, data["fact"]))
+    return rows(language.say("coach-left", data["left"]), _describe_deduction(language, data["fact"]))
 
 
-def _fact(language: Language, fact: Mapping[str, Any] | None) -> Html:
+def _describe_deduction(language: Language, fact: Mapping[str, Any] | None) -> Html:
     if fact is None:
         return language.say("coach-nothing")
     if "place" in fact:
@@ -70,11 +70,12 @@ def review(language: Language, data: payloads.CoachReview) -> Html:
     explanations.append(language.say("coach-about-luck"))
     guess_reviews = [_guess_review(language, number, guess) for number, guess in enumerate(guesses, 1)]
     while True:
-        details = blocks(rows(language.say("coach-after-each"), *guess_reviews), rows(*explanations))
+        details = join_paragraphs(rows(language.say("coach-after-each"), *guess_reviews), rows(*explanations))
         text = rows(
-            blocks(lesson(language, guesses), scores), f"<blockquote expandable>{details}</blockquote>"
+            join_paragraphs(lesson(language, guesses), scores),
+            f"<blockquote expandable>{details}</blockquote>",
         )
-        if fits(text) or len(guess_reviews) == 1:
+        if fits_in_message(text) or len(guess_reviews) == 1:
             return text
         guess_reviews = guess_reviews[
             1:
@@ -101,7 +102,9 @@ def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
         better = language.say("coach-best", symbols=guess["best"])
         if guess["against"] is None:
             return rows(language.say("coach-lesson-weak", number=number), better)
-        return rows(language.say("coach-lesson-impossible", number=number), _reason(language, guess), better)
+        return rows(
+            language.say("coach-lesson-impossible", number=number), _explain_rating(language, guess), better
+        )
     if guesses[0]["cracked"]:
         return language.say("coach-lesson-lucky", before=guesses[0]["before"])
     if len(guesses) > 1 and all(guess["against"] is None for guess in guesses):
@@ -125,13 +128,13 @@ def _guess_review(language: Language, number: int, guess: Mapping[str, Any]) -> 
 
 def comment(language: Language, guess: Mapping[str, Any]) -> Html:
     """Explain the rating of one guess, and name a stronger guess if it was weak."""
-    sentences = [_reason(language, guess)]
+    sentences = [_explain_rating(language, guess)]
     if _is_weak(guess):
         sentences.append(language.say("coach-best", symbols=guess["best"]))
     return Html(" ".join(sentences))
 
 
-def _reason(language: Language, guess: Mapping[str, Any]) -> Html:
+def _explain_rating(language: Language, guess: Mapping[str, Any]) -> Html:
     if guess["before"] == 1 and guess["cracked"]:
         return language.say("coach-only")
     if guess["cracked"]:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from codemojex.texts.language import Language
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 
 def describe_commands(language: Language, names: Iterable[str]) -> list[tuple[str, str]]:
     """Return each name with its description, in plain text."""
-    return [(name, plain(language.say(f"command-{name}"))) for name in names]
+    return [(name, to_plain_text(language.say(f"command-{name}"))) for name in names]

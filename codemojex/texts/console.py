@@ -11,7 +11,7 @@ from codemojex.play.views.boards import FeedLine
 from codemojex.texts import marks
 from codemojex.texts.commands import describe_commands
 from codemojex.texts.language import Language, language
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 from codemojex.texts.symbols import name as name_of
 
 
@@ -23,7 +23,7 @@ class ConsoleTexts:
         self.code = loaded_language.code
 
     def _say(self, key: str, n: int | None = None, /, **values: object) -> str:
-        return plain(self._language.say(key, n, **values))
+        return to_plain_text(self._language.say(key, n, **values))
 
     # -- the prompt --------------------------------------------------------------------------------
 
@@ -89,7 +89,7 @@ class ConsoleTexts:
 
     def symbol(self, char: str) -> str:
         """Return an emoji's name."""
-        return plain(name_of(self._language, char))
+        return to_plain_text(name_of(self._language, char))
 
     # -- buttons, links, files ---------------------------------------------------------------------
 
@@ -170,7 +170,9 @@ class ConsoleTexts:
 
     def _guess(self, line: FeedLine) -> str:
         if line.exact is not None:
-            return marks.in_words(self._language, "result", line.exact, line.misplaced, symbols=line.symbols)
+            return marks.describe_marks(
+                self._language, "result", line.exact, line.misplaced, symbols=line.symbols
+            )
         if line.total is None:
             return self._say("result-blind", symbols=line.symbols)
         total = {

@@ -8,7 +8,7 @@ from typing import Any
 from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
 from codemojex.play.outbox import payloads
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language, TextsMixin, blocks, rows
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
 _SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
@@ -67,9 +67,9 @@ def title(language: Language, day: date, places: int) -> Html:
     return language.say("daily-title-big" if weekend else "daily-title", day=language.day(day), places=places)
 
 
-def done(language: Language, data: payloads.DailyDone) -> Html:
+def render_result(language: Language, data: payloads.DailyDone) -> Html:
     """Render a ``daily_done`` notice: the result, the rank, the streak and the time of the next puzzle."""
-    streak_lines = [streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
+    streak_lines = [describe_streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
     if "guesses" not in set(data):  # early builds of version 0.1.0 wrote notices without the guesses
         return rows(_headline(language, data["number"], 0), *streak_lines)
     cracked = data["cracked"]
@@ -81,9 +81,12 @@ def done(language: Language, data: payloads.DailyDone) -> Html:
     if data["kept"]:
         streak_lines.append(language.say("daily-kept"))
     calendar = data["days"] if "days" in data else data["calendar"]
-    return blocks(
+    return join_paragraphs(
         rows(*head),
-        rows(*streak_lines, *weeks(calendar, date.fromisoformat(data["today"]), language.first_weekday)),
+        rows(
+            *streak_lines,
+            *render_calendar(calendar, date.fromisoformat(data["today"]), language.first_weekday),
+        ),
         _next_puzzle(language, data),
     )
 
@@ -113,18 +116,18 @@ def _next_puzzle(language: Language, data: payloads.DailyDone) -> Html:
     return language.say("daily-next", left=language.time_left(at, now), time=language.time_of_day(at))
 
 
-def streak(language: Language, days: int, best: int) -> Html:
+def describe_streak(language: Language, days: int, best: int) -> Html:
     """Describe the current streak, and the best one if that was longer."""
     current = language.say("daily-streak", days)
     return Html(f"{current} {language.say('daily-best-streak', best)}") if best > days else current
 
 
-def pending(language: Language, change: int | None) -> list[Html]:
+def pending_rating_lines(language: Language, change: int | None) -> list[Html]:
     """Return the `/stats` line that shows the pending rating change from an unsettled daily, if any."""
     return [language.say("daily-pending", change=f"{change:+}".replace("-", "−"))] if change else []
 
 
-def weeks(calendar: str, today: date, first_weekday: int) -> list[Html]:
+def render_calendar(calendar: str, today: date, first_weekday: int) -> list[Html]:
     """Render the calendar as squares, one row per week. The last row is the current week, including future days.
 
     Args:
@@ -139,6 +142,6 @@ def weeks(calendar: str, today: date, first_weekday: int) -> list[Html]:
     return [Html("".join(squares[n : n + 7])) for n in range(0, len(squares), 7)]
 
 
-def number(day: str) -> int:
+def puzzle_number(day: str) -> int:
     """Return the puzzle's serial number, which lets friends see that they played the same one."""
     return date.fromisoformat(day).toordinal() - _FIRST_PUZZLE_DAY.toordinal() + 1

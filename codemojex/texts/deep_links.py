@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from typing import Protocol
 
-from codemojex.play.rooms.members import ALPHABET, CODE_LENGTH
+from codemojex.play.rooms.members import CODE_ALPHABET, CODE_LENGTH
 
 DAILY = "daily"
 
@@ -91,7 +91,7 @@ _PASTED_LINK = re.compile(
 # A typed room code must contain a letter from S to Z, or both letters and digits. Text that consists only of the
 # keyboard's letters (A to R), or only of digits, is treated as a guess.
 _TYPED_CODE = re.compile(
-    rf"\s*(?=\w*[S-Z]|\w*[0-9][A-R]|\w*[A-R][0-9])([{ALPHABET}]{{{CODE_LENGTH}}})\s*",
+    rf"\s*(?=\w*[S-Z]|\w*[0-9][A-R]|\w*[A-R][0-9])([{CODE_ALPHABET}]{{{CODE_LENGTH}}})\s*",
     re.IGNORECASE | re.ASCII,
 )
 

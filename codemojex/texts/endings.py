@@ -24,7 +24,7 @@ _MULTIPLAYER_REASONS = frozenset({EndReason.GAVE_UP, EndReason.OUT_OF_GUESSES})
 Button = tuple[str, str]
 
 
-def ended(language: Language, data: payloads.Ending) -> Html:
+def render_ending(language: Language, data: payloads.Ending) -> Html:
     """Announce the end of a game: the outcome, the code, the reader's result and their rating.
 
     Args:
@@ -69,7 +69,7 @@ def _best_guess(language: Language, data: payloads.Ending) -> Html:
     """Describe the reader's best guess. Notices written by earlier releases contain only points."""
     shown = feedback(Mode(data["mode"]), data["best"], data.get("exact"), data.get("misplaced"), over=True)
     if shown.exact is not None:
-        return marks.in_words(language, "ended-best", shown.exact, shown.misplaced)
+        return marks.describe_marks(language, "ended-best", shown.exact, shown.misplaced)
     return language.say("ended-best", best=data["best"], most=max_points(len(data["secret"])))
 
 

@@ -14,8 +14,8 @@ from codemojex.play.rooms.games import GameOptions
 from codemojex.texts import options as options_
 from codemojex.texts import symbols
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import TextsMixin, blocks, rows
-from codemojex.texts.markup import Html, plain
+from codemojex.texts.language import TextsMixin, join_paragraphs, rows
+from codemojex.texts.markup import Html, to_plain_text
 from codemojex.texts.symbols import Pins
 
 
@@ -25,7 +25,7 @@ class GameTexts(TextsMixin):
     def levels(self, options: GameOptions) -> Html:
         """Return the level chooser's text: list the levels, and explain the mode in ``options``."""
         mode_help = self._say(f"new-{options.mode}")
-        return blocks(self._say("levels"), options_.levels(self._language), mode_help)
+        return join_paragraphs(self._say("levels"), options_.describe_levels(self._language), mode_help)
 
     def next_level_queued(self, level: Level) -> Html:
         """Confirm that the next game will be at this level."""
@@ -50,17 +50,17 @@ class GameTexts(TextsMixin):
 
     def toast(self, draft: Sequence[str], pins: Pins, *, copied: bool = False) -> str:
         """Return the draft as a plain-text toast. If it was ``copied`` from a guess, say how to edit it."""
-        slots = symbols.slots(draft, pins)
-        return plain(self._say("composer-copied", slots=slots)) if copied else slots
+        slots = symbols.render_slots(draft, pins)
+        return to_plain_text(self._say("composer-copied", slots=slots)) if copied else slots
 
     def guess_accepted(self, guess: Sequence[str]) -> str:
         """Return the toast that confirms a guess submitted with buttons."""
-        return plain(self._say("accepted", symbols="".join(guess)))
+        return to_plain_text(self._say("accepted", symbols="".join(guess)))
 
     def pinned(self, pins: Pins) -> Html:
         """Show the pins, and how many symbols a guess still needs."""
         return rows(
-            self._say("pins", slots=symbols.slots("", pins)),
+            self._say("pins", slots=symbols.render_slots("", pins)),
             self._say("pins-rest", pins.count(None), places=len(pins)),
         )
 
@@ -95,7 +95,7 @@ class GameTexts(TextsMixin):
         """Return the button that votes to give up, or None if the message's only recipient has already voted."""
         if "game" not in data or data.get("voted"):  # notices from earlier releases have no game id
             return None
-        label = plain(self._say("vote-button", votes=data["votes"], needed=data["needed"]))
+        label = to_plain_text(self._say("vote-button", votes=data["votes"], needed=data["needed"]))
         return menu([(label, f"/giveup {data['game']}")])
 
     def give_up_prompt(self) -> Html:

@@ -13,8 +13,8 @@ from codemojex.play.rooms.games import MAX_MINUTES, MIN_MINUTES, GameView
 from codemojex.texts import marks, options, symbols
 from codemojex.texts.buttons import app_button, menu
 from codemojex.texts.commands import describe_commands
-from codemojex.texts.language import Language, TextsMixin, blocks, rows
-from codemojex.texts.markup import Html, collapsed_quote, looks_blank, plain, sanitize
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
+from codemojex.texts.markup import Html, collapsed_quote, looks_blank, sanitize, to_plain_text
 
 
 class HelpTab(StrEnum):
@@ -34,15 +34,15 @@ class GreetingTexts(TextsMixin):
 
     def about(self) -> str:
         """Return the bot's description, which Telegram shows in an empty chat, in plain text."""
-        return plain(self._say("about"))
+        return to_plain_text(self._say("about"))
 
     def about_short(self) -> str:
         """Return the short description for the bot's profile and link previews, in plain text."""
-        return plain(self._say("about-short"))
+        return to_plain_text(self._say("about-short"))
 
     def menu_button(self) -> str:
         """Return the label of the menu button that opens the Mini App, in plain text."""
-        return plain(self._say("menu-button"))
+        return to_plain_text(self._say("menu-button"))
 
     def start(self, name: str | None) -> Html:
         """Return the greeting in a private chat."""
@@ -116,10 +116,10 @@ class GreetingTexts(TextsMixin):
         emoji_names = (
             symbols.theme(self._language, THEMES[theme])
             if keyboard is None
-            else rows(self._say("rules-names"), *symbols.names(self._language, keyboard.chars))
+            else rows(self._say("rules-names"), *symbols.name_rows(self._language, keyboard.chars))
         )
         rating = self._say("rules-rating", start=INITIAL_RATING, games=PROVISIONAL_GAMES)
-        return blocks(self._say("rules", cost=HINT_COST), collapsed_quote(rating), emoji_names)
+        return join_paragraphs(self._say("rules", cost=HINT_COST), collapsed_quote(rating), emoji_names)
 
     def rules_buttons(self, *, playing: bool = False) -> dict[str, Any]:
         """Return a button per theme that lists its emoji names, plus a Resume button if the reader is ``playing``."""
@@ -160,7 +160,7 @@ class GreetingTexts(TextsMixin):
         if game is None:
             return self._say("aside-idle")
         reply = self._say("aside-elsewhere", symbols=" ".join(named)) if named else self._say("aside-playing")
-        return blocks(reply, symbols.keyboard_listing(self._language, game.keyboard))
+        return join_paragraphs(reply, symbols.keyboard_listing(self._language, game.keyboard))
 
     def only_text(self) -> Html:
         """Say that the bot does not read pictures, stickers or voice messages."""
@@ -180,7 +180,7 @@ def _start_page(language: Language) -> Html:
         "help-start",
         code="🐶🐱🐸🦊",
         guess="🐶🐸🐼🦊",
-        result=marks.counts(2, 1),
+        result=marks.format_counts(2, 1),
         exact=marks.EXACT,
         right="🐶🦊",
         misplaced=marks.MISPLACED,
@@ -191,7 +191,7 @@ def _start_page(language: Language) -> Html:
 def _levels_page(language: Language) -> Html:
     return language.say(
         "help-levels",
-        levels=options.levels(language),
+        levels=options.describe_levels(language),
         themes=", ".join(options.option_names(language, "theme")),
         least=MIN_MINUTES,
         most=MAX_MINUTES,
@@ -202,7 +202,9 @@ _PAGE_RENDERERS: Mapping[HelpTab, Callable[[Language], Html]] = {
     HelpTab.START: _start_page,
     HelpTab.PLAYING: lambda language: language.say("help-playing"),
     HelpTab.LEVELS: _levels_page,
-    HelpTab.SCORE: lambda language: language.say("help-score", modes=options.modes(language), cost=HINT_COST),
+    HelpTab.SCORE: lambda language: language.say(
+        "help-score", modes=options.describe_modes(language), cost=HINT_COST
+    ),
     HelpTab.DAILY: lambda language: language.say("help-daily"),
     HelpTab.GROUPS: lambda language: language.say("help-groups"),
 }

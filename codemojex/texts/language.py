@@ -10,7 +10,7 @@ from babel.core import get_global
 from babel.dates import format_skeleton
 from babel.numbers import format_decimal
 
-from codemojex.config.locales import DEFAULT, LANGUAGES, LOCALES
+from codemojex.config.locales import DEFAULT, LANGUAGES, LOCALES_DIR
 from codemojex.texts.catalog import Catalog
 from codemojex.texts.markup import Html, looks_blank, sanitize
 
@@ -92,7 +92,7 @@ def language(code: str) -> Language:
     Raises:
         CatalogError: one of its files is invalid.
     """
-    files = sorted((LOCALES / code).iterdir(), key=lambda file: file.name)
+    files = sorted((LOCALES_DIR / code).iterdir(), key=lambda file: file.name)
     sources = {str(file): file.read_text(encoding="utf-8") for file in files if file.name.endswith(".ftl")}
     return Language(code, Catalog(code, sources, None if code == DEFAULT else language(DEFAULT).catalog))
 
@@ -116,6 +116,6 @@ def rows(*parts: str) -> Html:
     return Html("\n".join(parts))
 
 
-def blocks(*parts: str) -> Html:
+def join_paragraphs(*parts: str) -> Html:
     """Join the non-empty parts with blank lines."""
     return Html("\n\n".join(block for block in parts if block))

@@ -12,7 +12,7 @@ EXACT = "🟢"
 MISPLACED = "🔶"
 
 
-def counts(exact: int, misplaced: int | None) -> str:
+def format_counts(exact: int, misplaced: int | None) -> str:
     """Return a result as in ``🟢2 🔶1``, without ``misplaced`` if the mode hides it.
 
     Use this format next to a guess. A row with one mark per symbol would wrongly suggest that each mark refers to
@@ -21,7 +21,7 @@ def counts(exact: int, misplaced: int | None) -> str:
     return f"{EXACT}{exact}" if misplaced is None else f"{EXACT}{exact} {MISPLACED}{misplaced}"
 
 
-def in_words(language: Language, prefix: str, exact: int, misplaced: int | None, **fields: str) -> Html:
+def describe_marks(language: Language, prefix: str, exact: int, misplaced: int | None, **fields: str) -> Html:
     """Return the catalog message ``PREFIX-pegs``, or ``PREFIX-exact`` if the mode hides ``misplaced``."""
     if misplaced is None:
         return language.say(f"{prefix}-exact", exact=exact, **fields)

@@ -36,10 +36,10 @@ _BLANK_CHARACTERS = frozenset("\u115f\u1160\u2800\u3164\uffa0")
 # Every link that Telegram detects by itself contains one of these characters: /commands, @names, #tags, $TAGS, hosts,
 # addresses and phone numbers. The slash in </a> does not start a command.
 _LINK_CHARACTERS = frozenset("/@#$.:+")
-_LINKS = regex.compile(r"(?:(?<!<)/|[@#$.:+])(?=\S)")
+_LINK_TRIGGER_PATTERN = regex.compile(r"(?:(?<!<)/|[@#$.:+])(?=\S)")
 _WORD_JOINER = "\u2060"
 # Matches tags, and text that Telegram may turn into an entity.
-_ENTITY = regex.compile(r"<[a-z]|[/@#$]\w|(?<=\w)\.\w\w|://")
+_ENTITY_PATTERN = regex.compile(r"<[a-z]|[/@#$]\w|(?<=\w)\.\w\w|://")
 
 
 class Html(str):
@@ -58,7 +58,7 @@ def collapsed_quote(text: str) -> Html:
     return Html(f"<blockquote expandable>{text}</blockquote>")
 
 
-def plain(markup: str) -> str:
+def to_plain_text(markup: str) -> str:
     """Strip the tags from ``markup`` and unescape it, for places where Telegram does not parse HTML."""
     return html.unescape(_ANY_TAG.sub("", markup))
 
@@ -81,7 +81,7 @@ def short_name(name: str) -> Html:
     kept, length = [], 0
     line = " ".join(name[: 4 * _MAX_NAME_CODE_POINTS].split())
     without_controls = "".join(c for c in line if unicodedata.bidirectional(c) not in _BIDI_CONTROLS)
-    clusters = _truncate_first_cluster(_clusters(without_controls), _MAX_SHORT_NAME_CLUSTERS)
+    clusters = _truncate_first_cluster(_split_graphemes(without_controls), _MAX_SHORT_NAME_CLUSTERS)
     for cluster in clusters[:_MAX_SHORT_NAME_CLUSTERS]:
         length += len(as_html(cluster)) + (cluster in _LINK_CHARACTERS)
         if length > _MAX_SHORT_NAME_MARKUP_LENGTH:
@@ -99,7 +99,7 @@ def looks_blank(name: str) -> bool:
 
 def truncate(name: str) -> str:
     """Truncate ``name`` to 32 grapheme clusters and 64 code points, adding an ellipsis if it was longer."""
-    clusters = _truncate_first_cluster(_clusters(name), _MAX_NAME_CODE_POINTS)
+    clusters = _truncate_first_cluster(_split_graphemes(name), _MAX_NAME_CODE_POINTS)
     kept, length = [], 0
     for cluster in clusters[:_MAX_NAME_CLUSTERS]:
         length += len(cluster)
@@ -112,10 +112,10 @@ def truncate(name: str) -> str:
 
 def count_entities(markup: str) -> int:
     """Return an upper bound on the number of entities that Telegram finds in ``markup``."""
-    return len(_ENTITY.findall(markup))
+    return len(_ENTITY_PATTERN.findall(markup))
 
 
-def fits(markup: str) -> bool:
+def fits_in_message(markup: str) -> bool:
     """Return whether ``markup`` is within the limits of one message."""
     return len(markup) <= MAX_CODE_POINTS and count_entities(markup) <= MAX_ENTITIES
 
@@ -137,10 +137,10 @@ def split_messages(rows: Iterable[str]) -> list[Html]:
 
 def _break_links(text: str) -> str:
     """Insert an invisible word joiner wherever Telegram would otherwise detect a link."""
-    return _LINKS.sub(f"\\g<0>{_WORD_JOINER}", text)
+    return _LINK_TRIGGER_PATTERN.sub(f"\\g<0>{_WORD_JOINER}", text)
 
 
-def _clusters(name: str) -> list[str]:
+def _split_graphemes(name: str) -> list[str]:
     """Split ``name`` into grapheme clusters, ignoring any text far beyond the display limit."""
     start = name[: 4 * _MAX_NAME_CODE_POINTS]
     return list(start) if start.isascii() else regex.findall(r"\X", start)

@@ -16,9 +16,9 @@ from codemojex.game.modes import Mode
 from codemojex.texts import options, symbols
 from codemojex.texts.catalog import CatalogError
 from codemojex.texts.language import language as load_language
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
-PREFIX = "app-"
+APP_KEY_PREFIX = "app-"
 
 Message = str | dict[str, str]
 """A template, or one template for each exact value and plural category of ``n``, always including ``other``."""
@@ -35,7 +35,7 @@ class Strings(TypedDict):
     mode_descriptions: dict[str, Message]
 
 
-def strings(language: str) -> Strings:
+def export_strings(language: str) -> Strings:
     """Return everything the page displays in a language. Untranslated messages are in English.
 
     Raises:
@@ -44,12 +44,14 @@ def strings(language: str) -> Strings:
     lang = load_language(language)
     entries = load_language(DEFAULT).catalog.entries | lang.catalog.entries
     messages = {
-        key.removeprefix(PREFIX): export(entry) for key, entry in entries.items() if key.startswith(PREFIX)
+        key.removeprefix(APP_KEY_PREFIX): export(entry)
+        for key, entry in entries.items()
+        if key.startswith(APP_KEY_PREFIX)
     }
     return {
         "language": language,
         "messages": messages,
-        "symbols": {char: plain(symbols.name(lang, char)) for char in symbols.NAME_KEYS_BY_SYMBOL},
+        "symbols": {char: to_plain_text(symbols.name(lang, char)) for char in symbols.NAME_KEYS_BY_SYMBOL},
         "levels": {level.value: options.name(lang, level).capitalize() for level in Level},
         "modes": {mode.value: options.name(lang, mode).capitalize() for mode in Mode},
         "mode_descriptions": {mode.value: messages[f"mode-{mode}"] for mode in Mode},

@@ -9,9 +9,9 @@ from types import MappingProxyType
 
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
-from codemojex.game.spelling import closest
+from codemojex.game.spelling import closest_match
 from codemojex.texts.language import Language, language, languages, rows
-from codemojex.texts.markup import Html, plain
+from codemojex.texts.markup import Html, to_plain_text
 
 Option = tuple[str, str]
 """A kind (``level``, ``mode`` or ``theme``) and a value."""
@@ -28,7 +28,7 @@ def option(word: str) -> Option | None:
 
 def closest_name(word: str) -> str | None:
     """Return the option name, in any language, that ``word`` is probably a misspelling of."""
-    return closest(_normalize(word), {known: known for known in _options_by_name()})
+    return closest_match(_normalize(word), {known: known for known in _options_by_name()})
 
 
 def name(lang: Language, value: str) -> str:
@@ -41,14 +41,14 @@ def option_names(lang: Language, kind: str) -> list[str]:
     return [name(lang, value) for value in OPTIONS[kind]]
 
 
-def levels(lang: Language) -> Html:
+def describe_levels(lang: Language) -> Html:
     """List the levels, one per line, each with its code length and keyboard size."""
     return rows(
         *(lang.say("level", name=name(lang, level), places=level.places, size=level.size) for level in Level)
     )
 
 
-def modes(lang: Language) -> Html:
+def describe_modes(lang: Language) -> Html:
     """List the modes, one per line, each with what it shows after a guess."""
     return rows(
         *(lang.say("mode-is", name=name(lang, mode), about=lang.say(f"mode-{mode}.about")) for mode in Mode)
@@ -83,7 +83,7 @@ def _names(lang: Language, value: str) -> list[str]:
 
 
 def _split_message(lang: Language, key: str) -> list[str]:
-    return plain(lang.say(key)).split(", ")
+    return to_plain_text(lang.say(key)).split(", ")
 
 
 def _normalize(word: str) -> str:

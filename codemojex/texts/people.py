@@ -15,8 +15,8 @@ from codemojex.play.views.points import PointsBoard, PointsRow
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import cards, daily, options
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language, TextsMixin, blocks, rows
-from codemojex.texts.markup import Html, collapsed_quote, fits
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
+from codemojex.texts.markup import Html, collapsed_quote, fits_in_message
 
 _SEPARATOR = " · "
 _NO_POINTS = PointsBoard(())
@@ -38,10 +38,12 @@ class PeopleTexts(TextsMixin):
         """
         head = self._say("stats") if name is None else self._say("stats-of", name=name)
         streak = view.streak
-        streak_lines = [daily.streak(self._language, streak.days, streak.best)] if streak.best else []
+        streak_lines = (
+            [daily.describe_streak(self._language, streak.days, streak.best)] if streak.best else []
+        )
         if not (view.games or view.group_games or view.totals.games or view.duels.played):
             return rows(head, self._say("stats-none"), *streak_lines)
-        lines = [*self._rating(view), *daily.pending(self._language, view.pending_rating)]
+        lines = [*self._rating(view), *daily.pending_rating_lines(self._language, view.pending_rating)]
         if view.games:
             percent = round(100 * view.cracked / view.games)
             lines.append(self._say("stats-cracked", view.cracked, games=view.games, percent=percent))
@@ -54,7 +56,7 @@ class PeopleTexts(TextsMixin):
             lines.append(self._say("stats-together", view.group_games, first=view.group_wins))
         shown = _level_to_chart(view, level)
         chart = "" if shown is None else _guess_chart(self._language, shown, bars=bars)
-        return blocks(rows(head, *lines), chart, self._totals(view))
+        return join_paragraphs(rows(head, *lines), chart, self._totals(view))
 
     def stats_buttons(
         self, view: StatsView, level: Level | None = None, *, private: bool = True
@@ -97,8 +99,8 @@ class PeopleTexts(TextsMixin):
         day = self._language.day((game.closed_at or game.opened_at).date())
         parts = [options.name(self._language, game.level), self._say(f"mode-{game.mode}"), day]
         head = self._say("replay", about=_SEPARATOR.join(parts))
-        lines = rows(*(cards.line(self._language, each, game) for each in guesses))
-        return blocks(head, lines, self._say("board-code", symbols="".join(game.secret or ())))
+        lines = rows(*(cards.render_guess_line(self._language, each, game) for each in guesses))
+        return join_paragraphs(head, lines, self._say("board-code", symbols="".join(game.secret or ())))
 
     def replay_buttons(self) -> dict[str, Any]:
         """Return the button back to the history."""
@@ -125,15 +127,17 @@ class PeopleTexts(TextsMixin):
             return rows(title, *by_points or [self._say("top-no-points")])
         points_section = rows(self._say("top-by-points"), *by_points) if by_points else ""
         if not ratings.rows:
-            return blocks(title, points_section, self._say("top-none" if group is None else "top-none-here"))
+            return join_paragraphs(
+                title, points_section, self._say("top-none" if group is None else "top-none-here")
+            )
         head = [self._say("top-by-rating")] if any(row.rating is not None for row in ratings.rows) else []
         note = [self._say("top-provisional")] if any(row.provisional for row in ratings.rows) else []
-        text = blocks(
+        text = join_paragraphs(
             title,
             rows(*head, *self._ranking(ratings), *note),
             points_section and collapsed_quote(points_section),
         )
-        if points.rows and not fits(text):  # with long names, the two lists can exceed one message
+        if points.rows and not fits_in_message(text):  # with long names, the two lists can exceed one message
             return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
         return text
 

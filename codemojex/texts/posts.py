@@ -8,7 +8,7 @@ from codemojex.play.views.posts import Entrant, PostView
 from codemojex.texts import daily
 from codemojex.texts.buttons import menu
 from codemojex.texts.cards import CardMessage, name_for_list
-from codemojex.texts.language import Language, TextsMixin, blocks, rows
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
 _MAX_NAMES = 40
@@ -27,7 +27,8 @@ class PostTexts(TextsMixin):
         if game.secret is not None:
             code = "".join(game.secret)
             return CardMessage(
-                blocks(say("post-over", day=self._language.day(day), symbols=code), rows(*lines)), None
+                join_paragraphs(say("post-over", day=self._language.day(day), symbols=code), rows(*lines)),
+                None,
             )
         if playing := len(view.entrants) - len(finished):
             lines.append(say("post-playing", playing))
@@ -35,7 +36,7 @@ class PostTexts(TextsMixin):
         if view.yesterday is not None:
             last = view.yesterday
             head.append(say("post-yesterday", last.players, symbols=last.code, cracked=last.cracked))
-        text = blocks(rows(*head), rows(*lines) if lines else say("post-how"))
+        text = join_paragraphs(rows(*head), rows(*lines) if lines else say("post-how"))
         return CardMessage(text, menu([(say("button-daily"), "/daily")]))
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from codemojex.game import secret
 from codemojex.play.rooms.games import GameView
-from codemojex.texts.language import TextsMixin, blocks
+from codemojex.texts.language import TextsMixin, join_paragraphs
 from codemojex.texts.markup import Html
 
 _SEPARATOR = "\\036"  # U+001E as an octal escape, which every printf supports
@@ -21,7 +21,7 @@ class ProofTexts(TextsMixin):
         """
         if finished is None and running is None:
             return self._say("verify-nothing")
-        return blocks(
+        return join_paragraphs(
             "" if finished is None else self._proof(finished),
             "" if running is None else self._say("verify-running", commitment=running.commitment),
         )
@@ -30,7 +30,7 @@ class ProofTexts(TextsMixin):
         if game.secret is None or game.nonce is None:
             raise ValueError("an open game cannot be verified")
         valid = secret.verify(game.secret, game.nonce, game.commitment)
-        return blocks(
+        return join_paragraphs(
             self._say("verify-kept" if valid else "verify-broken"),
             self._say(
                 "verify-code", symbols="".join(game.secret), nonce=game.nonce, commitment=game.commitment

@@ -7,7 +7,7 @@ from datetime import date
 from types import MappingProxyType
 from typing import Any
 
-from codemojex.game.keyboards import LENGTHS, Keyboard
+from codemojex.game.keyboards import CODE_LENGTHS, Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GameRunning, GuessRefused, Repeated, TooLong, Unknown
 from codemojex.play.rooms.games import INSTEAD, MAX_MINUTES, MIN_MINUTES, NEXT
@@ -21,7 +21,7 @@ from codemojex.texts.options import name, option_names
 Renderer = Callable[[Language, Any], Html | None]
 
 
-def _simple(key: str) -> Renderer:
+def _fixed_message(key: str) -> Renderer:
     return lambda language, _: language.say(key)
 
 
@@ -116,11 +116,11 @@ def _already_tried(language: Language, refusal: Any) -> Html:
     if refusal.total is not None:
         return language.say("refused-already-tried-points", total=refusal.total)
     if refusal.exact is not None:
-        return marks.in_words(language, "refused-already-tried", refusal.exact, refusal.misplaced)
+        return marks.describe_marks(language, "refused-already-tried", refusal.exact, refusal.misplaced)
     return language.say("refused-already-tried", number=refusal.number)
 
 
-REFUSALS: Mapping[str, Renderer] = MappingProxyType(
+REFUSAL_RENDERERS: Mapping[str, Renderer] = MappingProxyType(
     {
         "not_six": lambda language, refusal: language.say(
             "refused-not-six", count=refusal.count, places=refusal.places
@@ -134,27 +134,27 @@ REFUSALS: Mapping[str, Renderer] = MappingProxyType(
         "repeated": lambda language, refusal: language.say(
             "refused-repeated", symbol=refusal.symbol, first=refusal.first, position=refusal.position
         ),
-        "no_game": _simple("refused-no-game"),
-        "forwarded": _simple("refused-forwarded"),
-        "game_over": _simple("refused-game-over"),
+        "no_game": _fixed_message("refused-no-game"),
+        "forwarded": _fixed_message("refused-forwarded"),
+        "game_over": _fixed_message("refused-game-over"),
         "out_of_guesses": lambda language, refusal: language.say("refused-out-of-guesses", refusal.limit),
         "already_tried": _already_tried,
         "too_fast": _too_fast,
         "too_much": _too_many_requests,
         "banned": _banned,
-        "not_a_player": _simple("refused-not-a-player"),
-        "forgotten": _simple("refused-forgotten"),
+        "not_a_player": _fixed_message("refused-not-a-player"),
+        "forgotten": _fixed_message("refused-forgotten"),
         "game_running": _game_running,
-        "nothing_to_give_up": _simple("refused-nothing-to-give-up"),
-        "not_yours_to_give_up": _simple("refused-not-yours-to-give-up"),
+        "nothing_to_give_up": _fixed_message("refused-nothing-to-give-up"),
+        "not_yours_to_give_up": _fixed_message("refused-not-yours-to-give-up"),
         "bad_option": _bad_option,
         "one_of_a_kind": _conflicting_options,
         "bad_minutes": _bad_minutes,
         "not_filling": lambda language, refusal: language.say(
             "refused-not-filling", refusal.free, count=refusal.count, places=refusal.places
         ),
-        "already_solved": _simple("refused-already-solved"),
-        "daily_not_given_up": _simple("refused-daily-not-given-up"),
+        "already_solved": _fixed_message("refused-already-solved"),
+        "daily_not_given_up": _fixed_message("refused-daily-not-given-up"),
         "vote_counted": lambda language, refusal: language.say(
             "refused-vote-counted", refusal.votes, needed=refusal.needed
         ),
@@ -171,31 +171,31 @@ REFUSALS: Mapping[str, Renderer] = MappingProxyType(
         "pin_taken": lambda language, refusal: language.say(
             "refused-pin-taken", symbol=refusal.symbol, position=refusal.position
         ),
-        "nothing_to_review": _simple("refused-nothing-to-review"),
+        "nothing_to_review": _fixed_message("refused-nothing-to-review"),
         "not_coached": lambda language, refusal: language.say(f"refused-not-coached-{refusal.where}"),
         "blind_to_coach": _mode_not_coached,
-        "admins_only": _simple("refused-admins-only"),
-        "opened_by_admins": _simple("refused-opened-by-admins"),
-        "room_not_yours": _simple("refused-room-not-yours"),
-        "not_a_setting": _simple("refused-not-a-setting"),
+        "admins_only": _fixed_message("refused-admins-only"),
+        "opened_by_admins": _fixed_message("refused-opened-by-admins"),
+        "room_not_yours": _fixed_message("refused-room-not-yours"),
+        "not_a_setting": _fixed_message("refused-not-a-setting"),
         "unknown_argument": _unknown_argument,
-        "stale_draft": _simple("refused-stale-draft"),
+        "stale_draft": _fixed_message("refused-stale-draft"),
         "no_such_room": lambda language, refusal: (
             language.say("refused-no-such-room", code=sanitize(refusal.code))
             if refusal.code
             else language.say("refused-no-code")
         ),
-        "no_such_challenge": _simple("refused-no-such-challenge"),
-        "no_such_game": _simple("button-failed"),
-        "not_your_game": _simple("not-your-game"),
-        "key_reused": _simple("refused-key-reused"),
-        "hint_out_of_order": _simple("refused-hint-out-of-order"),
-        "not_in_room": _simple("refused-not-in-room"),
-        "review_failed": _simple("refused-review-failed"),
-        "private_only": _simple("only-in-private-nameless"),
-        "under_maintenance": _simple("maintenance"),
-        "code_known": _simple("refused-code-known"),
-        "nothing_to_share": _simple("refused-nothing-to-share"),
+        "no_such_challenge": _fixed_message("refused-no-such-challenge"),
+        "no_such_game": _fixed_message("button-failed"),
+        "not_your_game": _fixed_message("not-your-game"),
+        "key_reused": _fixed_message("refused-key-reused"),
+        "hint_out_of_order": _fixed_message("refused-hint-out-of-order"),
+        "not_in_room": _fixed_message("refused-not-in-room"),
+        "review_failed": _fixed_message("refused-review-failed"),
+        "private_only": _fixed_message("only-in-private-nameless"),
+        "under_maintenance": _fixed_message("maintenance"),
+        "code_known": _fixed_message("refused-code-known"),
+        "nothing_to_share": _fixed_message("refused-nothing-to-share"),
         "day_over": lambda language, refusal: language.say(
             "refused-day-over", day=language.day(date.fromisoformat(refusal.day))
         ),
@@ -223,9 +223,9 @@ NEXT_STEP_COMMANDS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 )
 
 
-def refused(language: Language, refusal: GuessRefused | GameRefused) -> Html | None:
+def render_refusal(language: Language, refusal: GuessRefused | GameRefused) -> Html | None:
     """Return the message for a refusal, or None to stay silent, e.g. if a rate-limited player was already warned."""
-    return REFUSALS.get(refusal.reason, _simple("refused-other"))(language, refusal)
+    return REFUSAL_RENDERERS.get(refusal.reason, _fixed_message("refused-other"))(language, refusal)
 
 
 def refusal_buttons(language: Language, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
@@ -262,4 +262,4 @@ def bad_secret(language: Language, refusal: GuessRefused, keyboard: Keyboard) ->
 
 def bad_length(language: Language, count: int) -> Html:
     """Explain that no level has codes of ``count`` emojis."""
-    return language.say("secret-no-length", count=count, least=min(LENGTHS), most=max(LENGTHS))
+    return language.say("secret-no-length", count=count, least=min(CODE_LENGTHS), most=max(CODE_LENGTHS))

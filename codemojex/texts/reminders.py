@@ -10,8 +10,8 @@ from codemojex.game.zones import offset
 from codemojex.play.daily.reminders import Reminder
 from codemojex.play.outbox import payloads
 from codemojex.texts import times, zones
-from codemojex.texts.buttons import grid, menu
-from codemojex.texts.language import Language, TextsMixin, blocks, rows
+from codemojex.texts.buttons import arrange_in_rows, menu
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
 _SUGGESTED_TIMES = ("09:00", "13:00", "18:00", "20:00")
@@ -34,7 +34,7 @@ class ReminderTexts(TextsMixin):
 
     def likely_zones(self) -> tuple[str, ...]:
         """Return the popular time zones, the most likely for this language first."""
-        return zones.likely(self._language)
+        return zones.likely_zones(self._language)
 
     def reminder_button(self) -> tuple[str, str]:
         """Return the button that opens `reminder_menu`."""
@@ -68,7 +68,7 @@ class ReminderTexts(TextsMixin):
         ]
         head = self._say("zone-unknown", place=unknown[:32]) if unknown else self._status(setting)
         keep = self._say("button-zone-keep", zone=self._zone_name(setting)), f"/daily zone {setting.zone}"
-        return blocks(head, self._say("zone-ask")), menu(*grid(clocks), [keep])
+        return join_paragraphs(head, self._say("zone-ask")), menu(*arrange_in_rows(clocks), [keep])
 
     def zone_confirmation(self, setting: Reminder, now: datetime) -> Menu:
         """Confirm a time zone, and offer other zones that have the same offset now but may differ in another season."""
@@ -80,8 +80,8 @@ class ReminderTexts(TextsMixin):
         head = self._say(
             "zone-set", zone=self._zone_name(setting), time=format_clock(minute_of_day(now, setting.zone))
         )
-        text = blocks(rows(head, self._status(setting)), self._say("zone-others") if others else "")
-        return text, menu(*grid(others), [self.reminder_button()])
+        text = join_paragraphs(rows(head, self._status(setting)), self._say("zone-others") if others else "")
+        return text, menu(*arrange_in_rows(others), [self.reminder_button()])
 
     def remind_ask(self, at: int) -> Html:
         """Offer a daily reminder at the Unix time ``at``. This renders a notice that only earlier releases wrote."""

@@ -17,7 +17,7 @@ _FEW_GUESSES_LEFT = 5  # with several players, the guesses left are shown only a
 _SEPARATOR = " · "
 
 
-def result(language: Language, data: payloads.GuessResult) -> Html:
+def render_result(language: Language, data: payloads.GuessResult) -> Html:
     """Describe a scored guess: its feedback in words and as a bar, and the guesses that remain."""
     shown = feedback(Mode(data["mode"]), data.get("total"), data.get("exact"), data.get("misplaced"))
     if shown.exact is not None:
@@ -29,12 +29,12 @@ def result(language: Language, data: payloads.GuessResult) -> Html:
     )
 
 
-def late(language: Language, data: payloads.GuessResult) -> Html:
+def render_late_result(language: Language, data: payloads.GuessResult) -> Html:
     """Describe a guess that was admitted after the winning one."""
     return language.say("result-late", symbols="".join(data["symbols"]))
 
 
-def bar(total: int, places: int, cells: int = _BAR_CELLS) -> str:
+def render_points_bar(total: int, places: int, cells: int = _BAR_CELLS) -> str:
     """Draw the points as a bar, which is full only for a correct guess."""
     full = total * cells // max_points(places)
     return "▰" * full + "▱" * (cells - full)
@@ -54,12 +54,12 @@ def _points_result(language: Language, data: payloads.GuessResult, total: int) -
     if data["rank"] and (data["of"] or 0) > 1:
         parts.append(language.say("rank", data["rank"], of=data["of"]))
     footer = [language.say("result-crack")] if total == maximum else _guesses_left(language, data)
-    return _layout(parts, bar(total, places), footer)
+    return _layout(parts, render_points_bar(total, places), footer)
 
 
 def _marks_result(language: Language, data: payloads.GuessResult, exact: int, misplaced: int | None) -> Html:
     places = len(data["symbols"])
-    text = marks.in_words(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
+    text = marks.describe_marks(language, "result", exact, misplaced, symbols="".join(data["symbols"]))
     footer = [language.say("result-crack")] if exact == places else _guesses_left(language, data)
     return rows(text, *footer)
 

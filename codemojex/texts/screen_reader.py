@@ -14,8 +14,8 @@ import regex
 
 from codemojex.play.outbox.buttons import USED_STYLE
 from codemojex.texts.language import Language
-from codemojex.texts.marks import EXACT, MISPLACED, in_words
-from codemojex.texts.markup import Html, fits, plain
+from codemojex.texts.marks import EXACT, MISPLACED, describe_marks
+from codemojex.texts.markup import Html, fits_in_message, to_plain_text
 from codemojex.texts.symbols import NAME_KEYS_BY_SYMBOL, name
 
 _SYMBOL = f"[{''.join(NAME_KEYS_BY_SYMBOL)}]\ufe0f?"
@@ -41,12 +41,12 @@ class ScreenReader:
 
     def __init__(self, language: Language) -> None:
         self._language = language
-        self._names = {char: plain(name(language, char)) for char in NAME_KEYS_BY_SYMBOL}
+        self._names = {char: to_plain_text(name(language, char)) for char in NAME_KEYS_BY_SYMBOL}
 
     def text(self, text: str) -> Html:
         """Convert ``text`` to words. Return it unchanged if the result would be empty or too long for a message."""
         converted = Html(_CONVERTIBLE_PARTS.sub(self._convert_match, text).strip())
-        return converted if converted and fits(converted) else Html(text)
+        return converted if converted and fits_in_message(converted) else Html(text)
 
     def buttons(self, markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
         """Return a ``reply_markup`` with the emojis on its buttons replaced by names."""
@@ -59,9 +59,9 @@ class ScreenReader:
 
     def _button(self, button: Mapping[str, Any]) -> str:
         key = _BUTTON_MESSAGE_KEYS.get(button["text"])
-        label = plain(self._language.say(key) if key else self.text(button["text"]))
+        label = to_plain_text(self._language.say(key) if key else self.text(button["text"]))
         return (
-            plain(self._language.say("aloud-used", name=label))
+            to_plain_text(self._language.say("aloud-used", name=label))
             if button.get("style") == USED_STYLE
             else label
         )
@@ -94,7 +94,7 @@ class ScreenReader:
     def _marks_in_words(self, marks: str) -> str:
         numbers = [int(char) for char in marks if char.isdigit()]
         exact, *misplaced = numbers or [marks.count(EXACT), 0]
-        return in_words(self._language, "card", exact, misplaced[0] if misplaced else None)
+        return describe_marks(self._language, "card", exact, misplaced[0] if misplaced else None)
 
 
 @lru_cache

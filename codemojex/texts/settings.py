@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from codemojex.game.modes import Mode
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.texts import options
-from codemojex.texts.language import Language, TextsMixin, blocks, languages, native_name, rows
-from codemojex.texts.markup import Html, as_html, plain
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, languages, native_name, rows
+from codemojex.texts.markup import Html, as_html, to_plain_text
 
 
 class SettingTexts(TextsMixin):
@@ -21,25 +21,25 @@ class SettingTexts(TextsMixin):
     def settings_read_only(self, shown: Mapping[str, str]) -> Html:
         """List a group's settings for a member who cannot change them. ``shown`` maps each name to its value."""
         lines = [self._setting(name, word) for name, word in shown.items()]
-        return blocks(rows(self._say("settings-group"), *lines), self._say("settings-of-admins"))
+        return join_paragraphs(rows(self._say("settings-group"), *lines), self._say("settings-of-admins"))
 
     def setting(self, name: str, clock: str) -> Html:
         """Describe one setting, above the buttons for its values. ``clock`` is the bot's current local time."""
-        about = self._say(f"setting-{name}-about", clock=clock, modes=options.modes(self._language))
+        about = self._say(f"setting-{name}-about", clock=clock, modes=options.describe_modes(self._language))
         return rows(self._say("setting", name=self._say(f"setting-{name}")), about)
 
     def setting_button(self, name: str, word: str) -> str:
         """Return a button label with a setting's name and current value."""
-        return plain(self._setting(name, word))
+        return to_plain_text(self._setting(name, word))
 
     def setting_word(self, name: str, word: str, *, chosen: bool = False) -> str:
         """Return the button label for one value of a setting, with a check mark if it is ``chosen``."""
         label = _value_label(self._language, name, word)
-        return plain(self._say("setting-chosen", word=label) if chosen else label)
+        return to_plain_text(self._say("setting-chosen", word=label) if chosen else label)
 
     def mode_name(self, mode: Mode) -> str:
         """Return a mode's name, for a button."""
-        return plain(self._say(f"mode-{mode}"))
+        return to_plain_text(self._say(f"mode-{mode}"))
 
     def mode_button(self, mode: Mode) -> Html:
         """Return the label of the level chooser's button that switches to a mode."""
@@ -51,7 +51,7 @@ class SettingTexts(TextsMixin):
 
     def back(self) -> str:
         """Return the label of the button that goes back to the previous menu."""
-        return plain(self._say("menu-back"))
+        return to_plain_text(self._say("menu-back"))
 
     def _setting(self, name: str, word: str) -> Html:
         return self._say(
@@ -68,7 +68,9 @@ class SettingTexts(TextsMixin):
 
     def privacy_buttons(self) -> tuple[str, str]:
         """Return the labels of the buttons that delete and keep the data."""
-        return plain(self._say("privacy-button-forget")), plain(self._say("privacy-button-keep"))
+        return to_plain_text(self._say("privacy-button-forget")), to_plain_text(
+            self._say("privacy-button-keep")
+        )
 
     def forget_cancelled(self) -> Html:
         """Confirm that the reader has cancelled the deletion."""

@@ -9,9 +9,9 @@ from codemojex.game.modes import Mode
 from codemojex.play.views.scorecards import Scorecard
 from codemojex.texts import marks, options
 from codemojex.texts.buttons import menu, share_url
-from codemojex.texts.daily import DailyTexts, number, with_hints
-from codemojex.texts.language import blocks, rows
-from codemojex.texts.markup import Html, plain
+from codemojex.texts.daily import DailyTexts, puzzle_number, with_hints
+from codemojex.texts.language import join_paragraphs, rows
+from codemojex.texts.markup import Html, to_plain_text
 
 Button = tuple[str, str]
 
@@ -43,7 +43,7 @@ class SharingTexts(DailyTexts):
             body += ["…"] if card.used > len(card.rows) else []
             body += [_row(*row, card.places) for row in card.rows]
         invitation = "share-daily" if card.day else "share-challenge" if challenge else "share-play"
-        return blocks(rows(self._title(card), *body), self._say(invitation))
+        return join_paragraphs(rows(self._title(card), *body), self._say(invitation))
 
     def share_menu(self, card: Scorecard, text: str, link: str, shown: ShareFormat) -> dict[str, Any]:
         """Return a button that sends ``text`` and ``link`` to a friend, and one for each other format."""
@@ -66,7 +66,7 @@ class SharingTexts(DailyTexts):
             "places": card.places,
             "limit": card.limit,
             "cracked": card.cracked,
-            "note": f"#{number(card.day)}" if card.day else "",
+            "note": f"#{puzzle_number(card.day)}" if card.day else "",
             "skipped": card.used - len(card.rows),
             "hints": card.hints,
             "streak": card.streak,
@@ -92,8 +92,8 @@ class SharingTexts(DailyTexts):
         return {
             "type": "article",
             "id": id,
-            "title": plain(self._say(title)),
-            "description": plain(about),
+            "title": to_plain_text(self._say(title)),
+            "description": to_plain_text(about),
             "input_message_content": {
                 "message_text": text,
                 "parse_mode": "HTML",
@@ -104,7 +104,7 @@ class SharingTexts(DailyTexts):
 
     def _title(self, card: Scorecard) -> Html:
         parts: list[str] = [
-            self._say("share-daily-title", number=number(card.day)) if card.day else "Codemojex"
+            self._say("share-daily-title", number=puzzle_number(card.day)) if card.day else "Codemojex"
         ]
         if card.level is not None:
             parts.append(options.name(self._language, card.level))
@@ -131,4 +131,4 @@ def _row(exact: int, misplaced: int, places: int) -> str:
 
     For other guesses, one mark per symbol would wrongly suggest that the marks refer to positions.
     """
-    return marks.EXACT * places if exact == places else marks.counts(exact, misplaced)
+    return marks.EXACT * places if exact == places else marks.format_counts(exact, misplaced)

@@ -16,12 +16,12 @@ from codemojex.game.refusals import (
     NotASetting,
     UnknownArgument,
 )
-from codemojex.game.spelling import closest
+from codemojex.game.spelling import closest_match
 from codemojex.game.words import normalize_name
 from codemojex.texts import options
 from codemojex.texts.buttons import MAX_CALLBACK_BYTES, menu
 from codemojex.texts.language import TextsMixin, language, languages
-from codemojex.texts.markup import Html, as_html, plain
+from codemojex.texts.markup import Html, as_html, to_plain_text
 
 _PLAIN_COMMAND = regex.compile(r"/[a-z]+(?: (?:[\p{L}\p{N}\p{So}\ufe0f?_-]+|[0-9]+:[0-9]+))*")
 _SYNONYM_SIMILARITY = 0.8  # strict, because with so many synonyms a loose match is often a coincidence
@@ -43,7 +43,7 @@ class SuggestionTexts(TextsMixin):
         word = normalize_name(word.partition("@")[0])
         if arguments and (name := known.get(f"{word} {normalize_name(arguments[0])}")):  # "/give up"
             arguments = arguments[1:]
-        elif (name := closest(word, known, _SYNONYM_SIMILARITY) or closest(word, names)) is None:
+        elif (name := closest_match(word, known, _SYNONYM_SIMILARITY) or closest_match(word, names)) is None:
             return None
         return self._suggest([f"/{name}", *arguments]) or self._suggest([f"/{name}"])
 
@@ -57,7 +57,7 @@ class SuggestionTexts(TextsMixin):
             case UnknownArgument(argument=wrong, known=known) | NotASetting(word=wrong, known=known):
                 # Typed and known arguments may be phrases, such as "remind 20:00". Numbers are never corrected.
                 words = {word: word for phrase in known for word in phrase.split() if word.isalpha()}
-                fixes = {word: closest(word, words) for word in wrong.lower().split()}
+                fixes = {word: closest_match(word, words) for word in wrong.lower().split()}
             case _:
                 return None
         command, *arguments = text.lower().split() or [""]
@@ -82,6 +82,6 @@ def _command_words(commands: tuple[str, ...]) -> Mapping[str, str]:
         for lang in map(language, languages())
         for name in commands
         if lang.has_message(key := f"command-{name}.synonyms")
-        for synonym in plain(lang.say(key)).split(",")
+        for synonym in to_plain_text(lang.say(key)).split(",")
     }
     return synonyms | {name: name for name in commands}

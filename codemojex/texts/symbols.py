@@ -13,14 +13,14 @@ from types import MappingProxyType
 from codemojex.game.keyboards import THEMES, Keyboard, Theme
 from codemojex.game.words import Vocabulary, normalize_name
 from codemojex.texts.language import Language, language, languages, rows
-from codemojex.texts.markup import Html, as_html, plain
+from codemojex.texts.markup import Html, as_html, to_plain_text
 
 
 @cache
 def vocabulary() -> Vocabulary:
     """Return the names of all emojis and the filler words, from all languages."""
     loaded = [language(code) for code in languages()]
-    fillers = " ".join(plain(each.say("fillers")) for each in loaded)
+    fillers = " ".join(to_plain_text(each.say("fillers")) for each in loaded)
     synonyms = dict(_synonyms())
     # An emoji's own name takes precedence over another emoji's synonym.
     return Vocabulary(synonyms | dict(_names()), frozenset(normalize_name(fillers).split()), synonyms)
@@ -28,7 +28,7 @@ def vocabulary() -> Vocabulary:
 
 def _synonyms() -> Iterator[tuple[str, str]]:
     for code in languages():
-        for entry in plain(language(code).say("other-names")).split(","):
+        for entry in to_plain_text(language(code).say("other-names")).split(","):
             char, _, name = entry.strip().partition(" ")
             yield normalize_name(name), char
 
@@ -36,7 +36,7 @@ def _synonyms() -> Iterator[tuple[str, str]]:
 def _names() -> Iterator[tuple[str, str]]:
     for code in languages():
         yield from (
-            (normalize_name(plain(language(code).say(key))), char)
+            (normalize_name(to_plain_text(language(code).say(key))), char)
             for char, key in NAME_KEYS_BY_SYMBOL.items()
         )
 
@@ -61,7 +61,7 @@ def name(language: Language, char: str) -> Html:
 
 
 @lru_cache(maxsize=1_024)
-def names(language: Language, chars: tuple[str, ...]) -> tuple[Html, ...]:
+def name_rows(language: Language, chars: tuple[str, ...]) -> tuple[Html, ...]:
     """Return rows of three emojis with their names. Cached, because every card of a game repeats them."""
     named = [f"{char} {name(language, char)}" for char in chars]
     return tuple(
@@ -73,7 +73,7 @@ def keyboard_listing(language: Language, keyboard: Keyboard) -> Html:
     """List a game's keyboard with the names of its emojis."""
     return rows(
         language.say("new-keyboard", len(keyboard.symbols), places=keyboard.places),
-        *names(language, keyboard.chars),
+        *name_rows(language, keyboard.chars),
     )
 
 
@@ -93,7 +93,7 @@ Pins = Sequence[str | None]
 """The pinned symbol at each position of a guess, or None."""
 
 
-def slots(draft: Sequence[str], pins: Pins) -> str:
+def render_slots(draft: Sequence[str], pins: Pins) -> str:
     """Render a guess in progress: the pins in their positions, and the draft in the others."""
     # The draft includes the pinned positions, where the pins take precedence.
     if len(draft) > pins.count(None):
@@ -105,7 +105,7 @@ def slots(draft: Sequence[str], pins: Pins) -> str:
 
 def composer_line(language: Language, draft: Sequence[str], pins: Pins) -> Html:
     """Render the draft, followed by a line that lists the pins if there are any."""
-    line = Html(f"{DRAFT_PREFIX} {language.say('composer', slots=slots(draft, pins))}")
+    line = Html(f"{DRAFT_PREFIX} {language.say('composer', slots=render_slots(draft, pins))}")
     return Html(f"{line}\n{describe_pins(language, pins)}") if any(pins) else line
 
 

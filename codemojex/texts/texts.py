@@ -20,7 +20,7 @@ from codemojex.texts.commands import describe_commands
 from codemojex.texts.games import GameTexts
 from codemojex.texts.greetings import GreetingTexts
 from codemojex.texts.language import Language, language
-from codemojex.texts.markup import Html, plain
+from codemojex.texts.markup import Html, to_plain_text
 from codemojex.texts.people import PeopleTexts
 from codemojex.texts.posts import PostTexts
 from codemojex.texts.proof import ProofTexts
@@ -69,10 +69,10 @@ class Texts(
             [
                 _for_kind(kinds.TEXT, lambda data: Html(data["text"])),
                 _for_kind(kinds.PICTURE, lambda data: Html(data["text"])),
-                _for_kind(kinds.RESULT, lambda data: results.result(lang, data)),
+                _for_kind(kinds.RESULT, lambda data: results.render_result(lang, data)),
                 _for_kind(kinds.SAFE, lambda data: lang.say("guess-safe", data["guesses"])),
-                _for_kind(kinds.LATE, lambda data: results.late(lang, data)),
-                _for_kind(kinds.ENDED, lambda data: endings.ended(lang, data)),
+                _for_kind(kinds.LATE, lambda data: results.render_late_result(lang, data)),
+                _for_kind(kinds.ENDED, lambda data: endings.render_ending(lang, data)),
                 _for_kind(
                     kinds.HINT,
                     lambda data: self.hint(
@@ -95,7 +95,7 @@ class Texts(
                 _for_kind(kinds.DUEL, self.duel),
                 _for_kind(kinds.REMATCH, self.rematch_offered),
                 _for_kind(kinds.REMATCH_SENT, self.rematch_sent),
-                _for_kind(kinds.DAILY_DONE, lambda data: daily.done(lang, data)),
+                _for_kind(kinds.DAILY_DONE, lambda data: daily.render_result(lang, data)),
                 _for_kind(kinds.COACH_HELPS, lambda data: coach.tip(lang, data)),
                 _for_kind(kinds.COACH_REVIEWS, lambda data: coach.review(lang, data)),
                 _for_kind(kinds.COACH_WAITS, lambda _: lang.say("coach-waits")),
@@ -176,8 +176,8 @@ class Texts(
         return self._language.name(name, player_id)
 
     def refused(self, refusal: GuessRefused | GameRefused) -> Html | None:
-        """Return the message for a refusal, or None to stay silent; see `refusals.refused`."""
-        return refusals.refused(self._language, refusal)
+        """Return the message for a refusal, or None to stay silent; see `refusals.render_refusal`."""
+        return refusals.render_refusal(self._language, refusal)
 
     def refusal_buttons(self, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
         """Return the ``reply_markup`` that suggests a next step after a refusal, or None if there is none."""
@@ -185,11 +185,11 @@ class Texts(
 
     def bad_length(self, count: int) -> str:
         """Explain in plain text that a secret given on the command line has a length that no level uses."""
-        return plain(refusals.bad_length(self._language, count))
+        return to_plain_text(refusals.bad_length(self._language, count))
 
     def bad_secret(self, refusal: GuessRefused, keyboard: Keyboard) -> str:
         """Explain in plain text why a secret given on the command line is invalid on ``keyboard``."""
-        return plain(refusals.bad_secret(self._language, refusal, keyboard))
+        return to_plain_text(refusals.bad_secret(self._language, refusal, keyboard))
 
     def _vote(self, data: Mapping[str, Any]) -> Html:
         count = self.vote(data["votes"], data["needed"])

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from codemojex.game.calendar import read_clock
 from codemojex.texts.language import Language, language, languages
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 _MINUTES_PER_DAY = 24 * 60
 _MAX_TIME_WORDS = 5  # as in "8 : 30 p. m."
@@ -37,7 +37,7 @@ _FILLER = "filler"
 KEYWORDS = ("remind", "usual", "off", "clock", "zone", _FILLER, *_DAY_PARTS)
 
 
-def keywords(words: Sequence[str]) -> list[str]:
+def translate_keywords(words: Sequence[str]) -> list[str]:
     """Translate known words to their English keywords, and drop fillers such as "at"."""
     translated = (_keywords_by_spelling().get(_normalize(word), word.strip(",!")) for word in words)
     return [word for word in translated if word and word != _FILLER]
@@ -49,7 +49,7 @@ def spelling(lang: Language, keyword: str) -> str:
 
 
 def read_time(words: Sequence[str]) -> tuple[int, Sequence[str]] | None:
-    """Parse a time at the start of a `keywords` result. Return the minute of the day and the other words, or None."""
+    """Parse a leading time in `translate_keywords` output into the minute of the day and the other words, or None."""
     for length in range(min(len(words), _MAX_TIME_WORDS), 0, -1):
         if (minute := _parse_minute_of_day(words[:length])) is not None:
             return minute, words[length:]
@@ -85,7 +85,7 @@ def _keywords_by_spelling() -> Mapping[str, str]:
 
 
 def _spellings(lang: Language, keyword: str) -> list[str]:
-    return plain(lang.say(f"daily-word-{keyword}")).split(", ")
+    return to_plain_text(lang.say(f"daily-word-{keyword}")).split(", ")
 
 
 def _normalize(word: str) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.game.modes import MARKS
-from codemojex.game.tutorial import ScoredGuess, advice
+from codemojex.game.tutorial import ScoredGuess, choose_advice
 from codemojex.play.views.cards import CardView
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html
@@ -19,7 +19,7 @@ def tip(language: Language, view: CardView) -> Html | None:
     if game.mode.spec.reveals != MARKS:
         return None
     answers = [ScoredGuess(each.symbols, each.exact or 0, each.misplaced or 0) for each in view.guesses]
-    found = advice(game.keyboard.chars, answers)
+    found = choose_advice(game.keyboard.chars, answers)
     if found is None:
         return None
     last = answers[-1]

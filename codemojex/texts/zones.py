@@ -11,7 +11,7 @@ from babel.core import get_global
 
 from codemojex.game import zones
 from codemojex.texts.language import Language, language, languages
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 _MAX_PLACE_LENGTH = 100
 
@@ -22,7 +22,7 @@ def name(lang: Language, zone: str) -> str:
 
 
 @cache
-def likely(lang: Language) -> tuple[str, ...]:
+def likely_zones(lang: Language) -> tuple[str, ...]:
     """Return the popular zones, starting with those of the country where the language is most used."""
     main_country = babel.Locale.parse(get_global("likely_subtags").get(lang.code, lang.code)).territory
     countries = get_global("zone_territories")
@@ -34,18 +34,18 @@ def find(text: str) -> str | None:
     if len(text) > _MAX_PLACE_LENGTH:  # normalizing a run of combining marks takes quadratic time
         return None
     minutes = zones.read_offset(text)
-    return _zones_by_place().get(_normalize(text)) if minutes is None else zones.fixed(minutes)
+    return _zones_by_place().get(_normalize(text)) if minutes is None else zones.fixed_offset_name(minutes)
 
 
 @cache
 def _zones_by_place() -> Mapping[str, str]:
-    return {_normalize(place): zone for place, zone in _places() if zone in zones.names()}
+    return {_normalize(place): zone for place, zone in _places() if zone in zones.zone_names()}
 
 
 def _places() -> Iterator[tuple[str, str]]:
     """Yield (place name, time zone) pairs. If a name occurs twice, the caller keeps the later pair."""
     canonical_names = get_global("zone_aliases")
-    for zone in sorted(zones.names()):
+    for zone in sorted(zones.zone_names()):
         yield zone, zone
         if "/" in zone and not zone.startswith("Etc/"):  # skip Etc/ names, whose sign is inverted
             yield zone.rpartition("/")[2], canonical_names.get(zone, zone)
@@ -57,7 +57,7 @@ def _places() -> Iterator[tuple[str, str]]:
         for zone in get_global("zone_territories"):
             if not zone.startswith("Etc/"):
                 yield _city(locale, zone), zone
-        for line in plain(language(code).say("zone-places")).splitlines():
+        for line in to_plain_text(language(code).say("zone-places")).splitlines():
             zone, _, places = line.partition(": ")
             yield from ((place, zone) for place in places.split(", "))
 

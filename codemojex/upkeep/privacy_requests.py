@@ -99,7 +99,7 @@ class PrivacyWorker:
         Return whether any requests remain.
         """
         while not self._stop.is_set():
-            pending = await self._store.read(partial(requests.pending, limit=_BATCH_SIZE))
+            pending = await self._store.read(partial(requests.pending_requests, limit=_BATCH_SIZE))
             due = [request for request in pending if not self._failed_recently(request)]
             for request in due:
                 if not self._stop.is_set():

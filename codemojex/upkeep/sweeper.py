@@ -311,4 +311,4 @@ class Sweeper:
             )
             self._announce(refs)
 
-        await self._for_each(await self._store.read(lambda tx: schedules.due(tx, now)), start)
+        await self._for_each(await self._store.read(lambda tx: schedules.find_due_starts(tx, now)), start)

@@ -15,7 +15,7 @@ from ..backoff import until_reached
 from ..connection.connector import open_connector
 from ..connection.urls import parse_url
 from ..keys import Keyspace
-from .shell import DEFAULT_URL, Json, Url, host_and_port, print_result, start_logging
+from .shell import DEFAULT_URL, Json, Url, parse_host_and_port, print_result, start_logging
 
 if TYPE_CHECKING:
     from ..console.site import Site
@@ -56,7 +56,7 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
     """Serve ``site`` until Ctrl-C or SIGTERM. Its queues appear once the server at ``url`` is reachable."""
     from ..console.server import serving
 
-    host, port = host_and_port(listen, "--listen")
+    host, port = parse_host_and_port(listen, "--listen")
     stopping, display_url = asyncio.Event(), parse_url(url).shown
     for signum in (signal.SIGINT, signal.SIGTERM):
         asyncio.get_running_loop().add_signal_handler(signum, stopping.set)

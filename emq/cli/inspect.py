@@ -17,7 +17,7 @@ from rich.live import Live
 
 from ..connection.connector import Connector
 from ..connection.resp import checked
-from ..display import age, format_rate, lane_name, moment, notes, text
+from ..display import format_age, format_rate, format_timestamp, lane_name, notes, text
 from ..errors import ServerRefused
 from ..ids import is_valid
 from ..keys import Keyspace
@@ -35,8 +35,8 @@ _MAX_PEEKED_IDS = 20_000
 FIELD_CHARS = 10_000
 """The maximum number of characters shown for a field in `emq job`, and for a payload in JSON output."""
 
-_REASON_CHARS = 120
-_TABLE_ROWS = 1_000  # a longer list is printed as several tables
+_MAX_REASON_CHARS = 120
+_MAX_TABLE_ROWS = 1_000  # a longer list is printed as several tables
 
 Number = Annotated[int, typer.Option("--number", "-n", min=1, max=10_000, help="Maximum number of rows.")]
 
@@ -56,7 +56,7 @@ async def _print_rows(
         if as_json:
             print_json({**asdict(row), "payload": text(row.payload, FIELD_CHARS)})
             continue
-        if len(page) == _TABLE_ROWS:
+        if len(page) == _MAX_TABLE_ROWS:
             show(title, columns, page)
             page.clear()
         page.append(cells(row))
@@ -87,7 +87,7 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
         return
     oldest = dict(found["oldest_ms"])  # type: ignore[call-overload]
     rows = [
-        (name, found[name], age(oldest.get(name)))
+        (name, found[name], format_age(oldest.get(name)))
         for name in ("pending", "in_lanes", "active", "scheduled", "dead", "parents")
     ]
     rows += [(name, found[name], "-") for name in ("completed", "failed", "dropped")]
@@ -204,7 +204,7 @@ def dead(
     """List dead letters, oldest first, with the reason for each."""
 
     def cells(letter: DeadLetter) -> Sequence[object]:
-        reason = text(letter.reason, _REASON_CHARS)
+        reason = text(letter.reason, _MAX_REASON_CHARS)
         return letter.id, lane_name(letter.group), letter.claims, reason, text(letter.payload)
 
     async def read(conn: Connector) -> list[str]:
@@ -254,12 +254,12 @@ def repeats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None
     """List all repeats (periodic jobs), soonest first."""
 
     def cells(repeat: Repeat) -> Sequence[object]:
-        schedule = text(repeat.cron) or f"every {age(repeat.every_ms)}"
+        schedule = text(repeat.cron) or f"every {format_age(repeat.every_ms)}"
         return (
             text(repeat.name),
             lane_name(repeat.group),
             schedule if repeat.overlap else f"{schedule}, no overlap",
-            moment(repeat.next_ms),
+            format_timestamp(repeat.next_ms),
             text(repeat.payload),
         )
 
@@ -274,7 +274,7 @@ def repeats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None
 def _job_summary(row: JobRow) -> dict[str, object]:
     return {
         "id": row.id,
-        "minted": moment(row.minted_ms),
+        "minted": format_timestamp(row.minted_ms),
         "attempts": row.claims,
         "group": row.group,
         "payload": text(row.payload),
@@ -287,12 +287,12 @@ def _format_field(name: str, value: object) -> str:
         case "group":
             return lane_name(value)
         case "dead_at":
-            return moment(int(str(value)))
+            return format_timestamp(int(str(value)))
         case "remembered_ms":
-            return f"{age(int(str(value)))} more"
+            return f"{format_age(int(str(value)))} more"
         case "history":
             return _FAILURE_PREFIX.sub(
-                lambda failure: f"{moment(int(failure[1]))}, claim {failure[2]}:", str(value)
+                lambda failure: f"{format_timestamp(int(failure[1]))}, claim {failure[2]}:", str(value)
             )
     return "\n".join(map(str, value)) if isinstance(value, list) else str(value)
 
@@ -370,12 +370,16 @@ def _console() -> Console:
 def _render_sample(sample: dict[str, object]) -> Group:
     oldest = dict(sample["oldest_ms"])  # type: ignore[call-overload]
     states = [
-        (name, sample[name], age(oldest.get(name)))
+        (name, sample[name], format_age(oldest.get(name)))
         for name in ("pending", "in_lanes", "active", "scheduled", "dead", "parents")
     ]
     title = f"{sample['queue']}{' (paused)' if sample['paused'] else ''}"
     throughput = [
-        (f"{sample['completed_per_s']:,.1f}", f"{sample['failed_per_s']:,.1f}", age(oldest.get("overdue")))
+        (
+            f"{sample['completed_per_s']:,.1f}",
+            f"{sample['failed_per_s']:,.1f}",
+            format_age(oldest.get("overdue")),
+        )
     ]
     lanes = [(lane_name(group), depth) for group, depth in dict(sample["lanes"]).items()]  # type: ignore[call-overload]
     return Group(
@@ -467,9 +471,9 @@ def browse(
     detail_column = {"active": "lease until", "scheduled": "due", "dead": "reason"}.get(state, "claims")
 
     def cells(job: JobRow) -> Sequence[object]:
-        due = "-" if job.due_ms is None else moment(job.due_ms)
-        detail = {"claims": job.claims, "reason": text(job.reason, _REASON_CHARS)}.get(detail_column, due)
-        return job.id, lane_name(job.group), moment(job.minted_ms), detail, text(job.payload)
+        due = "-" if job.due_ms is None else format_timestamp(job.due_ms)
+        detail = {"claims": job.claims, "reason": text(job.reason, _MAX_REASON_CHARS)}.get(detail_column, due)
+        return job.id, lane_name(job.group), format_timestamp(job.minted_ms), detail, text(job.payload)
 
     async def read(conn: Connector) -> list[str]:
         found = await Admin(conn, queue).browse_ids(state.value, number, before=before)

@@ -14,7 +14,7 @@ from typer.main import get_command
 
 from .. import __version__
 from ..errors import EmqError
-from ..keys import VERSION
+from ..keys import PROTOCOL_VERSION
 from . import inspect, native, operate
 from .console import console
 from .repair import repair
@@ -49,7 +49,7 @@ app.add_typer(native.app, name="native", rich_help_panel="Maintain")
 
 def _show_version(requested: bool) -> None:
     if requested:
-        echo(f"emq {__version__}, wire protocol {VERSION}")
+        echo(f"emq {__version__}, wire protocol {PROTOCOL_VERSION}")
         raise typer.Exit
 
 

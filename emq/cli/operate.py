@@ -37,7 +37,7 @@ Lane = Annotated[
 
 _SECONDS_PER_UNIT = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
 _REQUEUE_BATCH_SIZE = 500
-_MAX_LISTED = 10  # failures listed in one error message
+_MAX_LISTED_FAILURES = 10  # failures listed in one error message
 
 
 def requeue(
@@ -332,5 +332,7 @@ def _report_failure(as_json: bool, message: str, id: str, outcome: str) -> str:
 
 def _raise_if_failed(failed: list[str]) -> None:
     if failed:
-        more = f"; and {len(failed) - _MAX_LISTED:,} more" if len(failed) > _MAX_LISTED else ""
-        raise EmqError("; ".join(failed[:_MAX_LISTED]) + more)
+        more = (
+            f"; and {len(failed) - _MAX_LISTED_FAILURES:,} more" if len(failed) > _MAX_LISTED_FAILURES else ""
+        )
+        raise EmqError("; ".join(failed[:_MAX_LISTED_FAILURES]) + more)

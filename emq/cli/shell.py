@@ -65,7 +65,7 @@ def read_from(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
         return on(url, work)
 
 
-def host_and_port(address: str, option: str) -> tuple[str, int]:
+def parse_host_and_port(address: str, option: str) -> tuple[str, int]:
     """Split ``[HOST:]PORT``. The default host is loopback.
 
     Raises:

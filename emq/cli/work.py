@@ -18,7 +18,7 @@ from .runner.group import Totals
 from .runner.loading import LoadError
 from .runner.process import run_process
 from .runner.supervisor import Supervisor
-from .shell import DEFAULT_URL, Json, Url, host_and_port, print_json
+from .shell import DEFAULT_URL, Json, Url, parse_host_and_port, print_json
 
 MAX_PROCESSES = 1_024
 """Each process must lease its own node id, and only this many node ids exist."""
@@ -223,7 +223,7 @@ def _parse_backoff_ms(text: str) -> tuple[int, int | None]:
 
 
 def _metrics_address(text: str, processes: int) -> tuple[str, int]:
-    host, port = host_and_port(text, "--metrics")
+    host, port = parse_host_and_port(text, "--metrics")
     if port + processes - 1 > 65_535:
         raise typer.BadParameter(
             f"the port must be at most {65_536 - processes} for {processes} processes, not {port}",

@@ -24,7 +24,7 @@ from ..scripts import Script
 from .delivery import Delivery, Frames, LazySequence
 from .eviction import warn_if_eviction_enabled
 from .migration import longest_wait_s
-from .native import Executor, NativeSupport, Wire, fill, is_missing, on_each_primary, scan
+from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls, scan
 from .resp import Call, Reply, ServerError, Word, checked, pack, pack_items, pack_script
 from .subscription import Subscription, subscribe
 from .urls import parse_url
@@ -388,7 +388,9 @@ class Connector:
         if indexes:
             self._executors.fall_back_to_scripts()
             missing = [calls[index] for index in indexes]
-            await fill(replies, indexes, lambda: self._flush_scripts(script, missing, unanswered))
+            await resend_missing_calls(
+                replies, indexes, lambda: self._flush_scripts(script, missing, unanswered)
+            )
         return replies
 
     async def _flush_scripts(

@@ -22,36 +22,36 @@ class Signal(Protocol):
     def wait(self) -> object: ...
 
 
-def patched() -> bool:
+def is_patched() -> bool:
     """Return whether gevent has monkey-patched this process."""
     monkey = sys.modules.get("gevent.monkey")
     return monkey is not None and bool(monkey.is_anything_patched())
 
 
-def original(module: str, name: str) -> Any:
+def get_original(module: str, name: str) -> Any:
     """Return an attribute of a standard library module as it was before any monkey-patching."""
-    if patched():
+    if is_patched():
         return sys.modules["gevent.monkey"].get_original(module, name)
     return getattr(import_module(module), name)
 
 
 def start_thread(function: Callable[[], None], name: str) -> None:
     """Run ``function`` in a new OS thread, which does not keep the process alive."""
-    if patched():
-        original("_thread", "start_new_thread")(function, ())
+    if is_patched():
+        get_original("_thread", "start_new_thread")(function, ())
     else:
         threading.Thread(target=function, name=name, daemon=True).start()
 
 
 def destroy_hub() -> None:
     """Destroy this thread's gevent hub, which patched sockets create. Otherwise its file descriptors leak."""
-    if patched():
+    if is_patched():
         import_module("gevent").get_hub().destroy(destroy_loop=True)
 
 
 def new_signal() -> Signal:
     """Return a signal whose ``wait`` blocks only the calling greenlet or thread."""
-    return _HubSignal() if patched() else threading.Event()
+    return _HubSignal() if is_patched() else threading.Event()
 
 
 class _HubSignal:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 
 from ..errors import HandshakeRefused, VersionMismatch
-from ..keys import VERSION, VERSION_KEY
+from ..keys import PROTOCOL_VERSION, VERSION_KEY
 from .resp import Reply, ServerError, pack
 
 _GET_VERSION = pack(("GET", VERSION_KEY))
-_SET_VERSION_IF_MISSING = pack(("SET", VERSION_KEY, VERSION, "NX"))
+_SET_VERSION_IF_MISSING = pack(("SET", VERSION_KEY, PROTOCOL_VERSION, "NX"))
 
 
 async def check_version(send: Callable[[Sequence[bytes]], Awaitable[list[Reply]]], address: str) -> None:
@@ -32,10 +32,10 @@ async def check_version(send: Callable[[Sequence[bytes]], Awaitable[list[Reply]]
             raise HandshakeRefused(
                 stored_version.code, f"{stored_version.message} (reading {VERSION_KEY} at {address})"
             )
-    elif stored_version != VERSION.encode():
+    elif stored_version != PROTOCOL_VERSION.encode():
         raise VersionMismatch(
             stored_version.decode(errors="replace")
             if isinstance(stored_version, bytes)
             else repr(stored_version),
-            VERSION,
+            PROTOCOL_VERSION,
         )

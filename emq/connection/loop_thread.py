@@ -28,8 +28,8 @@ class _Loop(asyncio.SelectorEventLoop):
     """An event loop that can resolve host names without a thread pool."""
 
     async def getaddrinfo(self, host: Any, port: Any, **hints: Any) -> Any:
-        if greenlets.patched():  # the pool's threads would be greenlets that the main thread joins at exit
-            return greenlets.original("socket", "getaddrinfo")(host, port, **hints)
+        if greenlets.is_patched():  # the pool's threads would be greenlets that the main thread joins at exit
+            return greenlets.get_original("socket", "getaddrinfo")(host, port, **hints)
         try:
             return await super().getaddrinfo(host, port, **hints)
         except RuntimeError:  # the interpreter is exiting, and pools accept no more work
@@ -49,7 +49,7 @@ class LoopThread:
         self._close_waiters: list[greenlets.Signal] | None = []  # None once the thread has ended
         self._loop: asyncio.AbstractEventLoop
         # gevent ties a socket to the thread that created it, so the loop is created in its own thread.
-        created, errors = greenlets.original("_thread", "allocate_lock")(), list[Exception]()
+        created, errors = greenlets.get_original("_thread", "allocate_lock")(), list[Exception]()
         created.acquire()
         greenlets.start_thread(lambda: self._main(created, errors), "emq-producer")
         created.acquire()

@@ -114,7 +114,7 @@ class NativeSupport:
         self._probed = [(server, server.lost) for server in primaries]
 
 
-async def fill(
+async def resend_missing_calls(
     replies: list[Reply], indexes: Sequence[int], send: Callable[[], Awaitable[list[Reply]]]
 ) -> None:
     """Call ``send`` and store its replies in ``replies`` at ``indexes``, the positions where no native command ran.

@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from typing import TypeAlias
 
-from ..display import age, moment, printable
+from ..display import format_age, format_timestamp, printable
 
 
 class Html(str):
@@ -79,8 +79,8 @@ def ago(ms: int | None) -> Html | None:
     elapsed_ms = round(time.time() * 1_000) - ms
     return tag(
         "time",
-        f"{age(elapsed_ms)} ago" if elapsed_ms >= 0 else f"in {age(-elapsed_ms)}",
-        title=f"{moment(ms)} UTC",
+        f"{format_age(elapsed_ms)} ago" if elapsed_ms >= 0 else f"in {format_age(-elapsed_ms)}",
+        title=f"{format_timestamp(ms)} UTC",
     )
 
 
@@ -133,7 +133,7 @@ def chart(
     drawn = [
         tag("path", d=path, class_=f"{kind}{at}", vector_effect="non-scaling-stroke")
         for at, line in enumerate(lines)
-        for kind, path in _paths(line, last - span, span, top).items()
+        for kind, path in _svg_paths(line, last - span, span, top).items()
         if path and (kind == "line" or at == 0)
     ]
     scale = format_value(top)
@@ -146,7 +146,7 @@ def chart(
             _svg(drawn, f"{title}: {now} now, the scale ends at {scale}"),
             class_="plot",
         ),
-        tag("p", tag("span", f"{age(round(span * 1_000))} ago"), tag("span", "now"), class_="scale"),
+        tag("p", tag("span", f"{format_age(round(span * 1_000))} ago"), tag("span", "now"), class_="scale"),
         title=about or None,
         class_="chart",
     )
@@ -158,7 +158,7 @@ def sparkline(line: Points) -> Html:
         return _svg([], "")
     span = max(_MIN_SPAN_S, line[-1][0] - line[0][0])
     top = _round_up(max((value for _, value in line if value is not None), default=0.0))
-    paths = _paths(line, line[-1][0] - span, span, top)
+    paths = _svg_paths(line, line[-1][0] - span, span, top)
     return _svg(
         [
             tag("path", d=path, class_=f"{kind}0", vector_effect="non-scaling-stroke")
@@ -183,7 +183,7 @@ def _downsample(line: Points) -> Points:
     ]
 
 
-def _paths(line: Points, first: float, span: float, top: float) -> dict[str, str]:
+def _svg_paths(line: Points, first: float, span: float, top: float) -> dict[str, str]:
     """Return the SVG paths of a line and the area below it, with gaps for missing values."""
     pieces: list[list[str]] = [[]]
     for at, value in _downsample(line):

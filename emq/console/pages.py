@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from urllib.parse import quote, urlencode
 
-from ..display import NO_WORKER_HINT, age, format_count, format_rate, lane_name, notes, text
+from ..display import NO_WORKER_HINT, format_age, format_count, format_rate, lane_name, notes, text
 from ..ids import parse
 from ..limits import REPEAT_CHARS
 from ..previews import Excerpt
@@ -112,11 +112,11 @@ def _hints(name: str, sample: Snapshot) -> list[str]:
 
 
 # Matches a CLI command in a hint, so that the console can replace it with a link or the name of a button.
-_COMMAND = re.compile(r"`emq (\w+) [\w.-]+`")
+_CLI_COMMAND_PATTERN = re.compile(r"`emq (\w+) [\w.-]+`")
 
 
 def _link_commands(name: str, note: str) -> list[Content]:
-    before, *found = _COMMAND.split(note)
+    before, *found = _CLI_COMMAND_PATTERN.split(note)
     if not found:
         return [before]
     tab, after = found
@@ -180,7 +180,7 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
         chart("Waiting", f"{counts.waiting:,}", [series(samples, lambda sample: sample.counts.waiting)]),
         chart(
             "Oldest waiting job",
-            age(oldest_waiting_ms),
+            format_age(oldest_waiting_ms),
             [series(samples, _oldest_waiting_s)],
             _format_seconds,
         ),
@@ -215,7 +215,7 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
         tag("p", f"Rate limit: {format_rate(sample.rate)}.", class_="note calm") if sample.rate else None,
         tag("div", charts, class_="charts"),
         definition_list(
-            (label, [f"{jobs:,}", tag("small", f" oldest {age(oldest_ms)}") if oldest_ms else None])
+            (label, [f"{jobs:,}", tag("small", f" oldest {format_age(oldest_ms)}") if oldest_ms else None])
             for label, jobs, oldest_ms in facts
         ),
         tag("p", f"Waiting in paused lanes: {sample.held:,}.", class_="empty") if sample.held else None,
@@ -231,7 +231,7 @@ def definition_list(facts: Iterable[tuple[str, Content]]) -> Html:
 
 
 def _format_seconds(seconds: float) -> str:
-    return f"{seconds:,.0f} s" if 100 <= seconds <= 1_000 else age(round(seconds * 1_000))
+    return f"{seconds:,.0f} s" if 100 <= seconds <= 1_000 else format_age(round(seconds * 1_000))
 
 
 def _oldest_waiting_s(sample: Snapshot) -> float:
@@ -370,7 +370,7 @@ def repeats(found: Sequence[Repeat]) -> Html:
     rows = [
         (
             text(each.name, _PREVIEW_CHARS),
-            text(each.cron, _PREVIEW_CHARS) or f"every {age(each.every_ms)}",
+            text(each.cron, _PREVIEW_CHARS) or f"every {format_age(each.every_ms)}",
             ago(each.next_ms),
             each.group and lane_name(each.group),
             tag("code", text(each.payload, _PREVIEW_CHARS)),

@@ -18,7 +18,7 @@ from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
 from ..errors import MalformedArgument
 from ..http import server
-from ..http.budget import HEADER_BYTES, PLAIN_TEXT, Budget, Refusal
+from ..http.budget import HEADER_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal
 from ..http.server import Exchange
 from .forms import parse_form
 from .markup import Html, tag
@@ -39,7 +39,7 @@ _STATIC_FILES = {
     "/console.svg": "image/svg+xml",
 }
 # Allow only this server's resources: no inline scripts or styles, and no framing.
-_HEADERS = {
+_SECURITY_HEADERS = {
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
     "connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
     "Cache-Control": "no-store",
@@ -81,7 +81,9 @@ async def serving(
     if not token and not is_loopback(host):
         token = generated = secrets.token_urlsafe(24)
     budget = Budget(MAX_CONNECTIONS, BODY_BYTES)
-    async with server.serving(_Console(site, token).handle, host, port, budget, _HEADERS) as bound_port:
+    async with server.serving(
+        _Console(site, token).handle, host, port, budget, _SECURITY_HEADERS
+    ) as bound_port:
         sampling = asyncio.create_task(site.known.run())
         try:
             url_host = f"[{host}]" if ":" in host else host
@@ -110,7 +112,7 @@ class _Console:
             raise
         except Exception:
             log.exception("console request failed", extra={"event_key": "emq.console.request_failed"})
-            await exchange.send(500, b"Internal error. See the console's log.\n", PLAIN_TEXT)
+            await exchange.send(500, b"Internal error. See the console's log.\n", PLAIN_TEXT_HEADERS)
 
     async def _answer(self, exchange: Exchange) -> None:
         self._validate_request(exchange)
@@ -120,7 +122,7 @@ class _Console:
             await exchange.send(200, file.read_bytes(), {"Content-Type": _STATIC_FILES[url.path]})
             return
         query = dict(parse_qsl(url.query))
-        if self._token and not self._logged_in(headers):
+        if self._token and not self._is_logged_in(headers):
             await self._log_in(exchange, await _posted_token(exchange) or query.get("token", ""))
             return
         form = parse_form(await exchange.body()) if exchange.method == "POST" else None
@@ -188,7 +190,7 @@ class _Console:
         """Return the login cookie's name. It includes the port, because browsers share cookies across ports."""
         return "emq-console-" + "".join(filter(str.isdigit, headers.get("host", "").rpartition(":")[2]))
 
-    def _logged_in(self, headers: Mapping[str, str]) -> bool:
+    def _is_logged_in(self, headers: Mapping[str, str]) -> bool:
         """Return whether the request carries the login cookie.
 
         Browsers also send the cookies of other applications on this host. ``http.cookies`` discards the whole header

@@ -114,7 +114,7 @@ def _fakeredis_programs() -> list[Program]:
     return []
 
 
-_LAUNCHER = Path(__file__).with_name("launcher.py")
+_LAUNCHER_SCRIPT = Path(__file__).with_name("launcher.py")
 
 Child = subprocess.Popen[bytes]
 _SpawnRequest = tuple[list[str], Path, int, tuple[int, ...], "Future[Child]"]
@@ -178,7 +178,7 @@ def spawn(program: Sequence[str], *, folder: Path, log: int, inherited: tuple[in
         if _spawn_thread is None:
             _spawn_thread = _SpawnThread()
     mode = "kernel" if sys.platform == "linux" else "watch"
-    argv = [sys.executable, "-I", "-S", str(_LAUNCHER), mode, str(os.getpid()), *program]
+    argv = [sys.executable, "-I", "-S", str(_LAUNCHER_SCRIPT), mode, str(os.getpid()), *program]
     return _spawn_thread.submit(argv, folder, log, inherited).result()
 
 

@@ -32,7 +32,7 @@ HEAD_TIMEOUT_S = 10.0
 IDLE_TIMEOUT_S = 130.0
 """The keep-alive timeout. Common proxies time out sooner, so they never reuse a connection that is being closed."""
 
-PLAIN_TEXT = {"Content-Type": "text/plain; charset=utf-8"}
+PLAIN_TEXT_HEADERS = {"Content-Type": "text/plain; charset=utf-8"}
 
 
 @dataclass(frozen=True, slots=True)

@@ -35,7 +35,7 @@ _CHUNK_FRAMING_BYTES = 8
 _CLOSE_TIMEOUT_S = 1.0
 
 
-def too_many_connections() -> Refusal:
+def connection_limit_error() -> Refusal:
     """Return the 503 error that a listener sends at its connection limit."""
     return Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the server has too many connections; try again")
 
@@ -172,7 +172,7 @@ class Connection(asyncio.Protocol):
         large = self._connections.large
         if head_bytes > LARGE_HEAD_BYTES and self not in large:
             if len(large) >= MAX_LARGE_HEADS:
-                raise too_many_connections()
+                raise connection_limit_error()
             large.add(self)
             # Close after the response, or the parser would keep these large headers in memory while idle.
             self._reusable = False

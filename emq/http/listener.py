@@ -18,11 +18,11 @@ from http import HTTPStatus
 from itertools import islice
 
 from .budget import Budget, Refusal
-from .connection import Connection, Connections, too_many_connections
+from .connection import Connection, Connections, connection_limit_error
 
 log: logging.Logger = logging.getLogger("emq.http")
 
-_BACKLOG = 2_048  # large, because all clients reconnect simultaneously after a restart
+_LISTEN_BACKLOG = 2_048  # large, because all clients reconnect simultaneously after a restart
 _ACCEPT_BATCH_SIZE = 32
 _POLL_INTERVAL_S = 0.05
 
@@ -39,7 +39,7 @@ async def bind(host: str, port: int) -> list[socket.socket]:
     sockets, error_code = [], 0
     for family, _, _, _, address in dict.fromkeys(addresses):
         try:
-            sockets.append(socket.create_server(address, family=family, backlog=_BACKLOG))
+            sockets.append(socket.create_server(address, family=family, backlog=_LISTEN_BACKLOG))
         except OSError as error:
             error_code = error.errno or errno.EINVAL
             # "localhost" may resolve to an IPv6 address on a machine without IPv6.
@@ -120,7 +120,7 @@ class Listener:
         if not free_slots and (self.connections.waiting or self._opening_tasks):
             self._log_full()
             for connection in list(islice(self.connections.waiting, min(limit // 8 + 1, _ACCEPT_BATCH_SIZE))):
-                connection.evict(too_many_connections())
+                connection.evict(connection_limit_error())
             return  # accept on the next call, once the evicted connections have closed
         for _ in range(min(free_slots, _ACCEPT_BATCH_SIZE) or _ACCEPT_BATCH_SIZE):
             try:
@@ -155,7 +155,7 @@ class Listener:
     def _refuse(self, client: socket.socket) -> None:
         self._log_full()
         with client, contextlib.suppress(OSError):
-            client.send(self.connections.render(too_many_connections()))
+            client.send(self.connections.render(connection_limit_error()))
             client.recv(1 << 16)  # closing with unread data would reset the connection
 
     def _log_full(self) -> None:

@@ -11,7 +11,7 @@ from typing import cast
 from urllib.parse import SplitResult, urlsplit
 
 from ..errors import MalformedArgument
-from .budget import HEAD_BYTES, PLAIN_TEXT, Budget, Refusal, closing_response, response_head
+from .budget import HEAD_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal, closing_response, response_head
 from .connection import Connection
 from .listener import Listener, bind
 
@@ -133,7 +133,9 @@ class _Server:
         return asyncio.StreamReaderProtocol(asyncio.StreamReader(HEAD_BYTES), self._on_connected)
 
     def render(self, refusal: Refusal) -> bytes:
-        return closing_response(refusal.status, f"{refusal}\n".encode(), {**self.headers, **PLAIN_TEXT})
+        return closing_response(
+            refusal.status, f"{refusal}\n".encode(), {**self.headers, **PLAIN_TEXT_HEADERS}
+        )
 
     def _on_connected(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         task = asyncio.create_task(self._serve(reader, writer))

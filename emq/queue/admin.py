@@ -20,9 +20,9 @@ from .events import Events
 from .flow_outbox import empty_outboxes
 from .lanes import LANES_SLICE, Lanes, drain, set_rate
 from .repair import Orphan, repair_lanes, repair_orphans
-from .validation import encoded, require_positive
+from .validation import encode_payload, require_positive
 from .verbs import about
-from .views import FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
+from .views import JOB_ROW_FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 
 LOG_KEEP = 1_000
 """The default number of lines kept in a job's log."""
@@ -168,7 +168,7 @@ class Admin:
             Gone: the job named by ``before`` is no longer scheduled or active. Start again from the first page.
         """
         page = await self.browse_ids(state, limit, before=before)
-        rows = await self._pipeline(*(("HMGET", self._keys.job(id), *FIELDS) for id in page))
+        rows = await self._pipeline(*(("HMGET", self._keys.job(id), *JOB_ROW_FIELDS) for id in page))
         return [job_row(id, row, index) for (id, index), row in zip(page.items(), rows, strict=True)]
 
     async def browse_ids(
@@ -348,7 +348,7 @@ class Admin:
         Source: lua/update_data.lua
         """
         keys = (self._keys.job(id), self._keys.base)
-        require_row(await self._conn.run(script("update_data"), keys, (encoded(payload),)), id)
+        require_row(await self._conn.run(script("update_data"), keys, (encode_payload(payload),)), id)
 
     async def update_progress(self, id: str, progress: str) -> None:
         """Store a job's progress, truncated at 1 MiB, and publish it as an event.

@@ -41,7 +41,7 @@ CHUNK_BYTES = 1 << 16
 """The maximum total payload size per script call, in bytes, so that one call does not block other clients for long. A
 payload above this size is sent in a call of its own."""
 
-MAX_UNANSWERED = 2
+MAX_UNANSWERED_CALLS = 2
 """The maximum number of calls in flight: the call that the server is running, and the next one."""
 
 Progress: TypeAlias = Callable[[int], object]
@@ -112,7 +112,7 @@ async def flush_chunks(
             error.replies = _replies_per_item(error.replies, chunks)
             raise
 
-    frames = LazySequence(len(chunks), frame, MAX_UNANSWERED if most > 1 else None)
+    frames = LazySequence(len(chunks), frame, MAX_UNANSWERED_CALLS if most > 1 else None)
     return await _flush(send_all, frames, indexes, outcomes, read)
 
 

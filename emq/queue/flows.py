@@ -24,7 +24,7 @@ from ..keys import Keyspace
 from ..limits import FLOW_DEPTH, FLOW_JOBS
 from ..results import Admission, Children, Refused, Verdict
 from ..scripts import script
-from .batches import CHUNK_BYTES, MAX_UNANSWERED, read_verdict
+from .batches import CHUNK_BYTES, MAX_UNANSWERED_CALLS, read_verdict
 from .flow_outbox import Outbox, finish_cancellations
 from .validation import (
     NOT_A_GROUP,
@@ -220,7 +220,7 @@ class Flows:
             frames = LazySequence(
                 len(packed),
                 packed.__getitem__,
-                max(MAX_UNANSWERED, MAX_UNANSWERED * MAX_CALL_JOBS // longest),
+                max(MAX_UNANSWERED_CALLS, MAX_UNANSWERED_CALLS * MAX_CALL_JOBS // longest),
             )
             try:
                 received = await self._conn.flush_frames(flow_script, keys.base, frames)

@@ -24,7 +24,7 @@ from .validation import (
     incomplete_item_error,
     item_shape_error,
     raise_if_refused,
-    refusals,
+    refuse_invalid_ids,
     to_unix_ms,
 )
 from .verbs import QueueBase, about
@@ -172,7 +172,7 @@ class Queue(QueueBase):
             return raise_if_refused(id, verdict)
         if payload is None:
             id, payload = mint("JOB"), id
-        verdicts = refusals([id])
+        verdicts = refuse_invalid_ids([id])
         (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms)
         raise_if_refused(id, answer.verdict)
         return answer
@@ -235,7 +235,7 @@ class Queue(QueueBase):
             payloads.append(payload)
         if not ids:
             raise EmptyPipeline("there is nothing to enqueue")
-        verdicts = refusals(ids)
+        verdicts = refuse_invalid_ids(ids)
         if not (keys is None and ttl_ms is None and debounce_ms is None):
             return await self._enqueue_keyed(ids, payloads, verdicts, keys, ttl_ms, debounce_ms)
         bodies = encode_payloads(payloads, verdicts)

@@ -22,7 +22,7 @@ from .validation import (
     encode_payloads,
     item_shape_error,
     raise_if_refused,
-    refusals,
+    refuse_invalid_ids,
     require_non_negative,
     require_positive,
     to_unix_ms,
@@ -72,9 +72,9 @@ async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_m
     await conn.run(script("rate"), (keys.meta, keys.grate, keys.base), args)
 
 
-def _refusals(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]:
+def _refuse_invalid_items(groups: Sequence[str], ids: Sequence[str]) -> list[Verdict | None]:
     """Return a refusal for each item whose job id or group is invalid, and ``None`` for the others."""
-    verdicts = refusals(ids)
+    verdicts = refuse_invalid_ids(ids)
     if surely_valid(groups):
         return verdicts
     known = zip(groups, verdicts, strict=True)
@@ -141,7 +141,7 @@ class Lanes(QueueBase):
         if key is None and ttl_ms is None and debounce_ms is None:
             (verdict,) = await self.enqueue_many([(group, id, payload)])
             return raise_if_refused(id, verdict)
-        verdicts = _refusals([group], [id])
+        verdicts = _refuse_invalid_items([group], [id])
         (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms, [group])
         raise_if_refused(id, answer.verdict)
         return answer
@@ -205,7 +205,7 @@ class Lanes(QueueBase):
             payloads.append(payload)
         if not ids:
             raise EmptyPipeline("there is nothing to enqueue")
-        verdicts = _refusals(groups, ids)
+        verdicts = _refuse_invalid_items(groups, ids)
         if not (keys is None and ttl_ms is None and debounce_ms is None):
             return await self._enqueue_keyed(ids, payloads, verdicts, keys, ttl_ms, debounce_ms, groups)
         bodies = encode_payloads(payloads, verdicts)

@@ -20,7 +20,7 @@ from ..limits import REPEAT_CHARS, require_length
 from ..results import Refused
 from ..scripts import script
 from .admin import parse_scores
-from .validation import encoded, require_positive
+from .validation import encode_payload, require_positive
 
 PAGE_SIZE = 1_000
 """The number of repeats that are read in one round trip."""
@@ -255,7 +255,7 @@ class Repeats:
     ) -> bool:
         require_length(str(name), REPEAT_CHARS, "the name of a repeat")
         lane = "" if group is None else gate_group(group)
-        args = (name, field, schedule, first, encoded(payload), lane, int(bool(overlap)))
+        args = (name, field, schedule, first, encode_payload(payload), lane, int(bool(overlap)))
         return bool(await self._conn.run(script("repeat_register"), (self._keys.cron, self._keys.base), args))
 
     async def _due_repeats(self) -> tuple[int, list[_Entry]]:

@@ -13,7 +13,7 @@ from ..errors import (
     ServerRefused,
 )
 from ..ids import is_valid, surely_valid
-from ..limits import MIB, VALUE_BYTES, oversized
+from ..limits import MIB, VALUE_BYTES, is_oversized
 from ..results import (
     Admission,
     Refused,
@@ -67,13 +67,13 @@ NOT_A_JOB = Refused(
 NOT_A_GROUP = Refused("kind", "the group id is invalid: create one with emq.group('CUS', 7)")
 
 
-def encoded(payload: object) -> bytes:
+def encode_payload(payload: object) -> bytes:
     """Return a payload, result or checkpoint as bytes.
 
     Raises:
         MalformedPayload: the value is neither bytes nor valid text, or is too large.
     """
-    if oversized(payload) or len(body := _as_bytes(payload)) > VALUE_BYTES:
+    if is_oversized(payload) or len(body := _as_bytes(payload)) > VALUE_BYTES:
         raise MalformedPayload(TOO_LARGE_MESSAGE)
     return body
 
@@ -98,7 +98,7 @@ def encode_payloads(payloads: Sequence[object], verdicts: list[Verdict | None]) 
         for item in payloads
     ]
     for index, payload in enumerate(bodies if set(map(type, bodies)) != {bytes} else ()):
-        if type(payload) is not bytes and not oversized(payload):
+        if type(payload) is not bytes and not is_oversized(payload):
             try:
                 bodies[index] = _as_bytes(payload)
             except MalformedPayload as error:
@@ -140,7 +140,7 @@ def incomplete_item_error(given: object) -> MalformedArgument:
     )
 
 
-def refusals(ids: Sequence[str]) -> list[Verdict | None]:
+def refuse_invalid_ids(ids: Sequence[str]) -> list[Verdict | None]:
     """Return a refusal for each id that is not a JOB id, and ``None`` for the others."""
     if surely_valid(ids, "JOB"):
         return [None] * len(ids)

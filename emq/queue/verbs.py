@@ -38,10 +38,10 @@ from .batches import (
 )
 from .validation import (
     NOT_A_GROUP,
+    encode_payload,
     encode_payloads,
-    encoded,
     raise_if_refused,
-    refusals,
+    refuse_invalid_ids,
     require_non_negative,
     require_positive,
 )
@@ -123,7 +123,7 @@ class QueueBase:
         Source: lua/complete.lua
         """
         k = self._keys
-        args = (self._remember_ms, gate(id), _with_result(_format_token(token), encoded(result)))
+        args = (self._remember_ms, gate(id), _with_result(_format_token(token), encode_payload(result)))
         with about(id):
             (settlement,) = await self._conn.run(script("complete"), (k.active, k.base), args)
             if checked(settlement) == 0:
@@ -149,12 +149,13 @@ class QueueBase:
 
         Source: lua/complete.lua
         """
-        ids, tokens, outcomes = _columns(held, "complete")
+        ids, tokens, outcomes = _split_held_jobs(held, "complete")
         keys, first = (self._keys.active, self._keys.base), (self._remember_ms,)
         if not results:
             return await self._flush("complete", keys, (ids, tokens), outcomes, read_settlement, first=first)
         words = [
-            _with_result(token, encoded(results.get(id, b""))) for id, token in zip(ids, tokens, strict=True)
+            _with_result(token, encode_payload(results.get(id, b"")))
+            for id, token in zip(ids, tokens, strict=True)
         ]
         return await self._flush("complete", keys, (ids, words), outcomes, read_settlement, words, first)
 
@@ -236,7 +237,7 @@ class QueueBase:
 
         Source: lua/release.lua
         """
-        ids, tokens, outcomes = _columns(held, "release")
+        ids, tokens, outcomes = _split_held_jobs(held, "release")
         keys, first = (self._keys.active, self._keys.pending, self._keys.base), (int(bool(started)),)
         return await self._flush("release", keys, (ids, tokens), outcomes, _read_release, first=first)
 
@@ -316,7 +317,7 @@ class QueueBase:
         Source: lua/checkpoint.lua
         """
         k = self._keys
-        args = (id, _format_token(token), require_positive(lease_ms, "lease_ms"), encoded(data))
+        args = (id, _format_token(token), require_positive(lease_ms, "lease_ms"), encode_payload(data))
         with about(id):
             if await self._conn.run(script("checkpoint"), (k.active, k.job(id), k.base), args) == 0:
                 raise Gone(_GONE_MESSAGE)
@@ -390,7 +391,7 @@ class QueueBase:
     async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *group: str) -> Admission:
         """Schedule one job, which enters the lane of ``group``, if given, when it is due."""
         require_non_negative(ms, "a time or delay in ms")
-        verdicts = refusals([id])
+        verdicts = refuse_invalid_ids([id])
         if not all(map(is_valid, group)):
             verdicts = [NOT_A_GROUP]
         (body,) = encode_payloads([payload], verdicts)
@@ -429,7 +430,7 @@ class QueueBase:
             )
         ttl = 0 if ttl_ms is None else require_positive(ttl_ms, "ttl_ms")
         debounce = "" if debounce_ms is None else require_non_negative(debounce_ms, "debounce_ms")
-        bodies, names = encode_payloads(payloads, verdicts), list(map(encoded, keys))
+        bodies, names = encode_payloads(payloads, verdicts), list(map(encode_payload, keys))
         k, lua_script, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
 
         def frame(index: int) -> bytes:
@@ -474,7 +475,7 @@ def about(id: str) -> Iterator[None]:
         raise
 
 
-def _columns(
+def _split_held_jobs(
     held: Iterable[tuple[str, int] | Held], action: str
 ) -> tuple[list[str], list[str], list[Settlement | Refused | None]]:
     """Split held jobs into ids, tokens and initial outcomes: a refusal for a malformed id, otherwise ``None``."""

@@ -140,7 +140,7 @@ class JobRow:
 
 
 def job_row(id: str, fields: Sequence[bytes | None], due_ms: int | None) -> JobRow:
-    """Build a :class:`JobRow` from the values of ``FIELDS``."""
+    """Build a :class:`JobRow` from the values of ``JOB_ROW_FIELDS``."""
     payload, group, claims, reason = fields
     return JobRow(
         id=id,
@@ -153,7 +153,7 @@ def job_row(id: str, fields: Sequence[bytes | None], due_ms: int | None) -> JobR
     )
 
 
-FIELDS = ("payload", "group", "attempts", "last_error")
+JOB_ROW_FIELDS = ("payload", "group", "attempts", "last_error")
 """The fields of a job's hash that :func:`job_row` reads."""
 
 
@@ -187,7 +187,7 @@ class DeadLetter:
     traceback: str = ""
 
 
-DEAD_FIELDS = (*FIELDS, "spent", "lapses", "stalled", "dead_at", "history", "traceback")
+DEAD_FIELDS = (*JOB_ROW_FIELDS, "spent", "lapses", "stalled", "dead_at", "history", "traceback")
 """The fields of a job's hash that :func:`dead_letter` reads."""
 
 

@@ -49,7 +49,9 @@ next."""
 ISOLATE_AFTER_EXPIRIES = 2
 """A job runs alone after this many expired leases. A single expiry usually means a killed worker, not a bad job."""
 
-EXPIRED = "its lease expired, so its handler may have run; a job with a single attempt is not run again"
+LEASE_EXPIRED_REASON = (
+    "its lease expired, so its handler may have run; a job with a single attempt is not run again"
+)
 INTERRUPTED = "its handler was interrupted by a shutdown; a job with a single attempt is not run again"
 """The reasons for dead-lettering a job that runs at most once."""
 
@@ -299,7 +301,7 @@ class Dispatcher:
         for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
             if limit == self._at_most_once_limit and isinstance(claim, Suspect) and claim.excused:
                 runnable[index] = False
-                self._dead_letter(claim, EXPIRED)
+                self._dead_letter(claim, LEASE_EXPIRED_REASON)
             elif not runnable[index]:
                 self._dead_letter(
                     claim,

@@ -70,7 +70,7 @@ class LeaseTable:
             self._wake_at = min(max(renewal, not_before), expiry)
             return self._wake_at
 
-    def renewable(self) -> list[Lease]:
+    def collect_held_leases(self) -> list[Lease]:
         """Return the leases that are still held, and mark the expired ones as lost."""
         with self._lock:
             self._wake_at = -math.inf  # the keeper is running, so `add` need not wake it
@@ -318,7 +318,7 @@ class _RenewalThread:
         try:
             while not self._stopping:
                 await self._sleep_until(self._tracked.next_wake(not_before))
-                leases = self._tracked.renewable()
+                leases = self._tracked.collect_held_leases()
                 if leases:
                     self._connection()  # connect now, so that a slow connection is ready when a renewal is due
                 due = min((lease.renew_at for lease in leases), default=math.inf)

@@ -11,7 +11,7 @@ from typing import Any
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
 # The Lua scripts and the native module are at the top of the repository, but inside the package in a wheel.
-WHEEL = {"emq": "emq", "lua": "emq/lua", "native/emq.c": "emq/emq.c"}
+WHEEL_PATH_BY_SOURCE = {"emq": "emq", "lua": "emq/lua", "native/emq.c": "emq/emq.c"}
 SOURCES = ("emq", "lua", "native", "CHANGELOG.md")
 
 
@@ -25,7 +25,11 @@ class Parts(BuildHookInterface[Any]):
         top = Path(self.root)
         if not (top / "emq").is_dir():
             top = top.parents[1]
-        targets = WHEEL if self.target_name == "wheel" else {part: part for part in (*SOURCES, *_pages(top))}
+        targets = (
+            WHEEL_PATH_BY_SOURCE
+            if self.target_name == "wheel"
+            else {part: part for part in (*SOURCES, *_pages(top))}
+        )
         build_data["force_include"].update({str(top / part): target for part, target in targets.items()})
 
 

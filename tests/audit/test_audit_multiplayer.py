@@ -15,7 +15,7 @@ from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people.players import upsert_player
-from codemojex.play.people.pseudonyms import pseudonym
+from codemojex.play.people.pseudonyms import new_pseudonym
 from codemojex.play.rooms import members
 from codemojex.store import schema
 from codemojex.store.engine import open_store
@@ -36,7 +36,7 @@ from tests.play.makers import (
 
 NOW = T0 + timedelta(minutes=1)
 DAY = "2026-12-01"
-PSEUDONYM_ID = pseudonym()
+PSEUDONYM_ID = new_pseudonym()
 finishes, seasons = schema.finishes, schema.seasons
 
 
@@ -193,7 +193,7 @@ PLANTED = {
     ],
     "waits_for_nobody": lambda game, puzzle: [
         insert(schema.notices).values(
-            id=mint("JOB"), chat_id=pseudonym(), kind="text", data="{}", created_at=T0
+            id=mint("JOB"), chat_id=new_pseudonym(), kind="text", data="{}", created_at=T0
         )
     ],
 }

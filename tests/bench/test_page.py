@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 
 from bench import page, records
 from bench.page import queues, release
-from bench.page.chart import Point, svg
+from bench.page.chart import Point, render_svg
 from bench.peers.measuring import BASELINE, RAW, TASKS
 from bench.records import ROOT, Raw, Record
 
@@ -20,10 +20,10 @@ def test_the_committed_page_matches_the_committed_results():
 
 
 def test_mixed_commits_and_smoke_runs_are_flagged():
-    assert "**" not in page.provenance({"load": RECORD, "soak": RECORD})
-    mixed = page.provenance({"load": RECORD, "soak": dataclasses.replace(RECORD, commit="def5678")})
+    assert "**" not in page.describe_provenance({"load": RECORD, "soak": RECORD})
+    mixed = page.describe_provenance({"load": RECORD, "soak": dataclasses.replace(RECORD, commit="def5678")})
     assert all(word in mixed for word in ("**Warning", "load at commit abc1234", "soak at commit def5678"))
-    assert "smoke" in page.provenance({"load": dataclasses.replace(RECORD, smoke=True)})
+    assert "smoke" in page.describe_provenance({"load": dataclasses.replace(RECORD, smoke=True)})
 
 
 def _run(rate: float, *broken: str) -> Raw:
@@ -60,7 +60,7 @@ def test_typed_tasks_are_compared_with_task_frameworks_and_failures_are_shown():
 
 
 def test_the_chart_has_a_logarithmic_latency_axis():
-    chart = ElementTree.fromstring(svg({"SQLite": [Point(100, 10, 100), Point(200, 10, 1_000)]}))  # noqa: S314
+    chart = ElementTree.fromstring(render_svg({"SQLite": [Point(100, 10, 100), Point(200, 10, 1_000)]}))  # noqa: S314
 
     p99, p50 = (
         [float(point.split(",")[1]) for point in line.attrib["points"].split()]

@@ -135,7 +135,7 @@ def test_a_table_is_sorted_by_median_rate_and_reports_failures():
         Contender("broken", unused, error=DriverError("no server")),
     ]
 
-    lines = page.rates("Drain", "", contenders, memory=True).splitlines()
+    lines = page.render_rates("Drain", "", contenders, memory=True).splitlines()
 
     assert lines[-4:] == [
         f"| {RAW} | 2,000 | 2,000 | 2,000 to 2,000 |  | 230 |",

@@ -27,7 +27,7 @@ from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.texts import texts_in
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 from codemojex.upkeep.privacy_requests import PrivacyWorker
 from tests.play.makers import rows
 
@@ -207,7 +207,9 @@ class IntakeHarness:
         texts = []
         for row in await self.notices(chat):
             data = json.loads(row.data)
-            texts.append("[card]" if row.kind == "card" else plain(texts_in("en").notice(row.kind, data)))
+            texts.append(
+                "[card]" if row.kind == "card" else to_plain_text(texts_in("en").notice(row.kind, data))
+            )
         return texts
 
     async def last_reply(self, chat: int) -> str:

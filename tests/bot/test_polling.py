@@ -19,7 +19,7 @@ from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.raw_updates import RawUpdate
 from codemojex.concurrency.retry import Retry
 from codemojex.local.telegram import LocalTelegram
-from codemojex.net.bot_api import AiohttpRequest, describe_error, pause_s
+from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
 from codemojex.store.errors import StoreDown
 from tests.system.deployment import until
 
@@ -328,7 +328,7 @@ async def test_fetch_raises_telegram_error_if_the_result_is_not_a_list_of_update
 
 def test_long_flood_wait_is_reported_and_capped_at_five_minutes():
     day = RetryAfter(86_400)
-    assert pause_s(day, Retry(0.5, 15.0)) == 300
+    assert retry_delay_s(day, Retry(0.5, 15.0)) == 300
     assert describe_error(day) == "Telegram asks to wait 86400 s"
 
 

@@ -10,7 +10,7 @@ import pytest
 from bench.text_inputs import FILLERS, entries, filler_text, setup_updates
 from codemojex.store import schema
 from codemojex.texts import texts_in
-from codemojex.texts.markup import fits
+from codemojex.texts.markup import fits_in_message
 from tests.play.makers import rows
 
 
@@ -35,4 +35,4 @@ async def test_worst_case_text_is_never_quarantined_and_every_reply_fits_in_a_me
     assert unhandled == set()
     replies = [json.loads(row.data) for row in await harness.notices() if row.kind == "text"]
     assert len(replies) > len(sent) / 2
-    assert [reply for reply in replies if not fits(texts_in("en").notice("text", reply))] == []
+    assert [reply for reply in replies if not fits_in_message(texts_in("en").notice("text", reply))] == []

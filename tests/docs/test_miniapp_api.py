@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 
 from codemojex.miniapp import serializers
-from codemojex.miniapp.errors import STATUSES
+from codemojex.miniapp.errors import STATUS_BY_REASON
 from codemojex.miniapp.routes import ROUTES, session
 
 PAGE = (Path(__file__).parents[2] / "docs/contributing/miniapp-api.md").read_text("utf-8")
@@ -22,8 +22,8 @@ def test_each_reason_is_listed_with_its_status():
         for statuses, reasons in re.findall(r"^\| ([\d, ]+) \| (.+) \|$", PAGE, re.MULTILINE)
         for reason in re.findall(r"`(\w+)`", reasons)
     }
-    assert STATUSES.keys() <= listed.keys()
-    assert [reason for reason in listed if str(STATUSES.get(reason, 409)) not in listed[reason]] == []
+    assert STATUS_BY_REASON.keys() <= listed.keys()
+    assert [reason for reason in listed if str(STATUS_BY_REASON.get(reason, 409)) not in listed[reason]] == []
 
 
 def test_each_serialized_field_is_described():

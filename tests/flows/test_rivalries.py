@@ -12,7 +12,7 @@ from codemojex.game.duels import DuelScore
 from codemojex.play.views import stats
 from codemojex.testing.leaks import LeakScan
 from codemojex.texts import texts_in
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 from codemojex.upkeep.queries import retention
 from tests.flows.test_privacy import KEPT_AFTER_FORGET
 from tests.wording import message_text
@@ -228,6 +228,6 @@ def test_a_duel_notice_of_the_previous_release_renders_with_a_rematch_button():
     data = {"name": "Bo", "id": 5, "mine": {"cracked": True, "guesses": 3}}
     data["theirs"] = {"cracked": False, "guesses": 10}
 
-    assert plain(TEXTS.notice("duel", data)).startswith(message_text("duel-won", name="Bo"))
+    assert to_plain_text(TEXTS.notice("duel", data)).startswith(message_text("duel-won", name="Bo"))
     [[button]] = TEXTS.buttons("duel", data, 7)["inline_keyboard"]
     assert button["callback_data"] == "/rematch 7"

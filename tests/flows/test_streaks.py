@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from codemojex.local.telegram import EventKind
-from codemojex.play.daily.reminders import chosen as reminder_of
+from codemojex.play.daily.reminders import load_reminder as reminder_of
 from tests.flows.test_daily import wrong_guesses
 from tests.wording import has_message, message_text
 

@@ -51,7 +51,7 @@ def test_candidates_match_a_brute_force_search(case):
             assert left.is_at(symbol, place) == (here.pop() if len(here) == 1 else None)
     for some in ((0,), (0, 1), tuple(range(symbols - 1)), tuple(range(symbols))):
         numbers = {len(set(some) & set(code)) for code in codes}
-        assert left.number_of(some) == (numbers.pop() if len(numbers) == 1 else None)
+        assert left.count_in_secret(some) == (numbers.pop() if len(numbers) == 1 else None)
 
 
 @pytest.mark.parametrize("feedback", [Pegs(3, 0), Pegs(0, 5), Total(130), Total(700), Total(-20)])

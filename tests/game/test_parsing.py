@@ -11,7 +11,13 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.game.parsing import MAX_CODE_POINTS, check_guess, clusters, looks_like_guess, parse_guess
+from codemojex.game.parsing import (
+    MAX_CODE_POINTS,
+    check_guess,
+    looks_like_guess,
+    parse_guess,
+    split_graphemes,
+)
 from codemojex.game.refusals import Empty, Repeated, TooLong, Unknown, WrongLength
 
 FRUIT = keyboard(level=Level.HARD)
@@ -36,7 +42,7 @@ TEXTS = st.lists(PIECES | st.characters(exclude_categories=("Cs",)), max_size=60
 
 
 def _reference_clusters(text):
-    """Reimplement `clusters` with wcwidth's grapheme segmentation."""
+    """Reimplement `split_graphemes` with wcwidth's grapheme segmentation."""
     kept = "".join(
         char for char in text if char not in IGNORABLE and char not in SEPARATORS and not char.isspace()
     )
@@ -82,7 +88,7 @@ def test_a_variation_selector_does_not_change_a_symbol(selector):
 @example("\ufe0f🍎\u200d")
 @example("\u200d\u200d🍎🏽\u200d🍌")
 def test_clusters_agrees_with_wcwidth(text):
-    assert clusters(text) == _reference_clusters(text)
+    assert split_graphemes(text) == _reference_clusters(text)
 
 
 @given(

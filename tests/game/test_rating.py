@@ -10,7 +10,7 @@ import pytest
 from codemojex.game.difficulty import MEASURED, SAMPLE_SIZE
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, change
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, compute_rating_change
 
 CAREFUL, PERFECT = 0, 1
 _LEVELS = [(level, mode) for level in Level for mode in (Mode.PEGS, Mode.CLASSIC)]
@@ -28,7 +28,7 @@ def simulate_rating(played, skill, games, rating=INITIAL_RATING, before=0, seed=
     for number in range(before, before + games):
         used = rng.choices(range(len(shares) + 1), [*shares, SAMPLE_SIZE - sum(shares)])[0] + 1
         cracked = used <= played.guesses
-        rating += change(rating, number, played, Attempt(min(used, played.guesses), cracked))
+        rating += compute_rating_change(rating, number, played, Attempt(min(used, played.guesses), cracked))
     return rating
 
 
@@ -52,44 +52,52 @@ def test_easy_games_do_not_lower_a_rating_above_their_cap():
 
 
 def test_fewer_guesses_earn_more_rating():
-    moved = [change(INITIAL_RATING, 20, puzzle(), Attempt(used, cracked=True)) for used in range(1, 11)]
+    moved = [
+        compute_rating_change(INITIAL_RATING, 20, puzzle(), Attempt(used, cracked=True))
+        for used in range(1, 11)
+    ]
     assert moved == sorted(moved, reverse=True)
-    assert moved[0] > 0 > moved[-1] >= change(INITIAL_RATING, 20, puzzle(), Attempt(10, cracked=False))
+    assert (
+        moved[0]
+        > 0
+        > moved[-1]
+        >= compute_rating_change(INITIAL_RATING, 20, puzzle(), Attempt(10, cracked=False))
+    )
     # Hints beyond the guess limit cost nothing more.
-    assert change(INITIAL_RATING, 20, puzzle(), Attempt(12, cracked=True)) == moved[-1]
+    assert compute_rating_change(INITIAL_RATING, 20, puzzle(), Attempt(12, cracked=True)) == moved[-1]
 
 
 def test_guess_count_beyond_the_measured_range_is_rated_as_the_measured_maximum():
     long = replace(puzzle(), guesses=99)
-    assert change(INITIAL_RATING, 20, long, Attempt(60, cracked=True)) == change(
-        INITIAL_RATING, 20, long, Attempt(16, cracked=True)
-    )
-    assert change(INITIAL_RATING, 20, long, Attempt(60, cracked=False, stopped=True)) < 0
+    assert compute_rating_change(
+        INITIAL_RATING, 20, long, Attempt(60, cracked=True)
+    ) == compute_rating_change(INITIAL_RATING, 20, long, Attempt(16, cracked=True))
+    assert compute_rating_change(INITIAL_RATING, 20, long, Attempt(60, cracked=False, stopped=True)) < 0
 
 
 def test_giving_up_a_solo_game_loses_rating():
-    assert change(INITIAL_RATING, 20, puzzle(), Attempt(1, cracked=False)) < 0
+    assert compute_rating_change(INITIAL_RATING, 20, puzzle(), Attempt(1, cracked=False)) < 0
 
 
 def test_a_game_stopped_by_others_is_rated_only_if_a_loss_was_certain():
     """Otherwise players in a room would avoid making an uncertain last guess."""
     stopped = [
-        change(INITIAL_RATING, 20, puzzle(), Attempt(used, cracked=False, stopped=True))
+        compute_rating_change(INITIAL_RATING, 20, puzzle(), Attempt(used, cracked=False, stopped=True))
         for used in range(1, 11)
     ]
     assert stopped[:3] == [None] * 3
     for used, moved in enumerate(stopped[:-1], 1):
-        best = change(INITIAL_RATING, 20, puzzle(), Attempt(used + 1, cracked=True))
+        best = compute_rating_change(INITIAL_RATING, 20, puzzle(), Attempt(used + 1, cracked=True))
         assert moved == (None if best >= 0 else best)
 
 
 def test_early_games_change_the_rating_most():
     moved = [
-        change(INITIAL_RATING, games, puzzle(), Attempt(3, cracked=True))
+        compute_rating_change(INITIAL_RATING, games, puzzle(), Attempt(3, cracked=True))
         for games in (0, PROVISIONAL_GAMES, 100, 1_000)
     ]
     assert moved[0] > 2 * moved[1] > 2 * moved[2] == 2 * moved[3] > 0
 
 
 def test_blind_games_are_unrated():
-    assert change(INITIAL_RATING, 0, puzzle(mode=Mode.BLIND), Attempt(1, cracked=True)) is None
+    assert compute_rating_change(INITIAL_RATING, 0, puzzle(mode=Mode.BLIND), Attempt(1, cracked=True)) is None

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.game.keyboards import LENGTHS, Level, keyboard
+from codemojex.game.keyboards import CODE_LENGTHS, Level, keyboard
 from codemojex.game.scoring import distances, max_points, net_points, percent, points, score
 
 VECTORS = json.loads((Path(__file__).parent / "scores.json").read_text(encoding="utf-8"))
@@ -61,7 +61,7 @@ def test_score_is_symmetric_in_secret_and_guess(pair):
 def test_percent_never_has_to_round_a_tie():
     assert all(
         200 * total % (2 * max_points(n)) != max_points(n)
-        for n in LENGTHS
+        for n in CODE_LENGTHS
         for total in range(0, max_points(n), 20)
     )
     assert [percent(total, 6) for total in (0, 20, 240, 400, 500, 560, 600)] == [0, 3, 40, 67, 83, 93, 100]

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.game.streaks import runs
+from codemojex.game.streaks import iter_runs
 
 FIRST = date(2026, 12, 1)
 
@@ -20,7 +20,7 @@ def played(pattern: str) -> list[date]:
 
 def lengths(pattern: str) -> list[int]:
     """Return the streak's length on each finished day."""
-    return [run.length for run in runs(played(pattern))]
+    return [run.length for run in iter_runs(played(pattern))]
 
 
 @pytest.mark.parametrize(
@@ -42,13 +42,13 @@ def test_second_missed_day_in_a_week_restarts_the_streak_after_the_first_miss():
 
 
 def test_streak_stays_current_while_finishing_today_would_still_extend_it():
-    *_, run = runs(played("xxx"))
+    *_, run = iter_runs(played("xxx"))
     assert [run.as_of(run.day + timedelta(days=n)) for n in (-1, 0, 1, 2, 3)] == [3, 3, 3, 3, 0]
 
 
 @given(st.text("x-", max_size=60))
 def test_no_week_of_a_streak_has_two_missed_days(pattern):
-    for run in runs(played(pattern)):
+    for run in iter_runs(played(pattern)):
         if run.length > 7:
             week = [run.day - timedelta(days=n) for n in range(7)]
             assert len(set(week) & set(played(pattern))) >= 6
@@ -57,6 +57,6 @@ def test_no_week_of_a_streak_has_two_missed_days(pattern):
 @given(st.text("x-", min_size=1, max_size=40), st.data())
 def test_finishing_an_extra_day_never_shortens_a_streak(pattern, data):
     at = data.draw(st.integers(0, len(pattern) - 1))
-    before = {run.day: run.length for run in runs(played(pattern))}
-    after = {run.day: run.length for run in runs(played(pattern[:at] + "x" + pattern[at + 1 :]))}
+    before = {run.day: run.length for run in iter_runs(played(pattern))}
+    after = {run.day: run.length for run in iter_runs(played(pattern[:at] + "x" + pattern[at + 1 :]))}
     assert all(after[day] >= length for day, length in before.items())

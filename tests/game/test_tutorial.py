@@ -9,7 +9,7 @@ from itertools import permutations
 import pytest
 
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.game.tutorial import MAX_TIPS, Advice, Lesson, ScoredGuess, advice
+from codemojex.game.tutorial import MAX_TIPS, Advice, Lesson, ScoredGuess, choose_advice
 
 KEYS = "🍎🍌🍇🍓🍒🍍"
 
@@ -37,7 +37,7 @@ def answer(secret: Sequence[str], guess: str) -> ScoredGuess:
     ],
 )
 def test_advice_returns_the_tip_for_the_last_guess(guesses: list[str], tip: Advice | None) -> None:
-    assert advice(KEYS, [answer("🍎🍌🍇🍓", guess) for guess in guesses]) == tip
+    assert choose_advice(KEYS, [answer("🍎🍌🍇🍓", guess) for guess in guesses]) == tip
 
 
 def holds(tip: Advice, guess: str, code: Sequence[str]) -> bool:
@@ -75,7 +75,7 @@ def test_every_tip_holds_for_every_code_that_fits_the_results() -> None:
                 answers.append(answer(secret, guess))
                 possible = [code for code in possible if answer(code, guess) == answers[-1]]
 
-                tip = advice(chars, answers)
+                tip = choose_advice(chars, answers)
 
                 assert tip is not None
                 assert all(holds(tip, guess, code) for code in possible), (answers, tip)

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.parsing import looks_like_guess
-from codemojex.game.words import Reading, TextKind, read, symbol
+from codemojex.game.words import Reading, TextKind, parse_symbol, read
 from codemojex.texts.symbols import vocabulary
 
 FRUIT = keyboard().chars[:6]
@@ -190,11 +190,14 @@ def test_an_ambiguous_prefix_is_an_unknown_word() -> None:
     ],
 )
 def test_symbol_accepts_a_name_typo_letter_number_or_emoji(text: str, named: str) -> None:
-    assert symbol(text, FRUIT, VOCABULARY) == named
+    assert parse_symbol(text, FRUIT, VOCABULARY) == named
 
 
 def test_name_shared_by_two_emojis_resolves_to_the_one_on_the_keyboard() -> None:
-    assert [symbol("melon", chars, VOCABULARY) for chars in (("🍎", "🍉"), ("🍈", "🍉"))] == ["🍉", "🍈"]
+    assert [parse_symbol("melon", chars, VOCABULARY) for chars in (("🍎", "🍉"), ("🍈", "🍉"))] == [
+        "🍉",
+        "🍈",
+    ]
 
 
 @given(

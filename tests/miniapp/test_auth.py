@@ -9,7 +9,7 @@ from urllib.parse import parse_qsl, quote, urlencode
 import pytest
 
 from codemojex.local.telegram.init_data import sign
-from codemojex.miniapp.auth import CLOCK_SKEW, LIFETIME, MAX_BYTES, Authenticator, Launch
+from codemojex.miniapp.auth import INIT_DATA_LIFETIME, MAX_BYTES, MAX_CLOCK_SKEW, Authenticator, Launch
 from codemojex.miniapp.errors import ApiError
 from codemojex.play.people.players import Person
 
@@ -59,10 +59,13 @@ def test_blank_and_unknown_fields_are_accepted():
 
 def test_launch_data_is_valid_from_just_before_its_date_until_its_lifetime_ends():
     header, second = f"tma {VALID}", timedelta(seconds=1)
-    assert authenticate(header, -CLOCK_SKEW).expires_at == datetime.fromtimestamp(SIGNED_AT, UTC) + LIFETIME
-    assert authenticate(header, LIFETIME).person.id == 1
-    assert reason(header, LIFETIME + second) == "auth_expired"
-    assert reason(header, -CLOCK_SKEW - second) == "auth_invalid"
+    assert (
+        authenticate(header, -MAX_CLOCK_SKEW).expires_at
+        == datetime.fromtimestamp(SIGNED_AT, UTC) + INIT_DATA_LIFETIME
+    )
+    assert authenticate(header, INIT_DATA_LIFETIME).person.id == 1
+    assert reason(header, INIT_DATA_LIFETIME + second) == "auth_expired"
+    assert reason(header, -MAX_CLOCK_SKEW - second) == "auth_invalid"
 
 
 def test_cached_launch_data_still_expires_and_does_not_validate_altered_data():
@@ -72,13 +75,13 @@ def test_cached_launch_data_still_expires_and_does_not_validate_altered_data():
 
     with pytest.raises(ApiError, match="auth_invalid"):
         authenticator.authenticate(f"tma {VALID.replace('Ada', 'Eve')}")
-    now += LIFETIME + timedelta(seconds=1)
+    now += INIT_DATA_LIFETIME + timedelta(seconds=1)
     with pytest.raises(ApiError, match="auth_expired"):
         authenticator.authenticate(f"tma {VALID}")
 
 
 def test_old_forged_data_is_invalid_rather_than_expired():
-    assert reason(f"tma {VALID.replace('Ada', 'Eve')}", 2 * LIFETIME) == "auth_invalid"
+    assert reason(f"tma {VALID.replace('Ada', 'Eve')}", 2 * INIT_DATA_LIFETIME) == "auth_invalid"
 
 
 def test_a_header_without_launch_data_counts_as_missing():

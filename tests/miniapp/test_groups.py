@@ -19,7 +19,7 @@ PERMISSIONS = [name for name in inspect.signature(ChatMemberRestricted).paramete
 
 
 def link(game, chat) -> str:
-    return "g_" + group_links.token(game.telegram.token.encode(), chat.id, chat.thread)
+    return "g_" + group_links.make_token(game.telegram.token.encode(), chat.id, chat.thread)
 
 
 def lookups(game) -> int:

@@ -16,7 +16,7 @@ from codemojex.miniapp.site import STATIC
 from codemojex.texts import miniapp
 from codemojex.texts.catalog import Catalog
 from codemojex.texts.language import language
-from codemojex.texts.miniapp import strings
+from codemojex.texts.miniapp import export_strings
 from tests.local.web.conftest import browser, chromium_address
 
 __all__ = ["browser", "chromium_address"]
@@ -176,7 +176,7 @@ async def test_a_stream_that_falls_silent_is_replaced(page: Page, run: Run) -> N
 
 async def test_messages_use_the_plural_forms_of_their_language(run: Run) -> None:
     script = "(m, all) => (m.setStrings(all), [0, 1, 2, 11, 21].map((n) => m.t('guesses-left', { n })))"
-    assert await run("i18n.js", script, strings("ru")) == [
+    assert await run("i18n.js", script, export_strings("ru")) == [
         "Попыток не осталось",
         "Осталась 1 попытка",
         "Осталось 2 попытки",
@@ -198,7 +198,7 @@ def new_mode(monkeypatch: pytest.MonkeyPatch) -> Any:
 
 
 async def test_the_menu_offers_a_new_mode_without_a_javascript_change(run: Run, new_mode: Any) -> None:
-    await run("i18n.js", "(m, all) => m.setStrings(all)", strings("en"))
+    await run("i18n.js", "(m, all) => m.setStrings(all)", export_strings("en"))
     await run("state.js", "(m, mode) => m.update({ options: { mode } })", new_mode)
     script = """async (m, session) => {
         (await import("/ui/dom.js")).patch(document.body, m.levelsMenu(session));
@@ -232,7 +232,7 @@ async def test_the_page_shows_what_a_new_mode_reveals(
     )
     result = feedback(new_mode, points=280, exact=2, misplaced=1)._asdict()
     game = {"mode": new_mode, "reveals": sorted(reveals), "places": 4}
-    await run("i18n.js", "(m, all) => m.setStrings(all)", strings("en"))
+    await run("i18n.js", "(m, all) => m.setStrings(all)", export_strings("en"))
     script = """async (m, [result, game]) => {
         const spoken = (await import("/wording.js")).describeScore(result, game);
         (await import("/ui/dom.js")).patch(document.body, [m.score(result, game), spoken, m.legend(game)]);

@@ -68,7 +68,7 @@ async def assert_refused(request, client, expected, case=""):
 def bad_credentials(game, player):
     """Map the name of each way to get initData wrong to that initData and the reason for refusing it."""
     valid = dict(parse_qsl(init_data(game, player)))
-    expired = init_data(game, player, age=auth.LIFETIME + timedelta(seconds=2))
+    expired = init_data(game, player, age=auth.INIT_DATA_LIFETIME + timedelta(seconds=2))
     bot_id, _, key = game.telegram.token.partition(":")
     other_user = json.dumps({"id": player.id + 1, "first_name": "Bo"})
     invalid = {
@@ -191,7 +191,7 @@ async def test_a_group_link_serves_only_current_members_of_that_group(game):
     await other.ed.says("/new")
     left, kicked = await group.joins("Cy"), await group.joins("Di")
     were_in = [await left.open_app(), await kicked.open_app()]
-    wrong_key = "g_" + group_links.token(b"1:another bot", group.id)
+    wrong_key = "g_" + group_links.make_token(b"1:another bot", group.id)
 
     group.group.leave(left.person)
     group.group.leave(kicked.person, by=group.group.owner)

@@ -39,7 +39,7 @@ def test_every_listed_reason_is_raised_by_the_game_or_by_the_api():
 
     package = Path(errors.__file__).parent
     sources = "".join(file.read_text() for file in package.rglob("*.py") if file.name != "errors.py")
-    own = errors.STATUSES.keys() - reasons(GameRefused) - reasons(GuessRefused)
+    own = errors.STATUS_BY_REASON.keys() - reasons(GameRefused) - reasons(GuessRefused)
     assert [reason for reason in own if f'"{reason}"' not in sources] == []
 
 

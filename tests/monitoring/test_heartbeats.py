@@ -11,7 +11,7 @@ import pytest
 
 import emq
 from codemojex.monitoring.health import Health
-from codemojex.monitoring.health_panel import banners, processes
+from codemojex.monitoring.health_panel import processes, render_banners
 from codemojex.monitoring.heartbeat import HeartbeatWriter
 from codemojex.monitoring.queries.reports import PoisonedUpdate
 from codemojex.monitoring.readiness import PartState
@@ -116,7 +116,7 @@ async def test_writer_survives_an_outage_and_records_changes_without_secrets(sto
 @on_sqlite
 async def test_the_banner_is_green_only_while_players_are_served(store, database_url, valkey_url, queue):
     def styles(health: Health, queues: History, *failed: PoisonedUpdate) -> list[str]:
-        return re.findall(r'class="([^"]+)"', "".join(banners(health, queues, failed)))
+        return re.findall(r'class="([^"]+)"', "".join(render_banners(health, queues, failed)))
 
     new = await store.read(Health.read)
     await states_after(store, *map(heartbeat, Role))
@@ -140,6 +140,6 @@ async def test_the_console_escapes_what_a_process_reports(store, database_url):
     await states_after(store, replace(heartbeat("bot", "stalled"), host="<script>", reason="`<script>`"))
     health = await store.read(Health.read)
 
-    for html in (banners(health, History(None), ())[0], processes(health.roles)):
+    for html in (render_banners(health, History(None), ())[0], processes(health.roles)):
         assert "&lt;script&gt;" in html
         assert "<script>" not in html

@@ -52,7 +52,7 @@ async def test_refresh_checks_again_once_the_result_is_stale(clock):
     probe = Probe(server.check, str)
     await probe.refresh()
 
-    clock.advance(prober.CACHE_S)
+    clock.advance(prober.CACHE_TTL_S)
     await probe.refresh()
 
     assert (probe.result, server.requests) == (2, 2)
@@ -63,7 +63,7 @@ async def test_hung_server_is_checked_once_and_all_callers_time_out_together(clo
     probe = Probe(server.check, str)
     await probe.refresh()
     server.free.clear()
-    clock.advance(prober.CACHE_S)
+    clock.advance(prober.CACHE_TTL_S)
 
     with monkeypatch.context() as patch:
         patch.setattr(prober, "TIMEOUT_S", 0.01)
@@ -96,7 +96,7 @@ async def test_error_is_reported_until_a_check_succeeds(clock):
     await probe.refresh()
     assert (probe.result, probe.error, probe.good_at) == (None, "explained: it is down", None)
     server.broken = False
-    clock.advance(prober.CACHE_S)
+    clock.advance(prober.CACHE_TTL_S)
     await probe.refresh()
     assert (probe.result, probe.error) == (2, "")
 

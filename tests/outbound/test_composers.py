@@ -59,7 +59,7 @@ async def compose(match: Match, symbols: str, version: int) -> list[NoticeRef]:
         draft = await tap(match, chars.index(symbol), version)
     assert draft is not None
     ready = draft
-    await match.harness.store.transact(lambda tx: drafts.bump(tx, ready))
+    await match.harness.store.transact(lambda tx: drafts.start_next_version(tx, ready))
     return await match.guess(symbols, match.harness.tg.people[match.chat_id], message_id=draft.message_id)
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from codemojex.outbound.group_boards import reaction
+from codemojex.outbound.group_boards import choose_reaction
 from codemojex.outbound.messages import Document, NextMessage, Reaction
 from codemojex.outbound.messages import compose as compose_at
 from codemojex.play.outbox.outbox import Notice
@@ -116,10 +116,10 @@ RESULT = {"symbols": GUESS, "mode": "classic", "total": 480, "new_best": False}
 )
 def test_reaction_reveals_no_more_than_the_mode(data: dict[str, Any], emoji: str) -> None:
     result = Notice("JOB00000000001", -7, 0, "result", data, NOON, reply_to=5)
-    assert reaction(result) == Reaction(5, emoji)
+    assert choose_reaction(result) == Reaction(5, emoji)
 
 
 def test_late_and_button_composed_guesses_get_no_reaction() -> None:
     late = Notice("JOB00000000001", -7, 0, "late", RESULT, NOON, reply_to=5)
     composed = Notice("JOB00000000001", -7, 0, "result", RESULT, NOON, reply_to=-5)
-    assert (reaction(late), reaction(composed)) == (None, None)
+    assert (choose_reaction(late), choose_reaction(composed)) == (None, None)

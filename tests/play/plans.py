@@ -11,7 +11,7 @@ from psycopg import sql
 from sqlalchemy import text
 
 from codemojex.store.engine import Store
-from codemojex.store.postgres import PLAN_EACH_CALL
+from codemojex.store.postgres import PLAN_EACH_CALL_SQL
 from codemojex.store.schema import metadata
 from tests.statements import sent_by
 
@@ -38,7 +38,7 @@ def record_statements(store: Store) -> Iterator[Sent]:
     with sent_by(store) as sent:
         yield found
     for statement, parameters in sent:
-        if statement.startswith(("SELECT", "UPDATE", "DELETE", "WITH", PLAN_EACH_CALL)):
+        if statement.startswith(("SELECT", "UPDATE", "DELETE", "WITH", PLAN_EACH_CALL_SQL)):
             found[statement] = parameters[0] if isinstance(parameters, list) else parameters
 
 
@@ -58,9 +58,9 @@ async def full_scans(store: Store, sent: Sent, *, as_configured: bool = False) -
             # PostgreSQL prefers to scan small tables. With these off, it does so only if no index applies.
             for method in () if as_configured else ("seqscan", "hashjoin", "mergejoin"):
                 tx.execute(text(f"SET LOCAL enable_{method} = off"))
-        if PLAN_EACH_CALL in sent:
-            tx.exec_driver_sql(PLAN_EACH_CALL)
-        queries = {statement: params for statement, params in sent.items() if statement != PLAN_EACH_CALL}
+        if PLAN_EACH_CALL_SQL in sent:
+            tx.exec_driver_sql(PLAN_EACH_CALL_SQL)
+        queries = {statement: params for statement, params in sent.items() if statement != PLAN_EACH_CALL_SQL}
         return {
             (step, statement)
             for statement, params in queries.items()

@@ -64,8 +64,8 @@ async def _bot(table):
         updates.find_processed(tx, [key])
         players.upsert_player(tx, ADA, T0)
         room = rooms.enter(tx, ChatRef(ADA.id, "private", "Ada"), T0)
-        games.running(tx, room)
-        games.latest(tx, room)
+        games.find_open_game(tx, room)
+        games.last_closed_game(tx, room)
         updates.record(tx, key, "handled", T0)
 
     await table.store.transact(take)
@@ -145,7 +145,7 @@ async def _player(table):
         drafts.pin(tx, game, ada, 1, SECRET[0], now)
         drafts.unpin(tx, game, ada, 1)
         drafts.tap(tx, game, ada, 0, None, now)
-        drafts.bump(tx, drafts.draft_of(tx, game.id, ADA.id))
+        drafts.start_next_version(tx, drafts.draft_of(tx, game.id, ADA.id))
         hints.ask(tx, game, ada, now, random.Random(1))
         boards.board(tx, game.id, BO.id)
 
@@ -177,7 +177,7 @@ async def _people(table):
         daily.shareable_result(tx, ADA.id, day)
         daily.end(tx, ADA.id)
         finish_days(tx, ADA.id, day)
-        streaks.of(tx, ADA.id, day)
+        streaks.load_streak(tx, ADA.id, day)
         unsettled.of(tx, ADA.id)
         scorecards.group_scorecard(tx, table.game, ADA.id)
         reminders.choose(tx, ADA.id, None, T0, "UTC")
@@ -214,7 +214,7 @@ async def _rivals(table):
         game = challenges.accept(tx, players.upsert_player(tx, BO, T0), room, code, T0, random.Random(1)).game
         challenges.challenge_code_of(tx, game.id)
         settlement.settle(tx, game.id, T0, mint, EndReason.GAVE_UP, tz="UTC")
-        assert rivalries.latest(tx, ADA.id, 5)
+        assert rivalries.recent_rivalries(tx, ADA.id, 5)
         rivalries.pending_rematches(tx, ADA.id, BO.id)
 
     await table.store.transact(accept)

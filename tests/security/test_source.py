@@ -32,7 +32,13 @@ SHELLS = {("os", "system"), ("os", "popen"), ("subprocess", "getoutput"), ("subp
 RAW_SQL_FUNCTIONS = {"text", "literal_column", "exec_driver_sql", "SQL"}
 EXECUTE_METHODS = {"execute", "executemany", "executescript", "execute_fetchall"}
 # These interpolate only an index's name or condition from the schema, or a savepoint name from SQLAlchemy.
-ALLOWED_FUNCTIONS = {"_partial", "_index", "do_savepoint", "do_rollback_to_savepoint", "do_release_savepoint"}
+ALLOWED_FUNCTIONS = {
+    "_define_partial_index",
+    "_index",
+    "do_savepoint",
+    "do_rollback_to_savepoint",
+    "do_release_savepoint",
+}
 
 
 @cache

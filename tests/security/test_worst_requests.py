@@ -8,7 +8,7 @@ from dataclasses import replace
 
 import pytest
 
-from bench.worst_requests.cases import FILLERS, variants
+from bench.worst_requests.cases import FILLERS, worst_case_variants
 from bench.worst_requests.listeners import ordinary_requests, send_request
 from codemojex.testing.setup import Setup
 
@@ -27,7 +27,9 @@ async def test_malformed_input_in_any_part_of_any_request_causes_no_server_error
         # The simulated Telegram and its page have no budget, and leave malformed requests to aiohttp's error log.
         for offset, request in enumerate(each for each in requests if not each.listener.startswith("local")):
             assert await send_request(request.port, request.encode()) < 500, request
-            for part, variant in itertools.islice(variants(request), offset % STRIDE, None, STRIDE):
+            for part, variant in itertools.islice(
+                worst_case_variants(request), offset % STRIDE, None, STRIDE
+            ):
                 assert await send_request(request.port, variant.encode()) < 500, (
                     request.listener,
                     request.path,

@@ -13,7 +13,7 @@ from codemojex.store.backups import pg_archives, tables
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url
-from codemojex.store.version_table import OLDEST_COMPATIBLE
+from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION
 from tests.commands import run_codemojex
 from tests.store.backups.support import add_history, connected, contents, execute
 
@@ -30,7 +30,7 @@ def schema_at(wanted, *changes):
 
 @pytest.fixture(scope="module")
 def oldest():
-    return schema_at(OLDEST_COMPATIBLE)
+    return schema_at(OLDEST_COMPATIBLE_REVISION)
 
 
 def parts(table):
@@ -106,7 +106,7 @@ def test_version_0_2_finds_its_own_revision_in_a_new_or_upgraded_database(empty_
 def test_upgrade_succeeds_after_a_downgrade_by_version_0_2(own_database_url):
     """That version undoes only its own migrations, so the later ones must be safe to repeat."""
     with connected(own_database_url) as tx:
-        command.downgrade(revision._config(connection=tx), "0024")
+        command.downgrade(revision._alembic_config(connection=tx), "0024")
         tx.commit()
     assert revision.revision_at(own_database_url) == "0024"
 

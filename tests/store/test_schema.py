@@ -252,7 +252,7 @@ async def test_failed_upgrade_is_rolled_back(empty, monkeypatch):
 
 
 def test_head_is_the_newest_migration():
-    assert revision.head() == revision._scripts().get_current_head()
+    assert revision.head() == revision._script_directory().get_current_head()
 
 
 async def test_schema_behind_error_names_both_revisions_and_the_fix(own_database_url, monkeypatch):

@@ -16,7 +16,7 @@ import pytest
 from codemojex.config.settings import BadSettings
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.scoring import score
-from codemojex.swarm.miniapp.arrivals import arrivals
+from codemojex.swarm.miniapp.arrivals import arrival_times
 from codemojex.swarm.miniapp.open_files import allow_connections
 from codemojex.swarm.miniapp.players import AppPlayers
 from codemojex.swarm.miniapp.solver import Solver
@@ -32,7 +32,7 @@ SOLO = Shares(1, 0, 0)
 
 @pytest.mark.parametrize(("rate", "counts"), [(3, [3, 3, 3, 3]), (0.5, [1, 0, 1, 0]), (2.5, [3, 2, 3, 2])])
 def test_each_second_gets_its_share_of_arrivals_in_order(rate, counts):
-    due = list(itertools.takewhile(lambda at: at < 4, arrivals(rate, random.Random(1))))
+    due = list(itertools.takewhile(lambda at: at < 4, arrival_times(rate, random.Random(1))))
 
     assert due == sorted(due)
     assert [Counter(map(int, due))[second] for second in range(4)] == counts

@@ -11,7 +11,7 @@ from rich.console import Console
 
 from codemojex.audit import AuditReport, Violation
 from codemojex.config.settings import BadSettings
-from codemojex.game.keyboards import LENGTHS
+from codemojex.game.keyboards import CODE_LENGTHS
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.local.telegram.chat_methods import pin_message
 from codemojex.local.telegram.message_methods import edit_text, send_message
@@ -19,7 +19,7 @@ from codemojex.swarm.command import table
 from codemojex.swarm.crowd import GameKind, Guess
 from codemojex.swarm.groups import GroupWatcher
 from codemojex.swarm.options import Shares, SwarmOptions
-from codemojex.swarm.players import GUESSES, ChatPlayer, GameChat, Players
+from codemojex.swarm.players import GUESS_LIMIT_BY_KIND, ChatPlayer, GameChat, Players
 from codemojex.swarm.report import Calls, DatabaseCounts, Latency, Report, Snapshot
 from codemojex.swarm.setup import BotMessage, GameButtons, InProcessSetup, read_bot_message
 from codemojex.swarm.tapping import TapScheduler
@@ -130,8 +130,8 @@ def test_a_guess_is_answered_by_the_message_that_shows_its_symbols():
 def test_chat_is_exhausted_once_all_guesses_are_used_and_resets_on_a_new_game():
     fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [
-        ChatPlayer(1, fruit, used=GUESSES[GameKind.GROUP]),
-        ChatPlayer(2, fruit, used=GUESSES[GameKind.GROUP] - 1),
+        ChatPlayer(1, fruit, used=GUESS_LIMIT_BY_KIND[GameKind.GROUP]),
+        ChatPlayer(2, fruit, used=GUESS_LIMIT_BY_KIND[GameKind.GROUP] - 1),
     ]
 
     assert not fruit.spent
@@ -161,7 +161,7 @@ async def test_players_guess_only_in_open_games_and_wait_for_each_answer():
     assert sorted(commands) == ["/daily", "/daily", "/new hard", "/new hard", "/new hard"]
     assert crowd.waiting == len(crowd.guesses) == 7
     assert all(
-        len(set(guess.symbols)) == len(guess.symbols) in LENGTHS and set(guess.symbols) <= set(SYMBOLS)
+        len(set(guess.symbols)) == len(guess.symbols) in CODE_LENGTHS and set(guess.symbols) <= set(SYMBOLS)
         for guess in crowd.guesses.values()
     )
 

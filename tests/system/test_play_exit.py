@@ -22,7 +22,7 @@ from codemojex.local import play
 async def busy(*_):
     return True
 
-play._busy, play._ANSWER_TIMEOUT_S = busy, 0.5
+play._is_busy, play._ANSWER_TIMEOUT_S = busy, 0.5
 sys.argv = ["codemojex", "play", "--ephemeral"]
 main.main()
 """

@@ -12,7 +12,7 @@ from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
-from codemojex.texts.markup import fits, plain
+from codemojex.texts.markup import fits_in_message, to_plain_text
 from tests.texts import makers
 from tests.texts.catalogs import inspected, variables
 from tests.texts.refused import SAMPLE_REFUSALS
@@ -43,7 +43,7 @@ def texts(request: pytest.FixtureRequest) -> Texts:
 @pytest.mark.parametrize("name", HOSTILE.values(), ids=HOSTILE)
 def test_every_message_is_valid_html_within_telegrams_limits(texts: Texts, name: str) -> None:
     for message in all_samples(texts, name):
-        assert fits(message), message
+        assert fits_in_message(message), message
         assert visible_text(message).strip() == visible_text(message)
 
 
@@ -53,7 +53,7 @@ def test_no_player_name_makes_a_message_invalid_or_too_long(name: str) -> None:
     for code in LANGUAGES:
         for message in all_samples(texts_in(code), name):
             visible_text(message)
-            assert fits(message)
+            assert fits_in_message(message)
 
 
 @given(value=st.text(min_size=1, max_size=300), n=st.integers(0, 10**6))
@@ -100,7 +100,7 @@ def test_toasts_fit_telegrams_limit_of_200_characters(texts: Texts) -> None:
     ]
     others = [texts.forget_cancelled(), texts.forgotten()]
 
-    toasts = [plain(answer) for answer in [*refused, *settings, *others] if answer is not None]
+    toasts = [to_plain_text(answer) for answer in [*refused, *settings, *others] if answer is not None]
     toasts += [texts.toast("🍇🍓", PINS), texts.guess_accepted(makers.SECRET)]
 
     assert len(toasts) >= len(TAP_REFUSALS)

@@ -17,7 +17,7 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.views.cards import CardView
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.cards import MAX_FEED_LINES
-from codemojex.texts.markup import count_entities, fits, short_name
+from codemojex.texts.markup import count_entities, fits_in_message, short_name
 from tests.texts import makers
 from tests.texts.test_messages import visible_text
 
@@ -177,7 +177,7 @@ def test_fifty_guesses_fit_on_a_card_with_any_player_names(name: str, code: str,
     )
     text = texts_in(code).card(card, makers.NOON).text
 
-    assert fits(text)
+    assert fits_in_message(text)
     assert visible_text(text).count(GUESS) == MAX_FEED_LINES
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 from itertools import permutations
 
-from codemojex.coach.replies import _review
+from codemojex.coach.replies import _review_data
 from codemojex.game.candidates import Pegs
 from codemojex.game.coaching import GuessResult
 from codemojex.texts import coach
@@ -43,7 +43,7 @@ def test_every_coach_lesson_is_consistent_with_the_game() -> None:
             guess = rng.choice(possible[-1] if rng.random() < care else CODES) if game else secret
             guesses.append(guess)
             possible.append([code for code in possible[-1] if result(guess, code) == result(guess, secret)])
-        data = _review(SYMBOLS, [GuessResult(guess, result(guess, secret)) for guess in guesses], rng)
+        data = _review_data(SYMBOLS, [GuessResult(guess, result(guess, secret)) for guess in guesses], rng)
         lang = Recorder()
 
         text = coach.review(lang, data)

@@ -13,7 +13,7 @@ from codemojex.game.refusals import GuessRefused
 from codemojex.play.views.boards import Standing
 from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
-from codemojex.texts.markup import fits
+from codemojex.texts.markup import fits_in_message
 from tests.texts import makers
 from tests.texts.test_messages import visible_text
 
@@ -37,7 +37,7 @@ def test_board_with_thousands_of_players_fits_three_messages_and_ends_with_the_v
     messages = TEXTS.board(makers.board(makers.game(), *crowd, mine=mine), makers.NOON)
 
     assert len(messages) <= 3
-    assert all(fits(message) for message in messages)
+    assert all(fits_in_message(message) for message in messages)
     assert "100. Player 100" in messages[-1]
     assert "…and 4900 more players" in messages[-1]
     assert "4321st of 5000" in messages[-1]

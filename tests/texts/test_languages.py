@@ -14,7 +14,7 @@ from codemojex.bot.handlers import command_table
 from codemojex.game.keyboards import THEMES
 from codemojex.game.modes import Mode
 from codemojex.game.tutorial import Lesson
-from codemojex.miniapp.errors import STATUSES
+from codemojex.miniapp.errors import STATUS_BY_REASON
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL, Setting
@@ -24,7 +24,7 @@ from codemojex.texts.endings import _MULTIPLAYER_REASONS
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.options import OPTIONS
-from codemojex.texts.refusals import NEXT_STEP_COMMANDS, REFUSALS
+from codemojex.texts.refusals import NEXT_STEP_COMMANDS, REFUSAL_RENDERERS
 from codemojex.texts.symbols import NAME_KEYS_BY_SYMBOL
 from codemojex.texts.times import KEYWORDS
 from tests.texts.catalogs import nodes, referenced, variables
@@ -74,7 +74,7 @@ COMPUTED_KEYS = {
     *(f"refused-not-coached-{where}" for where in ("daily", "link", "group")),
     *(
         key
-        for reason in (*STATUSES, *REFUSALS)
+        for reason in (*STATUS_BY_REASON, *REFUSAL_RENDERERS)
         if ENGLISH.has_message(key := f"api-{reason}".replace("_", "-"))
     ),
     *(key for key in variables("en") if key.startswith("app-")),  # see test_miniapp.py
@@ -95,7 +95,7 @@ class KeyCollector(ast.NodeVisitor):
 
     def visit_Call(self, node: ast.Call) -> None:
         name = getattr(node.func, "attr", getattr(node.func, "id", ""))
-        if name in ("say", "_say", "_simple") and node.args:
+        if name in ("say", "_say", "_fixed_message") and node.args:
             key = node.args[0]
             branches = [key.body, key.orelse] if isinstance(key, ast.IfExp) else [key]
             self.keys |= {each.value for each in branches if isinstance(each, ast.Constant)}

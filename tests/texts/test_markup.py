@@ -15,10 +15,10 @@ from codemojex.texts.markup import (
     Html,
     as_html,
     count_entities,
-    fits,
-    plain,
+    fits_in_message,
     short_name,
     split_messages,
+    to_plain_text,
     truncate,
 )
 
@@ -98,7 +98,7 @@ def test_no_name_breaks_the_markup_around_it(name: str) -> None:
 
 @given(st.text(max_size=100))
 def test_plain_returns_the_visible_text_of_markup(text: str) -> None:
-    assert plain(Html(f"<b>{as_html(text)}</b><code>x</code>")) == f"{text}x"
+    assert to_plain_text(Html(f"<b>{as_html(text)}</b><code>x</code>")) == f"{text}x"
 
 
 def test_split_messages_splits_between_rows_and_keeps_them_all() -> None:
@@ -107,7 +107,7 @@ def test_split_messages_splits_between_rows_and_keeps_them_all() -> None:
     parts = split_messages(rows)
 
     assert len(parts) > 1
-    assert all(fits(part) for part in parts)
+    assert all(fits_in_message(part) for part in parts)
     assert "\n".join(parts).split("\n") == rows
 
 
@@ -118,5 +118,5 @@ def test_split_messages_respects_the_entity_limit() -> None:
 
 
 def test_a_message_may_be_exactly_as_long_as_the_limit() -> None:
-    assert fits("x" * MAX_CODE_POINTS)
-    assert not fits("x" * (MAX_CODE_POINTS + 1))
+    assert fits_in_message("x" * MAX_CODE_POINTS)
+    assert not fits_in_message("x" * (MAX_CODE_POINTS + 1))

@@ -18,7 +18,7 @@ from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.markup import split_messages
 from codemojex.texts.proof import verify_command
-from codemojex.texts.results import bar
+from codemojex.texts.results import render_points_bar
 from tests.texts import makers
 
 TEXTS = Texts()
@@ -76,8 +76,15 @@ def test_a_correct_guess_gets_a_full_bar_and_congratulations() -> None:
 
 
 def test_score_bar_is_full_only_for_a_correct_guess() -> None:
-    assert [bar(total, 6).count("▰") for total in (0, 20, 60, 300, 560, 600)] == [0, 0, 1, 5, 9, 10]
-    assert [bar(total, 4).count("▰") for total in (200, 380, 400)] == [5, 9, 10]
+    assert [render_points_bar(total, 6).count("▰") for total in (0, 20, 60, 300, 560, 600)] == [
+        0,
+        0,
+        1,
+        5,
+        9,
+        10,
+    ]
+    assert [render_points_bar(total, 4).count("▰") for total in (200, 380, 400)] == [5, 9, 10]
 
 
 def test_a_pegs_result_shows_counts_but_not_positions() -> None:

@@ -12,7 +12,7 @@ from codemojex.game.modes import Mode
 from codemojex.miniapp.site import STATIC
 from codemojex.texts.catalog import Catalog, CatalogError
 from codemojex.texts.language import language
-from codemojex.texts.miniapp import PREFIX, Message, export, strings
+from codemojex.texts.miniapp import APP_KEY_PREFIX, Message, export, export_strings
 
 MODULES = {path.relative_to(STATIC).as_posix(): path.read_text("utf-8") for path in STATIC.rglob("*.js")}
 SOURCE = "\n".join(MODULES.values())
@@ -24,7 +24,7 @@ def exported(source: str) -> Message:
 
 def test_page_uses_every_defined_message_and_no_undefined_ones() -> None:
     used = set(re.findall(r'\bt\(\s*"([^"]+)"', SOURCE))
-    assert used == strings("en")["messages"].keys() - {f"mode-{mode}" for mode in Mode}
+    assert used == export_strings("en")["messages"].keys() - {f"mode-{mode}" for mode in Mode}
 
 
 @pytest.mark.parametrize("mode", Mode)
@@ -43,15 +43,15 @@ def test_the_page_preloads_every_module() -> None:
 
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_exported_messages_match_what_fluent_formats(code: str) -> None:
-    for key, message in strings(code)["messages"].items():
+    for key, message in export_strings(code)["messages"].items():
         template = message if isinstance(message, str) else message["other"]
         values = dict.fromkeys(re.findall(r"\{(\w+)\}", template), "X") | {"n": 25}
-        assert template.format_map(values) == language(code).catalog.format(PREFIX + key, values)
+        assert template.format_map(values) == language(code).catalog.format(APP_KEY_PREFIX + key, values)
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_every_emoji_level_and_mode_has_a_name(code: str) -> None:
-    found = strings(code)
+    found = export_strings(code)
     assert found["symbols"].keys() == {symbol.char for theme in THEMES.values() for symbol in theme.symbols}
     assert (list(found["levels"]), list(found["modes"])) == (list(Level), list(Mode))
     assert list(found["mode_descriptions"]) == list(Mode)

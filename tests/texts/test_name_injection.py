@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from codemojex.local.telegram.entities import with_commands
+from codemojex.local.telegram.entities import add_command_entities
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.members import Member
 from codemojex.texts import texts_in
@@ -36,7 +36,7 @@ def links(text: str) -> set[str]:
     """Return the parts of ``text`` that Telegram would make tappable."""
     # Entity offsets count UTF-16 code units.
     units = text.encode("utf-16-le")
-    commands = [units[2 * each["offset"] :][: 2 * each["length"]] for each in with_commands(text, [])]
+    commands = [units[2 * each["offset"] :][: 2 * each["length"]] for each in add_command_entities(text, [])]
     return {command.decode("utf-16-le") for command in commands} | set(_LINKS.findall(text))
 
 

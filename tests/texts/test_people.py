@@ -12,7 +12,7 @@ from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Per
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
 from codemojex.texts import daily, texts_in
 from codemojex.texts.language import language
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 from tests.texts import makers
 
 TEXTS, RUSSIAN = texts_in("en"), texts_in("ru")
@@ -20,7 +20,7 @@ TEXTS, RUSSIAN = texts_in("en"), texts_in("ru")
 
 def visible_text(markup: str) -> str:
     """Return a message's visible text, without the word joiners that prevent links."""
-    return plain(markup).replace("\u2060", "")
+    return to_plain_text(markup).replace("\u2060", "")
 
 
 EASY = LevelStats(Level.EASY, {3: 2, 4: 12, 6: 1}, 3)
@@ -38,7 +38,7 @@ VIEW = StatsView(
 
 def test_stats_show_the_headline_numbers_a_guess_chart_and_the_totals() -> None:
     headline, chart, totals = visible_text(TEXTS.stats(VIEW)).split("\n\n")
-    streak = visible_text(daily.streak(language("en"), 2, 11))
+    streak = visible_text(daily.describe_streak(language("en"), 2, 11))
     assert headline.splitlines() == [
         "📊 Your stats",
         "⭐ Rating 1642 · 📈 +23 in your last ten games",

@@ -7,7 +7,7 @@ import pytest
 from codemojex.game import refusals
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.texts import Texts
-from codemojex.texts.refusals import REFUSALS
+from codemojex.texts.refusals import REFUSAL_RENDERERS
 from tests.texts.refused import SAMPLE_REFUSALS
 from tests.texts.test_messages import visible_text
 
@@ -25,8 +25,8 @@ def test_every_refusal_has_a_message_in_the_table() -> None:
         if kind.__module__.startswith(f"{refusals.__name__}.")
     }
 
-    assert {kind.reason for kind in kinds} == set(REFUSALS)
-    assert {refusal.reason for refusal in SAMPLE_REFUSALS} == set(REFUSALS)
+    assert {kind.reason for kind in kinds} == set(REFUSAL_RENDERERS)
+    assert {refusal.reason for refusal in SAMPLE_REFUSALS} == set(REFUSAL_RENDERERS)
 
 
 def test_no_two_refusals_have_the_same_message() -> None:

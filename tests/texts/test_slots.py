@@ -10,7 +10,7 @@ from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.pins import merge, no_pins
 from codemojex.game.refusals import GuessRefused
 from codemojex.texts import Texts
-from codemojex.texts.symbols import slots
+from codemojex.texts.symbols import render_slots
 from tests.texts import makers
 from tests.texts.test_messages import visible_text
 
@@ -32,7 +32,7 @@ PINS = (None, None, "🍌", None, None, None)
     ],
 )
 def test_the_slots_show_pins_and_draft(draft: str, pins: tuple[str | None, ...], expected: str) -> None:
-    assert slots(draft, pins) == expected
+    assert render_slots(draft, pins) == expected
     assert TEXTS.toast(draft, pins) == expected
 
 
@@ -47,7 +47,7 @@ def test_a_full_draft_is_shown_as_the_merged_guess(chars: list[str], pinned: set
         guess = ()
 
     assert guess
-    assert slots(draft, pins) == "".join(guess)
+    assert render_slots(draft, pins) == "".join(guess)
 
 
 def test_composer_line_lists_the_pins() -> None:

@@ -10,7 +10,7 @@ from codemojex.game import zones as rules
 from codemojex.game.calendar import format_clock
 from codemojex.texts import times, zones
 from codemojex.texts.language import language, languages
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 WINTER, SUMMER = datetime(2026, 1, 15, 12, tzinfo=UTC), datetime(2026, 7, 15, 12, tzinfo=UTC)
 
@@ -32,7 +32,7 @@ WINTER, SUMMER = datetime(2026, 1, 15, 12, tzinfo=UTC), datetime(2026, 7, 15, 12
 )
 def test_read_time_accepts_common_formats_in_each_language(expected, typed):
     for each in typed.split("|"):
-        minute, rest = times.read_time(times.keywords(each.split()))
+        minute, rest = times.read_time(times.translate_keywords(each.split()))
         assert (format_clock(minute), rest) == (expected, []), each
 
 
@@ -61,8 +61,8 @@ def test_zones_are_found_by_name_city_country_or_offset(expected, typed):
 @pytest.mark.parametrize("code", languages())
 def test_every_offered_zone_exists_and_is_found_by_its_label(code):
     lang = language(code)
-    listed = [line.partition(":")[0] for line in plain(lang.say("zone-places")).splitlines()]
-    assert {*listed, *rules.POPULAR_ZONES} <= rules.names()
+    listed = [line.partition(":")[0] for line in to_plain_text(lang.say("zone-places")).splitlines()]
+    assert {*listed, *rules.POPULAR_ZONES} <= rules.zone_names()
     assert [zones.find(zones.name(lang, zone)) for zone in rules.POPULAR_ZONES] == list(rules.POPULAR_ZONES)
 
 
@@ -78,4 +78,4 @@ def test_every_offered_zone_exists_and_is_found_by_its_label(code):
     ],
 )
 def test_local_time_implies_the_most_likely_time_zone(code, now, shows, expected):
-    assert rules.zone_for_clock(shows, now, zones.likely(language(code))) == expected
+    assert rules.zone_for_clock(shows, now, zones.likely_zones(language(code))) == expected

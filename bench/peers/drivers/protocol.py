@@ -73,7 +73,7 @@ handled = JobCounter()
 CONCURRENCY = 100
 
 
-async def many(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
+async def call_concurrently(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
     """Make ``jobs`` calls to ``one``, 100 at a time. This is for libraries without a bulk call."""
 
     async def call_repeatedly(count: int) -> None:

@@ -8,7 +8,7 @@ from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import coach
 from codemojex.play.actions.coach import NeedsConsent, QuestionAccepted
 from codemojex.texts.buttons import menu
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 
 @command("coach", order=80, players_only=True, cost=coach.ask.cost)
@@ -45,6 +45,6 @@ def _acknowledge(turn: Turn, asked: QuestionAccepted) -> None:
     texts = turn.texts
     text = texts.coach_thinking() if turn.private else texts.coach_in_private(reachable=asked.reachable)
     if turn.pressed is not None:
-        turn.toast(plain(text))
+        turn.toast(to_plain_text(text))
     elif not turn.private:
         turn.reply(text)

@@ -36,7 +36,7 @@ def _link_to_private(turn: Turn) -> None:
 def daily_(turn: Turn) -> None:
     """Play the daily, or set its reminder: ``remind [8pm | usual | off]``, ``zone [Berlin]`` or ``clock 21:05``."""
     ctx, texts = turn.ctx, turn.texts
-    match times.keywords(turn.args):
+    match times.translate_keywords(turn.args):
         case []:
             play(turn)
         case ["remind"]:

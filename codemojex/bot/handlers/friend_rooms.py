@@ -11,7 +11,7 @@ from codemojex.play.actions import friend_rooms
 from codemojex.play.actions.friend_rooms import Lobby
 from codemojex.play.actions.games import Resumed, Started
 from codemojex.texts.deep_links import pasted_code, room_link
-from codemojex.texts.language import blocks
+from codemojex.texts.language import join_paragraphs
 
 _ROOM_SIZE = re.compile(r"0|[1-9][0-9]?")
 _PLAYER_ID = re.compile(r"[1-9][0-9]{0,15}")
@@ -79,4 +79,4 @@ def _show_lobby(turn: Turn, lobby: Lobby) -> None:
     link = room_link(turn.bot, code)
     members = texts.in_room(lobby.present, lobby.in_daily, lobby.room.awaits, is_owner=lobby.owner)
     buttons = texts.lobby_buttons(link, lobby.present, lobby.room.awaits, owner=lobby.owner)
-    turn.show(blocks(texts.invite(code, link), members), buttons)
+    turn.show(join_paragraphs(texts.invite(code, link), members), buttons)

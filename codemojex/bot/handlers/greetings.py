@@ -10,7 +10,7 @@ from codemojex.bot.filters import ANYONE
 from codemojex.bot.handlers import challenges, daily, friend_rooms
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES
-from codemojex.game.spelling import closest
+from codemojex.game.spelling import closest_match
 from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
 from codemojex.play.actions.types import RateLimitKind
@@ -63,7 +63,7 @@ def follow_link(turn: Turn, payload: str) -> None:
 def help_(turn: Turn) -> None:
     """Show a page of the help, by default how to play."""
     word = turn.words[0] if turn.args else ""
-    tab = closest(word, _HELP_PAGES) or HelpTab.START
+    tab = closest_match(word, _HELP_PAGES) or HelpTab.START
     playing = turn.private and games.current(turn.ctx) is not None
     buttons = turn.texts.help_buttons(tab, private=turn.private, playing=playing)
     turn.show(turn.texts.help(tab, turn.menu), buttons)

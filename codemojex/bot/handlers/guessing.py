@@ -39,7 +39,7 @@ def guess(turn: Turn) -> None:
         turn.show(turn.texts.guess_accepted(submitted.symbols))
 
 
-def private_text(turn: Turn) -> None:
+def handle_private_text(turn: Turn) -> None:
     """Handle text in a private chat: a guess, a pasted link, a room code, or free text."""
     if turn.text.startswith("/"):
         _reply_to_unknown_command(turn)
@@ -51,7 +51,7 @@ def private_text(turn: Turn) -> None:
         _submit_words(turn)
 
 
-def group_text(turn: Turn) -> None:
+def handle_group_text(turn: Turn) -> None:
     """Handle group messages that are clearly guesses or are replies to the bot. Ignore all other text."""
     if turn.text.startswith("/"):
         return
@@ -66,7 +66,7 @@ def group_text(turn: Turn) -> None:
         _submit_words(turn)
 
 
-def attachment(turn: Turn) -> None:
+def handle_attachment(turn: Turn) -> None:
     """Answer a picture, sticker or voice message in a private chat by saying that the bot reads only text."""
     if turn.message.media_group_id is None or turn.message.caption:  # reply only once to an album
         turn.reply(turn.texts.only_text())
@@ -114,7 +114,7 @@ def _submit_words(turn: Turn) -> None:
 def handlers() -> list[Handler]:
     """Return the handlers for messages that nothing else has matched."""
     return [
-        MessageHandler(PRIVATE & filters.TEXT, private_text),
-        MessageHandler(PRIVATE & filters.ATTACHMENT & ~filters.Dice.ALL, attachment),
-        MessageHandler(GROUP & filters.TEXT, group_text),
+        MessageHandler(PRIVATE & filters.TEXT, handle_private_text),
+        MessageHandler(PRIVATE & filters.ATTACHMENT & ~filters.Dice.ALL, handle_attachment),
+        MessageHandler(GROUP & filters.TEXT, handle_group_text),
     ]

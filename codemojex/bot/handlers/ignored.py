@@ -6,8 +6,8 @@ from telegram.ext import filters
 
 from codemojex.bot.filters import EDITED, SENT_AS_CHAT, Handler, MessageHandler
 from codemojex.bot.turn import Turn
-from codemojex.game.keyboards import LENGTHS
-from codemojex.game.parsing import emojis, looks_like_guess
+from codemojex.game.keyboards import CODE_LENGTHS
+from codemojex.game.parsing import extract_emojis, looks_like_guess
 from codemojex.play.actions import chats
 
 
@@ -26,7 +26,7 @@ def warn_anonymous_guess(turn: Turn) -> None:
 
 
 def _has_code_length(text: str) -> bool:
-    return len(emojis(text)) in LENGTHS
+    return len(extract_emojis(text)) in CODE_LENGTHS
 
 
 def handlers() -> list[Handler]:

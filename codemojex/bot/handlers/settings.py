@@ -13,11 +13,11 @@ from codemojex.play.actions import settings
 from codemojex.play.actions.settings import CurrentSettings
 from codemojex.play.actions.types import PERSONAL, Setting, settings_of
 from codemojex.texts import Texts, texts_in
-from codemojex.texts.buttons import grid, menu
-from codemojex.texts.markup import plain
+from codemojex.texts.buttons import arrange_in_rows, menu
+from codemojex.texts.markup import to_plain_text
 from codemojex.texts.options import option
 
-_MORE = "more"
+_MORE_ARGUMENT = "more"
 _FIRST_PAGE_SETTINGS = ("level", "clock", "daily", "language")
 """The group settings on the first page. The others are under ``/settings more``."""
 
@@ -34,7 +34,7 @@ _FIRST_PAGE_SETTINGS = ("level", "clock", "daily", "language")
 )
 def settings_(turn: Turn) -> None:
     """Show all settings, the choices for one (``level``), or change one (``level hard``)."""
-    if turn.words == [_MORE]:
+    if turn.words == [_MORE_ARGUMENT]:
         _show_all(turn, turn.texts, settings.show(turn.ctx), more=True)
         return
     setting, word = read_setting(turn.args, settings_of(turn.ctx.actor.chat.id))
@@ -45,7 +45,7 @@ def settings_(turn: Turn) -> None:
     else:
         changed = settings.change(turn.ctx, setting.name, word)
         texts = texts_in(changed.language)
-        turn.toast(plain(texts.setting_changed(setting.name, word)))
+        turn.toast(to_plain_text(texts.setting_changed(setting.name, word)))
         _show_all(turn, texts, changed.current, more=_is_on_more_page(turn, setting.name))
 
 
@@ -88,8 +88,10 @@ def _show_all(turn: Turn, texts: Texts, current: CurrentSettings, *, more: bool 
     if turn.private:
         last_button = texts.reminder_button()
     else:
-        last_button = (texts.back(), "/settings") if more else (texts.say("menu-more"), f"/settings {_MORE}")
-    turn.show(texts.settings(group=not turn.private), menu(*grid(buttons), [last_button]))
+        last_button = (
+            (texts.back(), "/settings") if more else (texts.say("menu-more"), f"/settings {_MORE_ARGUMENT}")
+        )
+    turn.show(texts.settings(group=not turn.private), menu(*arrange_in_rows(buttons), [last_button]))
 
 
 def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
@@ -99,5 +101,8 @@ def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
         for word in dict.fromkeys([*setting.words, value])
     ]
     local_time = format_clock(minute_of_day(turn.ctx.now, turn.ctx.rules.tz))
-    back = texts.back(), f"/settings {_MORE}" if _is_on_more_page(turn, setting.name) else "/settings"
-    turn.show(texts.setting(setting.name, local_time), menu(*grid(buttons), [back]))
+    back = (
+        texts.back(),
+        f"/settings {_MORE_ARGUMENT}" if _is_on_more_page(turn, setting.name) else "/settings",
+    )
+    turn.show(texts.setting(setting.name, local_time), menu(*arrange_in_rows(buttons), [back]))

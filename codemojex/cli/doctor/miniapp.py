@@ -72,7 +72,7 @@ async def check_miniapp(settings: Settings) -> list[Finding]:
 
 
 async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings) -> Finding | None:
-    from codemojex.miniapp.site import TELEGRAM_WEB
+    from codemojex.miniapp.site import TELEGRAM_WEB_ORIGIN
 
     try:
         async with asyncio.timeout(PAGE_TIMEOUT_S), http.get(url, allow_redirects=False) as response:
@@ -107,12 +107,12 @@ async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings)
     frame_policies = [
         each for each in headers.getall("Content-Security-Policy", ()) if "frame-ancestors" in each
     ]
-    if status != HTTPStatus.OK or not any(TELEGRAM_WEB in each for each in frame_policies):
+    if status != HTTPStatus.OK or not any(TELEGRAM_WEB_ORIGIN in each for each in frame_policies):
         fix = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_SEE_GUIDE}"
         if urlsplit(url).path and not url.endswith("/"):
             fix = f"if the proxy forwards only {url}/, add that final slash to MINIAPP_URL; otherwise {fix}"
         return Finding(_CHECK_NAME, Level.FAILED, f"{url} is not the Mini App's page (HTTP {status})", fix)
-    if not all(TELEGRAM_WEB in each for each in frame_policies):
+    if not all(TELEGRAM_WEB_ORIGIN in each for each in frame_policies):
         detail = "the proxy adds a Content-Security-Policy that stops Telegram Web from showing the app"
         return Finding(_CHECK_NAME, Level.FAILED, detail, "remove that header; the app sends its own")
     return None
@@ -166,12 +166,12 @@ def _probe_init_data(token: str) -> str:
     The data is harmless if leaked: its user is the bot itself, and it expires in a few minutes.
     """
     from codemojex.local.telegram.init_data import sign
-    from codemojex.miniapp.auth import LIFETIME
+    from codemojex.miniapp.auth import INIT_DATA_LIFETIME
     from emq.digits import read_number
 
     bot_id = token.partition(":")[0]
     user = {"id": read_number(bot_id) or 0, "first_name": "doctor"}
-    return sign(token, user, auth_date=time.time() - (LIFETIME - _PROBE_LIFETIME).total_seconds())
+    return sign(token, user, auth_date=time.time() - (INIT_DATA_LIFETIME - _PROBE_LIFETIME).total_seconds())
 
 
 async def _unreachable_finding(settings: Settings, detail: str, fix: str) -> Finding:

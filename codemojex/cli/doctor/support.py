@@ -8,7 +8,7 @@ import emq
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.installation import REINSTALL_HINT, installed_version
 from codemojex.config.settings import Settings
-from codemojex.config.support import SYSTEMS, version_problem
+from codemojex.config.support import SUPPORTED_SYSTEMS, version_problem
 from codemojex.process.connections import open_database
 from codemojex.store.errors import StoreError
 
@@ -36,10 +36,14 @@ async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding
 
 def _system_finding() -> Finding:
     system = platform.system()
-    detail = f"{SYSTEMS.get(system, system)} {platform.machine()}, Python {platform.python_version()}"
-    if system in SYSTEMS:
+    detail = (
+        f"{SUPPORTED_SYSTEMS.get(system, system)} {platform.machine()}, Python {platform.python_version()}"
+    )
+    if system in SUPPORTED_SYSTEMS:
         return Finding("system", Level.OK, detail)
-    return Finding("system", Level.NOTE, detail, f"only {' and '.join(SYSTEMS.values())} are supported")
+    return Finding(
+        "system", Level.NOTE, detail, f"only {' and '.join(SUPPORTED_SYSTEMS.values())} are supported"
+    )
 
 
 def _standalone_emq_findings() -> list[Finding]:

@@ -22,7 +22,7 @@ from codemojex.local.telegram.parameters import (
     required,
     string,
 )
-from codemojex.local.telegram.refusals import WEBHOOK_SET, bad_request
+from codemojex.local.telegram.refusals import WEBHOOK_SET_DESCRIPTION, bad_request
 from codemojex.local.telegram.updates import Webhook
 from codemojex.local.telegram.world import World
 
@@ -158,7 +158,7 @@ def set_webhook(world: World, values: Values) -> bool:
     if not 1 <= connections <= 100:
         raise bad_request("max_connections must be between 1 and 100")
     _apply_update_options(world, values)
-    world.updates.end_poll(WEBHOOK_SET)
+    world.updates.end_poll(WEBHOOK_SET_DESCRIPTION)
     world.webhook_pusher.set_webhook(Webhook(url, secret, connections, values.get("ip_address", "")))
     return True
 
@@ -257,10 +257,10 @@ def _scope_key(values: Values) -> tuple[str, str]:
     check_fields("BotCommandScope", scope, _FIELDS_BY_SCOPE[kind] | {"type"})
     if _FIELDS_BY_SCOPE[kind] - set(scope):
         raise bad_request("can't parse BotCommandScope: chat_id is empty")
-    return json.dumps(scope, sort_keys=True), _language(values)
+    return json.dumps(scope, sort_keys=True), _parse_language_code(values)
 
 
-def _language(values: Values) -> str:
+def _parse_language_code(values: Values) -> str:
     language: str = values.get("language_code", "")
     if not _LANGUAGE_PATTERN.fullmatch(language):
         raise bad_request("invalid language code specified")
@@ -273,7 +273,7 @@ def set_description(world: World, values: Values) -> bool:
 
 
 def get_description(world: World, values: Values) -> Raw:
-    return {"description": world.profile.get(("description", _language(values)), "")}
+    return {"description": world.profile.get(("description", _parse_language_code(values)), "")}
 
 
 def set_short_description(world: World, values: Values) -> bool:
@@ -282,14 +282,14 @@ def set_short_description(world: World, values: Values) -> bool:
 
 
 def get_short_description(world: World, values: Values) -> Raw:
-    return {"short_description": world.profile.get(("short_description", _language(values)), "")}
+    return {"short_description": world.profile.get(("short_description", _parse_language_code(values)), "")}
 
 
 def _set_profile_text(world: World, values: Values, name: str, max_length: int) -> bool:
     text: str = values.get(name, "")
     if len(text) > max_length:
         raise bad_request(f"{name.replace('_', ' ')} is too long")
-    world.profile[name, _language(values)] = text
+    world.profile[name, _parse_language_code(values)] = text
     return True
 
 

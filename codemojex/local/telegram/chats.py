@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from codemojex.local.telegram.model import Message, Raw
-from codemojex.local.telegram.refusals import bad_request, forbidden, migrated
+from codemojex.local.telegram.refusals import bad_request, chat_migrated_error, forbidden
 
 _MAX_VERSIONS = 1_000
 
@@ -110,7 +110,7 @@ class Chat:
                 blocked the bot or does not have it as a member.
         """
         if self.migrated_to is not None:
-            raise migrated(self.migrated_to)
+            raise chat_migrated_error(self.migrated_to)
         if self.bot.present:
             return
         if self.kind == "private":

@@ -182,7 +182,7 @@ PERSON_ACTIONS: dict[str, Callable[[Person, ControlRequest], Awaitable[Any]]] = 
 }
 
 
-def _topic(group: Group, request: ControlRequest) -> Raw:
+def _create_topic(group: Group, request: ControlRequest) -> Raw:
     topic = group.topic(request.body["name"], request.person("by"))
     return {"id": topic.id, "name": topic.name}
 
@@ -215,7 +215,7 @@ def _upgrade(group: Group, request: ControlRequest) -> Raw:
 
 
 GROUP_ACTIONS: dict[str, Callable[[Group, ControlRequest], Raw]] = {
-    "topics": _topic,
+    "topics": _create_topic,
     "promote": _member_action(Group.promote),
     "demote": _member_action(Group.demote),
     "join": _member_action(Group.join),

@@ -139,7 +139,7 @@ def check_limits(text: str, entities: list[Raw]) -> None:
         )
 
 
-def with_commands(text: str, entities: list[Raw]) -> list[Raw]:
+def add_command_entities(text: str, entities: list[Raw]) -> list[Raw]:
     """Return the entities plus the bot commands that Telegram detects outside code spans."""
     if "/" not in text:
         return entities

@@ -7,7 +7,12 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Any
 
-from codemojex.local.telegram.refusals import Refusal, default_description, migrated, too_many_requests
+from codemojex.local.telegram.refusals import (
+    Refusal,
+    chat_migrated_error,
+    default_description,
+    too_many_requests,
+)
 
 
 class FaultKind(StrEnum):
@@ -51,7 +56,7 @@ class Fault:
     def refusal(self) -> Refusal:
         """Return the error that this fault responds with."""
         if self.migrate_to_chat_id is not None:
-            refusal = migrated(self.migrate_to_chat_id)
+            refusal = chat_migrated_error(self.migrate_to_chat_id)
         elif self.status == 429:
             refusal = too_many_requests(1 if self.retry_after_s is None else self.retry_after_s)
         else:

@@ -130,14 +130,14 @@ def _parse_result(world: World, raw: Any) -> InlineResult:
         raise bad_request("RESULT_ID_INVALID")
     if kind == "article" and not values.get("title", "").strip():
         raise bad_request("ARTICLE_TITLE_EMPTY")
-    content = _content(world, values)
+    content = _parse_result_content(world, values)
     keyboard = inline_keyboard(values["reply_markup"], private=False) if "reply_markup" in values else None
     if keyboard is not None:
         content["reply_markup"] = keyboard
     return InlineResult(result_id, values.get("title", ""), values.get("description", ""), content)
 
 
-def _content(world: World, values: Values) -> Raw:
+def _parse_result_content(world: World, values: Values) -> Raw:
     """Return the content of the message that is sent when the result is chosen."""
     if "input_message_content" in values:
         raw_content = check_fields(

@@ -11,8 +11,8 @@ from codemojex.local.telegram.message_methods import (
     EDIT_MARKUP_FIELDS,
     ENVELOPE_FIELDS,
     apply_edit,
+    build_envelope_fields,
     editable_message,
-    envelope,
     parse_formatted,
     post_as_bot,
     reachable_chat,
@@ -59,7 +59,7 @@ def message_caption(world: World, values: Values) -> Raw:
     if len(caption) > text_rules.MAX_CAPTION_LENGTH:
         raise bad_request("message caption is too long")
     text_rules.check_limits(caption, entities)
-    entities = text_rules.with_commands(caption, entities)
+    entities = text_rules.add_command_entities(caption, entities)
     above = {"show_caption_above_media": True} if values.get("show_caption_above_media") else {}
     return {"caption": caption, **({"caption_entities": entities} if entities else {}), **above}
 
@@ -78,8 +78,10 @@ def _send(world: World, values: Values, kind: str) -> Raw:
     content = message_caption(world, values)
     chat = reachable_chat(world, values)
     _check_allowed(chat, kind)
-    envelope_fields = envelope(chat, values)
-    return post_as_bot(world, chat, {**_media(world, kind, values), **content, **envelope_fields}, values)
+    envelope_fields = build_envelope_fields(chat, values)
+    return post_as_bot(
+        world, chat, {**_build_media_fields(world, kind, values), **content, **envelope_fields}, values
+    )
 
 
 def _check_allowed(chat: Chat, kind: str) -> None:
@@ -109,7 +111,7 @@ def edit_media(world: World, values: Values) -> Raw | bool:
     content = message_caption(world, parsed)
     chat, message = editable_message(world, values)
     _check_allowed(chat, kind)
-    return apply_edit(world, chat, message, {**_media(world, kind, parsed), **content}, values)
+    return apply_edit(world, chat, message, {**_build_media_fields(world, kind, parsed), **content}, values)
 
 
 _MEDIA_FIELDS = ("photo", "document", "has_media_spoiler")
@@ -119,7 +121,7 @@ _INPUT_MEDIA_FIELDS = {
 }
 
 
-def _media(world: World, kind: str, values: Values) -> Raw:
+def _build_media_fields(world: World, kind: str, values: Values) -> Raw:
     source: Upload | str = values[kind]
     if kind == "document":
         return {"document": world.files.document(source)}

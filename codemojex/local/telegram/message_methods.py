@@ -56,7 +56,7 @@ def is_allowed_reaction(emoji: str) -> bool:
     return emoji.replace("\ufe0f", "") in ALLOWED_REACTIONS
 
 
-def reaction_change(
+def build_reaction_update(
     chat: Chat, message_id: int, user: Raw, at: int, emojis: tuple[list[str], list[str]]
 ) -> Raw:
     """Build the MessageReactionUpdated object. ``emojis`` holds the user's old and new reactions."""
@@ -154,7 +154,7 @@ def message_text(world: World, values: Values) -> Raw:
     """
     text, entities = parse_formatted(world, values, "text", "entities")
     text_rules.check_limits(text, entities)
-    entities = text_rules.with_commands(text, entities)
+    entities = text_rules.add_command_entities(text, entities)
     content: Raw = {"text": text}
     if entities:
         content["entities"] = entities
@@ -185,7 +185,7 @@ def reachable_chat(world: World, values: Values) -> Chat:
     return chat
 
 
-def envelope(chat: Chat, values: Values) -> Raw:
+def build_envelope_fields(chat: Chat, values: Values) -> Raw:
     """Return a new message's fields other than its content: keyboard, protection, effect, reply and topic."""
     fields: Raw = {}
     if values.get("message_effect_id"):
@@ -288,7 +288,7 @@ ACTION_FIELDS = {"chat_id": chat_id, "message_thread_id": integer, "action": str
 def send_message(world: World, values: Values) -> Raw:
     content = message_text(world, values)
     chat = reachable_chat(world, values)
-    return post_as_bot(world, chat, {**content, **envelope(chat, values)}, values)
+    return post_as_bot(world, chat, {**content, **build_envelope_fields(chat, values)}, values)
 
 
 def edit_text(world: World, values: Values) -> Raw | bool:

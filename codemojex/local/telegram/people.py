@@ -17,10 +17,10 @@ from codemojex.local.telegram.members import (
     chat_member_updated,
 )
 from codemojex.local.telegram.message_methods import (
+    build_reaction_update,
     forwarded_content,
     inline_id,
     is_allowed_reaction,
-    reaction_change,
     thread_fields,
 )
 from codemojex.local.telegram.model import EventKind, Message, Raw, User
@@ -47,7 +47,7 @@ def typed_content(text: str) -> Raw:
     if cleaned.removesuffix("\ufe0f") in _DICE_MAX_VALUES:
         return dice_content(cleaned.removesuffix("\ufe0f"))
     content: Raw = {"text": cleaned}
-    commands = text_rules.with_commands(cleaned, [])
+    commands = text_rules.add_command_entities(cleaned, [])
     if commands:
         content["entities"] = commands
     return content
@@ -74,7 +74,7 @@ def edited_content(before: Message, text: str, at: int) -> Message:
     return Message({**raw, **content, "edit_date": at})
 
 
-def author(chat: Chat, user: User, send_as: Chat | None) -> tuple[Raw | None, Raw]:
+def resolve_sender(chat: Chat, user: User, send_as: Chat | None) -> tuple[Raw | None, Raw]:
     """Return the sender and the ``sender_chat`` field of a message that ``user`` writes in ``chat``.
 
     Args:
@@ -324,7 +324,7 @@ class Person(ChatView):
         self._world.emit(EventKind.REACTION, chat, chat.messages[message_id], " ".join(emojis), by=self.id)
         if chat.kind == "private" or chat.bot.admin:
             actor, at = self.user.raw(), self._world.now()
-            update = reaction_change(chat, message_id, actor, at, (before, list(emojis)))
+            update = build_reaction_update(chat, message_id, actor, at, (before, list(emojis)))
             self._world.update("message_reaction", update)
 
     async def delete(self, message: Message | int, *, where: SharedChatView | None = None) -> None:
@@ -422,7 +422,7 @@ class Person(ChatView):
             raise CannotDo("the bot is blocked; unblock it before writing")
         if chat.migrated_to is not None:
             raise CannotDo(f"{chat.raw['title']} became a supergroup; write there")
-        sender, extra = author(chat, self.user, None if send_as is None else send_as.chat)
+        sender, extra = resolve_sender(chat, self.user, None if send_as is None else send_as.chat)
         date = None if at is None else int(at.timestamp())
         message = self._world.post(chat, sender, {**extra, **content}, date)
         self._world.publish(chat, message, self.id)

@@ -5,10 +5,12 @@ from __future__ import annotations
 from http import HTTPStatus
 from typing import Any
 
-CONFLICT = "Conflict: terminated by other getUpdates request; make sure that only one bot instance is running"
+POLL_CONFLICT_DESCRIPTION = (
+    "Conflict: terminated by other getUpdates request; make sure that only one bot instance is running"
+)
 
-WEBHOOK_SET = "Conflict: terminated by setWebhook request"
-WEBHOOK_ACTIVE = (
+WEBHOOK_SET_DESCRIPTION = "Conflict: terminated by setWebhook request"
+WEBHOOK_ACTIVE_DESCRIPTION = (
     "Conflict: can't use getUpdates method while webhook is active;"
     " use deleteWebhook to delete the webhook first"
 )
@@ -46,7 +48,7 @@ def too_many_requests(retry_after_s: int) -> Refusal:
     return Refusal(429, text, {"retry_after": retry_after_s})
 
 
-def migrated(to_chat_id: int) -> Refusal:
+def chat_migrated_error(to_chat_id: int) -> Refusal:
     text = "Bad Request: group chat was upgraded to a supergroup chat"
     return Refusal(400, text, {"migrate_to_chat_id": to_chat_id})
 
@@ -56,7 +58,7 @@ _DEFAULT_DESCRIPTIONS = {
     401: "Unauthorized",
     403: "Forbidden: bot was blocked by the user",
     404: "Not Found",
-    409: CONFLICT,
+    409: POLL_CONFLICT_DESCRIPTION,
 }
 
 

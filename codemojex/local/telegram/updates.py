@@ -21,9 +21,9 @@ import aiohttp
 
 from codemojex.concurrency.retry import Retry
 from codemojex.local.telegram.model import Raw
-from codemojex.local.telegram.refusals import CONFLICT, WEBHOOK_ACTIVE, Refusal
+from codemojex.local.telegram.refusals import POLL_CONFLICT_DESCRIPTION, WEBHOOK_ACTIVE_DESCRIPTION, Refusal
 
-KINDS = frozenset(
+UPDATE_KINDS = frozenset(
     [
         "message",
         "edited_message",
@@ -106,8 +106,8 @@ class UpdateQueue:
 
     def allow(self, kinds: Iterable[str]) -> None:
         """Queue only these kinds of updates from now on. Updates that are already queued are kept."""
-        self.allowed = [kind for kind in kinds if kind in KINDS]
-        self._excluded_kinds = KINDS - set(self.allowed) if self.allowed else _OPT_IN_KINDS
+        self.allowed = [kind for kind in kinds if kind in UPDATE_KINDS]
+        self._excluded_kinds = UPDATE_KINDS - set(self.allowed) if self.allowed else _OPT_IN_KINDS
 
     def clear(self) -> int:
         """Drop all pending updates and return how many there were."""
@@ -115,7 +115,7 @@ class UpdateQueue:
         self._pending.clear()
         return count
 
-    def with_positions(self) -> list[tuple[int, Raw]]:
+    def pending_with_positions(self) -> list[tuple[int, Raw]]:
         """Return the unconfirmed updates with their positions, oldest first."""
         return [(position, entry.update) for position, entry in self._pending.items()]
 
@@ -130,8 +130,8 @@ class UpdateQueue:
             Refusal: 409: a webhook is set, or another poll or setWebhook interrupted the wait.
         """
         if self.on_update is not None:
-            raise Refusal(409, WEBHOOK_ACTIVE)
-        self.end_poll(CONFLICT)
+            raise Refusal(409, WEBHOOK_ACTIVE_DESCRIPTION)
+        self.end_poll(POLL_CONFLICT_DESCRIPTION)
         self._confirm(offset)
         if not self._pending and timeout_s > 0:
             await self._wait_for_update(min(timeout_s, _MAX_POLL_TIMEOUT_S))
@@ -271,7 +271,7 @@ class WebhookPusher:
             return
         self._loop = asyncio.get_running_loop()
         self._updates.on_update = self._enqueue
-        for position, update in self._updates.with_positions():
+        for position, update in self._updates.pending_with_positions():
             self._enqueue(position, update)
 
     async def close(self) -> None:

@@ -109,7 +109,7 @@ async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
 
     def pump() -> None:
         with contextlib.suppress(OSError, ValueError):
-            for line in _split_lines(_chunks(stdin)):
+            for line in _split_lines(_read_chunks(stdin)):
                 read_ahead.acquire()
                 if stopped.is_set() or loop.is_closed():
                     return
@@ -126,7 +126,7 @@ async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
         read_ahead.release()
 
 
-def _chunks(stdin: TextIO) -> Iterator[str]:
+def _read_chunks(stdin: TextIO) -> Iterator[str]:
     try:
         descriptor = stdin.fileno()
     except (OSError, ValueError):

@@ -43,7 +43,7 @@ STYLE = Style.from_dict(
 )
 
 
-def footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndTextTuples:
+def render_footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndTextTuples:
     """Render the keyboard, wrapped to the terminal's width. Symbols that are already typed are dimmed."""
     used = set(letters.symbols(typed) or ())
     columns = get_app().output.get_size().columns
@@ -66,7 +66,7 @@ def footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndTextTupl
     return fragments
 
 
-def preview(letters: Letters, typed: str) -> StyleAndTextTuples:
+def render_guess_preview(letters: Letters, typed: str) -> StyleAndTextTuples:
     """Render the typed guess as emojis, with the pinned symbols filled in. Return nothing if it is not a guess."""
     symbols = letters.symbols(typed)
     if not symbols or len(symbols) > letters.places() + 1:
@@ -241,10 +241,12 @@ class Screen:
             ],
             completer=ChatCompleter(self._letters, self._commands, self._choices),
             complete_while_typing=Condition(lambda: session.default_buffer.text.startswith("/")),
-            bottom_toolbar=lambda: footer(
+            bottom_toolbar=lambda: render_footer(
                 self._letters, session.default_buffer.text, self._quit_timer is not None
             ),
-            input_processors=[AfterInput(lambda: preview(self._letters, session.default_buffer.text))],
+            input_processors=[
+                AfterInput(lambda: render_guess_preview(self._letters, session.default_buffer.text))
+            ],
             key_bindings=self._key_bindings(),
             style=STYLE,
             erase_when_done=True,

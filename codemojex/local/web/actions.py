@@ -14,7 +14,7 @@ from codemojex.local.web import rendering
 from codemojex.local.web.feed import Feed
 from codemojex.local.web.storage import People
 
-NO_ENTRY = -1
+INVALID_SEQUENCE_NUMBER = -1
 """A sequence number that no feed entry has. Resuming from it forces the page to reload its state."""
 
 

@@ -20,7 +20,7 @@ def clip_name(name: str) -> str:
     return name.strip()[:_MAX_NAME_LENGTH].strip()
 
 
-def author(raw: Raw) -> str:
+def sender_name(raw: Raw) -> str:
     """Return the sender's display name."""
     chat = raw.get("sender_chat")
     if chat is not None:
@@ -31,15 +31,17 @@ def author(raw: Raw) -> str:
 
 def service_text(raw: Raw) -> str | None:
     """Return the text of a service message, or None for an ordinary message."""
-    sender = author(raw)
+    sender = sender_name(raw)
     if "new_chat_members" in raw:
-        names = ", ".join(author({"from": member}) for member in raw["new_chat_members"])
+        names = ", ".join(sender_name({"from": member}) for member in raw["new_chat_members"])
         is_self_join = [member["id"] for member in raw["new_chat_members"]] == [raw.get("from", {}).get("id")]
         return f"{sender} joined the group" if is_self_join else f"{sender} added {names}"
     if "left_chat_member" in raw:
         left = raw["left_chat_member"]
         is_self_leave = left["id"] == raw.get("from", {}).get("id")
-        return f"{sender} left the group" if is_self_leave else f"{sender} removed {author({'from': left})}"
+        return (
+            f"{sender} left the group" if is_self_leave else f"{sender} removed {sender_name({'from': left})}"
+        )
     if "forum_topic_created" in raw:
         return f"{sender} opened the topic {raw['forum_topic_created'].get('name', '')}"
     if "pinned_message" in raw:
@@ -66,8 +68,8 @@ def forward_source(raw: Raw) -> str | None:
     if "sender_user_name" in origin:
         return str(origin["sender_user_name"])
     if "sender_user" in origin:
-        return author({"from": origin["sender_user"]})
-    return author({"sender_chat": origin.get("chat") or origin.get("sender_chat") or {}})
+        return sender_name({"from": origin["sender_user"]})
+    return sender_name({"sender_chat": origin.get("chat") or origin.get("sender_chat") or {}})
 
 
 MAX_SHOWN_MESSAGES = 400
@@ -158,10 +160,10 @@ def render_message(telegram: LocalTelegram, message: Message) -> Raw:
         "id": message.message_id,
         "date": int(raw["date"]),
         "from": message.sender_id,
-        "name": author(raw),
+        "name": sender_name(raw),
         "text": message.text,
         "entities": message.entities,
-        "keyboard": [[_button(each) for each in row] for row in message.keyboard],
+        "keyboard": [[_render_button(each) for each in row] for row in message.keyboard],
         "reactions": render_reactions(telegram, message),
         "edited": "edit_date" in raw,
     }
@@ -169,9 +171,9 @@ def render_message(telegram: LocalTelegram, message: Message) -> Raw:
         "service": service_text(raw),
         "forwarded": forward_source(raw),
         "via": raw["via_bot"]["first_name"] if "via_bot" in raw else None,
-        "reply": _quote(raw),
-        "document": _document(telegram, raw),
-        "photo": _photo(telegram, raw),
+        "reply": _render_reply_quote(raw),
+        "document": _render_document(telegram, raw),
+        "photo": _render_photo(telegram, raw),
         "effect": EFFECTS.get(raw.get("effect_id", "")),
         "dice": raw.get("dice"),
     }
@@ -189,7 +191,7 @@ def render_reactions(telegram: LocalTelegram, message: Message) -> list[Raw]:
     return [{"emoji": emoji, "by": users} for emoji, users in by_emoji.items()]
 
 
-def _button(button: Raw) -> Raw:
+def _render_button(button: Raw) -> Raw:
     rendered = {"label": button["text"]} | ({"style": button["style"]} if "style" in button else {})
     if "callback_data" in button:
         return rendered | {"data": button["callback_data"]}
@@ -204,16 +206,16 @@ def _button(button: Raw) -> Raw:
     return rendered | {"url": button["url"]}
 
 
-def _quote(raw: Raw) -> Raw | None:
+def _render_reply_quote(raw: Raw) -> Raw | None:
     replied = raw.get("reply_to_message")
     if replied is None or "forum_topic_created" in replied:
         return None
     text = Message(replied).text or replied.get("document", {}).get("file_name", "")
     text = text or ("Picture" if "photo" in replied else "")
-    return {"id": replied["message_id"], "name": author(replied), "text": text[:_MAX_QUOTE_LENGTH]}
+    return {"id": replied["message_id"], "name": sender_name(replied), "text": text[:_MAX_QUOTE_LENGTH]}
 
 
-def _photo(telegram: LocalTelegram, raw: Raw) -> Raw | None:
+def _render_photo(telegram: LocalTelegram, raw: Raw) -> Raw | None:
     if "photo" not in raw:
         return None
     size = raw["photo"][-1]
@@ -226,7 +228,7 @@ def _photo(telegram: LocalTelegram, raw: Raw) -> Raw | None:
     }
 
 
-def _document(telegram: LocalTelegram, raw: Raw) -> Raw | None:
+def _render_document(telegram: LocalTelegram, raw: Raw) -> Raw | None:
     document = raw.get("document")
     if document is None:
         return None

@@ -14,7 +14,7 @@ from pydantic import ValidationError
 from codemojex.local.access import Access
 from codemojex.local.telegram import CannotDo
 from codemojex.local.web import rendering
-from codemojex.local.web.actions import NO_ENTRY, Actions
+from codemojex.local.web.actions import INVALID_SEQUENCE_NUMBER, Actions
 from codemojex.local.web.feed import Feed
 from codemojex.local.web.listener import Listener
 from codemojex.local.web.rendering import Symbols
@@ -167,7 +167,8 @@ class Site:
         except ValueError:
             raise web.HTTPBadRequest(text="`after` must be a number\n") from None
         if request.query.get("life") != self.feed.run_id:
-            after = NO_ENTRY  # the page's sequence number is from before a server restart, so make it reload
+            # The page's sequence number is from before a server restart, so make it reload.
+            after = INVALID_SEQUENCE_NUMBER
         socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=MAX_BODY_BYTES)
         await socket.prepare(request)
         self._sockets[socket] = request

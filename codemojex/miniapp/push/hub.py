@@ -14,7 +14,7 @@ from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.game.refusals import GameRefused
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.push import reads
-from codemojex.miniapp.push.limits import REPLACEABLE_AFTER_S, STREAMS_PER_PLAYER
+from codemojex.miniapp.push.limits import MAX_STREAMS_PER_PLAYER, REPLACEABLE_AFTER_S
 from codemojex.miniapp.push.reads import Snapshot, Watch
 from codemojex.miniapp.push.stream import Stream
 from codemojex.miniapp.stats import MiniAppStats
@@ -137,7 +137,9 @@ class Hub:
         for start in range(0, len(idle), _OUTLINE_BATCH_SIZE):
             batch = idle[start : start + _OUTLINE_BATCH_SIZE]
             began = time.monotonic()
-            found = await self._runner.read(partial(reads.outlines, watches=[each.watch for each in batch]))
+            found = await self._runner.read(
+                partial(reads.read_outlines, watches=[each.watch for each in batch])
+            )
             for stream, outline in zip(batch, found, strict=True):
                 stream.checked_at = began
                 if outline != stream.outline or stream.expires_at < now:
@@ -155,10 +157,12 @@ class Hub:
             raise ApiError("unavailable", "the server is shutting down")
         if len(self._streams) >= self.capacity:
             raise ApiError("server_full", f"this process serves at most {self.capacity} event streams")
-        if len(player_streams) >= STREAMS_PER_PLAYER:
+        if len(player_streams) >= MAX_STREAMS_PER_PLAYER:
             oldest = min(player_streams, key=lambda stream: stream.opened_at)
             if time.monotonic() - oldest.opened_at < REPLACEABLE_AFTER_S:
-                raise ApiError("too_many_streams", f"a player can have {STREAMS_PER_PLAYER} event streams")
+                raise ApiError(
+                    "too_many_streams", f"a player can have {MAX_STREAMS_PER_PLAYER} event streams"
+                )
             oldest.close()
 
     def _subscribe(self, stream: Stream, topics: frozenset[Topic]) -> None:

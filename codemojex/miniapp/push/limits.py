@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-STREAMS_PER_PLAYER = 5
+MAX_STREAMS_PER_PLAYER = 5
 
 REPLACEABLE_AFTER_S = 30.0
 """When a player is at the limit, a new stream replaces one that is at least this old.

@@ -36,7 +36,7 @@ class Snapshot(NamedTuple):
     game: GameSnapshot | None
 
 
-def outlines(session: Session, watches: Sequence[Watch]) -> list[Outline | GameRefused]:
+def read_outlines(session: Session, watches: Sequence[Watch]) -> list[Outline | GameRefused]:
     """Return an `Outline` for each `Watch`, or `Banned` or `UnderMaintenance` if its actor is refused."""
     rooms = views.room_snapshots(session, {watch.actor.id for watch in watches})
     return [
@@ -49,7 +49,7 @@ def snapshots(session: Session, watches: Sequence[Watch]) -> list[Snapshot | Gam
     """Return a `Snapshot` for each `Watch`, or the refusal if its actor has no access."""
     games = iter(views.game_snapshots(session, [(actor, id) for actor, id in watches if id is not None]))
     found: list[Snapshot | GameRefused] = []
-    for watch, outline in zip(watches, outlines(session, watches), strict=True):
+    for watch, outline in zip(watches, read_outlines(session, watches), strict=True):
         game = None if watch.game_id is None else next(games)
         if isinstance(outline, GameRefused):
             found.append(outline)

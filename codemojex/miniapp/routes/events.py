@@ -13,7 +13,7 @@ from codemojex.miniapp.call import Call, parse_id
 from codemojex.miniapp.errors import ApiError, error_object
 from codemojex.miniapp.push.reads import Watch
 from codemojex.miniapp.push.stream import Stream
-from codemojex.miniapp.responses import HEADERS, dumps
+from codemojex.miniapp.responses import DEFAULT_HEADERS, dumps
 from codemojex.play.actions.types import RateLimitKind
 from codemojex.store.errors import StoreDown
 
@@ -24,7 +24,7 @@ WRITE_TIMEOUT_S = 30.0
 """How long a client may leave its socket's buffers full before it is disconnected."""
 
 _HEADERS = {
-    **HEADERS,
+    **DEFAULT_HEADERS,
     "Content-Type": "text/event-stream",
     "Cache-Control": "no-store, no-transform",  # a proxy that compresses the stream also buffers it
     "X-Accel-Buffering": "no",  # turns off response buffering in nginx

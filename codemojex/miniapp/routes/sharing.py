@@ -15,7 +15,7 @@ from codemojex.net.bot_api import describe_error
 from codemojex.play.actions.miniapp import games
 from codemojex.texts import texts_in
 from codemojex.texts.deep_links import share_link
-from codemojex.texts.markup import plain
+from codemojex.texts.markup import to_plain_text
 
 log = structlog.get_logger(__name__)
 
@@ -30,7 +30,7 @@ async def share(call: Call) -> web.Response:
     link = share_link(bot, shared.challenge_code, card.day, app=links_open_app(bot))
     return json_response(
         {
-            "text": plain(texts.shared(card, challenge=challenge)),
+            "text": to_plain_text(texts.shared(card, challenge=challenge)),
             "link": link,
             "challenge": challenge,
             "prepared_id": await _prepare_inline_message(

@@ -67,11 +67,11 @@ def has_pending_work(tx: Connection) -> bool:
     A guess whose result cannot be delivered, because its player blocked the bot, is marked as dropped and does not
     count.
     """
-    return bool(tx.execute(_HAS_PENDING_WORK).scalar_one())
+    return bool(tx.execute(_SELECT_HAS_PENDING_WORK).scalar_one())
 
 
 # Separate subqueries, so that each can use its own index.
-_HAS_PENDING_WORK = select(
+_SELECT_HAS_PENDING_WORK = select(
     or_(
         exists().where(is_waiting()),
         exists().where(SENDABLE),

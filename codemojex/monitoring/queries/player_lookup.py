@@ -14,7 +14,7 @@ from codemojex.play.people.pseudonyms import mark_of
 from codemojex.store.schema import AnyRow, bans, players
 
 _PAGE = 5_000
-_PLAYERS = select(*players.c["id", "first_name", "last_name", "username", "seen_at", "banned_at"])
+_SELECT_PLAYERS = select(*players.c["id", "first_name", "last_name", "username", "seen_at", "banned_at"])
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +81,9 @@ def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
 
 def _all_players(tx: Connection) -> Iterator[AnyRow]:
     after = 0  # starting above 0 skips forgotten players, whose ids are negative
-    while page := tx.execute(_PLAYERS.where(players.c.id > after).order_by(players.c.id).limit(_PAGE)).all():
+    while page := tx.execute(
+        _SELECT_PLAYERS.where(players.c.id > after).order_by(players.c.id).limit(_PAGE)
+    ).all():
         yield from page
         after = page[-1].id
 

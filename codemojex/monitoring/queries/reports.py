@@ -215,7 +215,7 @@ def player_guesses(tx: Connection, player_id: int, limit: int) -> list[GuessProg
     return found
 
 
-def last_seen(tx: Connection) -> datetime | None:
+def last_update_time(tx: Connection) -> datetime | None:
     """Return when the latest update was processed, or None if there has been none."""
     found: datetime | None = tx.scalar(select(func.max(updates.c.seen_at)))
     return found

@@ -15,12 +15,12 @@ from dataclasses import dataclass, field
 
 SAFE_RATE = 25.0
 """Messages per second. Telegram documents 30 even for bulk messages, so a backoff never goes below this."""
-RECOVERY_S = 60.0
+RECOVERY_PERIOD_S = 60.0
 """The time from the end of a flood wait until the limit is lifted."""
 
 _BACKOFF_FACTOR = 0.9  # the fraction of the accepted rate to back off to
 # A bot-wide flood is detected when at least this many chats, and this share of messages, get a 429 within the window.
-_FLOOD_CHATS, _FLOOD_SHARE, _FLOOD_WINDOW_S = 3, 0.01, 5.0
+_FLOOD_MIN_CHATS, _FLOOD_MIN_SHARE, _FLOOD_WINDOW_S = 3, 0.01, 5.0
 _MIN_WAIT_S, _MAX_WAIT_S = 1.0, 60.0
 _MAX_REFUSED_CHATS = 10_000
 
@@ -64,7 +64,7 @@ class Backoff:
         elapsed_s = now - self.until
         if elapsed_s < 0:
             return SAFE_RATE
-        if elapsed_s >= RECOVERY_S:
+        if elapsed_s >= RECOVERY_PERIOD_S:
             return math.inf
         # The limit is 12% above ``rate`` after 20 s, 32% above it after 30 s, and 4.4 times ``rate`` after a minute.
         return self.rate * (1 + 0.004 * elapsed_s + (elapsed_s / 45) ** 4)
@@ -103,7 +103,7 @@ class AdaptiveRate:
         while next(iter(self._refusals.values()))[0] < now - _FLOOD_WINDOW_S:
             self._refusals.popitem(last=False)
         accepted = min(self.throughput.read(now), self.limit(now))
-        if len(self._refusals) < max(_FLOOD_CHATS, _FLOOD_SHARE * accepted * _FLOOD_WINDOW_S):
+        if len(self._refusals) < max(_FLOOD_MIN_CHATS, _FLOOD_MIN_SHARE * accepted * _FLOOD_WINDOW_S):
             return False
         # Use the shortest wait, because longer ones may come from per-chat limits.
         shortest_s = min(wait for _, wait in self._refusals.values())

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 import structlog
 
 from codemojex.concurrency.batcher import Batcher
-from codemojex.outbound.limits.adaptive_rate import RECOVERY_S, Backoff, Meter
+from codemojex.outbound.limits.adaptive_rate import RECOVERY_PERIOD_S, Backoff, Meter
 from codemojex.outbound.limits.bot_budget import BotBudget
 from codemojex.outbound.limits.shared_rate_limits import Permit, SharedBudgets
 from codemojex.outbound.messages import Delayed
@@ -52,7 +52,7 @@ class Throttle:
         limit = self._budget.limit(self._clock.monotonic())
         return None if limit is None else limit.per_second
 
-    async def permit(self, chat_id: int, priority: Priority) -> Delayed | None:
+    async def wait_for_permit(self, chat_id: int, priority: Priority) -> Delayed | None:
         """Wait until a claimed message may be sent. Return `Delayed` if it must be released instead."""
         permit = Permit() if self._shared is None else await self._permit_batcher.submit((chat_id, priority))
         now = self._clock.monotonic()
@@ -87,7 +87,7 @@ class Throttle:
             wait_s=round(backoff.until - now),
         )
         if self._shared is not None:
-            self._shared.back_off(backoff.rate, backoff.until + RECOVERY_S - now)
+            self._shared.back_off(backoff.rate, backoff.until + RECOVERY_PERIOD_S - now)
 
     async def close(self) -> None:
         """Wait briefly for outstanding calls to the queue server."""
@@ -105,5 +105,5 @@ class Throttle:
         now = self._clock.monotonic()
         self._adaptive.throughput.set(grant.throughput + self._unreported_rate.read(now), now)
         if grant.lifted_in_s > 0:
-            self._adaptive.adopt(Backoff(grant.backoff_rate, now + grant.lifted_in_s - RECOVERY_S))
+            self._adaptive.adopt(Backoff(grant.backoff_rate, now + grant.lifted_in_s - RECOVERY_PERIOD_S))
         return grant.permits

@@ -73,7 +73,7 @@ def accept(ctx: Context, code: str) -> ChallengeAccepted | StillPlaying:
     try:
         return _accept(ctx, code)
     except GameRunning:
-        running = games.running(ctx.tx, ctx.room())
+        running = games.find_open_game(ctx.tx, ctx.room())
         if running is None:
             raise
         return _resume(ctx, running, same=False)
@@ -90,7 +90,7 @@ def rematch(ctx: Context, game_id: int) -> ChallengeAccepted | RematchStarted | 
         NoSuchChallenge: the player has no rival in that game, or the rival was forgotten.
     """
     rival_id = rivalries.find_opponent_id(ctx.tx, game_id, ctx.player_id())
-    rivalry = None if rival_id is None else rivalries.between(ctx.tx, ctx.actor.id, rival_id)
+    rivalry = None if rival_id is None else rivalries.find_rivalry(ctx.tx, ctx.actor.id, rival_id)
     if rivalry is None:
         raise NoSuchChallenge(str(game_id))
     player, room = ctx.player(), ctx.room()

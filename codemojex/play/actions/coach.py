@@ -74,7 +74,7 @@ def _last_game(ctx: Context) -> GameView | None:
     room = ctx.room()
     if room.alone:
         return coaching.last_played(ctx.tx, ctx.actor.id, ctx.today)
-    return games.latest(ctx.tx, room)
+    return games.last_closed_game(ctx.tx, room)
 
 
 def _review(ctx: Context, game: GameView | None) -> QuestionAccepted:

@@ -134,4 +134,4 @@ def _prepare_subscriber(ctx: Context) -> int:
 
 
 def _reminder(ctx: Context, player_id: int) -> Reminder:
-    return reminders.chosen(ctx.tx, player_id, ctx.now, ctx.rules.tz)
+    return reminders.load_reminder(ctx.tx, player_id, ctx.now, ctx.rules.tz)

@@ -85,10 +85,10 @@ def last_game(ctx: Context) -> LastGame:
     """Return the game that ended last in the group or, in a private chat, the player's last game."""
     room = ctx.room()
     if not room.alone:
-        return LastGame(games.latest(ctx.tx, room), ctx.running(room))
+        return LastGame(games.last_closed_game(ctx.tx, room), ctx.running(room))
     joined = members.joined_room(ctx.tx, ctx.actor.id)
     rooms = [room] if joined is None else [room, joined]
-    game = stats.last_ended(ctx.tx, ctx.actor.id, [each.id for each in rooms])
+    game = stats.last_ended_game(ctx.tx, ctx.actor.id, [each.id for each in rooms])
     return LastGame(game, ctx.running(ctx.watched_room()))
 
 

@@ -104,7 +104,7 @@ def wait_for(ctx: Context, friends: int) -> Lobby | Started:
     if members.joined_room(ctx.tx, ctx.player_id()) is None:
         _enter_own_room(ctx)
     room = replace(_require_owned_room(ctx)[0], awaits=friends or None)
-    members.wait_for(ctx.tx, room, room.awaits)
+    members.set_auto_start_size(ctx.tx, room, room.awaits)
     return _lobby(ctx, room)
 
 
@@ -137,7 +137,7 @@ def join(ctx: Context, code: str) -> Joined:
     previous_room = members.joined_room(ctx.tx, player.id)
     room = members.join(ctx.tx, player, code, ctx.now)
     daily.end(ctx.tx, player.id)
-    present = members.present(ctx.tx, room.id)
+    present = members.current_members(ctx.tx, room.id)
     others = [member for member in present if member.player_id != player.id]
     game = ctx.running(room)
     if previous_room is None or previous_room.id != room.id:
@@ -186,7 +186,7 @@ def _require_owned_room(ctx: Context) -> tuple[Room, list[Member]]:
 
 
 def _lobby(ctx: Context, room: Room) -> Lobby | Started:
-    present = members.present(ctx.tx, room.id)
+    present = members.current_members(ctx.tx, room.id)
     started = _start_if_all_joined(ctx, room, present)
     if started is not None:
         return started
@@ -207,6 +207,6 @@ def _start_if_all_joined(ctx: Context, room: Room, present: Sequence[Member]) ->
 
 
 def _announce_departure(ctx: Context, room: Room) -> None:
-    others, player = members.present(ctx.tx, room.id), ctx.player()
+    others, player = members.current_members(ctx.tx, room.id), ctx.player()
     data = payloads.Person(name=player.name, id=player.id)
     ctx.write(*(kinds.LEFT.to(other.player_id, data, player_id=player.id) for other in others))

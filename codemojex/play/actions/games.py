@@ -8,7 +8,7 @@ from datetime import datetime
 from enum import Flag, auto
 from functools import partial
 
-from codemojex.game.keyboards import fits
+from codemojex.game.keyboards import is_valid_secret
 from codemojex.game.refusals import NoGame, OnlyAdminsStartGames
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
@@ -138,7 +138,7 @@ def show_board(ctx: Context) -> BoardView | None:
         NoGame: the room has never had a game.
     """
     room = ctx.watched_room()
-    game = ctx.running(room) or games.latest(ctx.tx, room)
+    game = ctx.running(room) or games.last_closed_game(ctx.tx, room)
     if game is None:
         raise NoGame
     if not game.open:
@@ -163,12 +163,12 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
             because the last awaited friend has joined.
     """
     rules, secret = ctx.rules, ctx.rules.fixed_secret
-    if secret is not None and fits(secret, options.level, options.theme):
+    if secret is not None and is_valid_secret(secret, options.level, options.theme):
         options = replace(options, fixed_secret=secret)
     nonce = secrets.token_hex(16)
     game = games.open_game(ctx.tx, room, opener, options, ctx.now, rules.rng, nonce, rules.limits)
     if room.awaits is not None:
-        members.wait_for(ctx.tx, room, None)
+        members.set_auto_start_size(ctx.tx, room, None)
     if room.kind is RoomKind.LINK:
         members.mark_active(ctx.tx, room, ctx.actor.id, ctx.now)
     if room.group_id is None:
@@ -214,7 +214,7 @@ def _room_for_new_game(ctx: Context) -> tuple[Room, Membership | None]:
 
 
 def _played_solo_since(ctx: Context, room: Room, since: datetime) -> bool:
-    last = games.latest(ctx.tx, room)
+    last = games.last_closed_game(ctx.tx, room)
     return last is not None and last.opened_at > since
 
 
@@ -233,7 +233,7 @@ def _differs_from_request(game: GameView | None, requested: RequestedOptions) ->
 
 def discard_unplayed(ctx: Context, room: Room) -> bool:
     """Close the room's open game if it has no guesses and is not a challenge. Return whether it was closed."""
-    game_id = games.unplayed(ctx.tx, room)
+    game_id = games.unplayed_game_id(ctx.tx, room)
     if game_id is not None:
         ended = settlement.settle(
             ctx.tx, game_id, ctx.now, ctx.rules.mint, EndReason.REPLACED, tz=ctx.rules.tz

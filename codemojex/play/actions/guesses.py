@@ -159,7 +159,7 @@ def _as_emojis(typed: TypedText, game: GameView, pins: Slots) -> str:
 
 
 def _is_meant_as_guess(ctx: Context, symbols: tuple[str, ...], game: GameView) -> bool:
-    intent = routing.intent(symbols, game.keyboard)
+    intent = routing.classify_intent(symbols, game.keyboard)
     if intent is not Intent.PARTIAL:
         return intent is Intent.GUESS
     ctx.find_player()
@@ -167,7 +167,7 @@ def _is_meant_as_guess(ctx: Context, symbols: tuple[str, ...], game: GameView) -
 
 
 def _is_late_guess(ctx: Context, typed: TypedText, room: Room) -> bool:
-    game = None if typed.forwarded else games.latest(ctx.tx, room)
+    game = None if typed.forwarded else games.last_closed_game(ctx.tx, room)
     if game is None or game.closed_at is None or ctx.at > game.closed_at + _LATE_GUESS_WINDOW:
         return False
     parsed = extract_group_guess(typed.text, game.keyboard, typed.vocabulary)

@@ -38,7 +38,7 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
 @action()
 def skip_tips(ctx: Context) -> None:
     """Stop showing the player tips for newcomers."""
-    once.record_if_new(ctx.tx, ctx.player().id, once.NO_TIPS, ctx.now)
+    once.record_if_new(ctx.tx, ctx.player().id, once.NO_TIPS_SUBJECT, ctx.now)
     game = ctx.running(ctx.target_room())
     if game is not None:
         ctx.redraw(game)

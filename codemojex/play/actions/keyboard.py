@@ -17,7 +17,7 @@ from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.priority import Priority
 
-LAST_PAGE = 1_000_000
+MAX_PAGE_NUMBER = 1_000_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,7 @@ def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None)
     player = ctx.player_in(game)
     draft = drafts.tap(ctx.tx, game, player, key, version, ctx.now)
     ctx.redraw(game, Priority.DRAFT)
-    return ComposedDraft(draft.symbols, drafts.pinned(ctx.tx, game, player.id))
+    return ComposedDraft(draft.symbols, drafts.load_pins(ctx.tx, game, player.id))
 
 
 @action(cost=(RateLimitKind.TAP,))
@@ -53,17 +53,17 @@ def submit_draft(
     thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
     source = Source(ctx.actor.chat.id, draft.message_id, ctx.now, thread_id, update_id)
     submitted = admit(ctx, game, symbols, source)
-    drafts.bump(ctx.tx, draft)
+    drafts.start_next_version(ctx.tx, draft)
     ctx.redraw(game, Priority.DRAFT)  # usually the guess's result redraws the card before this does
     return submitted
 
 
 @action(cost=(RateLimitKind.TAP,))
 def turn_page(ctx: Context, game_id: int, page: int) -> None:
-    """Show a page of the card in the actor's chat; ``page`` is clamped to `LAST_PAGE`.
+    """Show a page of the card in the actor's chat; ``page`` is clamped to `MAX_PAGE_NUMBER`.
 
     In a group, page 1 has the newest guesses. In a private chat, page 1 is the keyboard and page 2 the More menu.
     """
     game, _ = ctx.game(game_id)
-    page = max(1, min(page, LAST_PAGE))
+    page = max(1, min(page, MAX_PAGE_NUMBER))
     ctx.announce(*cards.show_page(ctx.tx, ctx.rules.mint, ctx.now, game.id, ctx.actor.chat.id, page))

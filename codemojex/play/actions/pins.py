@@ -17,7 +17,7 @@ def show(ctx: Context) -> Slots:
     """Redraw the player's card, and return their current pins."""
     game = ctx.current_game()
     ctx.redraw(game)
-    return drafts.pinned(ctx.tx, game, ctx.actor.id)
+    return drafts.load_pins(ctx.tx, game, ctx.actor.id)
 
 
 @action()
@@ -28,7 +28,10 @@ def pin(ctx: Context, position: str, symbol: str, vocabulary: Vocabulary) -> Slo
         position, symbol: as the player typed them; what they mean depends on the game.
     """
     game = ctx.current_game()
-    place, emoji = _parse_position(position, game), words.symbol(symbol, game.keyboard.chars, vocabulary)
+    place, emoji = (
+        _parse_position(position, game),
+        words.parse_symbol(symbol, game.keyboard.chars, vocabulary),
+    )
     if emoji.isalpha():  # an unknown name, rather than several symbols
         raise NotOnKeyboard(emoji)
     slots = drafts.pin(ctx.tx, game, ctx.player_in(game), place, emoji, ctx.now)

@@ -61,7 +61,7 @@ def replay(ctx: Context, game_id: int) -> tuple[GameView, list[FeedLine]] | None
 @action(private_only=True)
 def rivals(ctx: Context) -> list[Rivalry]:
     """Return the player's score against each of their five most recent rivals."""
-    return rivalries.latest(ctx.tx, ctx.player_id(), _MAX_RIVALS)
+    return rivalries.recent_rivalries(ctx.tx, ctx.player_id(), _MAX_RIVALS)
 
 
 @action()

@@ -62,7 +62,7 @@ class Runner:
 
     async def load_gate(self) -> Gate:
         """Read the bans and the maintenance mode from the database."""
-        self._gate, self._gate_loaded_at = await self.store.read(access.gate), time.monotonic()
+        self._gate, self._gate_loaded_at = await self.store.read(access.load_gate), time.monotonic()
         return self._gate
 
     async def run(self, actor: Actor, action: Action[P, R], /, *args: P.args, **kwargs: P.kwargs) -> R:

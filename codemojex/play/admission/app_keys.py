@@ -32,7 +32,7 @@ class AdmittedGuess(NamedTuple):
     symbols: str
 
 
-def source(player_id: int, key: str, at: datetime) -> Source:
+def make_source(player_id: int, key: str, at: datetime) -> Source:
     """Return the `Source` for an app guess, with a message id derived from the player's id and ``key``."""
     digest = hashlib.sha256(f"{player_id}:{key}".encode(errors="surrogatepass")).digest()
     return Source(
@@ -49,11 +49,11 @@ def find_admitted(tx: Connection, ids: Collection[tuple[int, int]]) -> dict[tupl
         (row.chat_id, row.message_id): AdmittedGuess(
             Receipt(row.id, row.number, True, row.game_id, row.player_id), row.symbols
         )
-        for row in fetch(tx, _ADMITTED_GUESSES, {"ids": ids})
+        for row in fetch(tx, _SELECT_ADMITTED_GUESSES, {"ids": ids})
     }
 
 
-_ADMITTED_GUESSES = (
+_SELECT_ADMITTED_GUESSES = (
     select(guesses.c.chat_id, guesses.c.message_id, guesses.c.id, guesses.c.number)
     .add_columns(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols)
     .where(pair_in_list_by_index(guesses.c.chat_id, guesses.c.message_id, "ids"))

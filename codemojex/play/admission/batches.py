@@ -20,7 +20,7 @@ from codemojex.game.keyboards import Level, restore_keyboard
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import AlreadySolved, DayOver, GuessRefused, OutOfGuesses
 from codemojex.play.admission.guesses import Guesses, Receipt, Source, Submission
-from codemojex.play.admission.routing import Destination, Intent, destinations, intent
+from codemojex.play.admission.routing import Destination, Intent, classify_intent, destinations
 from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Person, profile_of
@@ -101,10 +101,10 @@ class BatchSnapshot:
         # If the first destination refuses the guess, the regular handler tries the next one.
         destination = destinations(sender, message.at, self.tz, private=private)[0]
         target = self._destination_room(destination, sender, room)
-        if room is None or not _is_unchanged(room, chat) or target is None or target.game_id is None:
+        if room is None or not _matches_stored_chat(room, chat) or target is None or target.game_id is None:
             return Skipped.NEEDS_HANDLER
         keyboard = restore_keyboard(target.theme, Level(target.level), target.keyboard)
-        if not private and (guess_intent := intent(message.symbols, keyboard)) is not Intent.GUESS:
+        if not private and (guess_intent := classify_intent(message.symbols, keyboard)) is not Intent.GUESS:
             return Skipped.CHATTER if guess_intent is Intent.CHATTER else Skipped.NEEDS_HANDLER
         try:
             guess = "".join(check_guess(message.symbols, keyboard))
@@ -155,7 +155,7 @@ _UNKNOWN_SENDER = SenderState()
 _DAILY_FINISHED_REFUSALS = (OutOfGuesses, AlreadySolved, DayOver)
 
 
-def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:
+def _matches_stored_chat(room: AnyRow, chat: ChatRef) -> bool:
     """Return whether the stored chat has the same title and type, and is neither migrated nor unreachable."""
     if room.title != (chat.title or ""):
         return False
@@ -167,9 +167,9 @@ def _is_unchanged(room: AnyRow, chat: ChatRef) -> bool:
 
 def _load_rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) -> dict[int | str, AnyRow]:
     """Return the chat rooms by chat id and the daily rooms by day, each with its open game."""
-    found = fetch(tx, _CHAT_ROOMS, {"chats": sorted(chat_ids)})
+    found = fetch(tx, _SELECT_CHAT_ROOMS, {"chats": sorted(chat_ids)})
     if days:
-        found += fetch(tx, _DAILY_ROOMS, {"days": sorted(days)})
+        found += fetch(tx, _SELECT_DAILY_ROOMS, {"days": sorted(days)})
     return {row.day or row.chat_id: row for row in found}
 
 
@@ -205,8 +205,8 @@ def _rooms_with_games_query() -> AnySelect:
     )
 
 
-_CHAT_ROOMS = _rooms_with_games_query().where(
+_SELECT_CHAT_ROOMS = _rooms_with_games_query().where(
     in_list(rooms.c.chat_id, "chats"), rooms.c.thread_id == literal(0)
 )
-_DAILY_ROOMS = _rooms_with_games_query().where(in_list(rooms.c.day, "days"))
+_SELECT_DAILY_ROOMS = _rooms_with_games_query().where(in_list(rooms.c.day, "days"))
 _MARK_SEEN = update(players).where(in_list(players.c.id, "players")).values(seen_at=bindparam("now"))

@@ -201,7 +201,7 @@ class Guesses:
         """Return the earlier guesses that submissions repeat. Usually there are none."""
         if not ids:
             return {}
-        return {row.id: row for row in self.tx.execute(_EARLIER_GUESSES, {"ids": ids})}
+        return {row.id: row for row in self.tx.execute(_SELECT_EARLIER_GUESSES, {"ids": ids})}
 
     def _save_buckets(self, buckets: Mapping[int, TokenBucket]) -> None:
         """Save the players' rate limit state, and mark them as seen."""
@@ -322,7 +322,7 @@ def _stored_state_query(dialect: str) -> Any:
     )
 
 
-_EARLIER_GUESSES = select(
+_SELECT_EARLIER_GUESSES = select(
     guesses.c.id, guesses.c.game_id, guesses.c.number, guesses.c.points, guesses.c.exact, guesses.c.misplaced
 ).where(in_list(guesses.c.id, "ids"))
 

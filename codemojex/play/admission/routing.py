@@ -74,7 +74,7 @@ class Intent(Enum):
     """The emojis are a guess only if they exactly fill the player's unpinned positions."""
 
 
-def intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:
+def classify_intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:
     """Decide whether emojis in a group are meant for its game."""
     if set(symbols).isdisjoint(keyboard.chars):
         return Intent.CHATTER

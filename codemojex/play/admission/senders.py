@@ -44,7 +44,7 @@ def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict
     Args:
         lock: lock their rows in id order; see `store.locks`.
     """
-    found = fetch(tx, _LOCKED_SENDERS if lock else _SENDERS, {"players": sorted(ids)})
+    found = fetch(tx, _SELECT_LOCKED_SENDERS if lock else _SELECT_SENDERS, {"players": sorted(ids)})
     return {
         row.id: SenderState(
             {name: getattr(row, name) for name in ("first_name", "last_name", "username", "language")},
@@ -73,5 +73,5 @@ def _senders_query() -> AnySelect:
     )
 
 
-_SENDERS = _senders_query()
-_LOCKED_SENDERS = _SENDERS.with_for_update(of=players, key_share=True)
+_SELECT_SENDERS = _senders_query()
+_SELECT_LOCKED_SENDERS = _SELECT_SENDERS.with_for_update(of=players, key_share=True)

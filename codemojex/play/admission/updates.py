@@ -69,7 +69,7 @@ def find_processed(tx: Connection, keys: Sequence[UpdateKey]) -> SeenUpdates:
         "messages": [key.message for key in keys if key.message is not None],
     }
     known = SeenUpdates()
-    for update_id, chat_id, message_id in tx.execute(_PROCESSED_UPDATES, params):
+    for update_id, chat_id, message_id in tx.execute(_SELECT_PROCESSED_UPDATES, params):
         known.update_ids.add(update_id)
         known.messages.add((chat_id, message_id))
     return known
@@ -156,7 +156,7 @@ def replay(tx: Connection, ids: Collection[int] = ()) -> int:
 
 _SELECT_KEYS = select(updates.c.update_id, updates.c.chat_id, updates.c.message_id)
 # Use UNION ALL instead of OR, so that each condition uses its own index.
-_PROCESSED_UPDATES = _SELECT_KEYS.where(in_list(updates.c.update_id, "ids")).union_all(
+_SELECT_PROCESSED_UPDATES = _SELECT_KEYS.where(in_list(updates.c.update_id, "ids")).union_all(
     _SELECT_KEYS.where(pair_in_list(updates.c.chat_id, updates.c.message_id, "messages"))
 )
 

@@ -107,16 +107,16 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
 
 def pending_jobs(tx: Connection, limit: int) -> list[GuessJob]:
     """Return the jobs of unanswered questions, oldest first. A question's job id is the same on every call."""
-    found = tx.execute(_UNANSWERED_JOBS, {"limit": limit})
+    found = tx.execute(_SELECT_UNANSWERED_JOBS, {"limit": limit})
     return [guess_job(row.job_id, row.player_id, row.game_id) for row in found]
 
 
 def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
     """Return the question that a job refers to; None if it was answered or replaced by a newer one."""
-    row = tx.execute(_OPEN_QUESTION, {"job": job_id}).one_or_none()
+    row = tx.execute(_SELECT_OPEN_QUESTION, {"job": job_id}).one_or_none()
     if row is None:
         return None
-    found = tx.execute(_SCORED_GUESSES, {"game": row.game_id, "player": row.player_id})
+    found = tx.execute(_SELECT_SCORED_GUESSES, {"game": row.game_id, "player": row.player_id})
     scored = [ScoredGuess(each.symbols, each.points, each.exact, each.misplaced) for each in found]
     is_review = row.state == GameState.CLOSED or row.day is not None
     question = Question(row.game_id, row.player_id, not is_review, row.thread_id, row.edits)
@@ -132,7 +132,7 @@ def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datet
 
 def review_state(tx: Connection, game_id: int, player_id: int) -> ReviewState:
     """Return the state of a player's review of a game."""
-    row = tx.execute(_REVIEW, {"game": game_id, "player": player_id}).one_or_none()
+    row = tx.execute(_SELECT_REVIEW, {"game": game_id, "player": player_id}).one_or_none()
     if row is None:
         return ReviewState()
     if row.review is not None:
@@ -149,7 +149,7 @@ def clear_failure(tx: Connection, game_id: int, player_id: int) -> None:
 
 def helped_players(tx: Connection, game_ids: Collection[int]) -> set[tuple[int, int]]:
     """Return a (game id, player id) pair for each player whom the coach helped during these games."""
-    return {(row.game_id, row.player_id) for row in tx.execute(_HELPED_PLAYERS, {"games": game_ids})}
+    return {(row.game_id, row.player_id) for row in tx.execute(_SELECT_HELPED_PLAYERS, {"games": game_ids})}
 
 
 def was_helped(tx: Connection, game_id: int, player_id: int) -> bool:
@@ -159,18 +159,18 @@ def was_helped(tx: Connection, game_id: int, player_id: int) -> bool:
 
 def is_challenge(tx: Connection, game_id: int) -> bool:
     """Return whether a game is a friend's challenge or a rematch."""
-    return bool(tx.execute(_CHALLENGE_GAME, {"game": game_id}).first())
+    return bool(tx.execute(_SELECT_CHALLENGE_GAME, {"game": game_id}).first())
 
 
 def last_played(tx: Connection, player_id: int, today: str) -> GameView | None:
     """Return the game that a player finished last, counting today's daily once they have finished it."""
-    row = tx.execute(_LAST_FINISHED_GAME, {"player": player_id}).one_or_none()
+    row = tx.execute(_SELECT_LAST_FINISHED_GAME, {"player": player_id}).one_or_none()
     if daily.has_finished(tx, player_id, today):
         room = daily.room_of(tx, today)
-        puzzle = None if room is None else games_.running(tx, room)
+        puzzle = None if room is None else games_.find_open_game(tx, room)
         if puzzle is not None:
             last_guess_at = tx.execute(
-                _LAST_GUESS_TIME, {"game": puzzle.id, "player": player_id}
+                _SELECT_LAST_GUESS_TIME, {"game": puzzle.id, "player": player_id}
             ).scalar_one()
             if row is None or last_guess_at > row.closed_at:
                 return puzzle
@@ -180,7 +180,7 @@ def last_played(tx: Connection, player_id: int, today: str) -> GameView | None:
 def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
     """Return whether a player has played a game and finished it."""
     if not game.open:
-        return bool(tx.execute(_PLAYED_GAME, {"game": game.id, "player": player_id}).first())
+        return bool(tx.execute(_SELECT_PLAYED_GAME, {"game": game.id, "player": player_id}).first())
     for day in (today, day_before(today)):  # a daily stays open for `daily.GRACE` after its day
         room = daily.room_of(tx, day)
         if room is not None and room.id == game.room_id:
@@ -198,13 +198,13 @@ def _upsert_question(dialect: str) -> Any:
 
 
 _IS_UNANSWERED = coachings.c.answered_at.is_(None)
-_UNANSWERED_JOBS = (
+_SELECT_UNANSWERED_JOBS = (
     select(coachings.c.job_id, coachings.c.player_id, coachings.c.game_id)
     .where(_IS_UNANSWERED)
     .order_by(coachings.c.job_id)
     .limit(bindparam("limit"))
 )
-_OPEN_QUESTION = (
+_SELECT_OPEN_QUESTION = (
     select(coachings.c.game_id, coachings.c.player_id, coachings.c.thread_id, coachings.c.edits)
     .add_columns(games.c.mode, games.c.keyboard, games.c.state, rooms.c.day)
     .join(games, games.c.id == coachings.c.game_id)
@@ -212,12 +212,12 @@ _OPEN_QUESTION = (
     .where(coachings.c.job_id == bindparam("job"), _IS_UNANSWERED)
 )
 _PLAYER_GUESSES = guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player")
-_SCORED_GUESSES = (
+_SELECT_SCORED_GUESSES = (
     select(guesses.c.symbols, guesses.c.points, guesses.c.exact, guesses.c.misplaced)
     .where(*_PLAYER_GUESSES, guesses.c.scored_at.is_not(None), guesses.c.late.is_(False))
     .order_by(guesses.c.number)
 )
-_LAST_GUESS_TIME = select(func.max(guesses.c.admitted_at)).where(*_PLAYER_GUESSES)
+_SELECT_LAST_GUESS_TIME = select(func.max(guesses.c.admitted_at)).where(*_PLAYER_GUESSES)
 _MARK_ANSWERED = (
     update(coachings)
     .where(coachings.c.job_id == bindparam("job"), _IS_UNANSWERED)
@@ -228,20 +228,22 @@ _MARK_ANSWERED = (
     .returning(coachings.c.in_app)
 )
 _PLAYER_ROW = coachings.c.game_id == bindparam("game"), coachings.c.player_id == bindparam("player")
-_REVIEW = select(coachings.c.review, coachings.c.in_app, _IS_UNANSWERED.label("pending")).where(*_PLAYER_ROW)
-_HELPED_PLAYERS = select(coachings.c.game_id, coachings.c.player_id).where(
+_SELECT_REVIEW = select(coachings.c.review, coachings.c.in_app, _IS_UNANSWERED.label("pending")).where(
+    *_PLAYER_ROW
+)
+_SELECT_HELPED_PLAYERS = select(coachings.c.game_id, coachings.c.player_id).where(
     in_list(coachings.c.game_id, "games"), coachings.c.helped
 )
-_CHALLENGE_GAME = select(games.c.id).where(
+_SELECT_CHALLENGE_GAME = select(games.c.id).where(
     games.c.id == bindparam("game"), or_(games.c.challenge_id.is_not(None), games.c.rematch_of.is_not(None))
 )
-_LAST_FINISHED_GAME = (
+_SELECT_LAST_FINISHED_GAME = (
     select(finishes.c.game_id, finishes.c.closed_at)
     .where(finishes.c.player_id == bindparam("player"), finishes.c.guesses > 0)
     .order_by(finishes.c.closed_at.desc())
     .limit(1)
 )
-_PLAYED_GAME = select(finishes.c.game_id).where(
+_SELECT_PLAYED_GAME = select(finishes.c.game_id).where(
     finishes.c.game_id == bindparam("game"),
     finishes.c.player_id == bindparam("player"),
     finishes.c.guesses > 0,

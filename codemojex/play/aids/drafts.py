@@ -32,7 +32,7 @@ def pin(tx: Connection, game: GameView, player: Player, position: int, text: str
     if not game.takes_guesses(now):
         raise GameOver
     lock_player(tx, player.id)
-    slots = with_pin(pinned(tx, game, player.id), position, text, game.keyboard)
+    slots = with_pin(load_pins(tx, game, player.id), position, text, game.keyboard)
     values = {"game_id": game.id, "player_id": player.id, "position": position, "pinned_at": now}
     tx.execute(_upsert_pin(tx.dialect.name), {**values, "symbol": slots[position - 1]})
     return slots
@@ -49,17 +49,17 @@ def unpin(tx: Connection, game: GameView, player: Player, position: int | None =
         check_position(position, game.places)
         condition &= pins.c.position == position
     tx.execute(delete(pins).where(condition))
-    return pinned(tx, game, player.id)
+    return load_pins(tx, game, player.id)
 
 
-def pinned(tx: Connection, game: GameView, player_id: int) -> Slots:
+def load_pins(tx: Connection, game: GameView, player_id: int) -> Slots:
     """Return a player's pin for each position; None where there is none."""
-    found = tx.execute(_PLAYER_PINS, {"game": game.id, "player": player_id})
+    found = tx.execute(_SELECT_PLAYER_PINS, {"game": game.id, "player": player_id})
     by_position = {row.position: row.symbol for row in found}
     return tuple(by_position.get(position) for position in range(1, game.places + 1))
 
 
-_PLAYER_PINS = select(pins.c.position, pins.c.symbol).where(
+_SELECT_PLAYER_PINS = select(pins.c.position, pins.c.symbol).where(
     pins.c.game_id == bindparam("game"), pins.c.player_id == bindparam("player")
 )
 
@@ -126,7 +126,7 @@ def tap(
     if not game.takes_guesses(now):
         raise GameOver
     draft = _lock_draft(tx, game, player, version, now)
-    slots = pinned(tx, game, player.id)
+    slots = load_pins(tx, game, player.id)
     symbols = _last_guess(tx, draft, slots) if key == "last" else _apply_key(draft.symbols, key, game, slots)
     if symbols == draft.symbols:
         return draft
@@ -138,14 +138,14 @@ def tap(
 def build_guess(
     tx: Connection, game: GameView, player: Player, version: int | None, now: datetime
 ) -> tuple[tuple[str, ...], DraftView]:
-    """Return the guess made of the draft and the player's pins. Submit it, then `bump` the draft.
+    """Return the guess made of the draft and the player's pins. Submit it, then `start_next_version` the draft.
 
     Raises:
         StaleDraft: that version was already submitted, or the guess is all pins and repeats the last one.
         Empty, WrongLength, WrongLengthWithPins, Repeated: the draft is not a valid guess.
     """
     draft = _lock_draft(tx, game, player, version, now)
-    slots = pinned(tx, game, player.id)
+    slots = load_pins(tx, game, player.id)
     if GAP in draft.symbols:
         chosen = len(draft.symbols) - draft.symbols.count(GAP)
         raise (
@@ -159,7 +159,7 @@ def build_guess(
     return guess, draft
 
 
-def bump(tx: Connection, draft: DraftView) -> DraftView:
+def start_next_version(tx: Connection, draft: DraftView) -> DraftView:
     """Start the next, empty version of a draft that has been submitted."""
     bumped = replace(draft, symbols=(), version=draft.version + 1)
     tx.execute(update(drafts).where(drafts.c.id == draft.id).values(symbols="", version=bumped.version))

@@ -171,7 +171,7 @@ class Context:
     def running(self, room: Room) -> GameView | None:
         """Return a room's open game, or None."""
         if room.id not in self._cache.games:
-            self._cache.games[room.id] = games.running(self.tx, room)
+            self._cache.games[room.id] = games.find_open_game(self.tx, room)
         return self._cache.games[room.id]
 
     def current_game(self) -> GameView:
@@ -210,7 +210,7 @@ class Context:
         """Return the player's pins in an open game."""
         if not self._sender().pinned:
             return no_pins(game.places)
-        return drafts.pinned(self.tx, game, self.actor.id)
+        return drafts.load_pins(self.tx, game, self.actor.id)
 
     def write(self, *messages: NewNotice) -> None:
         """Put messages into the outbox. Those for the actor's private chat go to the topic they wrote in.

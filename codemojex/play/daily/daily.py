@@ -67,10 +67,10 @@ def get_or_open(
         if day_end(day, tz) + GRACE <= now:
             raise DayOver(day)
         room = _create_room(tx, day, now)
-    game = games_.running(tx, room)
+    game = games_.find_open_game(tx, room)
     if game is not None:
         return game
-    if games_.latest(tx, room) is not None:
+    if games_.last_closed_game(tx, room) is not None:
         raise DayOver(day)
     options = GameOptions(level_of(day), Mode.PEGS, theme_of(day))
     return games_.open_game(tx, room, opener, options, now, rng, nonce, Limits())
@@ -88,7 +88,7 @@ def theme_of(day: str) -> str:
 
 def room_of(tx: Connection, day: str) -> Room | None:
     """Return the room that hosts the daily for ``day``; None until a player first requests that daily."""
-    row = tx.execute(_ROOM_BY_DAY, {"day": day}).one_or_none()
+    row = tx.execute(_SELECT_ROOM_BY_DAY, {"day": day}).one_or_none()
     return None if row is None else as_room(row)
 
 
@@ -109,12 +109,12 @@ def route(tx: Connection, player_id: int, day: str | None) -> None:
 
 def started_day(tx: Connection, player_id: int) -> str | None:
     """Return the date of the daily that a player has started and not left, if any."""
-    return tx.execute(_STARTED_DAY, {"player": player_id}).scalar_one_or_none()
+    return tx.execute(_SELECT_STARTED_DAY, {"player": player_id}).scalar_one_or_none()
 
 
 def still_playing(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
     """Return the ids of the given players who have started the daily for ``day`` and not finished it."""
-    started = tx.execute(_STARTED_PLAYERS, {"players": sorted(player_ids), "day": day})
+    started = tx.execute(_SELECT_STARTED_PLAYERS, {"players": sorted(player_ids), "day": day})
     return {id for id in started.scalars() if not has_finished(tx, id, day)}
 
 
@@ -153,7 +153,7 @@ def progress(tx: Connection, player_id: int, day: str) -> tuple[int, bool]:
 
 def last_finished(tx: Connection, player_id: int, after: datetime | None = None) -> str | None:
     """Return the day of the last daily that a player finished; None if there is none, or it was before ``after``."""
-    row = tx.execute(_LAST_FINISHED_DAY, {"player": player_id}).one_or_none()
+    row = tx.execute(_SELECT_LAST_FINISHED_DAY, {"player": player_id}).one_or_none()
     return None if row is None or (after is not None and row.finished_at < after) else str(row.day)
 
 
@@ -196,7 +196,7 @@ def _create_room(tx: Connection, day: str, now: datetime) -> Room:
 
 def _progress(tx: Connection, player_id: int, day: str) -> AnyRow | None:
     """Return the daily for ``day`` with the player's progress in it; None if it has not been opened."""
-    return tx.execute(_PROGRESS, {"player": player_id, "day": day}).one_or_none()
+    return tx.execute(_SELECT_PROGRESS, {"player": player_id, "day": day}).one_or_none()
 
 
 def _is_finished(progress: AnyRow) -> bool:
@@ -204,19 +204,19 @@ def _is_finished(progress: AnyRow) -> bool:
 
 
 # These statements are built once, because building them takes longer than running them.
-_ROOM_BY_DAY = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
+_SELECT_ROOM_BY_DAY = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
 _SET_DAILY = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
-_STARTED_DAY = select(players.c.daily).where(players.c.id == bindparam("player"))
-_STARTED_PLAYERS = select(players.c.id).where(
+_SELECT_STARTED_DAY = select(players.c.daily).where(players.c.id == bindparam("player"))
+_SELECT_STARTED_PLAYERS = select(players.c.id).where(
     in_list(players.c.id, "players"), players.c.daily == bindparam("day")
 )
-_LAST_FINISHED_DAY = (
+_SELECT_LAST_FINISHED_DAY = (
     select(days.c.day, days.c.finished_at)
     .where(days.c.player_id == bindparam("player"))
     .order_by(days.c.day.desc())
     .limit(1)
 )
-_PROGRESS = (
+_SELECT_PROGRESS = (
     select(*COLUMNS, games.c.id.label("game_id"), games.c.state, games.c.guess_limit, games.c.level)
     .add_columns(
         func.count(guesses.c.id).label("used"),

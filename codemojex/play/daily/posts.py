@@ -55,7 +55,7 @@ def enter(
 ) -> list[NoticeRef]:
     """Add a player to a group's daily post. Do nothing if the message is not a post or already lists them."""
     params = {"chat": chat_id, "message": message_id}
-    card_id = tx.execute(_POST, params).scalar_one_or_none()
+    card_id = tx.execute(_SELECT_POST, params).scalar_one_or_none()
     if card_id is None:
         return []
     values = {"card_id": card_id, "player_id": player_id, "entered_at": now}
@@ -81,7 +81,7 @@ def refresh(
     return cards.refresh_all(tx, mint, now, ids) if ids else []
 
 
-_POST = select(cards_.c.id).where(
+_SELECT_POST = select(cards_.c.id).where(
     cards_.c.kind == CardKind.POST,
     cards_.c.chat_id == bindparam("chat"),
     cards_.c.message_id == bindparam("message"),

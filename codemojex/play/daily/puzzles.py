@@ -23,7 +23,7 @@ from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import PlayerStanding, Standings, standings_among
-from codemojex.store.locks import lock_finishers
+from codemojex.store.locks import lock_players_for_scoring
 from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
 from codemojex.store.statements import pair_in_list_by_index, rows_from_json, upsert
 
@@ -113,7 +113,7 @@ def lock_standings(tx: Connection, results: Sequence[Result]) -> dict[int, Stand
     if not results:
         return {}
     player_ids = {result.player_id for result in results}
-    lock_finishers(tx, player_ids)
+    lock_players_for_scoring(tx, player_ids)
     return standings_among(tx, {r.game_id for r in results}, player_ids, [r.id for r in results])
 
 
@@ -129,7 +129,7 @@ def finish_puzzles(
     The number of statements is constant.
 
     Args:
-        results: daily guesses scored in this transaction. Their players must be locked with `lock_finishers`.
+        results: daily guesses scored in this transaction. Their players must be locked with `lock_players_for_scoring`.
         standings_by_game: the result of `lock_standings`.
     """
     last_results: dict[tuple[int, int], Result] = {}
@@ -151,7 +151,7 @@ def finish_puzzles(
     finished_dailies = load_finished_dailies(tx, list(last_results))
     notices = []
     for key, result in last_results.items():
-        calendar = streaks.marks(recent[result.player_id], local_date(now, tz))
+        calendar = streaks.build_calendar(recent[result.player_id], local_date(now, tz))
         notices.append(_done_notice(result, finished_dailies[key].notice_data(calendar, now, tz)))
     return notices
 
@@ -189,7 +189,9 @@ def load_finished_dailies(
     Args:
         keys: (player id, game id) pairs.
     """
-    found = groupby(tx.execute(_DAILY_RESULTS, {"who": keys}), key=lambda row: (row.player_id, row.game_id))
+    found = groupby(
+        tx.execute(_SELECT_DAILY_RESULTS, {"who": keys}), key=lambda row: (row.player_id, row.game_id)
+    )
     results = {key: _build_result(list(rows)) for key, rows in found}
     return {key: solved for key, solved in results.items() if solved is not None}
 
@@ -262,7 +264,7 @@ def _daily_results_query() -> Any:
     )
 
 
-_DAILY_RESULTS = _daily_results_query()
+_SELECT_DAILY_RESULTS = _daily_results_query()
 
 
 @cache

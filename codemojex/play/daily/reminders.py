@@ -96,7 +96,7 @@ class _Settings:
         return (self.minute + (self.ahead or 0)) % _MINUTES_PER_DAY, self.zone
 
 
-def chosen(tx: Connection, player_id: int, now: datetime, tz: str) -> Reminder:
+def load_reminder(tx: Connection, player_id: int, now: datetime, tz: str) -> Reminder:
     """Return a player's reminder settings."""
     settings = _load_settings(tx, player_id)
     at, zone = _next_due_at(tx, player_id, settings, now, tz), settings.zone_at(now, tz)
@@ -148,7 +148,7 @@ def usual_minute(finishes: Iterable[Finish], tz: str) -> int:
 
 
 def _load_settings(tx: Connection, player_id: int) -> _Settings:
-    return _Settings.of(tx.execute(_SETTINGS, {"player": player_id}).one_or_none())
+    return _Settings.of(tx.execute(_SELECT_SETTINGS, {"player": player_id}).one_or_none())
 
 
 def _next_due_at(tx: Connection, player_id: int, settings: _Settings, now: datetime, tz: str) -> datetime:
@@ -170,7 +170,7 @@ def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
     A player is skipped if they have finished the open puzzle, have finished any puzzle since 04:00 local time, or
     have blocked the bot.
     """
-    due = list(tx.execute(_DUE_REMINDERS, {"now": now, "limit": limit}))
+    due = list(tx.execute(_SELECT_DUE_REMINDERS, {"now": now, "limit": limit}))
     if not due:
         return []
     finishes: dict[int, list[Finish]] = {row.player_id: [] for row in due}
@@ -226,8 +226,8 @@ def _save(tx: Connection, player_id: int, **values: Any) -> None:
 
 
 # These statements are built once, because building them takes longer than running them.
-_SETTINGS = select(reminders).where(reminders.c.player_id == bindparam("player"))
-_DUE_REMINDERS = (
+_SELECT_SETTINGS = select(reminders).where(reminders.c.player_id == bindparam("player"))
+_SELECT_DUE_REMINDERS = (
     select(reminders, players.c.unreachable_at)
     .join(players, players.c.id == reminders.c.player_id)
     .where(reminders.c.due_at <= bindparam("now"))

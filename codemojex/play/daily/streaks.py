@@ -70,7 +70,7 @@ class Mark(StrEnum):
 def record(tx: Connection, finishes: Collection[Finish]) -> tuple[list[Finish], list[Finish]]:
     """Store finished dailies and recompute their players' streaks. Idempotent, and days may arrive in any order.
 
-    The caller must have locked the players with `lock_finishers`.
+    The caller must have locked the players with `lock_players_for_scoring`.
 
     Returns:
         The finishes that were new, and all of these players' recent finishes, ordered by player and day.
@@ -79,7 +79,7 @@ def record(tx: Connection, finishes: Collection[Finish]) -> tuple[list[Finish], 
     params = {"players": {finish.player_id for finish in finishes}, "since": since.isoformat()}
     known = {
         (finish.player_id, finish.day): finish
-        for finish in map(_as_finish, tx.execute(_FINISHES_SINCE, params))
+        for finish in map(_as_finish, tx.execute(_SELECT_FINISHES_SINCE, params))
     }
     new = {
         (finish.player_id, finish.day): finish
@@ -103,9 +103,9 @@ def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
     return result
 
 
-def of(tx: Connection, player_id: int, today: str) -> Streak:
+def load_streak(tx: Connection, player_id: int, today: str) -> Streak:
     """Return a player's streak as of ``today``. It is unbroken as long as finishing today would extend it."""
-    row = tx.execute(_LATEST_STREAK, {"player": player_id}).one_or_none()
+    row = tx.execute(_SELECT_LATEST_STREAK, {"player": player_id}).one_or_none()
     if row is None:
         return Streak(0, 0)
     return Streak(as_run(row).as_of(date.fromisoformat(today)), row.best)
@@ -114,16 +114,18 @@ def of(tx: Connection, player_id: int, today: str) -> Streak:
 def calendar(tx: Connection, player_id: int, today: str) -> str:
     """Return a `Mark` for each day from the player's first finish in the last `CALENDAR_WEEKS` weeks to ``today``."""
     until = date.fromisoformat(today)
-    return marks(recent_finishes(tx, [player_id], until), until)
+    return build_calendar(recent_finishes(tx, [player_id], until), until)
 
 
 def recent_finishes(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
     """Return these players' finishes in the last `CALENDAR_WEEKS` weeks, ordered by player and day."""
-    rows = tx.execute(_FINISHES_SINCE, {"players": player_ids, "since": (today - _CALENDAR_SPAN).isoformat()})
+    rows = tx.execute(
+        _SELECT_FINISHES_SINCE, {"players": player_ids, "since": (today - _CALENDAR_SPAN).isoformat()}
+    )
     return [_as_finish(row) for row in rows]
 
 
-def marks(finishes: Iterable[Finish], today: date) -> str:
+def build_calendar(finishes: Iterable[Finish], today: date) -> str:
     """Return the `calendar` for one player's recent finishes."""
     by_day = {finish.day: finish for finish in finishes if today - _CALENDAR_SPAN < finish.day <= today}
     if not by_day:
@@ -166,7 +168,7 @@ def _as_row(finish: Finish) -> Mapping[str, Any]:
 
 
 # These statements are built once, because building them takes longer than running them.
-_FINISHES_SINCE = (
+_SELECT_FINISHES_SINCE = (
     select(days)
     .where(in_list(days.c.player_id, "players"), days.c.day > bindparam("since"))
     .order_by(days.c.player_id, days.c.day)
@@ -177,7 +179,7 @@ _BEST_STREAK = (
     .where(_DAYS_ALIAS.c.player_id == bindparam("player"))
     .scalar_subquery()
 )
-_LATEST_STREAK = (
+_SELECT_LATEST_STREAK = (
     select(days.c.day, days.c.streak, days.c.freeze, _BEST_STREAK.label("best"))
     .where(days.c.player_id == bindparam("player"))
     .order_by(days.c.day.desc())

@@ -13,7 +13,7 @@ from sqlalchemy import Connection, bindparam, select
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import Attempt, Puzzle, change
+from codemojex.game.rating import Attempt, Puzzle, compute_rating_change
 from codemojex.play.results.standings import PlayerStanding, standings_among
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import days, games, rooms
@@ -36,7 +36,7 @@ class UnsettledDaily:
 
 def of(tx: Connection, player_id: int) -> list[UnsettledDaily]:
     """Return a player's unsettled dailies, oldest first."""
-    rows = tx.execute(_UNSETTLED_DAILIES, {"player": player_id}).all()
+    rows = tx.execute(_SELECT_UNSETTLED_DAILIES, {"player": player_id}).all()
     standings = standings_among(tx, [row.id for row in rows], [player_id], ()) if rows else {}
     return [
         UnsettledDaily(row.id, row.day, Level(row.level), Mode(row.mode), row.guess_limit, row.at, place)
@@ -51,7 +51,7 @@ def rating_change(dailies: Iterable[UnsettledDaily], rating: int, rated_games: i
     for count, daily in enumerate(dailies, rated_games):
         puzzle = Puzzle(daily.level.places, daily.level.size, daily.limit, daily.mode)
         attempt = Attempt(daily.place.guesses + daily.place.hints, daily.place.cracked)
-        total += change(rating + total, count, puzzle, attempt) or 0
+        total += compute_rating_change(rating + total, count, puzzle, attempt) or 0
     return total
 
 
@@ -62,7 +62,7 @@ _recent_days = (
     .limit(_MAX_DAILIES)
     .subquery()
 )
-_UNSETTLED_DAILIES = (
+_SELECT_UNSETTLED_DAILIES = (
     select(games.c.id, games.c.level, games.c.mode, games.c.guess_limit)
     .add_columns(_recent_days.c.day, _recent_days.c.finished_at.label("at"))
     .join_from(_recent_days, rooms, rooms.c.day == _recent_days.c.day)

@@ -15,7 +15,7 @@ from codemojex.play.rooms import rivalries
 from codemojex.store.schema import AnyRow
 
 
-def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotice]:
+def ending_notices(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotice]:
     """Return one notice for each rival, or an empty list if either player's data was deleted.
 
     For a game that is neither a challenge nor a rematch, return an empty list without running a query.
@@ -28,7 +28,7 @@ def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotic
     if game.challenge_id is None and game.rematch_of is None:
         return []
     rival_id = rivalries.find_opponent_id(tx, game.id, game.opened_by)
-    rivalry = None if rival_id is None else rivalries.between(tx, game.opened_by, rival_id)
+    rivalry = None if rival_id is None else rivalries.find_rivalry(tx, game.opened_by, rival_id)
     player = players.known_player(tx, game.opened_by)
     if rivalry is None or player is None:
         return []
@@ -36,7 +36,7 @@ def endings(tx: Connection, game: AnyRow, standings: Standings) -> list[NewNotic
     about_player = payloads.Person(name=player.name, id=player.id)
     rival_id = rivalry.rival_id
     if game.challenge_id is not None:
-        mine, theirs = map(asdict, rivalries.results(tx, game.id, player.id, rival_id))
+        mine, theirs = map(asdict, rivalries.duel_results(tx, game.id, player.id, rival_id))
         score, reversed_score = asdict(rivalry.score), asdict(rivalry.score.reversed())
         to_player: payloads.Duel = {**about_rival, "mine": mine, "theirs": theirs, "score": score}
         to_rival: payloads.Duel = {**about_player, "mine": theirs, "theirs": mine, "score": reversed_score}

@@ -84,11 +84,11 @@ def schedule_next_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime
     return {game.id for game in wanted}
 
 
-def due(tx: Connection, now: datetime) -> list[ScheduledStart]:
+def find_due_starts(tx: Connection, now: datetime) -> list[ScheduledStart]:
     """Return the starts that are due, oldest first."""
     return [
         ScheduledStart(row.room_id, ScheduleKind(row.kind), row.due_at)
-        for row in tx.execute(_DUE_SCHEDULES, {"now": now})
+        for row in tx.execute(_SELECT_DUE_SCHEDULES, {"now": now})
     ]
 
 
@@ -102,7 +102,7 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
     chosen = {} if room.chat_id is None else preferences.chosen(tx, room.chat_id, room.thread_id)
     minute = read_clock(chosen.get("daily", ""))
     if minute is None:
-        tx.execute(_CANCEL, {"room": room.id, "kind": ScheduleKind.DAILY})
+        tx.execute(_DELETE_SCHEDULE, {"room": room.id, "kind": ScheduleKind.DAILY})
     else:
         _schedule(tx, room.id, ScheduleKind.DAILY, next_at(minute, now, tz))
 
@@ -116,7 +116,7 @@ def run_scheduled(
         tz: DAILY_TZ.
     """
     params = {"room": scheduled.room_id, "kind": scheduled.kind, "due": scheduled.due_at}
-    if tx.execute(_CLAIM, params).one_or_none() is None:
+    if tx.execute(_CLAIM_SCHEDULE, params).one_or_none() is None:
         return []
     room = rooms.room(tx, scheduled.room_id)
     if room is None or room.chat_id is None:
@@ -140,7 +140,7 @@ def _open_next_round(
 ) -> list[NoticeRef]:
     """Open the next round. No real player opens it, so any member may end it before the first guess."""
     player = _placeholder_player(tx, now)
-    requested = game_options.parse_options(games.planned(tx, room))
+    requested = game_options.parse_options(games.next_game_options(tx, room))
     options = game_options.resolve_options(tx, requested, room, player, config.defaults)
     nonce = secrets.token_hex(16)
     try:
@@ -164,15 +164,17 @@ def _schedule(tx: Connection, room_id: int, kind: ScheduleKind, at: datetime) ->
 
 
 # Unknown kinds, which a newer version may have scheduled, are ignored.
-_DUE_SCHEDULES = (
+_SELECT_DUE_SCHEDULES = (
     select(schedules)
     .where(schedules.c.due_at <= bindparam("now"), schedules.c.kind.in_(list(ScheduleKind)))
     .order_by(schedules.c.due_at)
 )
-_CANCEL = delete(schedules).where(
+_DELETE_SCHEDULE = delete(schedules).where(
     schedules.c.room_id == bindparam("room"), schedules.c.kind == bindparam("kind")
 )
-_CLAIM = _CANCEL.where(schedules.c.due_at == bindparam("due")).returning(schedules.c.room_id)
+_CLAIM_SCHEDULE = _DELETE_SCHEDULE.where(schedules.c.due_at == bindparam("due")).returning(
+    schedules.c.room_id
+)
 
 
 @cache

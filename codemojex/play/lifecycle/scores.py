@@ -35,7 +35,7 @@ from codemojex.store.statements import in_list, rows_from_json
 
 
 def as_result(row: AnyRow, score: Score) -> Result:
-    """Build a result from a row of `RESULTS` and its score."""
+    """Build a result from a row of `SELECT_RESULTS` and its score."""
     chat, thread = _result_destination(row)
     is_reply = row.message_id > 0 and chat == row.chat_id
     return Result(
@@ -59,7 +59,7 @@ def as_result(row: AnyRow, score: Score) -> Result:
 
 
 def stored_result(row: AnyRow) -> Result:
-    """Build a result from a row of `RESULTS` that is already scored."""
+    """Build a result from a row of `SELECT_RESULTS` that is already scored."""
     return as_result(row, Score(row.points, percent(row.points, len(row.symbols)), row.exact, row.misplaced))
 
 
@@ -135,7 +135,7 @@ def _result_destination(row: AnyRow) -> tuple[int, int]:
 
 
 # Selects guesses with every column that `as_result` reads. Timestamps are omitted because they are slow to convert.
-RESULTS: AnySelect = (
+SELECT_RESULTS: AnySelect = (
     select(*(column for column in guesses.c if not isinstance(column.type, UtcDateTime)))
     .add_columns(games.c.mode, games.c.guess_limit, rooms.c.kind, rooms.c.day)
     .add_columns(rooms.c.chat_id.label("room_chat_id"), rooms.c.thread_id.label("room_thread_id"))
@@ -174,7 +174,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     Args:
         tz: DAILY_TZ, at whose midnight the next daily opens.
     """
-    rows = fetch(tx, _UNSCORED_BY_ID, {"ids": ids})
+    rows = fetch(tx, _LOCK_UNSCORED_BY_ID, {"ids": ids})
     results = write_scores(tx, rows, now)
     scored = {result.id for result in results}
     others = [] if len(scored) == len(set(ids)) else _load_existing(tx, set(ids) - scored)
@@ -188,7 +188,9 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     ranked_games = {row.game_id for row in rows if _reports_standing(Mode(row.mode))}
     standings_by_game = standings(tx, ranked_games, scored) if ranked_games else {}
     progress = (
-        {row.game_id: row for row in fetch(tx, _GAME_PROGRESS, {"games": game_ids})} if game_ids else {}
+        {row.game_id: row for row in fetch(tx, _SELECT_GAME_PROGRESS, {"games": game_ids})}
+        if game_ids
+        else {}
     )
     cracks = {id: row.crack for id, row in progress.items() if row.crack is not None}
     to_notify = [
@@ -227,7 +229,7 @@ def _sole_app_guessers(results: Sequence[Result]) -> set[tuple[int, int]]:
 
 def score_remaining(tx: Connection, game_ids: Collection[int], now: datetime) -> list[Result]:
     """Score all unscored guesses of these games. The caller must hold the games' row locks."""
-    rows = fetch(tx, _UNSCORED_IN_GAMES, {"games": game_ids})
+    rows = fetch(tx, _LOCK_UNSCORED_IN_GAMES, {"games": game_ids})
     return write_scores(tx, rows, now)
 
 
@@ -273,7 +275,7 @@ def _write_notices(
 def _unscored_query(condition: ColumnElement[bool]) -> AnySelect:
     """Build the query that locks unscored guesses in id order (see `store.locks`) and reads what scoring needs."""
     return (
-        RESULTS.add_columns(games.c.secret)
+        SELECT_RESULTS.add_columns(games.c.secret)
         .where(guesses.c.scored_at.is_(None), condition)
         .order_by(guesses.c.id)
         .with_for_update(of=guesses, key_share=True)
@@ -281,11 +283,11 @@ def _unscored_query(condition: ColumnElement[bool]) -> AnySelect:
 
 
 # These statements are built once, because building them takes longer than running them.
-_UNSCORED_BY_ID = _unscored_query(in_list(guesses.c.id, "ids"))
-_UNSCORED_IN_GAMES = _unscored_query(in_list(guesses.c.game_id, "games"))
+_LOCK_UNSCORED_BY_ID = _unscored_query(in_list(guesses.c.id, "ids"))
+_LOCK_UNSCORED_IN_GAMES = _unscored_query(in_list(guesses.c.game_id, "games"))
 
 # For each game, the ordinal of the earliest crack and the highest guess number of any player.
-_GAME_PROGRESS = (
+_SELECT_GAME_PROGRESS = (
     select(guesses.c.game_id, func.max(guesses.c.number).label("number"))
     .add_columns(func.min(case((is_crack(), guesses.c.ordinal))).label("crack"))
     .where(in_list(guesses.c.game_id, "games"))

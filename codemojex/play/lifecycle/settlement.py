@@ -20,7 +20,7 @@ from codemojex.play.daily import puzzles
 from codemojex.play.daily.daily import GRACE
 from codemojex.play.lifecycle import duels, schedules
 from codemojex.play.lifecycle.scores import (
-    RESULTS,
+    SELECT_RESULTS,
     result_data,
     result_notices,
     score_remaining,
@@ -36,7 +36,7 @@ from codemojex.play.results.standings import PlayerStanding, Standings, standing
 from codemojex.play.rooms.games import EndReason, GameState
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
-from codemojex.store.locks import lock_finishers
+from codemojex.store.locks import lock_players_for_scoring
 from codemojex.store.predicates import IS_OPEN, is_crack
 from codemojex.store.schema import (
     AnyRow,
@@ -62,14 +62,14 @@ def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:
 def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyRow]:
     """Return each game's earliest admitted correct guess, by game id. Only scored guesses are considered."""
     found: dict[int, AnyRow] = {}
-    for row in tx.execute(_CRACKS, {"games": game_ids}) if game_ids else ():
+    for row in tx.execute(_SELECT_CRACKS, {"games": game_ids}) if game_ids else ():
         found.setdefault(row.game_id, row)
     return found
 
 
 def guess_counts(tx: Connection, game_ids: Collection[int]) -> dict[int, int]:
     """Return the number of admitted guesses by game id. Games without guesses are omitted."""
-    rows = tx.execute(_GUESS_COUNTS, {"games": game_ids}) if game_ids else ()
+    rows = tx.execute(_SELECT_GUESS_COUNTS, {"games": game_ids}) if game_ids else ()
     return {row.game_id: row.guesses for row in rows}
 
 
@@ -90,7 +90,9 @@ def close(
     tx: Connection, causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow], now: datetime
 ) -> dict[int, datetime]:
     """Close the games for the given reasons, and return the time of each game's last guess, if any."""
-    last_guess_at = {row.game_id: row.at for row in tx.execute(_LAST_GUESS_TIMES, {"games": causes.keys()})}
+    last_guess_at = {
+        row.game_id: row.at for row in tx.execute(_SELECT_LAST_GUESS_TIMES, {"games": causes.keys()})
+    }
     closed = []
     for game_id, cause in causes.items():
         crack = cracks.get(game_id)
@@ -106,7 +108,7 @@ def close(
 
 def results_without_notice(tx: Connection, game_ids: Collection[int]) -> list[Result]:
     """Return the results that have no notice yet, ordered by game and admission."""
-    return [stored_result(row) for row in tx.execute(_RESULTS_WITHOUT_NOTICE, {"games": game_ids})]
+    return [stored_result(row) for row in tx.execute(_SELECT_RESULTS_WITHOUT_NOTICE, {"games": game_ids})]
 
 
 def mark_notices_late(
@@ -114,7 +116,7 @@ def mark_notices_late(
 ) -> None:
     """Turn the result notices of late guesses into ``late`` notices, unless they were already passed to Telegram."""
     params = []
-    for row in tx.execute(_LATE_NOTICES, {"games": game_ids}) if game_ids else ():
+    for row in tx.execute(_SELECT_LATE_NOTICES, {"games": game_ids}) if game_ids else ():
         data = result_data(stored_result(row), standings_by_game[row.game_id])
         params.append({"notice": row.notice_id, "payload": outbox.dump_data(data)})
     if params:
@@ -131,12 +133,12 @@ _LOCK_OPEN_GAMES = (
     .order_by(games.c.id)
     .with_for_update(of=games, key_share=True)
 )
-_CRACKS = (
+_SELECT_CRACKS = (
     select(guesses.c.game_id, guesses.c.id, guesses.c.player_id, guesses.c.ordinal, guesses.c.in_app)
     .where(_IN_GAMES, is_crack())
     .order_by(guesses.c.game_id, guesses.c.ordinal)
 )
-_GUESS_COUNTS = (
+_SELECT_GUESS_COUNTS = (
     select(guesses.c.game_id, func.count().label("guesses")).where(_IN_GAMES).group_by(guesses.c.game_id)
 )
 _LOCK_GUESSES = select(guesses.c.id).where(_IN_GAMES).order_by(guesses.c.id).with_for_update(key_share=True)
@@ -145,7 +147,7 @@ _MARK_LATE = (
     .where(guesses.c.game_id == bindparam("game"), guesses.c.ordinal > bindparam("crack"))
     .values(late=True)
 )
-_LAST_GUESS_TIMES = (
+_SELECT_LAST_GUESS_TIMES = (
     select(guesses.c.game_id, func.max(guesses.c.admitted_at).label("at"))
     .where(_IN_GAMES)
     .group_by(guesses.c.game_id)
@@ -163,13 +165,13 @@ _CLOSE_GAME = (
 )
 # A forgotten player cannot return to a closed game, so the link to their pseudonym is deleted.
 _DELETE_PSEUDONYM_LINKS = delete(pseudonyms).where(in_list(pseudonyms.c.game_id, "games"))
-_RESULTS_WITHOUT_NOTICE = (
-    RESULTS.outerjoin(notices, notices.c.guess_id == guesses.c.id)
+_SELECT_RESULTS_WITHOUT_NOTICE = (
+    SELECT_RESULTS.outerjoin(notices, notices.c.guess_id == guesses.c.id)
     .where(_IN_GAMES, notices.c.id.is_(None))
     .order_by(guesses.c.game_id, guesses.c.ordinal)
 )
-_LATE_NOTICES = (
-    RESULTS.add_columns(notices.c.id.label("notice_id"))
+_SELECT_LATE_NOTICES = (
+    SELECT_RESULTS.add_columns(notices.c.id.label("notice_id"))
     .join(notices, notices.c.guess_id == guesses.c.id)
     .where(_IN_GAMES, guesses.c.late, notices.c.sends == 0)
 )
@@ -180,7 +182,7 @@ _MARK_NOTICE_LATE = (
 )
 
 
-def endings(
+def ending_notices(
     tx: Connection,
     game: AnyRow,
     reason: EndReason,
@@ -273,10 +275,10 @@ def _has_finished(standing: PlayerStanding, game: AnyRow) -> bool:
 
 def _topics_by_chat(tx: Connection, game: AnyRow) -> dict[int, int]:
     """Return the topic in which each chat last guessed, by chat id. Chats without topics are omitted."""
-    return {row.chat_id: row.thread_id for row in tx.execute(_TOPICS, {"game": game.id})}
+    return {row.chat_id: row.thread_id for row in tx.execute(_SELECT_TOPICS, {"game": game.id})}
 
 
-_TOPICS = (
+_SELECT_TOPICS = (
     select(guesses.c.chat_id, guesses.c.thread_id)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.thread_id != 0)
     .order_by(guesses.c.ordinal)
@@ -351,7 +353,7 @@ def settle_all(
     drafts = [draft for game in games for draft in _final_notices(tx, batch, game, daily_results, followed)]
     recorded = _record_results(tx, batch, now, tz)
     drafts = [_with_rating(draft, recorded) for draft in drafts] + recorded.questions
-    drafts += [draft for game in games for draft in duels.endings(tx, game, batch.standings[game.id])]
+    drafts += [draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])]
     refs = _announce(tx, batch, drafts, now, mint, app_user)
     return SettledGames(batch.causes, batch.winners, refs)
 
@@ -408,7 +410,7 @@ def _finish_dailies(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str)
     """Finish the daily of each player whose last guess was only scored now, and return their notices."""
     results = [result for result in batch.scored if result.day is not None]
     if results:
-        lock_finishers(tx, {result.player_id for result in results})
+        lock_players_for_scoring(tx, {result.player_id for result in results})
     return puzzles.finish_puzzles(tx, results, batch.standings, now, tz)
 
 
@@ -427,7 +429,9 @@ def _final_notices(
             [result for result in batch.unreported if result.game_id == game.id], batch.standings
         ),
         *(draft for draft in daily_results if draft.game_id == game.id),
-        *endings(tx, game, batch.causes[game.id], winner, final_standings, followed=game.id in followed),
+        *ending_notices(
+            tx, game, batch.causes[game.id], winner, final_standings, followed=game.id in followed
+        ),
     ]
 
 
@@ -476,12 +480,12 @@ def _ended_in_app(
     """Return (game id, player id) for each game ended by a Mini App guess that was correct or the last allowed."""
     last = [cracks[game.id] for game in games if _ended_by_crack(game, cracks)]
     if exhausted := [id for id, cause in causes.items() if cause is EndReason.OUT_OF_GUESSES]:
-        last += tx.execute(_LAST_ALLOWED_GUESSES, {"games": exhausted})
+        last += tx.execute(_SELECT_LAST_ALLOWED_GUESSES, {"games": exhausted})
     return {(guess.game_id, guess.player_id) for guess in last if guess.in_app}
 
 
 _GUESS_LIMIT = select(games.c.guess_limit).where(games.c.id == guesses.c.game_id).scalar_subquery()
-_LAST_ALLOWED_GUESSES = select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app).where(
+_SELECT_LAST_ALLOWED_GUESSES = select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app).where(
     _IN_GAMES, guesses.c.number == _GUESS_LIMIT
 )
 

@@ -78,7 +78,7 @@ def give_up(
     """
     if room.kind is RoomKind.DAILY:
         raise CannotGiveUpDaily
-    game = games.running(tx, room)
+    game = games.find_open_game(tx, room)
     if game is None:
         raise NothingToGiveUp
     within_time_limit = game.takes_guesses(now)
@@ -127,7 +127,7 @@ def count_votes(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
     """Return the vote counts of these group games, by game id. Games without votes are omitted."""
     found = {}
     for game_id, voter_ids in voters_by_game(tx, game_ids).items():
-        vote = tally(voter_ids, eligible_voters(_participants(tx, game_id)))
+        vote = tally(voter_ids, eligible_voters(_participant_ids(tx, game_id)))
         if vote.votes:
             found[game_id] = vote
     return found
@@ -141,7 +141,7 @@ def voters(tx: Connection, game_id: int) -> set[int]:
 def voters_by_game(tx: Connection, game_ids: Collection[int]) -> dict[int, set[int]]:
     """Return the voters' ids by game id, in at most one statement. Games without votes are omitted."""
     voted: dict[int, set[int]] = {}
-    for game_id, player_id in tx.execute(_VOTERS, {"games": game_ids}) if game_ids else ():
+    for game_id, player_id in tx.execute(_SELECT_VOTERS, {"games": game_ids}) if game_ids else ():
         voted.setdefault(game_id, set()).add(player_id)
     return voted
 
@@ -153,10 +153,10 @@ def has_voted(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> Col
 
 def vote_messages(tx: Connection, game_id: int) -> list[tuple[int, int]]:
     """Return the (chat id, message id) of each sent message that shows a game's vote count."""
-    return [(row.chat_id, row.message_id) for row in tx.execute(_VOTE_MESSAGES, {"game": game_id})]
+    return [(row.chat_id, row.message_id) for row in tx.execute(_SELECT_VOTE_MESSAGES, {"game": game_id})]
 
 
-_VOTE_MESSAGES = (
+_SELECT_VOTE_MESSAGES = (
     select(notices.c.chat_id, notices.c.message_id)
     .where(notices.c.game_id == bindparam("game"), notices.c.kind == kinds.VOTE.name)
     .where(notices.c.message_id.is_not(None))
@@ -172,7 +172,7 @@ def _cast_vote(
     if not locked.open:
         raise NothingToGiveUp
     present = members.member_chat_ids(tx, room.id) if room.kind is RoomKind.LINK else None
-    eligible = eligible_voters(_participants(tx, game.id), present)
+    eligible = eligible_voters(_participant_ids(tx, game.id), present)
     if player is None:
         if eligible:
             raise NotAPlayer
@@ -192,8 +192,8 @@ def _cast_vote(
     return vote
 
 
-def _participants(tx: Connection, game_id: int) -> Iterable[int]:
-    return tx.scalars(_PARTICIPANTS, {"game": game_id}).all()
+def _participant_ids(tx: Connection, game_id: int) -> Iterable[int]:
+    return tx.scalars(_SELECT_PARTICIPANTS, {"game": game_id}).all()
 
 
 def _is_opener_gone(tx: Connection, opener_id: int, room: Room) -> bool:
@@ -202,10 +202,10 @@ def _is_opener_gone(tx: Connection, opener_id: int, room: Room) -> bool:
     return is_pseudonym(opener_id) or left
 
 
-_PARTICIPANTS = union(
+_SELECT_PARTICIPANTS = union(
     *(select(table.c.player_id).where(table.c.game_id == bindparam("game")) for table in (guesses, votes))
 )
-_VOTERS = select(votes.c.game_id, votes.c.player_id).where(in_list(votes.c.game_id, "games"))
+_SELECT_VOTERS = select(votes.c.game_id, votes.c.player_id).where(in_list(votes.c.game_id, "games"))
 
 
 @cache

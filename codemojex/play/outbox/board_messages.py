@@ -13,24 +13,26 @@ from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import games, notices
 
 _IN_GAME_AND_CHAT = notices.c.game_id == bindparam("game"), notices.c.chat_id == bindparam("chat")
-_FIRST_MESSAGE = select(func.min(notices.c.message_id)).where(
+_SELECT_FIRST_MESSAGE_ID = select(func.min(notices.c.message_id)).where(
     *_IN_GAME_AND_CHAT, notices.c.card_id.is_not(None)
 )
-_POSTED_AT = select(func.min(notices.c.sent_at)).where(
+_SELECT_POSTED_AT = select(func.min(notices.c.sent_at)).where(
     *_IN_GAME_AND_CHAT, notices.c.message_id == bindparam("message")
 )
 
 
-def first_message(tx: Connection, card: Card) -> int | None:
+def first_message_id(tx: Connection, card: Card) -> int | None:
     """Return the id of the first message that showed the board in its chat, or None if there has been none."""
-    first: int | None = tx.execute(_FIRST_MESSAGE, {"game": card.game_id, "chat": card.chat_id}).scalar_one()
+    first: int | None = tx.execute(
+        _SELECT_FIRST_MESSAGE_ID, {"game": card.game_id, "chat": card.chat_id}
+    ).scalar_one()
     return first
 
 
 def posted_at(tx: Connection, card: Card) -> datetime | None:
     """Return when the board's current message was sent, or None if that is not recorded."""
     params = {"game": card.game_id, "chat": card.chat_id, "message": card.message_id}
-    at: datetime | None = tx.execute(_POSTED_AT, params).scalar_one()
+    at: datetime | None = tx.execute(_SELECT_POSTED_AT, params).scalar_one()
     return at
 
 

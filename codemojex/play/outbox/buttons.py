@@ -143,7 +143,7 @@ def key_rows(
         button("🗑", Tap(game_id, ButtonAction.CLEAR, version)),
         button("✅", Tap(game_id, ButtonAction.SUBMIT, version), _READY_STYLE if complete else None),
     ]
-    return {"inline_keyboard": [*_rows(symbols), actions]}
+    return {"inline_keyboard": [*_split_into_rows(symbols), actions]}
 
 
 def page_row(game_id: int, *pages: tuple[str, int]) -> list[dict[str, str]]:
@@ -157,7 +157,7 @@ def button(label: str, tap: Tap, style: str | None = None) -> dict[str, str]:
     return plain if style is None else plain | {"style": style}
 
 
-def _rows(buttons: Sequence[dict[str, str]]) -> list[Sequence[dict[str, str]]]:
+def _split_into_rows(buttons: Sequence[dict[str, str]]) -> list[Sequence[dict[str, str]]]:
     # Use as few rows as possible and balance their lengths: eight buttons make two rows of four.
     width = -(-len(buttons) // -(-len(buttons) // _MAX_ROW_WIDTH))
     return [buttons[start : start + width] for start in range(0, len(buttons), width)]

@@ -52,7 +52,7 @@ REPOST: CardUpdate = {"anew": True}
 FINAL: CardUpdate = {"last": True}  # notice data: the game is over, so this is the card's final update
 
 # This must match the condition of uq_notices_card_waiting exactly, or the database will not use that index.
-_NEVER_SENT = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
+_NEVER_SENT_SQL = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
 
 
 class CardKind(StrEnum):
@@ -221,7 +221,7 @@ def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int])
     ordinary refresh also removes the buttons of a player who has no guesses left.
     """
     targets = [_with_current_topic(card) for card in _cards_for_games(tx, game_ids)]
-    _withdraw(tx, [card for card in targets if card.shown_at is not None])
+    _delete_unsent_notices(tx, [card for card in targets if card.shown_at is not None])
     return _write_notices(tx, mint, now, targets, FINAL)
 
 
@@ -299,15 +299,15 @@ def _write_notices(
 def _repost(
     tx: Connection, mint: Mint, now: datetime, targets: Sequence[Card], data: CardUpdate = REPOST
 ) -> list[NoticeRef]:
-    _withdraw(tx, targets)
+    _delete_unsent_notices(tx, targets)
     return _write_notices(tx, mint, now, targets, data)
 
 
-def _withdraw(tx: Connection, targets: Sequence[Card]) -> None:
+def _delete_unsent_notices(tx: Connection, targets: Sequence[Card]) -> None:
     """Delete the pending notices of these cards, except those that may already have been sent."""
     ids = [card.id for card in targets]
     if ids:
-        tx.execute(_WITHDRAW, {"cards": ids})
+        tx.execute(_DELETE_UNSENT_NOTICES, {"cards": ids})
 
 
 def _notice_row(card: Card, id: str, now: datetime, data: CardUpdate) -> dict[str, Any]:
@@ -349,7 +349,7 @@ _SELECT_BY_PLAYER_AND_GAME = (
     .order_by(cards.c.chat_id, cards.c.id)
 )
 _SELECT_BY_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
-_WITHDRAW = delete(notices).where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT))
+_DELETE_UNSENT_NOTICES = delete(notices).where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT_SQL))
 
 
 @cache
@@ -371,12 +371,12 @@ def upsert_notice(dialect: str, *, replace_data: bool = False) -> Any:
     # The card's content has changed, so reset ``unreadable_by`` to let a sender try rendering it again.
     values = {"unreadable_by": literal_column("0"), **changed}
     statement = insert.on_conflict_do_update(
-        index_elements=["card_id"], index_where=text(_NEVER_SENT), set_=values
+        index_elements=["card_id"], index_where=text(_NEVER_SENT_SQL), set_=values
     )
     return statement.returning(notices.c.id)
 
 
-SHOWN_ON_CARD = kinds.having(Trait.ON_CARD)
+KINDS_SHOWN_ON_CARD = kinds.names_with_trait(Trait.ON_CARD)
 
 
 class PendingNotice(NamedTuple):
@@ -394,7 +394,7 @@ def pending_by_chat(tx: Connection, chat_ids: Collection[int], limit: int) -> di
             must read it separately.
     """
     params = {"chats": sorted(chat_ids), "most": limit}
-    rows = fetch(tx, _PENDING_BY_CHAT, params)
+    rows = fetch(tx, _SELECT_PENDING_BY_CHAT, params)
     complete = [id for id in chat_ids if len(rows) < limit or id < rows[-1].chat_id]
     pending: dict[int, list[PendingNotice]] = {id: [] for id in complete}
     for row in rows:
@@ -416,19 +416,19 @@ _joined_card_fields = attrgetter(*(f"shown_{name}" for name in Card._fields))
 
 def cards_with_pending_notices(tx: Connection, chat_id: int) -> list[Card]:
     """Return a chat's cards for the games that have pending notices in that chat."""
-    return [as_card(row) for row in tx.execute(_WITH_PENDING_NOTICES, {"chat": chat_id})]
+    return [as_card(row) for row in tx.execute(_SELECT_WITH_PENDING_NOTICES, {"chat": chat_id})]
 
 
-def shown_by(card: Card) -> ColumnElement[bool]:
+def shown_by_condition(card: Card) -> ColumnElement[bool]:
     """Build the condition for the notices that a card displays: its refreshes and its game's results."""
-    result = notices.c.kind.in_(SHOWN_ON_CARD) & (notices.c.game_id == card.game_id)
+    result = notices.c.kind.in_(KINDS_SHOWN_ON_CARD) & (notices.c.game_id == card.game_id)
     return or_(notices.c.card_id == card.id, result)
 
 
-def not_shown_by(targets: Collection[Card]) -> ColumnElement[bool]:
+def not_shown_by_condition(targets: Collection[Card]) -> ColumnElement[bool]:
     """Build the condition for the notices that none of these cards displays."""
     is_card_refresh = notices.c.card_id.in_([card.id for card in targets])
-    is_game_result = notices.c.kind.in_(SHOWN_ON_CARD) & notices.c.game_id.in_(
+    is_game_result = notices.c.kind.in_(KINDS_SHOWN_ON_CARD) & notices.c.game_id.in_(
         [card.game_id for card in targets]
     )
     return func.coalesce(is_card_refresh, false()).is_(False) & func.coalesce(is_game_result, false()).is_(
@@ -440,7 +440,7 @@ def _select_pending_by_chat() -> AnySelect:
     card_columns = [cards.c[name].label(f"shown_{name}") for name in Card._fields]
     # Listing every kind lets the database use the index that starts with the `kind` column.
     same_chat = cards.c.kind.in_(list(CardKind)) & (cards.c.chat_id == notices.c.chat_id)
-    shows = or_(notices.c.card_id == cards.c.id, notices.c.kind.in_(SHOWN_ON_CARD))
+    shows = or_(notices.c.card_id == cards.c.id, notices.c.kind.in_(KINDS_SHOWN_ON_CARD))
     return (
         select(notices, *card_columns)
         .outerjoin(cards, same_chat & (cards.c.game_id == notices.c.game_id) & shows)
@@ -450,8 +450,8 @@ def _select_pending_by_chat() -> AnySelect:
     )
 
 
-_PENDING_BY_CHAT = _select_pending_by_chat()
-_WITH_PENDING_NOTICES = (
+_SELECT_PENDING_BY_CHAT = _select_pending_by_chat()
+_SELECT_WITH_PENDING_NOTICES = (
     select(cards)
     .where(cards.c.kind.in_(list(CardKind)), cards.c.chat_id == bindparam("chat"))
     .where(
@@ -482,15 +482,15 @@ def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Ca
         The updated cards by id, except those that another sender has shown since they were read.
     """
     shown_at = {card.id: card.shown_at for card in seen}
-    rows = fetch(tx, _LOCK, {"ids": list(shown_at)})
+    rows = fetch(tx, _LOCK_CARDS, {"ids": list(shown_at)})
     claimed = {row.id: as_card(row) for row in rows if row.shown_at == shown_at[row.id]}
-    tx.execute(_CLAIM, {"ids": list(claimed), "now": now})
+    tx.execute(_CLAIM_CARDS, {"ids": list(claimed), "now": now})
     return {id: card._replace(shown_at=now) for id, card in claimed.items()}
 
 
 # Always lock cards in chat order, to avoid deadlocks.
-_LOCK = _SELECT_BY_IDS.with_for_update(key_share=True)
-_CLAIM = update(cards).where(in_list(cards.c.id, "ids")).values(shown_at=bindparam("now"))
+_LOCK_CARDS = _SELECT_BY_IDS.with_for_update(key_share=True)
+_CLAIM_CARDS = update(cards).where(in_list(cards.c.id, "ids")).values(shown_at=bindparam("now"))
 
 
 class Delivery(NamedTuple):

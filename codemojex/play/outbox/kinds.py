@@ -84,7 +84,7 @@ def define(
     return kind
 
 
-def having(trait: Trait) -> tuple[str, ...]:
+def names_with_trait(trait: Trait) -> tuple[str, ...]:
     """Return the names of the kinds that have a trait."""
     return tuple(kind.name for kind in KINDS.values() if trait in kind.traits)
 

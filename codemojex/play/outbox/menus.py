@@ -16,7 +16,7 @@ def is_menu(tx: Connection, chat_id: int, message_id: int) -> bool:
     retention period, or within ten minutes if the recipient is not a registered player.
     """
     found = set(tx.execute(_SELECT_MESSAGE_KINDS, {"chat": chat_id, "message": message_id}).scalars())
-    return bool(found) and found.issubset(kinds.having(Trait.MENU))
+    return bool(found) and found.issubset(kinds.names_with_trait(Trait.MENU))
 
 
 _SELECT_MESSAGE_KINDS = select(notices.c.kind).where(

@@ -13,7 +13,7 @@ from codemojex.store.statements import upsert
 
 # Subjects that are recorded once for each player in a group; see `subject_for`.
 PER_PLAYER_SUBJECTS = ("edited", "disguise")
-NO_TIPS = "no_tips"
+NO_TIPS_SUBJECT = "no_tips"
 """The subject that is recorded when a player skips the tips for newcomers."""
 
 
@@ -33,7 +33,7 @@ def is_recorded(tx: Connection, chat_id: int, subject: str) -> bool:
     return tx.execute(query).first() is not None
 
 
-def subjects(tx: Connection, chat_id: int) -> set[str]:
+def recorded_subjects(tx: Connection, chat_id: int) -> set[str]:
     """Return every subject that `record_if_new` has recorded for ``chat_id``."""
     return set(tx.execute(select(told_once.c.subject).where(told_once.c.chat_id == chat_id)).scalars())
 

@@ -31,7 +31,7 @@ Mint = Callable[[str], str]
 
 MAX_SENDS = 2
 """The maximum number of times a notice is sent. It is resent only if the first send may have been lost."""
-NEVER_RESENT = kinds.having(Trait.SENT_ONCE)
+NEVER_RESENT_KINDS = kinds.names_with_trait(Trait.SENT_ONCE)
 ANSWER_LOST = "answer lost"
 UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
@@ -44,7 +44,7 @@ PENDING = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
 SENDABLE = PENDING & (notices.c.unreadable_by == literal_column("0"))
 """Matches pending notices that no sender has failed to render."""
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
-EXHAUSTED = (notices.c.sends >= MAX_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(NEVER_RESENT))
+EXHAUSTED = (notices.c.sends >= MAX_SENDS) | ((notices.c.sends > 0) & notices.c.kind.in_(NEVER_RESENT_KINDS))
 CLAIMED = (notices.c.sends == bindparam("attempt")) & (notices.c.sending_at == bindparam("claimed_at"))
 """Matches notices that a given claim still holds. Ending a claim in any way clears ``sending_at``."""
 
@@ -89,7 +89,7 @@ class Notice(NamedTuple):
     @property
     def exhausted(self) -> bool:
         """Whether the notice has used up its send attempts."""
-        return self.sends >= (1 if self.kind in NEVER_RESENT else MAX_SENDS)
+        return self.sends >= (1 if self.kind in NEVER_RESENT_KINDS else MAX_SENDS)
 
 
 def write(
@@ -116,7 +116,7 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNo
     Returns:
         The notices that were written and must be sent. A notice is skipped if its guess already has one.
     """
-    rows = [_row(draft, mint("JOB"), now) for draft in drafts]
+    rows = [_notice_row(draft, mint("JOB"), now) for draft in drafts]
     if not rows:
         return []
     written = set(tx.execute(_insert_notices(tx.dialect.name), {"notices": rows, "now": now}).scalars().all())
@@ -219,7 +219,7 @@ _INSERTED_COLUMNS = (
 )
 
 
-def _row(draft: NewNotice, id: str, now: datetime) -> dict[str, Any]:
+def _notice_row(draft: NewNotice, id: str, now: datetime) -> dict[str, Any]:
     return {
         "id": id,
         "chat_id": draft.chat_id,
@@ -329,7 +329,7 @@ def lock(tx: Connection, ids: Sequence[str]) -> None:
 
     A conditional update would not wait: PostgreSQL skips a row whose last committed version does not match.
     """
-    tx.execute(_LOCK, {"ids": ids})
+    tx.execute(_LOCK_NOTICES, {"ids": ids})
 
 
 def drop(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, refused: bool = False) -> None:
@@ -437,7 +437,7 @@ def _update_guesses_delivered(dialect: str) -> Any:
 
 
 _RELEASE = update(notices).where(_IN_IDS, CLAIMED).values(sends=bindparam("arrived"), sending_at=None)
-_LOCK = (
+_LOCK_NOTICES = (
     select(notices.c.id).where(_IN_IDS).order_by(*_LOCK_ORDER, notices.c.id).with_for_update(key_share=True)
 )
 

@@ -31,7 +31,10 @@ def skip(tx: Connection, ids: Sequence[str], release: int) -> None:
 
 def any_skipped_before(tx: Connection, release: int, now: datetime) -> bool:
     """Return whether there is a notice that only releases older than ``release`` have failed to render."""
-    return tx.execute(select(notices.c.id).where(_skipped_before(release, now)).limit(1)).first() is not None
+    return (
+        tx.execute(select(notices.c.id).where(_skipped_before_condition(release, now)).limit(1)).first()
+        is not None
+    )
 
 
 def lock_skipped_before(
@@ -42,13 +45,13 @@ def lock_skipped_before(
     Args:
         with_text_form: leave out cards and documents, which cannot be converted to a text message.
     """
-    query = select(notices).where(_skipped_before(release, now))
+    query = select(notices).where(_skipped_before_condition(release, now))
     if with_text_form:
         query = query.where(notices.c.kind.not_in([kinds.CARD.name, kinds.DOCUMENT.name]))
     return [as_notice(row) for row in tx.execute(query.limit(limit).with_for_update(skip_locked=True))]
 
 
-def _skipped_before(release: int, now: datetime) -> ColumnElement[bool]:
+def _skipped_before_condition(release: int, now: datetime) -> ColumnElement[bool]:
     return and_(
         UNREADABLE_NOTICES,
         notices.c.unreadable_by < release,

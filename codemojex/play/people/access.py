@@ -32,9 +32,12 @@ class Gate:
         return player_id in self.banned or (bool(self.marks) and mark_of(player_id) in self.marks)
 
 
-def gate(tx: Connection) -> Gate:
+def load_gate(tx: Connection) -> Gate:
     """Read the current bans and maintenance mode."""
-    banned_ids, marks = tx.execute(_BANNED_PLAYER_IDS).scalars(), tx.execute(select(bans.c.mark)).scalars()
+    banned_ids, marks = (
+        tx.execute(_SELECT_BANNED_PLAYER_IDS).scalars(),
+        tx.execute(select(bans.c.mark)).scalars(),
+    )
     return Gate(maintenance_at(tx), frozenset(banned_ids), frozenset(marks))
 
 
@@ -53,4 +56,4 @@ def unban(tx: Connection, player_id: int, mark: str) -> bool:
     return bool(tx.execute(delete(bans).where(bans.c.mark == mark)).rowcount or updated_count)
 
 
-_BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None))
+_SELECT_BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None))

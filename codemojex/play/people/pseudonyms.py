@@ -26,7 +26,7 @@ _ID_RANGE = 1 << 60
 SYSTEM_PLAYER_ID = MIN_CHAT_ID - 1 - _ID_RANGE
 
 
-def pseudonym() -> int:
+def new_pseudonym() -> int:
     """Return a random id outside Telegram's range."""
     return MIN_CHAT_ID - 1 - secrets.randbelow(_ID_RANGE)
 
@@ -60,7 +60,7 @@ def link_open_games(tx: Connection, player_id: int, pseudonym_id: int, mark: str
 
 def restore_progress(tx: Connection, player_id: int, mark: str, now: datetime) -> None:
     """Restore a returning player's guesses, hints, votes and drafts in games that are still open."""
-    game_ids = list(tx.execute(_GAMES_BY_MARK, {"mark": mark}).scalars())
+    game_ids = list(tx.execute(_SELECT_GAMES_BY_MARK, {"mark": mark}).scalars())
     if not game_ids:
         return
     lock_games(tx, game_ids, now)
@@ -76,13 +76,13 @@ def restore_progress(tx: Connection, player_id: int, mark: str, now: datetime) -
 
 def has_progress(tx: Connection, mark: str) -> bool:
     """Return whether the forgotten player with this mark has restorable progress."""
-    return tx.execute(_GAMES_BY_MARK, {"mark": mark}).first() is not None
+    return tx.execute(_SELECT_GAMES_BY_MARK, {"mark": mark}).first() is not None
 
 
 def any_restorable_progress(tx: Connection) -> bool:
     """Return whether any forgotten player has restorable progress."""
-    return bool(tx.execute(_ANY_LINK).scalar_one())
+    return bool(tx.execute(_SELECT_ANY_LINK).scalar_one())
 
 
-_GAMES_BY_MARK = select(pseudonyms.c.game_id).where(pseudonyms.c.mark == bindparam("mark"))
-_ANY_LINK = select(exists(select(pseudonyms.c.game_id)))
+_SELECT_GAMES_BY_MARK = select(pseudonyms.c.game_id).where(pseudonyms.c.mark == bindparam("mark"))
+_SELECT_ANY_LINK = select(exists(select(pseudonyms.c.game_id)))

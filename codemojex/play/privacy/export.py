@@ -151,57 +151,57 @@ _IS_GAME_CLOSED = games.c.state == IS_CLOSED
 _SCORES = (
     case((_IS_GAME_CLOSED, guesses.c[name])).label(name) for name in ("points", "exact", "misplaced", "late")
 )
-_GUESSES = (
+_SELECT_GUESSES = (
     select(guesses.c.game_id, guesses.c.number, guesses.c.symbols, guesses.c.chat_id)
     .add_columns(guesses.c.message_id, guesses.c.in_app, guesses.c.admitted_at, guesses.c.told_at, *_SCORES)
     .join(games, games.c.id == guesses.c.game_id)
 )
-_GAMES = select(games.c.id, games.c.mode, games.c.level, games.c.theme, games.c.opened_at).add_columns(
+_SELECT_GAMES = select(games.c.id, games.c.mode, games.c.level, games.c.theme, games.c.opened_at).add_columns(
     games.c.closed_at, games.c.closed_reason, games.c.challenge_id, games.c.rematch_of
 )
 
 
 def _games_query(player_id: int) -> AnySelect:
     opened, won = games.c.opened_by == player_id, games.c.winner_id == player_id
-    return _GAMES.add_columns(opened.label("opened_by_you"), won.label("won_by_you"))
+    return _SELECT_GAMES.add_columns(opened.label("opened_by_you"), won.label("won_by_you"))
 
 
 def _has_guessed(player_id: int) -> ColumnElement[bool]:
     return exists().where(guesses.c.game_id == games.c.id, guesses.c.player_id == player_id)
 
 
-_OPEN_GAME_IDS = select(games.c.id).where(games.c.state == IS_OPEN)
+_SELECT_OPEN_GAME_IDS = select(games.c.id).where(games.c.state == IS_OPEN)
 
 
 def _is_open_game(player_id: int) -> ColumnElement[bool]:
     """Match the player's open games. The subquery keeps SQLite from scanning all games to satisfy ORDER BY."""
-    return games.c.id.in_(_OPEN_GAME_IDS.where(_has_guessed(player_id)))
+    return games.c.id.in_(_SELECT_OPEN_GAME_IDS.where(_has_guessed(player_id)))
 
 
 def _has_finished(player_id: int) -> ColumnElement[bool]:
     return exists().where(finishes.c.game_id == games.c.id, finishes.c.player_id == player_id)
 
 
-_BY_CLOSE_TIME = (finishes.c.closed_at, finishes.c.game_id)
+_ORDER_BY_CLOSE_TIME = (finishes.c.closed_at, finishes.c.game_id)
 _FINISH_MATCHES_GUESS = and_(
     finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id
 )
 # This condition is always true. It makes SQLite use an index range for the first page, which has no cursor, instead of
 # reading and sorting all the player's guesses.
 _CLOSED_AFTER_EPOCH = finishes.c.closed_at > datetime(1970, 1, 1, tzinfo=UTC)
-_BY_GAME = (guesses.c.game_id, guesses.c.number)
-_UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
-_MESSAGES = select(notices.c.kind, notices.c.created_at, notices.c.sent_at)
+_ORDER_BY_GAME = (guesses.c.game_id, guesses.c.number)
+_SELECT_UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
+_SELECT_MESSAGES = select(notices.c.kind, notices.c.created_at, notices.c.sent_at)
 _NOT_ABOUT_A_GUESS = (notices.c.chat_id == notices.c.player_id, notices.c.guess_id.is_(None))
 _OWN_DAYS = days.c.player_id == players.c.id
-_LAST_STREAK = select(days.c.streak).where(_OWN_DAYS).order_by(days.c.day.desc()).limit(1)
-_PLAYER = select(
+_SELECT_LAST_STREAK = select(days.c.streak).where(_OWN_DAYS).order_by(days.c.day.desc()).limit(1)
+_SELECT_PLAYER = select(
     players,
-    func.coalesce(_LAST_STREAK.scalar_subquery(), 0).label("streak"),
+    func.coalesce(_SELECT_LAST_STREAK.scalar_subquery(), 0).label("streak"),
     select(func.coalesce(func.max(days.c.streak), 0)).where(_OWN_DAYS).label("best_streak"),
     select(func.max(days.c.day)).where(_OWN_DAYS).label("streak_day"),
 )
-_SEASONS = select(
+_SELECT_SEASONS = select(
     *(column for column in seasons.c if column.name != "player_id"),
     func.coalesce(points.c.points, 0).label("points"),
 ).outerjoin_from(seasons, points, and_(*(points.c[key.name] == key for key in seasons.primary_key)))
@@ -216,7 +216,7 @@ def _late_games_query(player_id: int) -> AnySelect:
 
 # Add new subjects only at the end, because an export in progress stores its position in this tuple.
 _SUBJECTS = (
-    _Subject("player", [players.c.id], _for_player(_PLAYER, players.c.id)),
+    _Subject("player", [players.c.id], _for_player(_SELECT_PLAYER, players.c.id)),
     _Subject(
         "rooms",
         [members.c.room_id],
@@ -230,7 +230,7 @@ _SUBJECTS = (
     # Finished games, then open ones, then those that the player opened but did not play.
     _Subject(
         "games",
-        _BY_CLOSE_TIME,
+        _ORDER_BY_CLOSE_TIME,
         lambda player_id: (
             _games_query(player_id)
             .join(finishes, finishes.c.game_id == games.c.id)
@@ -251,27 +251,33 @@ _SUBJECTS = (
     ),
     _Subject(
         "guesses",
-        (*_BY_CLOSE_TIME, guesses.c.number),
+        (*_ORDER_BY_CLOSE_TIME, guesses.c.number),
         _for_player(
-            _GUESSES.join(finishes, _FINISH_MATCHES_GUESS), finishes.c.player_id, _CLOSED_AFTER_EPOCH
+            _SELECT_GUESSES.join(finishes, _FINISH_MATCHES_GUESS), finishes.c.player_id, _CLOSED_AFTER_EPOCH
         ),
     ),
     _Subject(
-        "guesses", _BY_GAME, _for_player(_GUESSES, guesses.c.player_id, guesses.c.game_id.in_(_OPEN_GAME_IDS))
+        "guesses",
+        _ORDER_BY_GAME,
+        _for_player(_SELECT_GUESSES, guesses.c.player_id, guesses.c.game_id.in_(_SELECT_OPEN_GAME_IDS)),
     ),
     *map(_table_subject, (challenges, pins, hints, coachings, votes, drafts)),
-    _table_subject(finishes, *_BY_CLOSE_TIME),
+    _table_subject(finishes, *_ORDER_BY_CLOSE_TIME),
     _table_subject(entrants),
-    _Subject("seasons", [seasons.c.scope, seasons.c.period], _for_player(_SEASONS, seasons.c.player_id)),
+    _Subject(
+        "seasons", [seasons.c.scope, seasons.c.period], _for_player(_SELECT_SEASONS, seasons.c.player_id)
+    ),
     *map(_table_subject, (sums, days)),
     _Subject("reminders", [reminders.c.player_id], _for_player(select(reminders), reminders.c.player_id)),
     # Notices that report a guess are skipped here, because they are exported with that guess.
     _Subject(
         "messages",
         [notices.c.id],
-        _for_player(_MESSAGES, notices.c.player_id, *_NOT_ABOUT_A_GUESS),
+        _for_player(_SELECT_MESSAGES, notices.c.player_id, *_NOT_ABOUT_A_GUESS),
     ),
-    _Subject("messages", [notices.c.id], _for_player(_MESSAGES, notices.c.chat_id, NOT_FOR_CHAT_OWNER)),
+    _Subject(
+        "messages", [notices.c.id], _for_player(_SELECT_MESSAGES, notices.c.chat_id, NOT_FOR_CHAT_OWNER)
+    ),
     _Subject(
         "set_aside",
         [poison.c.id],
@@ -283,16 +289,18 @@ _SUBJECTS = (
     _Subject(
         "updates",
         [updates.c.message_id, updates.c.update_id],
-        _for_player(_UPDATES, updates.c.chat_id, updates.c.message_id.is_not(None)),
+        _for_player(_SELECT_UPDATES, updates.c.chat_id, updates.c.message_id.is_not(None)),
     ),
     _Subject(
         "updates",
         [updates.c.update_id],
-        _for_player(_UPDATES, updates.c.chat_id, updates.c.message_id.is_(None)),
+        _for_player(_SELECT_UPDATES, updates.c.chat_id, updates.c.message_id.is_(None)),
     ),
     *map(_table_subject, (points, rating_changes)),
     _table_subject(totals, totals.c.player_id),
     _Subject("games", [games.c.id], _late_games_query),
-    _Subject("guesses", _BY_GAME, _for_player(_GUESSES, guesses.c.player_id, *_HAS_ONLY_LATE_GUESSES)),
+    _Subject(
+        "guesses", _ORDER_BY_GAME, _for_player(_SELECT_GUESSES, guesses.c.player_id, *_HAS_ONLY_LATE_GUESSES)
+    ),
     _table_subject(notes),
 )

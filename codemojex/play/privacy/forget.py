@@ -222,7 +222,7 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     lock_player(tx, player.id)
     refs = _finish_games(tx, player, now, mint, tz)
     _refresh_live_views(tx, player.id)
-    pseudonym_id = pseudonyms.pseudonym()
+    pseudonym_id = pseudonyms.new_pseudonym()
     tx.execute(players.insert().values(id=pseudonym_id, first_name="", created_at=now, seen_at=now))
     pseudonyms.link_open_games(tx, player.id, pseudonym_id, mark)
     for column in _PSEUDONYMIZED_COLUMNS:
@@ -267,7 +267,7 @@ def forget_batch(tx: Connection, player: Player, now: datetime) -> int:
     plan_each_call(tx)
     lock_player(tx, player.id)
     params = {"player": player.id, "limit": FORGET_BATCH_SIZE}
-    for query in (_GUESSED_GAMES, _OPENED_GAMES):
+    for query in (_SELECT_GUESSED_GAMES, _SELECT_OPENED_GAMES):
         found = list(tx.execute(query, params).scalars())
         if len(found) == FORGET_BATCH_SIZE:
             _forget_games(tx, player, sorted(set(found)), now)
@@ -286,10 +286,10 @@ def _select_batch(id: Column[Any], *conditions: ColumnElement[bool] | TextClause
 
 
 _IS_OVER = games.c.state == IS_CLOSED
-_GUESSED_GAMES = _select_batch(guesses.c.game_id, guesses.c.player_id == bindparam("player"), _IS_OVER).join(
-    games, games.c.id == guesses.c.game_id
-)
-_OPENED_GAMES = _select_batch(games.c.id, games.c.opened_by == bindparam("player"), _IS_OVER)
+_SELECT_GUESSED_GAMES = _select_batch(
+    guesses.c.game_id, guesses.c.player_id == bindparam("player"), _IS_OVER
+).join(games, games.c.id == guesses.c.game_id)
+_SELECT_OPENED_GAMES = _select_batch(games.c.id, games.c.opened_by == bindparam("player"), _IS_OVER)
 
 # Each step is a query for ids, followed by the statements to run on them. The steps cover cards of finished games, sent
 # notices that report no guess (those about the player, and those sent to the player about others), and processed
@@ -327,7 +327,7 @@ _CLEANUP_STEPS = (
 
 def _forget_games(tx: Connection, player: Player, game_ids: Sequence[int], now: datetime) -> None:
     """Replace a person with a new pseudonym in these finished games."""
-    pseudonym_id = pseudonyms.pseudonym()
+    pseudonym_id = pseudonyms.new_pseudonym()
     tx.execute(players.insert().values(id=pseudonym_id, first_name="", created_at=now, seen_at=now))
     changes.note(tx, *map(changes.game, game_ids))
     pairs = [(game_id, player.id) for game_id in game_ids]

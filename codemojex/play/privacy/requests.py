@@ -58,7 +58,7 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
     return existing
 
 
-def pending(tx: Connection, limit: int) -> list[Request]:
+def pending_requests(tx: Connection, limit: int) -> list[Request]:
     """Return the requests that can proceed, oldest first. Those with an unsent export file are skipped."""
     unsent_file = select(notices.c.id).where(
         notices.c.chat_id == requests.c.player_id, PENDING, notices.c.kind == kinds.DOCUMENT.name

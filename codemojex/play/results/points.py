@@ -69,12 +69,12 @@ def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
 
 def has_uncounted_results(tx: Connection) -> bool:
     """Return whether `catch_up` has results to count."""
-    return tx.execute(_ANY_UNCOUNTED).first() is not None
+    return tx.execute(_SELECT_ANY_UNCOUNTED).first() is not None
 
 
 def catch_up(tx: Connection, tz: str, limit: int) -> int:
     """Count up to ``limit`` uncounted results and return how many. Safe to run from several processes at once."""
-    rows = tx.execute(_UNCOUNTED_RESULTS, {"limit": limit}).all()
+    rows = tx.execute(_SELECT_UNCOUNTED_RESULTS, {"limit": limit}).all()
     tx.execute(_MARK_COUNTED, {"keys": [(row.game_id, row.player_id) for row in rows]})
     # Forgotten players have negative ids and appear on no leaderboard.
     record(tx, (Result(*row[1:]) for row in rows if row.player_id > 0), tz)
@@ -99,8 +99,8 @@ def _upsert_sums(dialect: str, table: Table) -> Any:
     return insert.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=merged)
 
 
-_ANY_UNCOUNTED = select(finishes.c.game_id).where(UNCOUNTED).limit(1)
-_UNCOUNTED_RESULTS = (
+_SELECT_ANY_UNCOUNTED = select(finishes.c.game_id).where(UNCOUNTED).limit(1)
+_SELECT_UNCOUNTED_RESULTS = (
     select(
         finishes.c.game_id, finishes.c.player_id, case((rooms.c.kind.in_(GROUP_ROOM_KINDS), rooms.c.chat_id))
     )

@@ -19,7 +19,7 @@ from sqlalchemy import Connection, bindparam, case, func, select
 
 from codemojex.game.calendar import local_day
 from codemojex.game.modes import Mode
-from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, change
+from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, compute_rating_change
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results import points
@@ -138,7 +138,7 @@ def _load_ratings(tx: Connection, ended: Sequence[EndedGame]) -> dict[int, _Rati
     player_ids = {standing.player_id for ending in ended for standing in _registered_standings(ending)}
     params = {"players": player_ids, "games": [ending.game.id for ending in ended]}
     found: dict[int, _Rating] = {}
-    for row in tx.execute(_RATINGS, params) if player_ids else ():
+    for row in tx.execute(_SELECT_RATINGS, params) if player_ids else ():
         rated = found.setdefault(row.id, _Rating(row.rating, row.games, row.named))
         rated.coached.add(row.coached)  # None if the coach did not help
     return found
@@ -156,7 +156,7 @@ def _apply_rating(rated: _Rating, ending: EndedGame, standing: PlayerStanding) -
     attempt = Attempt(
         standing.guesses + standing.hints, standing.cracked, stopped, coached=game.id in rated.coached
     )
-    delta = change(rated.rating, rated.games, puzzle, attempt)
+    delta = compute_rating_change(rated.rating, rated.games, puzzle, attempt)
     if delta is not None:
         rated.rating, rated.games = rated.rating + delta, rated.games + 1
     return delta
@@ -212,7 +212,7 @@ def _add_to_sums(
         row["ranked"] = rated is not None and rated.games >= PROVISIONAL_GAMES
 
 
-_RATINGS = (
+_SELECT_RATINGS = (
     select(players.c.id, players.c.named, coachings.c.game_id.label("coached"))
     .add_columns(func.coalesce(seasons.c.rating, INITIAL_RATING).label("rating"))
     .add_columns(func.coalesce(seasons.c.games, 0).label("games"))

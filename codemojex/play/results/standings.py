@@ -124,7 +124,7 @@ def _read_standings(
     wanted = list(unreported)
     previous_bests: dict[int, dict[str, int]] = {}
     if rows and wanted:
-        for row in tx.execute(_PREVIOUS_BEST, {"unreported": wanted}):
+        for row in tx.execute(_SELECT_PREVIOUS_BEST, {"unreported": wanted}):
             previous_bests.setdefault(row.game_id, {})[row.id] = max(row.earlier_best, row.reported_best)
     return {
         game_id: Standings(tuple(_rank_players(group)), previous_bests.get(game_id, {}))
@@ -226,7 +226,7 @@ def _same_player_and_game(one: FromClause, other: FromClause) -> tuple[ColumnEle
     )
 
 
-_PREVIOUS_BEST = _previous_best_query()
+_SELECT_PREVIOUS_BEST = _previous_best_query()
 
 
 def _rank_players(bests: Iterable[AnyRow]) -> Iterator[PlayerStanding]:

@@ -12,9 +12,9 @@ from codemojex.store.statements import in_list
 TREND_GAME_COUNT = 10
 
 
-def of(tx: Connection, player_id: int) -> int:
+def load_trend(tx: Connection, player_id: int) -> int:
     """Return a player's trend, or 0 if they have no rated game."""
-    return int(tx.execute(_TREND, {"player": player_id}).scalar_one())
+    return int(tx.execute(_SELECT_TREND, {"player": player_id}).scalar_one())
 
 
 def preserve(tx: Connection, game_ids: Collection[int], player_ids: Collection[int]) -> None:
@@ -35,7 +35,7 @@ def _latest_changes(source: FromClause) -> Subquery:
 _recent_changes = _latest_changes(
     union_all(select(_latest_changes(finishes)), select(_latest_changes(rating_changes))).subquery()
 )
-_TREND = select(func.coalesce(func.sum(_recent_changes.c.moved), 0))
+_SELECT_TREND = select(func.coalesce(func.sum(_recent_changes.c.moved), 0))
 _SAVE_CHANGES = rating_changes.insert().from_select(
     list(rating_changes.c),
     _rating_changes_query(finishes).where(

@@ -19,7 +19,7 @@ from codemojex.game.secret import RandomSource
 from codemojex.play.people.players import Player, full_name
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameOptions, GameView, Limits
-from codemojex.play.rooms.members import ALPHABET, may_be_code
+from codemojex.play.rooms.members import CODE_ALPHABET, may_be_code
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.engine import TryAgain
 from codemojex.store.predicates import is_crack
@@ -65,13 +65,15 @@ def find_finished(tx: Connection, player_id: int, game_id: int | None = None) ->
     if game_id is not None and not games_.is_valid_id(game_id):
         return None
     query = (
-        _LAST_FINISHED_GAME if game_id is None else _LAST_FINISHED_GAME.where(finishes.c.game_id == game_id)
+        _SELECT_LAST_FINISHED_GAME
+        if game_id is None
+        else _SELECT_LAST_FINISHED_GAME.where(finishes.c.game_id == game_id)
     )
     row = tx.execute(query, {"player": player_id}).first()
     game = None if row is None else games_.game(tx, row.game_id)
     if row is None or game is None:
         return None
-    marks = list(tx.execute(_GUESS_FEEDBACK, {"game": game.id, "player": player_id}))
+    marks = list(tx.execute(_SELECT_GUESS_FEEDBACK, {"game": game.id, "player": player_id}))
     cracked = any(guess.cracks for guess in marks)
     pegs = tuple((guess.exact or 0, guess.misplaced or 0) for guess in marks)
     return FinishedGame(game, row.kind == RoomKind.PRIVATE and _can_reopen(game), pegs, cracked, row.hints)
@@ -90,12 +92,16 @@ def get_or_create_code(
 ) -> str:
     """Return the challenge code for a solo game that ``player`` has finished. It is the same on every call."""
     existing_code = select(challenges.c.code).where(challenges.c.game_id == game.id)
-    root = tx.execute(_ROOT_GAME_ID, {"game": game.id}).scalar_one_or_none() or game.id
+    root = tx.execute(_SELECT_ROOT_GAME_ID, {"game": game.id}).scalar_one_or_none() or game.id
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = tx.execute(existing_code).scalar_one_or_none()
         if code is not None:
             return str(code)
-        values = {"code": "".join(rng.sample(ALPHABET, CODE_LENGTH)), "game_id": game.id, "root_id": root}
+        values = {
+            "code": "".join(rng.sample(CODE_ALPHABET, CODE_LENGTH)),
+            "game_id": game.id,
+            "root_id": root,
+        }
         statement = upsert(tx.dialect.name, challenges).on_conflict_do_nothing()
         tx.execute(statement, {**values, "player_id": player.id, "created_at": now})
     raise TryAgain("cannot generate an unused challenge code")
@@ -104,7 +110,7 @@ def get_or_create_code(
 def challenge_code_of(tx: Connection, game_id: int) -> str | None:
     """Return the code of the challenge that a game was opened from, if any."""
     return tx.execute(
-        _ROOT_GAME_ID.with_only_columns(challenges.c.code), {"game": game_id}
+        _SELECT_ROOT_GAME_ID.with_only_columns(challenges.c.code), {"game": game_id}
     ).scalar_one_or_none()
 
 
@@ -121,7 +127,7 @@ def accept(
         CodeKnown: the player has already played this secret.
         GameRunning: they must finish their open game first.
     """
-    row = tx.execute(_CHALLENGE, {"code": code.upper()}).one_or_none() if may_be_code(code) else None
+    row = tx.execute(_SELECT_CHALLENGE, {"code": code.upper()}).one_or_none() if may_be_code(code) else None
     original = None if row is None else games_.game(tx, row.game_id)
     if (
         row is None
@@ -131,7 +137,7 @@ def accept(
         or not _can_reopen(original)
     ):
         raise NoSuchChallenge(code)
-    if tx.execute(_ALREADY_PLAYED, {"root": row.root_id, "player": player.id}).scalar_one():
+    if tx.execute(_SELECT_ALREADY_PLAYED, {"root": row.root_id, "player": player.id}).scalar_one():
         raise CodeKnown
     options = GameOptions(original.level, original.mode, original.theme, fixed_secret=original.secret)
     limits = Limits(alone=original.guess_limit)
@@ -141,7 +147,7 @@ def accept(
     return Challenge(game, row.player_id, name, DuelResult(row.won, row.guesses, row.hints))
 
 
-_LAST_FINISHED_GAME: AnySelect = (
+_SELECT_LAST_FINISHED_GAME: AnySelect = (
     select(finishes.c.game_id, finishes.c.hints, rooms.c.kind)
     .join(games, games.c.id == finishes.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
@@ -149,18 +155,18 @@ _LAST_FINISHED_GAME: AnySelect = (
     .order_by(finishes.c.closed_at.desc(), finishes.c.game_id.desc())
     .limit(1)
 )
-_GUESS_FEEDBACK = (
+_SELECT_GUESS_FEEDBACK = (
     select(guesses.c.exact, guesses.c.misplaced, is_crack().label("cracks"))
     .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player"))
     .where(guesses.c.late.is_(False))
     .order_by(guesses.c.number)
 )
-_ROOT_GAME_ID = (
+_SELECT_ROOT_GAME_ID = (
     select(challenges.c.root_id)
     .join(games, games.c.challenge_id == challenges.c.id)
     .where(games.c.id == bindparam("game"))
 )
-_CHALLENGE = (
+_SELECT_CHALLENGE = (
     select(challenges.c.id, challenges.c.game_id, challenges.c.root_id, challenges.c.player_id)
     .add_columns(
         players.c.first_name, players.c.last_name, finishes.c.won, finishes.c.guesses, finishes.c.hints
@@ -182,7 +188,7 @@ def _already_played_query() -> AnySelect:
     return select(exists().where(same, games.c.opened_by == bindparam("player")))
 
 
-_ALREADY_PLAYED = _already_played_query()
+_SELECT_ALREADY_PLAYED = _already_played_query()
 _LINK_TO_CHALLENGE: Any = (
     update(games).where(games.c.id == bindparam("opened")).values(challenge_id=bindparam("challenge"))
 )

@@ -95,24 +95,24 @@ def _from_settings(chosen: Chosen) -> RequestedOptions:
 
 def last_level_of_player(tx: Connection, player_id: int) -> Level:
     """Return the level of the player's last finished solo or friends' game, or `Level.FIRST`."""
-    found = tx.execute(_LAST_LEVEL_OF_PLAYER, {"player": player_id}).scalar_one_or_none()
+    found = tx.execute(_SELECT_LAST_LEVEL_OF_PLAYER, {"player": player_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 
 
 def last_level_in_room(tx: Connection, room_id: int) -> Level:
     """Return the level of the last game played in a group, or `Level.FIRST` if there is none."""
-    found = tx.execute(_LAST_LEVEL_IN_ROOM, {"room": room_id}).scalar_one_or_none()
+    found = tx.execute(_SELECT_LAST_LEVEL_IN_ROOM, {"room": room_id}).scalar_one_or_none()
     return Level.FIRST if found is None else Level(found)
 
 
-_LAST_LEVEL_IN_ROOM = (
+_SELECT_LAST_LEVEL_IN_ROOM = (
     select(games.c.level)
     .where(games.c.room_id == bindparam("room"), exists().where(finishes.c.game_id == games.c.id))
     .order_by(games.c.id.desc())
     .limit(1)
 )
 # Dailies and group games are left out, because the player did not choose their level.
-_LAST_LEVEL_OF_PLAYER = (
+_SELECT_LAST_LEVEL_OF_PLAYER = (
     select(games.c.level)
     .join(finishes, finishes.c.game_id == games.c.id)
     .join(rooms, rooms.c.id == games.c.room_id)

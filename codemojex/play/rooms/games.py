@@ -181,43 +181,45 @@ def open_game(
     if row is not None:
         changes.note(tx, changes.room(room.id))
         return as_view(row)
-    existing = running(tx, room)
+    existing = find_open_game(tx, room)
     if existing is None:
         raise TryAgain("the conflicting game has just ended")
     wanted = format_options(options) if room.alone or room.chat_id is not None else None
     raise GameRunning(existing.opened_at, wanted, alone=room.alone)
 
 
-def running(tx: Connection, room: Room) -> GameView | None:
+def find_open_game(tx: Connection, room: Room) -> GameView | None:
     """Return the open game of ``room``, without its secret."""
-    return _fetch_one(tx, _RUNNING_GAME, {"room": room.id})
+    return _fetch_one(tx, _SELECT_OPEN_GAME, {"room": room.id})
 
 
-def unplayed(tx: Connection, room: Room) -> int | None:
+def unplayed_game_id(tx: Connection, room: Room) -> int | None:
     """Return the id of the room's open game if it has no guesses and is not a challenge."""
-    return tx.execute(_UNPLAYED_GAME_ID, {"room": room.id}).scalar_one_or_none()
+    return tx.execute(_SELECT_UNPLAYED_GAME_ID, {"room": room.id}).scalar_one_or_none()
 
 
 def plan_next(tx: Connection, room: Room, options: GameOptions) -> bool:
     """Schedule a game to follow the room's open one. Return False if none is open."""
     conditions = games.c.room_id == room.id, games.c.state == IS_OPEN
-    planned = update(games).where(*conditions).values(next=format_options(options)).returning(games.c.id)
-    return tx.execute(planned).one_or_none() is not None
+    next_game_options = (
+        update(games).where(*conditions).values(next=format_options(options)).returning(games.c.id)
+    )
+    return tx.execute(next_game_options).one_or_none() is not None
 
 
-def planned(tx: Connection, room: Room) -> str | None:
+def next_game_options(tx: Connection, room: Room) -> str | None:
     """Return the options of the game queued after the room's last closed game, in `format_options` form, or None."""
-    return tx.execute(_NEXT_GAME_OPTIONS, {"room": room.id}).scalar_one_or_none()
+    return tx.execute(_SELECT_NEXT_GAME_OPTIONS, {"room": room.id}).scalar_one_or_none()
 
 
-def latest(tx: Connection, room: Room) -> GameView | None:
+def last_closed_game(tx: Connection, room: Room) -> GameView | None:
     """Return the last closed game of ``room``, with its secret and nonce."""
-    return _fetch_one(tx, _LATEST_CLOSED_GAME, {"room": room.id})
+    return _fetch_one(tx, _SELECT_LAST_CLOSED_GAME, {"room": room.id})
 
 
 def game(tx: Connection, game_id: int) -> GameView | None:
     """Return a game by id, with its secret only if it is closed."""
-    return _fetch_one(tx, _GAME, {"game": game_id}) if is_valid_id(game_id) else None
+    return _fetch_one(tx, _SELECT_GAME, {"game": game_id}) if is_valid_id(game_id) else None
 
 
 def is_valid_id(game_id: int) -> bool:
@@ -281,23 +283,25 @@ COLUMNS = (
 )
 
 
-_QUERY = select(*COLUMNS)
-_GAMES_IN_ROOM = _QUERY.where(games.c.room_id == bindparam("room"))
-_RUNNING_GAME = _GAMES_IN_ROOM.where(games.c.state == IS_OPEN)
-_LATEST_CLOSED_GAME = _GAMES_IN_ROOM.where(games.c.state == IS_CLOSED).order_by(games.c.id.desc()).limit(1)
-_UNPLAYED_GAME_ID = select(games.c.id).where(
+_SELECT_GAMES = select(*COLUMNS)
+_SELECT_GAMES_IN_ROOM = _SELECT_GAMES.where(games.c.room_id == bindparam("room"))
+_SELECT_OPEN_GAME = _SELECT_GAMES_IN_ROOM.where(games.c.state == IS_OPEN)
+_SELECT_LAST_CLOSED_GAME = (
+    _SELECT_GAMES_IN_ROOM.where(games.c.state == IS_CLOSED).order_by(games.c.id.desc()).limit(1)
+)
+_SELECT_UNPLAYED_GAME_ID = select(games.c.id).where(
     games.c.room_id == bindparam("room"),
     games.c.state == IS_OPEN,
     games.c.challenge_id.is_(None),
     ~exists().where(guesses.c.game_id == games.c.id),
 )
-_NEXT_GAME_OPTIONS = (
+_SELECT_NEXT_GAME_OPTIONS = (
     select(games.c.next)
     .where(games.c.room_id == bindparam("room"), games.c.state == IS_CLOSED)
     .order_by(games.c.id.desc())
     .limit(1)
 )
-_GAME = _QUERY.where(games.c.id == bindparam("game"))
+_SELECT_GAME = _SELECT_GAMES.where(games.c.id == bindparam("game"))
 
 
 @cache

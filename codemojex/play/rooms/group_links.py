@@ -21,7 +21,7 @@ _SIGNATURE_BYTES = 14  # makes 30 bytes in all, which base64 encodes without pad
 _TOKEN_PATTERN = re.compile(r"[A-Za-z0-9_-]{40}")
 
 
-def token(key: bytes, chat_id: int, thread_id: int = 0) -> str:
+def make_token(key: bytes, chat_id: int, thread_id: int = 0) -> str:
     """Return the token of a group or one of its topics: 40 characters that are valid in a ``start_param``.
 
     Args:
@@ -37,7 +37,7 @@ def parse(key: bytes, text: str) -> tuple[int, int] | None:
     if not _TOKEN_PATTERN.fullmatch(text):
         return None
     chat_id, thread_id = _CHAT_AND_TOPIC.unpack_from(base64.urlsafe_b64decode(text))
-    return (chat_id, thread_id) if hmac.compare_digest(text, token(key, chat_id, thread_id)) else None
+    return (chat_id, thread_id) if hmac.compare_digest(text, make_token(key, chat_id, thread_id)) else None
 
 
 def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
@@ -49,12 +49,12 @@ def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
     if parsed is None:
         return None
     chat_id, thread_id = parsed
-    row = tx.execute(_GROUP, {"chat": chat_id}).one_or_none()
+    row = tx.execute(_SELECT_GROUP, {"chat": chat_id}).one_or_none()
     return None if row is None else ChatRef(row.id, row.kind, row.title, thread_id)
 
 
 _linked_chat = chats.alias("linked")
-_GROUP = (
+_SELECT_GROUP = (
     select(chats.c.id, chats.c.kind, chats.c.title)
     .join(_linked_chat, chats.c.id == func.coalesce(_linked_chat.c.moved_to, _linked_chat.c.id))
     .where(_linked_chat.c.id == bindparam("chat"))

@@ -26,7 +26,7 @@ from codemojex.store.schema import AnySelect, finishes, games, members, players,
 from codemojex.store.statements import in_list, upsert
 
 # The characters used in codes. The easily confused 0, O, 1, I and L are left out.
-ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
+CODE_ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
 CODE_LENGTH = 6
 DORMANT_AFTER = timedelta(hours=24)
 _MAX_CODE_ATTEMPTS = 5
@@ -77,7 +77,7 @@ def may_be_code(text: str) -> bool:
 
 def has_room(tx: Connection, code: str) -> bool:
     """Return whether `join` would find a room with ``code``."""
-    return may_be_code(code) and tx.execute(_room_by_code(code.strip().upper())).first() is not None
+    return may_be_code(code) and tx.execute(_room_by_code_query(code.strip().upper())).first() is not None
 
 
 def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
@@ -86,7 +86,7 @@ def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
     Raises:
         NoSuchRoom: no room has this code. The player stays where they were.
     """
-    row = tx.execute(_room_by_code(code.strip().upper())).one_or_none() if may_be_code(code) else None
+    row = tx.execute(_room_by_code_query(code.strip().upper())).one_or_none() if may_be_code(code) else None
     if row is None:
         raise NoSuchRoom(code)
     room = as_room(row)
@@ -121,7 +121,7 @@ def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
 def owned_room(tx: Connection, player_id: int) -> tuple[Room, list[Member]] | None:
     """Return the friends' room that a player owns, and its other members. The longest-standing member is the owner."""
     room = joined_room(tx, player_id)
-    room_members = [] if room is None else present(tx, room.id)
+    room_members = [] if room is None else current_members(tx, room.id)
     return (room, room_members[1:]) if room is not None and room_members[0].player_id == player_id else None
 
 
@@ -131,7 +131,7 @@ def remove_member(tx: Connection, player_id: int, now: datetime) -> None:
     _remove_member(tx, player_id, now)
 
 
-def wait_for(tx: Connection, room: Room, friends: int | None) -> None:
+def set_auto_start_size(tx: Connection, room: Room, friends: int | None) -> None:
     """Set the number of members at which a game starts automatically; None turns that off."""
     tx.execute(update(rooms).where(rooms.c.id == room.id).values(awaits=friends))
 
@@ -140,7 +140,7 @@ def change_code(tx: Connection, room: Room, rng: RandomSource) -> str:
     """Give a friends' room a new code, which invalidates the old one."""
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = _draw_code(rng)
-        if tx.execute(_FRIEND_ROOMS.where(rooms.c.code == code)).first() is None:
+        if tx.execute(_SELECT_FRIEND_ROOMS.where(rooms.c.code == code)).first() is None:
             tx.execute(update(rooms).where(rooms.c.id == room.id).values(code=code, title=code))
             changes.note(tx, changes.room(room.id))
             return code
@@ -150,7 +150,7 @@ def change_code(tx: Connection, room: Room, rng: RandomSource) -> str:
 def _draw_code(rng: RandomSource) -> str:
     """Generate a room code with both letters and digits, because all letters or all digits could look like a guess."""
     while True:
-        code = "".join(rng.sample(ALPHABET, CODE_LENGTH))
+        code = "".join(rng.sample(CODE_ALPHABET, CODE_LENGTH))
         if not (code.isalpha() or code.isdigit()):
             return code
 
@@ -170,13 +170,13 @@ def _delete_if_unused(tx: Connection, room: Room) -> None:
 
 def joined_room(tx: Connection, player_id: int) -> Room | None:
     """Return the friends' room that a player is in."""
-    row = tx.execute(_JOINED_ROOM, {"player": player_id}).one_or_none()
+    row = tx.execute(_SELECT_JOINED_ROOM, {"player": player_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
 def membership(tx: Connection, player_id: int) -> Membership | None:
     """Return the friends' room that a player is in, with the facts that decide whether it is dormant."""
-    row = tx.execute(_MEMBERSHIP, {"player": player_id}).one_or_none()
+    row = tx.execute(_SELECT_MEMBERSHIP, {"player": player_id}).one_or_none()
     if row is None:
         return None
     used_at = max(at for at in (row.joined_at, row.active_at, row.played_at) if at is not None)
@@ -189,7 +189,7 @@ def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
     return None if found is None or found.is_dormant(now) else found.room
 
 
-def present(tx: Connection, room_id: int) -> list[Member]:
+def current_members(tx: Connection, room_id: int) -> list[Member]:
     """Return the members of a friends' room, in the order in which they joined."""
     return members_by_room(tx, [room_id]).get(room_id, [])
 
@@ -197,28 +197,28 @@ def present(tx: Connection, room_id: int) -> list[Member]:
 def members_by_room(tx: Connection, room_ids: Collection[int]) -> dict[int, list[Member]]:
     """Return the current members by room id, in at most one statement. Empty rooms are omitted."""
     found: dict[int, list[Member]] = {}
-    for row in fetch(tx, _CURRENT_MEMBERS, {"rooms": room_ids}) if room_ids else ():
+    for row in fetch(tx, _SELECT_CURRENT_MEMBERS, {"rooms": room_ids}) if room_ids else ():
         found.setdefault(row.room_id, []).append(Member(row.id, full_name(row.first_name, row.last_name)))
     return found
 
 
 def member_chat_ids(tx: Connection, room_id: int) -> list[int]:
     """Return the members' private chat ids, which equal their player ids."""
-    return [member.player_id for member in present(tx, room_id)]
+    return [member.player_id for member in current_members(tx, room_id)]
 
 
 _IS_CURRENT_MEMBER = members.c.left_at.is_(None)
-_CURRENT_MEMBERS = (
+_SELECT_CURRENT_MEMBERS = (
     select(members.c.room_id, players.c.id, players.c.first_name, players.c.last_name)
     .join(players, players.c.id == members.c.player_id)
     .where(in_list(members.c.room_id, "rooms"), _IS_CURRENT_MEMBER)
     .order_by(members.c.joined_at, players.c.id)
 )
-_FRIEND_ROOMS: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
-_JOINED_ROOM = _FRIEND_ROOMS.join(members, members.c.room_id == rooms.c.id).where(
+_SELECT_FRIEND_ROOMS: AnySelect = select(*COLUMNS).where(rooms.c.kind == RoomKind.LINK)
+_SELECT_JOINED_ROOM = _SELECT_FRIEND_ROOMS.join(members, members.c.room_id == rooms.c.id).where(
     members.c.player_id == bindparam("player"), _IS_CURRENT_MEMBER
 )
-_MEMBERSHIP = _JOINED_ROOM.add_columns(
+_SELECT_MEMBERSHIP = _SELECT_JOINED_ROOM.add_columns(
     members.c.joined_at,
     members.c.active_at,
     exists().where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN).label("playing"),
@@ -231,9 +231,9 @@ _MEMBERSHIP = _JOINED_ROOM.add_columns(
 )
 
 
-def _room_by_code(code: str) -> AnySelect:
+def _room_by_code_query(code: str) -> AnySelect:
     """Build a query that selects the room with this code and locks it against deletion."""
-    return _FRIEND_ROOMS.where(rooms.c.code == code).with_for_update(read=True, key_share=True)
+    return _SELECT_FRIEND_ROOMS.where(rooms.c.code == code).with_for_update(read=True, key_share=True)
 
 
 def _lock_player(tx: Connection, player_id: int) -> None:

@@ -126,7 +126,7 @@ def settings_of(chat_id: int) -> Mapping[str, Setting]:
 
 def chosen(tx: Connection, chat_id: int, thread_id: int = 0) -> dict[str, str]:
     """Return the chosen values that apply in a chat or topic; empty for an unknown chat."""
-    row = tx.execute(_settings_query(_table(chat_id)), {"id": chat_id}).one_or_none()
+    row = tx.execute(_settings_query(_settings_table(chat_id)), {"id": chat_id}).one_or_none()
     return {} if row is None else chosen_values(row, settings_of(chat_id), thread_id)
 
 
@@ -159,7 +159,7 @@ def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id:
     Args:
         word: a result of `Setting.word`.
     """
-    table, value = _table(chat_id), setting.words.get(word, word)
+    table, value = _settings_table(chat_id), setting.words.get(word, word)
     statement = update(table).where(table.c.id == chat_id)
     topic = thread_id if setting.of_topic else 0
     if setting.column is not None and not topic:
@@ -175,7 +175,11 @@ def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id:
 
 def admin_only_group_ids(tx: Connection, ids: Collection[int]) -> set[int]:
     """Return the ids of the given groups in which only admins may start games."""
-    return {row.id for row in tx.execute(_GROUP_SETTINGS, {"ids": ids}) if is_chosen(row, "start", "admins")}
+    return {
+        row.id
+        for row in tx.execute(_SELECT_GROUP_SETTINGS, {"ids": ids})
+        if is_chosen(row, "start", "admins")
+    }
 
 
 def is_chosen(group: _HasSettings, name: str, word: str, thread_id: int = 0) -> bool:
@@ -185,12 +189,12 @@ def is_chosen(group: _HasSettings, name: str, word: str, thread_id: int = 0) -> 
     return _chosen_value(json.loads(group.settings), GROUP_CHAT_SETTINGS[name], thread_id) == word
 
 
-_GROUP_SETTINGS = select(chats.c.id, chats.c.settings).where(
+_SELECT_GROUP_SETTINGS = select(chats.c.id, chats.c.settings).where(
     in_list(chats.c.id, "ids"), chats.c.settings.is_not(None)
 )
 
 
-def _table(chat_id: int) -> Table:
+def _settings_table(chat_id: int) -> Table:
     return players if chat_id > 0 else chats
 
 

@@ -78,19 +78,19 @@ def find_opponent_id(tx: Connection, game_id: int, player_id: int) -> int | None
     """
     if not is_valid_id(game_id):
         return None
-    sides = tx.execute(_DUEL_SIDES, {"game": game_id}).one_or_none()
+    sides = tx.execute(_SELECT_DUEL_SIDES, {"game": game_id}).one_or_none()
     if sides is None or player_id not in sides or min(sides) < 0:
         return None
     return int(sides.challenger if sides.friend == player_id else sides.friend)
 
 
-def between(tx: Connection, player_id: int, rival_id: int) -> Rivalry | None:
+def find_rivalry(tx: Connection, player_id: int, rival_id: int) -> Rivalry | None:
     """Return a player's record against a rival, or None if they have not finished a duel."""
     rows = tx.execute(_grouped_duels_query(pair=True), {"player": player_id, "rival": rival_id}).all()
-    name = tx.execute(_RIVAL_NAME, {"rival": rival_id}).one_or_none()
+    name = tx.execute(_SELECT_RIVAL_NAME, {"rival": rival_id}).one_or_none()
     if not rows or name is None:
         return None
-    return Rivalry(rival_id, full_name(*name), _score(rows), max(row.last for row in rows))
+    return Rivalry(rival_id, full_name(*name), _as_duel_score(rows), max(row.last for row in rows))
 
 
 def scores(tx: Connection, pairs: Collection[tuple[int, int]]) -> dict[tuple[int, int], DuelScore]:
@@ -99,13 +99,13 @@ def scores(tx: Connection, pairs: Collection[tuple[int, int]]) -> dict[tuple[int
     params = {"players": {player for player, _ in pairs}, "rivals": {rival for _, rival in pairs}}
     for row in tx.execute(_duels_by_pair_query(), params) if pairs else ():
         rows.get((row.player_id, row.rival_id), []).append(row)
-    return {pair: _score(duels) for pair, duels in rows.items()}
+    return {pair: _as_duel_score(duels) for pair, duels in rows.items()}
 
 
-def latest(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
+def recent_rivalries(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
     """Return up to ``limit`` rivalries, the most recently played first. Forgotten rivals are left out."""
     rivals = tx.execute(_recent_rivals_query(), {"player": player_id, "limit": limit}).scalars().all()
-    return [found for rival_id in rivals if (found := between(tx, player_id, rival_id)) is not None]
+    return [found for rival_id in rivals if (found := find_rivalry(tx, player_id, rival_id)) is not None]
 
 
 def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
@@ -125,18 +125,20 @@ def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
             name = full_name(duel.first_name, duel.last_name)
             rivalry = Rivalry(rival_id, name, score[player_id, rival_id], last)
             challenger = duel.opened_by == rival_id
-            found.append(Standing(rivalry, *_results(duel), challenger, bool(received), bool(sent)))
+            found.append(Standing(rivalry, *_as_duel_results(duel), challenger, bool(received), bool(sent)))
     return found
 
 
-def total(tx: Connection, player_id: int) -> DuelScore:
+def total_score(tx: Connection, player_id: int) -> DuelScore:
     """Return a player's score over all their duels, whoever sent the challenge."""
-    return _score(tx.execute(_grouped_duels_query(pair=False), {"player": player_id}).all())
+    return _as_duel_score(tx.execute(_grouped_duels_query(pair=False), {"player": player_id}).all())
 
 
-def results(tx: Connection, game_id: int, player_id: int, rival_id: int) -> tuple[DuelResult, DuelResult]:
+def duel_results(
+    tx: Connection, game_id: int, player_id: int, rival_id: int
+) -> tuple[DuelResult, DuelResult]:
     """Return the player's result and the rival's in one of their duels."""
-    return _results(
+    return _as_duel_results(
         tx.execute(_single_duel_query(), {"player": player_id, "rival": rival_id, "game": game_id}).one()
     )
 
@@ -152,17 +154,17 @@ def mark_rematch(tx: Connection, game_id: int, rivalry: Rivalry) -> None:
     tx.execute(update(games).where(games.c.id == game_id).values(rematch_of=rivalry.last_duel))
 
 
-def _results(row: AnyRow) -> tuple[DuelResult, DuelResult]:
+def _as_duel_results(row: AnyRow) -> tuple[DuelResult, DuelResult]:
     return (
         DuelResult(row.my_cracked, row.my_guesses, row.my_hints),
         DuelResult(row.their_cracked, row.their_guesses, row.their_hints),
     )
 
 
-def _score(rows: Sequence[AnyRow]) -> DuelScore:
+def _as_duel_score(rows: Sequence[AnyRow]) -> DuelScore:
     outcomes: Counter[Outcome] = Counter()
     for row in rows:
-        outcomes[outcome(*_results(row))] += row.duels
+        outcomes[outcome(*_as_duel_results(row))] += row.duels
     return DuelScore.of(outcomes)
 
 
@@ -290,10 +292,12 @@ def _is_pending(rematch: FromClause, rival: ColumnElement[int]) -> ColumnElement
 
 
 _duel = games.alias("duel")
-_DUEL_SIDES = (
+_SELECT_DUEL_SIDES = (
     select(challenges.c.player_id.label("challenger"), _duel.c.opened_by.label("friend"))
     .join_from(games, _duel, _duel.c.id == func.coalesce(games.c.rematch_of, games.c.id))
     .join(challenges, challenges.c.id == _duel.c.challenge_id)
     .where(games.c.id == bindparam("game"))
 )
-_RIVAL_NAME = select(players.c.first_name, players.c.last_name).where(players.c.id == bindparam("rival"))
+_SELECT_RIVAL_NAME = select(players.c.first_name, players.c.last_name).where(
+    players.c.id == bindparam("rival")
+)

@@ -91,14 +91,18 @@ def find(tx: Connection, chat: ChatRef) -> Room | None:
     """Return the room of ``chat`` if it exists. Unlike `enter`, this writes nothing."""
     chat_id = supergroup_ids(tx, [chat.id]).get(chat.id, chat.id)
     thread_id = 0 if chat.type == "private" else chat.thread_id or 0
-    row = tx.execute(_ROOM_BY_CHAT, {"chat": chat_id, "thread": thread_id}).one_or_none()
+    row = tx.execute(_SELECT_ROOM_BY_CHAT, {"chat": chat_id, "thread": thread_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
 def supergroup_ids(tx: Connection, chat_ids: Iterable[int]) -> dict[int, int]:
     """Map the id of each migrated group to its supergroup id. No query runs if all the chats are private."""
     groups = {chat_id for chat_id in chat_ids if chat_id < 0}
-    return {row.id: row.moved_to for row in tx.execute(_MIGRATED_CHATS, {"chats": groups})} if groups else {}
+    return (
+        {row.id: row.moved_to for row in tx.execute(_SELECT_MIGRATED_CHATS, {"chats": groups})}
+        if groups
+        else {}
+    )
 
 
 def upsert_group(tx: Connection, group: ChatRef, now: datetime) -> int:
@@ -108,7 +112,7 @@ def upsert_group(tx: Connection, group: ChatRef, now: datetime) -> int:
         Its id, or the supergroup's if it has been migrated.
     """
     profile = {"kind": group.type, "title": group.title or ""}
-    stored = tx.execute(_GROUP_BY_ID, {"chat": group.id}).one_or_none()
+    stored = tx.execute(_SELECT_GROUP_BY_ID, {"chat": group.id}).one_or_none()
     if stored is not None and stored.moved_to is not None:
         return int(stored.moved_to)
     # Most messages change nothing about their group, so skip the write.
@@ -123,7 +127,7 @@ def upsert_group(tx: Connection, group: ChatRef, now: datetime) -> int:
 
 def is_bot_in_group(tx: Connection, chat_id: int) -> bool:
     """Return whether the bot is known to be in a group."""
-    stored = tx.execute(_GROUP_BY_ID, {"chat": chat_id}).one_or_none()
+    stored = tx.execute(_SELECT_GROUP_BY_ID, {"chat": chat_id}).one_or_none()
     return stored is not None and stored.unreachable_at is None and stored.moved_to is None
 
 
@@ -134,7 +138,7 @@ def set_sees_all(tx: Connection, chat_id: int, everything: bool) -> None:
 
 def sees_all(tx: Connection, chat_id: int) -> bool:
     """Return whether the bot is known to receive every message in a group."""
-    return bool(tx.execute(_SEES_ALL, {"chat": chat_id}).scalar_one_or_none())
+    return bool(tx.execute(_SELECT_SEES_ALL, {"chat": chat_id}).scalar_one_or_none())
 
 
 def mark_unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
@@ -145,12 +149,12 @@ def mark_unreachable(tx: Connection, chat_id: int, now: datetime) -> None:
 
 def has_private_chat(tx: Connection, person_id: int) -> bool:
     """Return whether a person has a private chat with the bot, and the bot may send messages to it."""
-    return tx.execute(_REACHABLE_PRIVATE_ROOM, {"person": person_id}).first() is not None
+    return tx.execute(_SELECT_REACHABLE_PRIVATE_ROOM, {"person": person_id}).first() is not None
 
 
 def room(tx: Connection, room_id: int) -> Room | None:
     """Return a room by id."""
-    row = tx.execute(_ROOM_BY_ID, {"room": room_id}).one_or_none()
+    row = tx.execute(_SELECT_ROOM_BY_ID, {"room": room_id}).one_or_none()
     return None if row is None else as_room(row)
 
 
@@ -189,21 +193,21 @@ def _upsert_group(dialect: str) -> Any:
     return statement.on_conflict_do_update(index_elements=["id"], set_=changed)
 
 
-_ROOM_BY_ID = select(*COLUMNS).where(rooms.c.id == bindparam("room"))
-_ROOM_BY_CHAT = select(*COLUMNS).where(
+_SELECT_ROOM_BY_ID = select(*COLUMNS).where(rooms.c.id == bindparam("room"))
+_SELECT_ROOM_BY_CHAT = select(*COLUMNS).where(
     rooms.c.chat_id == bindparam("chat"), rooms.c.thread_id == bindparam("thread")
 )
 # Telegram gives a private chat the id of the person in it.
-_REACHABLE_PRIVATE_ROOM = (
+_SELECT_REACHABLE_PRIVATE_ROOM = (
     select(rooms.c.id)
     .join(players, players.c.id == rooms.c.chat_id)
     .where(players.c.id == bindparam("person"), players.c.unreachable_at.is_(None))
     .where(rooms.c.kind == RoomKind.PRIVATE)
 )
-_MIGRATED_CHATS = select(chats.c.id, chats.c.moved_to).where(
+_SELECT_MIGRATED_CHATS = select(chats.c.id, chats.c.moved_to).where(
     in_list(chats.c.id, "chats"), chats.c.moved_to.is_not(None)
 )
-_SEES_ALL = select(chats.c.sees_all).where(chats.c.id == bindparam("chat"))
-_GROUP_BY_ID = select(chats.c.kind, chats.c.title, chats.c.unreachable_at, chats.c.moved_to).where(
+_SELECT_SEES_ALL = select(chats.c.sees_all).where(chats.c.id == bindparam("chat"))
+_SELECT_GROUP_BY_ID = select(chats.c.kind, chats.c.title, chats.c.unreachable_at, chats.c.moved_to).where(
     chats.c.id == bindparam("chat")
 )

@@ -215,7 +215,7 @@ def feed(tx: Connection, game: GameView, carried: Collection[str], limit: int, p
         page: 1 has the newest guesses.
     """
     params = {"game": game.id, "carried": carried, "max_rows": limit, "skip": (page - 1) * limit}
-    rows = fetch(tx, _PAGE, params)
+    rows = fetch(tx, _SELECT_FEED_PAGE, params)
     carried_ids = {row.id for row in rows if row.id in carried}
     others = [row.id for row in rows if row.id not in carried_ids]
     shown = carried_ids.union(others[: max(0, limit - len(carried_ids))])
@@ -230,7 +230,7 @@ def guesses_by_card(tx: Connection, games_by_card: Mapping[int, GameView]) -> di
         games_by_card: the game of each card.
     """
     found: dict[int, list[FeedLine]] = {}
-    for row in fetch(tx, _GUESSES_BY_CARD, {"cards": games_by_card.keys()}) if games_by_card else ():
+    for row in fetch(tx, _SELECT_GUESSES_BY_CARD, {"cards": games_by_card.keys()}) if games_by_card else ():
         found.setdefault(row.card, []).append(_feed_line(row, games_by_card[row.card]))
     return found
 
@@ -254,13 +254,13 @@ _LINE_COLUMNS = (
 )
 # Select only guesses that have a notice. A guess without one may be correct, and must stay hidden until the game is
 # settled.
-_REPORTED_GUESSES: AnySelect = (
+_SELECT_REPORTED_GUESSES: AnySelect = (
     select(*_LINE_COLUMNS)
     .join(players, players.c.id == guesses.c.player_id)
     .join(notices, notices.c.guess_id == guesses.c.id)
 )
-_GUESSES_BY_CARD = (
-    _REPORTED_GUESSES.add_columns(cards.c.id.label("card"))
+_SELECT_GUESSES_BY_CARD = (
+    _SELECT_REPORTED_GUESSES.add_columns(cards.c.id.label("card"))
     .join(cards, (cards.c.game_id == guesses.c.game_id) & (cards.c.player_id == guesses.c.player_id))
     .where(in_list(cards.c.id, "cards"))
     .order_by(guesses.c.ordinal)
@@ -276,13 +276,13 @@ def _page_query() -> AnySelect:
     top = last - bindparam("skip")
     on_page = (guesses.c.ordinal <= top) & (guesses.c.ordinal > top - bindparam("max_rows"))
     return (
-        _REPORTED_GUESSES.add_columns(last.label("last"))
+        _SELECT_REPORTED_GUESSES.add_columns(last.label("last"))
         .where(in_game, or_(in_list(guesses.c.id, "carried"), on_page))
         .order_by(guesses.c.ordinal.desc())
     )
 
 
-_PAGE = _page_query()
+_SELECT_FEED_PAGE = _page_query()
 
 
 def _feed_line(row: AnyRow, game: GameView) -> FeedLine:

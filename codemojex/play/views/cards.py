@@ -8,11 +8,11 @@ from typing import NamedTuple
 from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
 
 from codemojex.game.pins import no_pins
-from codemojex.play.aids.drafts import pinned
+from codemojex.play.aids.drafts import load_pins
 from codemojex.play.lifecycle import votes
 from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox.cards import Card
-from codemojex.play.outbox.once import NO_TIPS
+from codemojex.play.outbox.once import NO_TIPS_SUBJECT
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_by_card
@@ -99,7 +99,7 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
 
     The number of SQL statements does not depend on the number of cards, except for cards with pinned symbols.
     """
-    rows = fetch(tx, _CARD_ROWS, {"cards": [card.id for card in requested]})
+    rows = fetch(tx, _SELECT_CARD_ROWS, {"cards": [card.id for card in requested]})
     games = {row.id: as_view(row) for row in rows}
     own_guesses = guesses_by_card(tx, {row.card: games[row.id] for row in rows if row.player_id is not None})
     shared_ids = {row.id for row in rows if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
@@ -122,7 +122,7 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
             players=boards_by_game[game.id].rows if game.id in boards_by_game else (),
             draft=tuple(row.symbols or ()),
             version=row.version or 0,
-            pins=pinned(tx, game, row.player_id) if row.pins else no_pins(game.places),
+            pins=load_pins(tx, game, row.player_id) if row.pins else no_pins(game.places),
             playing=game.is_playing(row.used, finished=row.solved),
             code=row.code,
             day=row.day,
@@ -140,12 +140,12 @@ def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardVie
 
 def is_learning(tx: Connection, player_id: int, game_id: int | None) -> bool:
     """Return `CardView.learning` for a player's current game, or for their next one if ``game_id`` is None."""
-    return bool(tx.execute(_IS_LEARNING, {"player": player_id, "game": game_id or 0}).scalar_one())
+    return bool(tx.execute(_SELECT_IS_LEARNING, {"player": player_id, "game": game_id or 0}).scalar_one())
 
 
 def _is_learning_condition(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
     played_before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
-    skipped = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS)
+    skipped = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS_SUBJECT)
     return ~played_before & ~skipped
 
 
@@ -190,5 +190,5 @@ def _count_later_messages(table: FromClause, *conditions: ColumnElement[bool]) -
     return select(func.count()).select_from(limited).scalar_subquery()
 
 
-_CARD_ROWS = _card_query()
-_IS_LEARNING = select(_is_learning_condition(bindparam("game"), bindparam("player")))
+_SELECT_CARD_ROWS = _card_query()
+_SELECT_IS_LEARNING = select(_is_learning_condition(bindparam("game"), bindparam("player")))

@@ -83,16 +83,16 @@ def global_leaderboard(
 ) -> LeaderBoard:
     """Return the global rating leaderboard. It names only the viewer and the players who agreed to be named."""
     params = {"period": period_key(period, local_day(at, tz))}
-    best = tx.execute(_TOP, params).all()
+    best = tx.execute(_SELECT_TOP_PLAYERS, params).all()
 
     def as_leader(row: AnyRow, rank: int) -> Leader:
         named = row.named or row.player_id == viewer_id
-        return Leader(rank, row.player_id, _name(row) if named else None, row.rating)
+        return Leader(rank, row.player_id, _player_name(row) if named else None, row.rating)
 
     top = tuple(as_leader(row, 1 + sum(other.rating > row.rating for other in best)) for row in best)
     if viewer_id is None or len(top) < TOP_SIZE or any(row.player_id == viewer_id for row in top):
         return LeaderBoard(top)
-    mine = tx.execute(_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
+    mine = tx.execute(_SELECT_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
     if mine is None:
         return LeaderBoard(top)
     ahead = tx.execute(_COUNT_AHEAD, params | {"rating": mine.rating, "max_rows": MAX_RANK}).scalar_one()
@@ -109,23 +109,23 @@ def group_leaderboard(
         Leader(
             row.place,
             row.player_id,
-            _name(row),
+            _player_name(row),
             row.rating,
             row.rating is not None and not row.ranked,
             row.wins,
         )
-        for row in tx.execute(_GROUP_LEADERBOARD, params)
+        for row in tx.execute(_SELECT_GROUP_LEADERBOARD, params)
     ]
     mine = rows[TOP_SIZE] if len(rows) > TOP_SIZE else None
     return LeaderBoard(tuple(rows[:TOP_SIZE]), mine)
 
 
-def _name(row: AnyRow) -> str:
+def _player_name(row: AnyRow) -> str:
     return full_name(row.first_name, row.last_name)
 
 
 _NAME_COLUMNS = (players.c.first_name, players.c.last_name, players.c.named)
-_ROWS = (
+_SELECT_ROWS = (
     select(seasons.c.player_id, seasons.c.rating, *_NAME_COLUMNS)
     .join(players, players.c.id == seasons.c.player_id)
     .where(players.c.banned_at.is_(None))
@@ -133,8 +133,12 @@ _ROWS = (
 _IS_GLOBALLY_RANKED = and_(
     seasons.c.scope == GLOBAL_SCOPE, seasons.c.period == bindparam("period"), seasons.c.ranked.is_(True)
 )
-_TOP = _ROWS.where(_IS_GLOBALLY_RANKED).order_by(seasons.c.rating.desc(), seasons.c.player_id).limit(TOP_SIZE)
-_VIEWER_ROW = _ROWS.where(_IS_GLOBALLY_RANKED, seasons.c.player_id == bindparam("player"))
+_SELECT_TOP_PLAYERS = (
+    _SELECT_ROWS.where(_IS_GLOBALLY_RANKED)
+    .order_by(seasons.c.rating.desc(), seasons.c.player_id)
+    .limit(TOP_SIZE)
+)
+_SELECT_VIEWER_ROW = _SELECT_ROWS.where(_IS_GLOBALLY_RANKED, seasons.c.player_id == bindparam("player"))
 _COUNT_AHEAD = select(func.count()).select_from(
     select(literal(1))
     .select_from(seasons)
@@ -188,4 +192,4 @@ def _group_query() -> Any:
     return select(candidates).where(wanted).order_by(candidates.c.nth)
 
 
-_GROUP_LEADERBOARD = _group_query()
+_SELECT_GROUP_LEADERBOARD = _group_query()

@@ -45,10 +45,10 @@ def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_
         name = full_name(row.first_name, row.last_name) if named else None
         return PointsRow(rank, row.player_id, name, row.points, row.wins)
 
-    top = tuple(as_row(row, rank) for rank, row in enumerate(tx.execute(_TOP, params), 1))
+    top = tuple(as_row(row, rank) for rank, row in enumerate(tx.execute(_SELECT_TOP_PLAYERS, params), 1))
     if len(top) < TOP_SIZE or any(row.player_id == viewer_id for row in top):
         return PointsBoard(top)
-    mine = tx.execute(_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
+    mine = tx.execute(_SELECT_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
     if mine is None:
         return PointsBoard(top)
     ahead = tx.execute(
@@ -58,24 +58,24 @@ def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_
 
 
 _BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)
-_LISTED_PLAYERS = select(points.c.player_id).where(
+_SELECT_LISTED_PLAYERS = select(points.c.player_id).where(
     points.c.scope == bindparam("scope"),
     points.c.period == bindparam("period"),
     points.c.player_id.not_in(_BANNED_PLAYER_IDS),
 )
-_ROWS = (
-    _LISTED_PLAYERS.add_columns(
+_SELECT_ROWS = (
+    _SELECT_LISTED_PLAYERS.add_columns(
         points.c.points, points.c.wins, players.c.first_name, players.c.last_name, players.c.named
     )
     .join(players, players.c.id == points.c.player_id)
     .where(points.c.points > 0)
 )
-_TOP = _ROWS.order_by(points.c.points.desc(), points.c.player_id).limit(TOP_SIZE)
-_VIEWER_ROW = _ROWS.where(points.c.player_id == bindparam("player"))
+_SELECT_TOP_PLAYERS = _SELECT_ROWS.order_by(points.c.points.desc(), points.c.player_id).limit(TOP_SIZE)
+_SELECT_VIEWER_ROW = _SELECT_ROWS.where(points.c.player_id == bindparam("player"))
 
 
 def _count(*conditions: ColumnElement[bool]) -> ColumnElement[int]:
-    rows = _LISTED_PLAYERS.where(*conditions).limit(bindparam("max_rows")).subquery()
+    rows = _SELECT_LISTED_PLAYERS.where(*conditions).limit(bindparam("max_rows")).subquery()
     return select(func.count()).select_from(rows).scalar_subquery()
 
 

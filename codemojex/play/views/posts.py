@@ -67,10 +67,10 @@ def post_view(tx: Connection, card: Card, game: GameView, day: str) -> PostView:
     """Return the view of the post ``card`` for the daily ``game``."""
     found = [
         Entrant(row.id, full_name(row.first_name, row.last_name), row.guesses, row.hints)
-        for row in tx.execute(_ENTRANTS, {"card": card.id, "game": game.id, "day": day})
+        for row in tx.execute(_SELECT_ENTRANTS, {"card": card.id, "game": game.id, "day": day})
     ]
     params = {"chat": card.chat_id, "thread": card.thread_id, "day": day_before(day)}
-    row = tx.execute(_YESTERDAY_RESULT, params).one_or_none() if game.open else None
+    row = tx.execute(_SELECT_YESTERDAY_RESULT, params).one_or_none() if game.open else None
     yesterday = None if row is None else DayResult(row.secret, row.players, row.cracked)
     return PostView(game, day, sorted(found, key=_sort_key), yesterday)
 
@@ -83,7 +83,7 @@ def _sort_key(entrant: Entrant) -> tuple[bool, bool]:
 _hint_count = select(func.count()).where(
     hints.c.game_id == bindparam("game"), hints.c.player_id == players.c.id
 )
-_ENTRANTS = (
+_SELECT_ENTRANTS = (
     select(players.c.id, players.c.first_name, players.c.last_name, days.c.guesses)
     .add_columns(_hint_count.scalar_subquery().label("hints"))
     .join(entrants, entrants.c.player_id == players.c.id)
@@ -91,7 +91,7 @@ _ENTRANTS = (
     .where(entrants.c.card_id == bindparam("card"))
     .order_by(days.c.guesses, days.c.finished_at, entrants.c.entered_at, players.c.id)
 )
-_YESTERDAY_RESULT = (
+_SELECT_YESTERDAY_RESULT = (
     select(games.c.secret, func.count(days.c.player_id).label("players"))
     .add_columns(func.count(days.c.player_id).filter(days.c.guesses > 0).label("cracked"))
     .join(rooms, rooms.c.id == games.c.room_id)

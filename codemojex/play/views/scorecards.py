@@ -63,7 +63,7 @@ def daily_scorecard(daily: SharedDaily) -> Scorecard:
 def game_scorecard(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard:
     """Return the scorecard of a player's finished game. For a group game, it shows the whole group's guesses."""
     game = finished.game
-    if tx.execute(_ROOM_KIND, {"room": game.room_id}).scalar_one() in GROUP_ROOM_KINDS:
+    if tx.execute(_SELECT_ROOM_KIND, {"room": game.room_id}).scalar_one() in GROUP_ROOM_KINDS:
         return group_scorecard(tx, game, player_id, finished.hints)
     return Scorecard(
         rows=finished.guesses[-MAX_ROWS:],
@@ -80,7 +80,7 @@ def game_scorecard(tx: Connection, finished: FinishedGame, player_id: int) -> Sc
 
 def group_scorecard(tx: Connection, game: GameView, player_id: int, hints: int = 0) -> Scorecard:
     """Return the scorecard of a group's closed game, for the member ``player_id`` to share."""
-    latest = tx.execute(_LATEST_GUESSES, {"game": game.id}).all()
+    latest = tx.execute(_SELECT_LATEST_GUESSES, {"game": game.id}).all()
     return Scorecard(
         rows=tuple((row.exact, row.misplaced) for row in reversed(latest)),
         used=latest[0].ordinal if latest else 0,
@@ -95,8 +95,8 @@ def group_scorecard(tx: Connection, game: GameView, player_id: int, hints: int =
     )
 
 
-_ROOM_KIND = select(rooms.c.kind).where(rooms.c.id == bindparam("room"))
-_LATEST_GUESSES = (
+_SELECT_ROOM_KIND = select(rooms.c.kind).where(rooms.c.id == bindparam("room"))
+_SELECT_LATEST_GUESSES = (
     select(guesses.c.ordinal, guesses.c.exact, guesses.c.misplaced)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.late.is_(False))
     .order_by(guesses.c.ordinal.desc())

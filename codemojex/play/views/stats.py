@@ -123,10 +123,10 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         today: the local day; a streak that ended before yesterday is broken.
     """
     params = {"player": player_id}
-    played = tx.execute(_ALL_TIME_SEASONS, params).all()
+    played = tx.execute(_SELECT_ALL_TIME_SEASONS, params).all()
     groups = [row for row in played if row.scope != GLOBAL_SCOPE]
     levels: dict[Level, tuple[dict[int, int], list[int]]] = {}
-    by_level = tx.execute(_RESULTS_BY_LEVEL, params).all()
+    by_level = tx.execute(_SELECT_RESULTS_BY_LEVEL, params).all()
     for row in by_level:
         cracked, missed = levels.setdefault(Level(row.level), ({}, []))
         if row.cracked:
@@ -135,15 +135,15 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
             missed.append(row.games)
     view = StatsView(
         rating=next((row.rating for row in played if row.scope == GLOBAL_SCOPE), None),
-        trend=trend.of(tx, player_id),
+        trend=trend.load_trend(tx, player_id),
         levels=tuple(
             LevelStats(level, levels[level][0], sum(levels[level][1])) for level in Level if level in levels
         ),
         group_games=sum(row.games for row in groups),
         group_wins=sum(row.wins for row in groups),
-        streak=streaks.of(tx, player_id, today),
-        totals=Totals(*tx.execute(_TOTALS, params).one_or_none() or ()),
-        duels=rivalries.total(tx, player_id),
+        streak=streaks.load_streak(tx, player_id, today),
+        totals=Totals(*tx.execute(_SELECT_TOTALS, params).one_or_none() or ()),
+        duels=rivalries.total_score(tx, player_id),
         unrated=sum(row.unrated for row in by_level),
     )
     if dailies := unsettled.of(tx, player_id):
@@ -213,7 +213,7 @@ def history(
         "max_rows": HISTORY_PAGE_SIZE + 1,
         "before": HISTORY_PAGE_SIZE * (page - 1),
     }
-    rows = tx.execute(_HISTORY, params).all()
+    rows = tx.execute(_SELECT_HISTORY, params).all()
     found = [_as_played_game(row) for row in rows[:HISTORY_PAGE_SIZE]]
     if private and page == 1:
         found += map(_played_daily, unsettled.of(tx, player_id))
@@ -260,10 +260,10 @@ def replay(
 
 
 _BELONGS_TO_PLAYER = finishes.c.player_id == bindparam("player")
-_ALL_TIME_SEASONS = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins).where(
+_SELECT_ALL_TIME_SEASONS = select(seasons.c.scope, seasons.c.rating, seasons.c.games, seasons.c.wins).where(
     seasons.c.player_id == bindparam("player"), seasons.c.period == ALL_TIME
 )
-_RESULTS_BY_LEVEL = union_all(
+_SELECT_RESULTS_BY_LEVEL = union_all(
     select(games.c.level, finishes.c.cracked, finishes.c.guesses, func.count().label("games"))
     .add_columns(func.count().filter(finishes.c.moved.is_(None)).label("unrated"))
     .join(games, games.c.id == finishes.c.game_id)
@@ -274,10 +274,10 @@ _RESULTS_BY_LEVEL = union_all(
         sums.c.scope == GLOBAL_SCOPE, sums.c.player_id == bindparam("player")
     ),
 ).order_by("guesses")
-_TOTALS = select(*(totals.c[each.name] for each in fields(Totals))).where(
+_SELECT_TOTALS = select(*(totals.c[each.name] for each in fields(Totals))).where(
     totals.c.player_id == bindparam("player")
 )
-_HISTORY = (
+_SELECT_HISTORY = (
     select(finishes.c.game_id, finishes.c.guesses, finishes.c.cracked, finishes.c.won, finishes.c.moved)
     .add_columns(
         finishes.c.closed_at, games.c.level, games.c.mode, games.c.guess_limit.label("of"), rooms.c.day
@@ -292,7 +292,7 @@ _HISTORY = (
 )
 
 
-def last_ended(tx: Connection, player_id: int, room_ids: Collection[int]) -> GameView | None:
+def last_ended_game(tx: Connection, player_id: int, room_ids: Collection[int]) -> GameView | None:
     """Return the most recently closed game among these rooms' games and the player's dailies, if any."""
     dailies = (
         select(finishes.c.game_id)

@@ -20,7 +20,7 @@ from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import postgres, revision
 from codemojex.store.backups.errors import BadBackup, InUse
-from codemojex.store.driver_errors import Fault, classify_error, describe_outage, reason_of
+from codemojex.store.driver_errors import Fault, classify_error, describe_outage, driver_message
 from codemojex.store.errors import StoreDown
 from codemojex.store.urls import database_url, display_url
 
@@ -59,7 +59,7 @@ def require_folder(file: Path) -> None:
 
 
 @contextmanager
-def store_errors(url: URL) -> Iterator[None]:
+def translate_driver_errors(url: URL) -> Iterator[None]:
     """Turn driver errors into a `StoreError` that names ``url``."""
     try:
         yield
@@ -67,7 +67,7 @@ def store_errors(url: URL) -> Iterator[None]:
         error = caught if isinstance(caught, DBAPIError) else DBAPIError(None, None, caught)
         if classify_error(error) in (Fault.STATEMENT, Fault.OPTION):
             raise BadBackup(
-                f"The database at {display_url(url)} reported an error: {reason_of(error)}."
+                f"The database at {display_url(url)} reported an error: {driver_message(error)}."
             ) from None
         raise StoreDown(describe_outage(error, url)) from None
 
@@ -82,12 +82,12 @@ def transaction(url: URL, *, exclusive: bool = False) -> Iterator[Connection]:
     """
     options: dict[str, Any] = {"isolation_level": None, "timeout": DISCONNECT_TIMEOUT_S}
     if not sqlite_path(url):
-        options = {name: value for name, value in postgres.OPTIONS.items() if name not in url.query}
+        options = {name: value for name, value in postgres.CONNECT_OPTIONS.items() if name not in url.query}
         options["prepare_threshold"] = None
         # A server that is busy writing may stop reading for longer than this timeout.
         options.pop("tcp_user_timeout", None)
     engine = create_engine(url, poolclass=NullPool, connect_args=options, hide_parameters=True)
-    with store_errors(url), engine.begin() as tx:
+    with translate_driver_errors(url), engine.begin() as tx:
         if tx.dialect.name == "postgresql":
             tx.exec_driver_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
             tx.exec_driver_sql(_DISABLE_TIMEOUTS_SQL)

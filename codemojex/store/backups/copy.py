@@ -17,8 +17,8 @@ from codemojex.store.backups.access import (
     require_folder,
     require_no_clients,
     sqlite_path,
-    store_errors,
     transaction,
+    translate_driver_errors,
 )
 from codemojex.store.backups.errors import BadBackup, NotEmpty
 from codemojex.store.backups.transfer import Progress, no_progress, transfer
@@ -31,7 +31,7 @@ Audit: TypeAlias = Callable[[Connection], dict[str, int]]
 """Returns the number of violations of each audit check that fails."""
 
 # These tables get rows as soon as the bot starts, so they are ignored when checking whether the target is empty.
-_BOOKKEEPING_TABLES = {tables.VERSION, tables.HEARTBEATS, deployment.name}
+_BOOKKEEPING_TABLES = {tables.VERSION_TABLE, tables.HEARTBEATS_TABLE, deployment.name}
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +82,7 @@ def copy_database(
         progress("Auditing the copy", total, total)
         if violations := audit(target):
             progress("Auditing the source", total, total)
-            with store_errors(origin):
+            with translate_driver_errors(origin):
                 new = dict(violations.items() - audit(source).items())
             if new:
                 raise BadBackup(
@@ -110,7 +110,7 @@ def _open_locked_source(url: URL) -> Iterator[Connection]:
     # last commit of a client that was disconnecting.
     with transaction(url) as tx:
         require_no_clients(tx)
-        found, names = read_revision(tx), tables.existing(tx)
+        found, names = read_revision(tx), tables.existing_names(tx)
     if found is None:
         raise SchemaMissing(f"The database at {display_url(url)} has no tables to copy.")
     if found != revision.head():
@@ -121,13 +121,13 @@ def _open_locked_source(url: URL) -> Iterator[Connection]:
     with transaction(url, exclusive=True) as tx:
         if tx.dialect.name == "postgresql":
             raw_connection(tx).execute(
-                sql.SQL("LOCK TABLE {} IN SHARE MODE").format(tables.identifiers(names))
+                sql.SQL("LOCK TABLE {} IN SHARE MODE").format(tables.quote_identifiers(names))
             )
         yield tx
 
 
 def _require_empty(target: Connection) -> None:
-    names, found = set(tables.existing(target)), read_revision(target)
+    names, found = set(tables.existing_names(target)), read_revision(target)
     if found is not None:
         revision.require_known(target.engine.url, found)
     # If there are tables but no schema revision, the tables belong to another application.

@@ -10,7 +10,7 @@ from typing import Literal
 from codemojex.store import revision, sqlite
 from codemojex.store.backups import access, checksum, pg_archives, sqlite_files, tables
 from codemojex.store.backups.errors import BadBackup
-from codemojex.store.backups.staging import staged
+from codemojex.store.backups.staging import staged_file
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url, display_url
@@ -48,9 +48,9 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
     if file.exists() and not replace:
         raise BadBackup(f"{file} already exists; choose another file or add --replace.")
 
-    with staged(file) as temp_file:
+    with staged_file(file) as temp_file:
         with access.transaction(source) as tx:
-            found, names = read_revision(tx), tables.existing(tx)
+            found, names = read_revision(tx), tables.existing_names(tx)
             if found is None:
                 raise BadBackup(f"The database at {display_url(source)} has no tables to back up.")
             if not path and found > revision.head():

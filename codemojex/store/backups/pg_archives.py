@@ -23,8 +23,8 @@ from sqlalchemy import URL
 from codemojex.store.backups.errors import BadBackup, DamagedBackup
 from codemojex.store.version_table import Stamp
 
-_COPY = re.compile(rb"COPY \S+ .*FROM stdin;\n")
-_COPY_REVISION = re.compile(rb"COPY \S*\balembic_version .*FROM stdin;\n")
+_COPY_PATTERN = re.compile(rb"COPY \S+ .*FROM stdin;\n")
+_COPY_REVISION_PATTERN = re.compile(rb"COPY \S*\balembic_version .*FROM stdin;\n")
 _NULL = "\\N"
 _END_OF_COPY = b"\\.\n"
 _SKIPPED_PREFIXES = (
@@ -66,7 +66,7 @@ def validate(file: Path) -> str | None:
     found = None
     with closing(_script_lines(file)) as lines:
         for line in lines:
-            if _COPY_REVISION.fullmatch(line) and (row := next(lines)) != _END_OF_COPY:
+            if _COPY_REVISION_PATTERN.fullmatch(line) and (row := next(lines)) != _END_OF_COPY:
                 values = row.decode(errors="replace").split()[:2]
                 found = Stamp.from_row(*(value for value in values if value != _NULL)).revision
     return found
@@ -77,7 +77,7 @@ def load(file: Path, connection: psycopg.Connection) -> None:
     statements = bytearray()
     with closing(_script_lines(file)) as lines, connection.cursor() as cursor:
         for line in lines:
-            if _COPY.fullmatch(line):
+            if _COPY_PATTERN.fullmatch(line):
                 cursor.execute(bytes(statements))
                 statements.clear()
                 with cursor.copy(line) as copy:

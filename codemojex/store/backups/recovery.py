@@ -93,7 +93,7 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
     with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
         pg_archives.load(file, access.raw_connection(tx))
         _require_complete(tx, file, found)
-        if tables.HEARTBEATS in tables.existing(tx):
+        if tables.HEARTBEATS_TABLE in tables.existing_names(tx):
             tx.exec_driver_sql("DELETE FROM heartbeats")
         tables.analyze(tx)
         players, maintenance = tables.count_rows(tx, "players"), _in_maintenance(tx, found)
@@ -104,7 +104,7 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
 def _transaction_with_tables_dropped(target: URL, replace: bool) -> Iterator[tuple[Connection, int | None]]:
     """Drop the game's tables in a PostgreSQL transaction. Yield the transaction and the previous player count."""
     with access.transaction(target) as tx:
-        if not replace and tables.existing(tx):
+        if not replace and tables.existing_names(tx):
             raise NotEmpty(target)
         players = _count_existing_players(tx)
         tables.drop_all(tx)
@@ -112,7 +112,7 @@ def _transaction_with_tables_dropped(target: URL, replace: bool) -> Iterator[tup
 
 
 def _count_existing_players(tx: Connection) -> int | None:
-    if "players" not in tables.existing(tx):
+    if "players" not in tables.existing_names(tx):
         return None
     access.require_no_clients(tx)  # fail now instead of waiting for other clients' locks
     try:

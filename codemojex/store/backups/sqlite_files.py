@@ -16,7 +16,7 @@ from sqlalchemy import Connection, NullPool, create_engine
 
 from codemojex.store.backups import access, checksum, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotEmpty
-from codemojex.store.backups.staging import staged
+from codemojex.store.backups.staging import staged_file
 
 MAGIC = b"SQLite format 3\0"
 _DAMAGE_ERRORS = ("SQLITE_CORRUPT", "SQLITE_NOTADB", "SQLITE_ERROR")
@@ -59,7 +59,7 @@ def is_foreign(file: Path) -> bool:
         return not error.sqlite_errorname.startswith(_DAMAGE_ERRORS)
     except UnicodeDecodeError:
         return False
-    return bool(names) and not names >= {tables.VERSION, "players", "guesses"}
+    return bool(names) and not names >= {tables.VERSION_TABLE, "players", "guesses"}
 
 
 def _table_names(database: sqlite3.Connection) -> set[str]:
@@ -76,7 +76,7 @@ def open_backup(file: Path) -> Iterator[Connection]:
     engine = create_engine(
         access.sqlite_url(file), creator=lambda: _connect_read_only(file), poolclass=NullPool
     )
-    with access.store_errors(engine.url), engine.connect() as backup:
+    with access.translate_driver_errors(engine.url), engine.connect() as backup:
         yield backup
 
 
@@ -91,7 +91,7 @@ def _connect_read_only(file: Path) -> sqlite3.Connection:
 def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> ReplacedDatabase:
     """Overwrite the database at ``path``, or move it aside if it is damaged."""
     url = access.sqlite_url(path)
-    with access.store_errors(url):
+    with access.translate_driver_errors(url):
         with closing(
             sqlite3.connect(path, isolation_level=None, timeout=access.DISCONNECT_TIMEOUT_S)
         ) as target:
@@ -111,7 +111,7 @@ def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Replace
 
 def _overwrite(target: sqlite3.Connection, backup: sqlite3.Connection) -> None:
     backup.backup(target)  # one transaction, which SQLite rolls back after a crash
-    if target.execute("SELECT 1 FROM sqlite_master WHERE name = ?", [tables.HEARTBEATS]).fetchall():
+    if target.execute("SELECT 1 FROM sqlite_master WHERE name = ?", [tables.HEARTBEATS_TABLE]).fetchall():
         target.execute("DELETE FROM heartbeats")
         target.commit()
 
@@ -131,7 +131,7 @@ def _lock_and_check(target: sqlite3.Connection, path: Path) -> bool:
 
 def _replace_damaged(backup: sqlite3.Connection, path: Path) -> Path:
     before = path.stat()
-    with path.open("r+b") as damaged, staged(path) as temp_file:
+    with path.open("r+b") as damaged, staged_file(path) as temp_file:
         try:
             fcntl.lockf(
                 damaged, fcntl.LOCK_EX | fcntl.LOCK_NB

@@ -12,7 +12,7 @@ from codemojex.store.backups.errors import BadBackup
 
 
 @contextmanager
-def staged(file: Path) -> Iterator[Path]:
+def staged_file(file: Path) -> Iterator[Path]:
     """Yield an empty file, readable only by its owner, that replaces ``file`` unless the block raises."""
     try:
         # Use a temporary folder rather than a single file, because SQLite writes journal files beside the database.

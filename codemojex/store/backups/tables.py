@@ -15,14 +15,14 @@ from codemojex.store.backups.errors import BadBackup
 from codemojex.store.schema import metadata
 from codemojex.store.urls import display_url
 
-VERSION = version_table.NAME
+VERSION_TABLE = version_table.TABLE_NAME
 # Heartbeats are never copied or restored, because their processes would be reported as dead.
-HEARTBEATS = "heartbeats"
+HEARTBEATS_TABLE = "heartbeats"
 
 
-def existing(tx: Connection) -> list[str]:
+def existing_names(tx: Connection) -> list[str]:
     """Return the names of the game's tables that exist, including the one that holds the revision."""
-    return sorted({*metadata.tables, VERSION}.intersection(inspect(tx).get_table_names()))
+    return sorted({*metadata.tables, VERSION_TABLE}.intersection(inspect(tx).get_table_names()))
 
 
 def count_rows(tx: Connection, name: str) -> int:
@@ -44,14 +44,14 @@ def columns_at(wanted: str) -> frozenset[str]:
         return frozenset(columns(tx))
 
 
-def identifiers(names: Iterable[str]) -> sql.Composed:
+def quote_identifiers(names: Iterable[str]) -> sql.Composed:
     """Return names as a quoted list for a PostgreSQL statement."""
     return sql.SQL(", ").join(map(sql.Identifier, names))
 
 
 def analyze(tx: Connection) -> None:
     """Gather PostgreSQL's planner statistics, which newly loaded tables lack."""
-    raw_connection(tx).execute(sql.SQL("ANALYZE {}").format(identifiers(existing(tx))))
+    raw_connection(tx).execute(sql.SQL("ANALYZE {}").format(quote_identifiers(existing_names(tx))))
 
 
 def create_all(tx: Connection, wanted: str) -> None:
@@ -67,14 +67,14 @@ def drop_all(tx: Connection) -> None:
     Raises:
         BadBackup: the database is in use, or other objects depend on the tables.
     """
-    names = existing(tx)
+    names = existing_names(tx)
     if tx.dialect.name == "sqlite":
         for name in names:
             Table(name, MetaData()).drop(tx)
     elif names:
         require_no_clients(tx)
         try:
-            raw_connection(tx).execute(sql.SQL("DROP TABLE {}").format(identifiers(names)))
+            raw_connection(tx).execute(sql.SQL("DROP TABLE {}").format(quote_identifiers(names)))
         except psycopg.errors.DependentObjectsStillExist as error:
             example = (error.diag.message_detail or "").partition("\n")[0]
             raise BadBackup(

@@ -12,7 +12,7 @@ from sqlalchemy import Connection, DateTime, MetaData, TableClause, column, func
 from sqlalchemy.schema import AddConstraint, DropConstraint
 
 from codemojex.store.backups import tables
-from codemojex.store.backups.access import raw_connection, store_errors
+from codemojex.store.backups.access import raw_connection, translate_driver_errors
 from codemojex.store.backups.errors import BadBackup
 from codemojex.store.schema import AnyRow, UtcDateTime
 from codemojex.store.urls import display_url
@@ -36,9 +36,13 @@ def transfer(
         StoreError: the copy would be incomplete. The caller must roll ``target`` back.
     """
     tables.create_all(target, at)
-    names = [name for name in tables.existing(target) if name not in (tables.VERSION, tables.HEARTBEATS)]
+    names = [
+        name
+        for name in tables.existing_names(target)
+        if name not in (tables.VERSION_TABLE, tables.HEARTBEATS_TABLE)
+    ]
     expected = tables.columns(target)
-    with store_errors(source.engine.url):
+    with translate_driver_errors(source.engine.url):
         if different := tables.columns(source) ^ expected:
             raise BadBackup(
                 f"Cannot copy {display_url(source.engine.url)}: column {min(different)} does not match schema {at}."
@@ -49,7 +53,7 @@ def transfer(
     with _bulk_load(target, names):
         for name in filter(counts.get, names):
             table_clause = _reflect_table(target, name)
-            with closing(_batches(source, table_clause)) as batches:
+            with closing(_read_batches(source, table_clause)) as batches:
                 for batch in batches:
                     _insert(target, table_clause, batch)
                     done += len(batch)
@@ -74,10 +78,10 @@ def _reflect_table(tx: Connection, name: str) -> TableClause:
     )
 
 
-def _batches(source: Connection, table_clause: TableClause) -> Generator[Sequence[AnyRow]]:
+def _read_batches(source: Connection, table_clause: TableClause) -> Generator[Sequence[AnyRow]]:
     query = select(table_clause).execution_options(yield_per=BATCH_ROWS)
     try:
-        with store_errors(source.engine.url), source.execute(query) as rows:
+        with translate_driver_errors(source.engine.url), source.execute(query) as rows:
             yield from rows.partitions()
     except (TypeError, ValueError) as error:  # SQLite does not enforce column types
         raise _invalid_value_error(table_clause, error) from None
@@ -89,7 +93,7 @@ def _insert(target: Connection, table_clause: TableClause, rows: Iterable[AnyRow
         target.execute(table_clause.insert(), [dict(zip(keys, row, strict=True)) for row in rows])
         return
     statement = sql.SQL("COPY {} ({}) FROM STDIN").format(
-        sql.Identifier(table_clause.name), tables.identifiers(keys)
+        sql.Identifier(table_clause.name), tables.quote_identifiers(keys)
     )
     try:
         with raw_connection(target).cursor() as cursor, cursor.copy(statement) as copy:

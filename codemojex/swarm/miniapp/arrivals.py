@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from math import ceil
 
 
-def arrivals(rate: float, rng: random.Random) -> Iterator[float]:
+def arrival_times(rate: float, rng: random.Random) -> Iterator[float]:
     """Yield an endless, increasing sequence of due times in seconds.
 
     Within a second the times are independent, so they cluster as real traffic does. Each second gets a fixed count,

@@ -14,14 +14,14 @@ import aiohttp
 from codemojex.config.errors import CommandError
 from codemojex.local.miniapp_client import MiniAppClient
 from codemojex.local.telegram.init_data import sign
-from codemojex.swarm.miniapp.arrivals import arrivals
+from codemojex.swarm.miniapp.arrivals import arrival_times
 from codemojex.swarm.miniapp.players import AppPlayers
 from codemojex.swarm.monitor import GuessTimes, Monitor, peak_mib
 from codemojex.swarm.options import SwarmOptions
 from codemojex.swarm.report import Latency, MiniAppActivity, Report
 from codemojex.swarm.run import Display, Run
 from codemojex.swarm.system import System
-from codemojex.swarm.traffic import limited_calls
+from codemojex.swarm.traffic import count_rate_limited_calls
 
 
 class AppRun(Run[AppPlayers]):
@@ -38,7 +38,7 @@ class AppRun(Run[AppPlayers]):
         super().__init__(
             options, AppPlayers(_make_app_opener(system, http, options), options), system, display
         )
-        self._arrivals = arrivals(options.rate, random.Random(options.seed))
+        self._arrivals = arrival_times(options.rate, random.Random(options.seed))
         self._next_due_s = next(self._arrivals)
         self._send_started_at = self._ramp_up_s = 0.0
         self._connected = self._fewest_connected = 0
@@ -108,7 +108,7 @@ class AppRun(Run[AppPlayers]):
             reviews=crowd.reviews,
             reviews_shown=len(crowd.timings.get("load the review", ())),
             failures=dict(crowd.failures),
-            chat_messages=limited_calls(system.telegram.responses),
+            chat_messages=count_rate_limited_calls(system.telegram.responses),
             bot_peak_mib=peak,
             cpu_share={role: round(spent / seconds, 2) for role, spent in self._cpu_s.items()},
         )

@@ -99,7 +99,7 @@ def count_unqueued(tx: Connection) -> int:
 
 def count_recipients(tx: Connection, after: int = 0) -> dict[str, int]:
     """Count the recipients with ids above ``after``, by language."""
-    recipients = tx.execute(_REACHABLE_PLAYERS, {"after": after, "limit": _NO_LIMIT})
+    recipients = tx.execute(_SELECT_REACHABLE_PLAYERS, {"after": after, "limit": _NO_LIMIT})
     return dict(Counter(_language(player) for player in recipients if _wants_news(player)))
 
 
@@ -109,7 +109,7 @@ def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
     if row is None or not (limit := outbox.bulk_capacity(tx)):
         return []
     texts: dict[str, str] = json.loads(row.words)
-    recipients = tx.execute(_REACHABLE_PLAYERS, {"after": row.after, "limit": limit}).all()
+    recipients = tx.execute(_SELECT_REACHABLE_PLAYERS, {"after": row.after, "limit": limit}).all()
     drafts = [
         kinds.TEXT.to(
             player.id, {"text": texts[_language(player)]}, priority=Priority.BULK, broadcast_id=row.id
@@ -140,7 +140,7 @@ _LOCK_RUNNING_BROADCAST = (
 _HAS_PRIVATE_CHAT = exists().where(
     rooms.c.chat_id == players.c.id, rooms.c.kind == RoomKind.PRIVATE
 ) | exists().where(updates.c.chat_id == players.c.id)
-_REACHABLE_PLAYERS = (
+_SELECT_REACHABLE_PLAYERS = (
     select(players.c.id, players.c.locale, players.c.language, players.c.settings)
     .where(players.c.id > bindparam("after"), _HAS_PRIVATE_CHAT)
     .where(players.c.unreachable_at.is_(None), players.c.banned_at.is_(None))

@@ -14,7 +14,7 @@ from codemojex.store import changes
 from codemojex.store.clock import database_time
 from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import games, guesses, notices, reminders, schedules
-from codemojex.store.steady_time import MAX_STEP
+from codemojex.store.steady_time import MAX_CLOCK_STEP
 
 _MAX_LEAD_TIME = timedelta(days=2)  # reminders and daily posts are due by tomorrow, in any time zone
 
@@ -23,7 +23,7 @@ def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
     """Reschedule up to ``limit`` future-dated rows of each kind, and return the total number."""
     # Treat a time as future-dated only if it is ahead of both the game clock and the database server's clock. While a
     # clock jump is unconfirmed, either one may be right.
-    future = max(now, database_time(tx)) + MAX_STEP
+    future = max(now, database_time(tx)) + MAX_CLOCK_STEP
     return (
         _restart_timers(tx, now, future, limit)
         + _reset_guess_times(tx, now, future, limit)

@@ -109,7 +109,7 @@ def delete_old_notices(tx: Connection, older_than: datetime, limit: int, after: 
 
     The notices of an open game are kept, because its cards depend on them.
     """
-    rows = tx.execute(_NOTICES_PAGE, {"after": after, "limit": limit}).all()
+    rows = tx.execute(_SELECT_NOTICES_PAGE, {"after": after, "limit": limit}).all()
     old = [row for row in rows if row.created_at < older_than]
     ids = [row.id for row in old if row.settled]
     if ids:
@@ -123,7 +123,7 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
 
     For a game with many players, only some players are folded, and the next step starts at the same game.
     """
-    rows = tx.execute(_GAMES_PAGE, {"after": after, "limit": limit, "before": older_than}).all()
+    rows = tx.execute(_SELECT_GAMES_PAGE, {"after": after, "limit": limit, "before": older_than}).all()
     old = [row for row in rows if row.opened_at < older_than]
     # Skip games that another process is folding.
     ready = list(tx.execute(_LOCK_GAMES, {"games": [row.id for row in old if row.ready]}).all())
@@ -131,7 +131,7 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
     partly_folded_id: int | None = None
     for game in ready:
         player_ids = (
-            tx.execute(_NEXT_PLAYERS, {"game": game.id, "winner": game.winner_id or 0}).scalars().all()
+            tx.execute(_SELECT_NEXT_PLAYERS, {"game": game.id, "winner": game.winner_id or 0}).scalars().all()
         )
         if len(player_ids) == _PLAYERS_PER_STEP:
             guesses_deleted += _fold(tx, older_than, [game.id], player_ids)
@@ -174,7 +174,7 @@ def _can_delete_notice() -> ColumnElement[bool]:
     return and_(~PENDING, ~is_open)
 
 
-_NOTICES_PAGE = (
+_SELECT_NOTICES_PAGE = (
     select(notices.c.id, notices.c.created_at, _can_delete_notice().label("settled"))
     .where(notices.c.id > bindparam("after"))
     .order_by(notices.c.id)
@@ -217,7 +217,7 @@ def _can_fold() -> ColumnElement[bool]:
     )
 
 
-_GAMES_PAGE = (
+_SELECT_GAMES_PAGE = (
     select(games.c.id, games.c.opened_at, _can_fold().label("ready"))
     .where(games.c.id > bindparam("after"))
     .order_by(games.c.id)
@@ -230,7 +230,7 @@ _LOCK_GAMES = (
     .with_for_update(skip_locked=True)
 )
 # Fold the winner last, because without the winning guess the remaining guesses would imply a different result.
-_NEXT_PLAYERS = (
+_SELECT_NEXT_PLAYERS = (
     select(guesses.c.player_id)
     .where(guesses.c.game_id == bindparam("game"), guesses.c.player_id != bindparam("winner"))
     .distinct()

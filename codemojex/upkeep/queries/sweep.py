@@ -28,7 +28,7 @@ from codemojex.play.admission.enqueued import read_jobs, select_jobs
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle.scores import (
-    RESULTS,
+    SELECT_RESULTS,
     group_games_with_app_guesses,
     result_notices,
     stored_result,
@@ -38,7 +38,7 @@ from codemojex.play.outbox.outbox import (
     ANSWER_LOST,
     DROPPED,
     EXHAUSTED,
-    NEVER_RESENT,
+    NEVER_RESENT_KINDS,
     PENDING,
     SENDABLE,
     Mint,
@@ -62,7 +62,7 @@ from codemojex.store.schema import (
 )
 from codemojex.store.statements import chunks
 
-FORGOTTEN = "forgotten"
+FORGOTTEN_REASON = "forgotten"
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,7 +145,7 @@ def _select_unsettled() -> AnySelect:
     return select(games.c.id).where(games.c.state == IS_OPEN, reason)
 
 
-_UNSETTLED = _select_unsettled()
+_SELECT_UNSETTLED_GAMES = _select_unsettled()
 
 
 def games_to_settle(tx: Connection, now: datetime, tz: str) -> list[int]:
@@ -154,7 +154,7 @@ def games_to_settle(tx: Connection, now: datetime, tz: str) -> list[int]:
     Args:
         tz: DAILY_TZ, the time zone in which a daily puzzle ends.
     """
-    game_ids = tx.execute(_UNSETTLED, {"now": now, "oldest_day": daily.oldest_day(now, tz)})
+    game_ids = tx.execute(_SELECT_UNSETTLED_GAMES, {"now": now, "oldest_day": daily.oldest_day(now, tz)})
     # Sort here, because with ORDER BY, SQLite would scan all games by id instead of only the open ones.
     return sorted(game_ids.scalars())
 
@@ -177,7 +177,7 @@ def write_missing_notices(tx: Connection, limit: int, now: datetime, mint: Mint)
         is_crack(other),
         other.c.ordinal <= guesses.c.ordinal,
     )
-    query = RESULTS.where(*_WITHOUT_NOTICE, ~awaits_settlement).order_by(guesses.c.id).limit(limit)
+    query = SELECT_RESULTS.where(*_WITHOUT_NOTICE, ~awaits_settlement).order_by(guesses.c.id).limit(limit)
     results = [stored_result(row) for row in tx.execute(query)]
     if not results:
         return []
@@ -216,7 +216,7 @@ def drop_notices_to_forgotten_players(tx: Connection, limit: int, now: datetime)
     """Drop up to ``limit`` pending notices to forgotten players, and return how many."""
     query = select(notices.c.id).where(PENDING, notices.c.chat_id < MIN_CHAT_ID).limit(limit)
     ids = sorted(tx.execute(query).scalars())
-    outbox.drop(tx, ids, FORGOTTEN, now)
+    outbox.drop(tx, ids, FORGOTTEN_REASON, now)
     return len(ids)
 
 
@@ -255,7 +255,10 @@ def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]
     selected = or_(notices.c.chat_id.in_(chat_ids), notices.c.id.in_(notice_ids))
     has_content = notices.c.card_id.is_not(None) | (notices.c.data != outbox.dump_data({}))
     retryable = (
-        has_content & ~EXHAUSTED & notices.c.kind.not_in(NEVER_RESENT) & (notices.c.chat_id >= MIN_CHAT_ID)
+        has_content
+        & ~EXHAUSTED
+        & notices.c.kind.not_in(NEVER_RESENT_KINDS)
+        & (notices.c.chat_id >= MIN_CHAT_ID)
     )
     columns = notices.c.id, notices.c.chat_id, notices.c.card_id, retryable.label("fresh")
     rows = tx.execute(select(*columns).where(DROPPED, selected).order_by(notices.c.id)).all()
@@ -284,7 +287,7 @@ def forget_unregistered(tx: Connection, limit: int, after: int = 0) -> ForgetRes
         limit: the maximum number of people to examine, in id order.
         after: examine only higher ids. Pass `ForgetResult.last_id` to get the next page.
     """
-    rows = list(tx.execute(_RECENT_CHATS, {"after": after, "limit": limit}))
+    rows = list(tx.execute(_SELECT_RECENT_CHATS, {"after": after, "limit": limit}))
     unregistered = [row.id for row in rows if row.unregistered]
     for chunk in chunks(unregistered):
         finished = or_(notices.c.sent_at.is_not(None), notices.c.failure.is_not(None))
@@ -311,4 +314,4 @@ def _select_recent_chats() -> AnySelect:
     return query.order_by(chat.c.nth)
 
 
-_RECENT_CHATS = _select_recent_chats()
+_SELECT_RECENT_CHATS = _select_recent_chats()

@@ -16,7 +16,7 @@ from .config import Config
 from .loading import LoadError
 from .process import run_process
 
-USAGE_ERROR = 2
+USAGE_ERROR_EXIT_CODE = 2
 
 
 def main() -> None:
@@ -36,4 +36,4 @@ def main() -> None:
         report(totals=run_process(config, lambda: report(ready=True)))
     except (EmqError, OSError) as error:
         report(error=str(error))
-        sys.exit(USAGE_ERROR if isinstance(error, LoadError) else 1)
+        sys.exit(USAGE_ERROR_EXIT_CODE if isinstance(error, LoadError) else 1)

@@ -17,7 +17,7 @@ from dataclasses import asdict, dataclass, replace
 from ...backoff import doubling
 from ...errors import EmqError
 from ...worker.subprocesses import describe_exit
-from .child import USAGE_ERROR
+from .child import USAGE_ERROR_EXIT_CODE
 from .config import Config
 from .group import Totals
 from .loading import LoadError
@@ -36,7 +36,7 @@ A worker misses its deadline only if the process is frozen or some code never re
 
 # Start a new interpreter instead of forking, so that no connection or thread is shared.
 # The child receives this process's sys.path, so that it imports the same emq.
-_BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.cli.runner.child import main; main()"
+_BOOTSTRAP_CODE = "import sys; sys.path[:] = sys.argv[3:]; from emq.cli.runner.child import main; main()"
 
 log: logging.Logger = logging.getLogger("emq.supervisor")
 
@@ -121,7 +121,7 @@ class Supervisor:
                 return
             if run.ready_at is None and (until_empty or not has_started):
                 message = run.error if run.pid and run.error else f"startup failed: {run}"
-                is_usage_error = run.error is not None and run.code == USAGE_ERROR
+                is_usage_error = run.error is not None and run.code == USAGE_ERROR_EXIT_CODE
                 self._startup_error = LoadError(message) if is_usage_error else EmqError(message)
                 self._stop()
                 return
@@ -153,7 +153,7 @@ class Supervisor:
                 _lifeline, child_lifeline = map(sockets.enter_context, socket.socketpair())
                 fds = (child_channel.fileno(), child_lifeline.fileno())
                 process = await asyncio.create_subprocess_exec(
-                    *(sys.executable, "-c", _BOOTSTRAP, *map(str, fds), *sys.path),
+                    *(sys.executable, "-c", _BOOTSTRAP_CODE, *map(str, fds), *sys.path),
                     stdin=asyncio.subprocess.DEVNULL,
                     pass_fds=fds,
                     start_new_session=True,

@@ -56,7 +56,7 @@ class TaskHandle(_Handle[R]):
             ResultError: the job completed, but its return value could not be stored or decoded.
             TimeoutError: the timeout expired. The job is not affected.
         """
-        return self._decode(await self._queue.result(self.id, within_s=_seconds(timeout)))
+        return self._decode(await self._queue.result(self.id, within_s=_timeout_seconds(timeout)))
 
     async def cancel(self) -> None:
         """Cancel the job, whether it is waiting or running; see `emq.Queue.cancel`.
@@ -83,13 +83,13 @@ class SyncTaskHandle(_Handle[R]):
 
     def result(self, timeout: Duration | None = None) -> R:
         """Wait for the job to finish, and return the task's return value; see `TaskHandle.result`."""
-        return self._decode(self._queue.result(self.id, within_s=_seconds(timeout)))
+        return self._decode(self._queue.result(self.id, within_s=_timeout_seconds(timeout)))
 
     def cancel(self) -> None:
         """Cancel the job; see `TaskHandle.cancel`."""
         self._queue.cancel(self.id)
 
 
-def _seconds(timeout: Duration | None) -> float | None:
+def _timeout_seconds(timeout: Duration | None) -> float | None:
     """Convert a timeout to seconds. Zero is rejected, because the timeout must also cover a server round trip."""
     return None if timeout is None else to_ms(timeout, "timeout", allow_zero=False) / 1_000

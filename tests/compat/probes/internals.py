@@ -11,7 +11,7 @@ import emq
 from codemojex.bot.handlers import handlers
 from codemojex.cli.main import app as codemojex_app
 from codemojex.config.settings import Settings
-from codemojex.miniapp.errors import STATUSES
+from codemojex.miniapp.errors import STATUS_BY_REASON
 from codemojex.miniapp.routes import ROUTES
 from codemojex.monitoring.listener import serve_ops_endpoints
 from codemojex.play.rooms import preferences
@@ -47,7 +47,7 @@ def miniapp_routes():
 
 
 def miniapp_error_statuses():
-    return dict(STATUSES)
+    return dict(STATUS_BY_REASON)
 
 
 @contextlib.asynccontextmanager

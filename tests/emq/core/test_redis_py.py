@@ -13,9 +13,9 @@ import emq
 from emq.connection.server import standalone_server
 from emq.connection.urls import parse_url
 from emq.errors import HandshakeRefused, Unreachable
-from emq.keys import VERSION
+from emq.keys import PROTOCOL_VERSION
 
-REPLIES = {b"HELLO": b"%1\r\n+proto\r\n:3\r\n", b"GET": f"+{VERSION}\r\n".encode()}
+REPLIES = {b"HELLO": b"%1\r\n+proto\r\n:3\r\n", b"GET": f"+{PROTOCOL_VERSION}\r\n".encode()}
 
 
 @asynccontextmanager

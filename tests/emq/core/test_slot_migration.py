@@ -19,7 +19,7 @@ from codemojex.play.outbox.priority import Priority
 from emq.connection import delivery, subscription
 from emq.connection.connector import open_connector
 from emq.errors import VersionMismatch
-from emq.keys import VERSION, VERSION_KEY, Keyspace
+from emq.keys import PROTOCOL_VERSION, VERSION_KEY, Keyspace
 from emq.queue import admin
 from emq.scripts import Script
 from tests.emq.core.makers import ids
@@ -268,6 +268,6 @@ async def test_connect_verifies_the_version_while_its_key_migrates(cluster: Test
 
             asking(migration.target, "DEL", VERSION_KEY)
             await (await open_connector(cluster.url)).close()
-            assert asking(migration.target, "GET", VERSION_KEY)[1] == VERSION
+            assert asking(migration.target, "GET", VERSION_KEY)[1] == PROTOCOL_VERSION
         finally:
             migration.finish()

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from emq.queue.views import State
-from emq.worker.dispatcher import EXPIRED, INTERRUPTED
+from emq.worker.dispatcher import INTERRUPTED, LEASE_EXPIRED_REASON
 from tests.faults.workers.app import DOOMED, Kind
 from tests.faults.workers.journal import Run
 from tests.faults.workers.load import LANE_LIMITS, ORDERED, Job
@@ -60,7 +60,7 @@ class History:
         """Return whether a job was dead-lettered so as not to run twice, for a reason that matches the journal."""
         if self.reasons[job.id] == INTERRUPTED:
             return any(run.outcome == "interrupted" for run in self.runs_of[job.id])
-        return self.reasons[job.id] == EXPIRED and self.leases_expired
+        return self.reasons[job.id] == LEASE_EXPIRED_REASON and self.leases_expired
 
     def _freed_at(self, run: Run) -> float:
         return self.jobs[run.id].cancelling_at or math.inf

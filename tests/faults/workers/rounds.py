@@ -14,7 +14,7 @@ from pathlib import Path
 
 import emq
 from emq.queue.views import State
-from emq.worker.dispatcher import EXPIRED, INTERRUPTED
+from emq.worker.dispatcher import INTERRUPTED, LEASE_EXPIRED_REASON
 from tests.faults.workers import journal
 from tests.faults.workers.app import LEASE_VARIABLE, Kind
 from tests.faults.workers.checks import ENDED, History, violations
@@ -138,7 +138,7 @@ async def _final_states(conn: emq.Connector, jobs: dict[str, Job]) -> dict[str, 
 
 def _totals(history: History, services: list[Service], outages: int) -> Counter[str]:
     jobs, runs = history.jobs.values(), history.runs
-    expired = [id for id, reason in history.reasons.items() if reason == EXPIRED]
+    expired = [id for id, reason in history.reasons.items() if reason == LEASE_EXPIRED_REASON]
     return Counter(
         {
             "jobs": len(jobs),

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.local.telegram.entities import clean, parse_html, utf16_length, with_commands
+from codemojex.local.telegram.entities import add_command_entities, clean, parse_html, utf16_length
 from codemojex.local.telegram.refusals import Refusal
 
 
@@ -138,10 +138,10 @@ def test_parse_html_returns_valid_entities_or_a_refusal_for_any_input(html: str)
     ],
 )
 def test_command_offsets_are_measured_in_utf16_units(text: str, expected: list[tuple[int, int]]) -> None:
-    assert [(each["offset"], each["length"]) for each in with_commands(text, [])] == expected
+    assert [(each["offset"], each["length"]) for each in add_command_entities(text, [])] == expected
 
 
 def test_command_inside_a_code_entity_is_not_marked_as_a_command() -> None:
-    assert [each["type"] for each in with_commands("/new", [{"type": "code", "offset": 0, "length": 4}])] == [
-        "code"
-    ]
+    assert [
+        each["type"] for each in add_command_entities("/new", [{"type": "code", "offset": 0, "length": 4}])
+    ] == ["code"]

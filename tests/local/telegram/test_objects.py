@@ -22,7 +22,7 @@ from telegram import (
 
 from codemojex.local.telegram import LocalTelegram, Person
 from codemojex.local.telegram.bot_api import METHODS
-from codemojex.local.telegram.updates import KINDS
+from codemojex.local.telegram.updates import UPDATE_KINDS
 from tests.local.telegram.conftest import Call
 from tests.local.telegram.pictures import png
 
@@ -177,7 +177,7 @@ async def test_every_update_and_response_validates_against_aiogram_types(
 ) -> None:
     tg.world.options = replace(tg.world.options, feedback=True)
 
-    await bot.get_updates(timeout=0, allowed_updates=sorted(KINDS))
+    await bot.get_updates(timeout=0, allowed_updates=sorted(UPDATE_KINDS))
     await _exercise_private_chat(tg, ada, bot)
     await _exercise_groups(tg, ada, bot)
     await bot.get_updates(timeout=0)

@@ -6,7 +6,7 @@ import pytest
 
 from codemojex.local.terminal.buttons import explain_typo
 from codemojex.local.terminal.letters import Letters, Slots
-from codemojex.local.terminal.screen import preview
+from codemojex.local.terminal.screen import render_guess_preview
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 from tests.local.terminal.conftest import KEYS
@@ -152,7 +152,7 @@ def test_with_pins_a_guess_has_fewer_letters(typed: str, sent: str, explanation:
 def test_the_prompt_shows_the_guess_with_its_pins(
     slots: tuple[str | None, ...], typed: str, expected: str
 ) -> None:
-    assert "".join(part[1] for part in preview(letters_with_pins(*slots), typed)) == expected
+    assert "".join(part[1] for part in render_guess_preview(letters_with_pins(*slots), typed)) == expected
 
 
 def test_a_guess_has_as_many_letters_as_the_code() -> None:
@@ -163,7 +163,7 @@ def test_a_guess_has_as_many_letters_as_the_code() -> None:
         "abcdef",
     )
     assert letters.explain_typo("abcdef") == "“abcdef” has 6 letters, but a guess needs 4 emojis."
-    assert "".join(part[1] for part in preview(letters, "ab")) == "   🍎🍌 · ·"
+    assert "".join(part[1] for part in render_guess_preview(letters, "ab")) == "   🍎🍌 · ·"
 
 
 def test_an_unknown_name_in_a_list_of_symbol_names_is_reported() -> None:

@@ -17,7 +17,7 @@ from codemojex.local.miniapp_client import ApiError, MiniAppClient, StreamEvent
 from codemojex.miniapp import auth, groups
 from codemojex.miniapp.push import hub, reads
 from codemojex.miniapp.push import stream as stream_state
-from codemojex.miniapp.push.limits import STREAMS_PER_PLAYER
+from codemojex.miniapp.push.limits import MAX_STREAMS_PER_PLAYER
 from codemojex.miniapp.routes import events
 from codemojex.play.people import access
 from codemojex.play.rooms import group_links
@@ -83,7 +83,7 @@ def client(api: Api, who: Participant, start_param: str | None = None) -> MiniAp
 
 
 def group_link(game, group) -> str:
-    return "g_" + group_links.token(game.telegram.token.encode(), group.id)
+    return "g_" + group_links.make_token(game.telegram.token.encode(), group.id)
 
 
 async def start(api: Api, who: Participant, path: str = "api/games") -> int:
@@ -252,7 +252,7 @@ async def test_a_stream_ends_when_its_player_loses_access(game, api, watch, monk
     await ada.says("/invite")  # membership is checked before each event or ping
     assert await member.ends_with() == "not_a_member"
 
-    game.clock.forward(auth.LIFETIME)
+    game.clock.forward(auth.INIT_DATA_LIFETIME)
     assert await private.ends_with() == "auth_expired"
 
     await game.sweep()
@@ -264,7 +264,7 @@ async def test_a_stream_ends_when_its_player_loses_access(game, api, watch, monk
 
 async def test_streams_are_limited_for_each_player_and_for_the_process(game, api, watch, monkeypatch):
     ada, bo, hub_ = await game.person("Ada"), await game.person("Bo"), api.server.services.hub
-    oldest, *_ = [await watch(ada) for _ in range(STREAMS_PER_PLAYER)]
+    oldest, *_ = [await watch(ada) for _ in range(MAX_STREAMS_PER_PLAYER)]
 
     refused = await api.request(ada, "GET", "api/events")
     assert (refused.error, refused.headers["Retry-After"]) == ((429, "too_many_streams"), "5")
@@ -272,9 +272,9 @@ async def test_streams_are_limited_for_each_player_and_for_the_process(game, api
     monkeypatch.setattr(hub, "REPLACEABLE_AFTER_S", 0)
     newest = await watch(ada)
     assert await oldest.next() is None
-    await streams_drop_to(api, STREAMS_PER_PLAYER)
+    await streams_drop_to(api, MAX_STREAMS_PER_PLAYER)
 
-    hub_.capacity = STREAMS_PER_PLAYER
+    hub_.capacity = MAX_STREAMS_PER_PLAYER
     assert (await api.request(bo, "GET", "api/events")).error == (503, "server_full")
     assert (await api.request(bo, "GET", "api/events?game=x")).error == (400, "bad_request")
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from codemojex.outbound.limits.adaptive_rate import RECOVERY_S, SAFE_RATE, AdaptiveRate, Backoff
+from codemojex.outbound.limits.adaptive_rate import RECOVERY_PERIOD_S, SAFE_RATE, AdaptiveRate, Backoff
 from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.play.outbox.priority import Priority
@@ -92,7 +92,7 @@ def test_the_limit_is_lifted_when_the_server_stops_refusing() -> None:
     assert sim.schedule.overall.limit(sim.now) is not None
 
     sim.server_rate = 1e6
-    sim.run(RECOVERY_S + 1, replies=40)
+    sim.run(RECOVERY_PERIOD_S + 1, replies=40)
     assert sim.schedule.overall.limit(sim.now) is None
 
 

@@ -100,16 +100,16 @@ async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_anothe
         first, second = (Throttle(BotBudget(BUDGETS), ManualClock(), shared) for shared in processes)
         for chat_id in range(100):
             first.accepted(chat_id)
-        assert await first.permit(1, Priority.REPLY) is None
-        assert await second.permit(2, Priority.BULK) is None
+        assert await first.wait_for_permit(1, Priority.REPLY) is None
+        assert await second.wait_for_permit(2, Priority.BULK) is None
         assert (second.limit(), second.rate() > 0) == (None, True)
 
         for chat_id in range(10):
             first.refused(chat_id, 40.0)
         await first.close()
 
-        assert isinstance(await second.permit(3, Priority.BULK), Delayed)
-        assert await second.permit(4, Priority.REPLY) is None
+        assert isinstance(await second.wait_for_permit(3, Priority.BULK), Delayed)
+        assert await second.wait_for_permit(4, Priority.REPLY) is None
         assert (first.backoffs, second.limit()) == (1, SAFE_RATE)
         await second.close()
 

@@ -13,7 +13,7 @@ from sqlalchemy import select
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import INITIAL_RATING, Attempt, Puzzle, change
+from codemojex.game.rating import INITIAL_RATING, Attempt, Puzzle, compute_rating_change
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.actions import coach, daily, endings, friend_rooms, games, guesses, hints, records
 from codemojex.play.actions.games import IfRunning
@@ -118,7 +118,7 @@ async def test_no_action_avoids_the_rating_drop_of_a_certain_loss_or_hides_it_fr
         for _ in range(missed):
             await table.guess(table.player, next(table.misses))
         puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
-        at_best = change(INITIAL_RATING, 0, puzzle, Attempt(missed + 1, cracked=True))
+        at_best = compute_rating_change(INITIAL_RATING, 0, puzzle, Attempt(missed + 1, cracked=True))
         assert at_best < 0
 
         sequence = [first, *rng.choices(names, k=rng.randrange(5))]

@@ -84,7 +84,7 @@ async def test_code_that_the_database_cannot_store_is_treated_as_unknown(runner)
 async def test_a_page_number_is_clamped_before_it_reaches_the_outbox(runner):
     game = (await runner.run(in_group(ADA), games.start, HARD)).game
 
-    for asked, shown in ((-1, 1), (2, 2), (2**63, keyboard.LAST_PAGE)):
+    for asked, shown in ((-1, 1), (2, 2), (2**63, keyboard.MAX_PAGE_NUMBER)):
         await runner.run(in_group(ADA), keyboard.turn_page, game.id, asked)
 
         notices = await rows(runner.store, schema.notices)

@@ -29,7 +29,7 @@ async def _unpin(table, position=None, person=ADA):
 
 
 async def _pinned(table, person=ADA):
-    return await table.store.read(lambda tx: drafts.pinned(tx, table.game, person.id))
+    return await table.store.read(lambda tx: drafts.load_pins(tx, table.game, person.id))
 
 
 async def test_a_pin_is_kept_and_can_be_replaced(table):

@@ -146,7 +146,7 @@ async def test_an_offset_stored_by_an_earlier_release_keeps_working(store):
 
     await store.transact(stored)
 
-    chosen = await store.read(lambda tx: reminders.chosen(tx, ADA.id, due, "UTC"))
+    chosen = await store.read(lambda tx: reminders.load_reminder(tx, ADA.id, due, "UTC"))
 
     assert chosen == reminders.Reminder(due, False, 20 * 60, "UTC-05:00", zone_known=True)
     assert await _remind(store, due) == [ADA.id]

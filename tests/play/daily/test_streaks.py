@@ -26,7 +26,7 @@ async def ada(store):
 
 
 async def _streak(store, today):
-    return await store.read(lambda tx: streaks.of(tx, ADA.id, today))
+    return await store.read(lambda tx: streaks.load_streak(tx, ADA.id, today))
 
 
 async def _violations(store):

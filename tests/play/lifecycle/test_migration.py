@@ -51,7 +51,7 @@ async def test_room_keeps_its_game_and_settings_under_the_new_id(store):
     assert moved is not None
     room = await _enter(store, NEW)
     assert room.id == table.room.id
-    running = await store.read(lambda tx: games.running(tx, room))
+    running = await store.read(lambda tx: games.find_open_game(tx, room))
     assert running.id == table.game.id
     assert await store.read(lambda tx: preferences.chosen(tx, NEW)) == settings
     found = [(row.id, row.kind, row.moved_to) for row in await rows(store, schema.chats)]

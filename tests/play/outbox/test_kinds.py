@@ -29,7 +29,7 @@ def text_fields(hint, field=None):
             yield from text_fields(inner, field)
 
 
-def test_every_text_field_is_declared_as_a_name_or_known_not_to_be_one():
+def test_every_text_field_is_classified_for_privacy_deletion():
     undeclared = {
         f"{kind.name}.{field}"
         for kind in kinds.KINDS.values()

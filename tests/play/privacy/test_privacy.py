@@ -20,7 +20,7 @@ from codemojex.play.outbox import kinds, once, outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
-from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, pseudonym
+from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, new_pseudonym
 from codemojex.play.privacy import forget as forget_
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
@@ -246,7 +246,7 @@ async def test_each_forgotten_player_gets_a_different_pseudonym(store):
 
 
 def test_pseudonyms_are_outside_telegrams_id_range():
-    drawn = {pseudonym() for _ in range(1_000)}
+    drawn = {new_pseudonym() for _ in range(1_000)}
     assert len(drawn) == 1_000
     assert all(-(1 << 63) < id < -(1 << 52) for id in drawn)
     assert not any(is_pseudonym(id) for id in (GROUP, -(1 << 52), 0, ZED.id))

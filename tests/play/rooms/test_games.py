@@ -82,7 +82,7 @@ async def test_second_game_in_a_room_is_refused_and_the_first_continues(table):
     with pytest.raises(GameRunning) as refusal:
         await _open(table)
     assert refusal.value.opened_at == T0
-    running = await table.store.read(lambda tx: games.running(tx, table.room))
+    running = await table.store.read(lambda tx: games.find_open_game(tx, table.room))
     assert running == table.game
 
 
@@ -120,11 +120,11 @@ async def test_different_rooms_can_have_open_games_at_the_same_time(store):
 
 
 async def test_the_latest_game_is_the_last_closed_one_with_secret_and_nonce(table):
-    assert await table.store.read(lambda tx: games.latest(tx, table.room)) is None
+    assert await table.store.read(lambda tx: games.last_closed_game(tx, table.room)) is None
     await table.give_up()
 
-    latest = await table.store.read(lambda tx: games.latest(tx, table.room))
+    latest = await table.store.read(lambda tx: games.last_closed_game(tx, table.room))
 
-    assert await table.store.read(lambda tx: games.running(tx, table.room)) is None
+    assert await table.store.read(lambda tx: games.find_open_game(tx, table.room)) is None
     assert (latest.secret, latest.nonce, latest.closed_reason) == (tuple(SECRET), NONCE, EndReason.GAVE_UP)
     assert verify(latest.secret, latest.nonce, latest.commitment)

@@ -11,7 +11,7 @@ import pytest
 from codemojex.game.refusals import NoSuchRoom
 from codemojex.play.people.players import upsert_player
 from codemojex.play.rooms import members, rooms
-from codemojex.play.rooms.members import ALPHABET
+from codemojex.play.rooms.members import CODE_ALPHABET
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown
@@ -43,21 +43,21 @@ async def _leave(store, person=ADA, now=LATER):
 
 
 async def _names(store, room):
-    return [member.name for member in await store.read(lambda tx: members.present(tx, room.id))]
+    return [member.name for member in await store.read(lambda tx: members.current_members(tx, room.id))]
 
 
 async def test_new_link_room_has_a_code_and_its_opener_as_a_member(store):
     room = await _open(store)
     assert (room.kind, room.chat_id, room.alone) == (RoomKind.LINK, None, False)
     assert len(room.code) == 6
-    assert set(room.code) <= set(ALPHABET)
+    assert set(room.code) <= set(CODE_ALPHABET)
     assert await _names(store, room) == ["Ada Lovelace"]
     assert await store.read(lambda tx: rooms.room(tx, room.id)) == room
 
 
 def test_code_alphabet_has_no_confusable_characters():
-    assert len(ALPHABET) == len(set(ALPHABET)) == 31
-    assert not set("01IOL") & set(ALPHABET)
+    assert len(CODE_ALPHABET) == len(set(CODE_ALPHABET)) == 31
+    assert not set("01IOL") & set(CODE_ALPHABET)
 
 
 async def test_open_link_returns_the_players_existing_room(store):
@@ -149,7 +149,7 @@ async def test_code_collision_is_retried_and_never_shares_a_room(store):
         return members.get_or_create_room(tx, upsert_player(tx, person, T0), T0, _FixedRandom())
 
     room = await store.transact(lambda tx: open_(tx, ADA))
-    assert room.code == ALPHABET[:5] + ALPHABET[-1]
+    assert room.code == CODE_ALPHABET[:5] + CODE_ALPHABET[-1]
 
     with pytest.raises(StoreDown):
         await store.transact(lambda tx: open_(tx, BO), attempts=1)

@@ -117,8 +117,8 @@ async def test_views_of_an_open_game_contain_neither_its_secret_nor_its_nonce(st
 
     def read_views(tx):
         return [
-            games.running(tx, table.room),
-            games.latest(tx, table.room),
+            games.find_open_game(tx, table.room),
+            games.last_closed_game(tx, table.room),
             games.game(tx, table.game.id),
             boards.board(tx, table.game.id, ADA.id),
             outbox.pending_notices(tx, GROUP, 100),
@@ -142,8 +142,8 @@ async def test_view_queries_select_the_secret_only_for_closed_games(store):
     with sent_by(store) as sent:
         await _board(table, ADA.id)
         await _standing(table, ADA)
-        await table.store.read(lambda tx: games.running(tx, table.room))
-        await table.store.read(lambda tx: games.latest(tx, table.room))
+        await table.store.read(lambda tx: games.find_open_game(tx, table.room))
+        await table.store.read(lambda tx: games.last_closed_game(tx, table.room))
         await table.guess(MISS)
 
     statements = [" ".join(statement.split()) for statement, _ in sent]

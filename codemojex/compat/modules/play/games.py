@@ -8,6 +8,6 @@ from codemojex.play.rooms.games import GameOptions, GameState, GameView
 __all__ = ["Cause", "GameOptions", "GameState", "GameView", "game", "latest", "open_game", "running"]
 
 game = awaitable_in_async(games.game)
-latest = awaitable_in_async(games.latest)
+latest = awaitable_in_async(games.last_closed_game)
 open_game = awaitable_in_async(games.open_game)
-running = awaitable_in_async(games.running)
+running = awaitable_in_async(games.find_open_game)

@@ -64,7 +64,7 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
     # The lock on the players also serializes two processes that receive the same key.
     known = senders(session.tx, {each.actor.id for each in guesses}, lock=True)
     seats = find_seats(session, [(each.actor, each.game_id) for each in guesses])
-    sources = [app_keys.source(each.actor.id, each.key, each.at or session.now) for each in guesses]
+    sources = [app_keys.make_source(each.actor.id, each.key, each.at or session.now) for each in guesses]
     keys = [(source.chat_id, source.message_id) for source in sources]
     admitted = app_keys.find_admitted(session.tx, set(keys))
     results: dict[int, Receipt | Refusal] = {}

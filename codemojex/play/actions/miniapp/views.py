@@ -156,10 +156,10 @@ def versions(session: Session, watched: Sequence[tuple[Actor, int | None]]) -> l
 
 def _current_game(ctx: Context, room: Room) -> GameView | None:
     if not room.alone:
-        return games.running(ctx.tx, room) or games.latest(ctx.tx, room)
+        return games.find_open_game(ctx.tx, room) or games.last_closed_game(ctx.tx, room)
     with suppress(DayOver):
         room = routing.find_room(ctx.tx, ctx.actor.id, room, ctx.at, ctx.rules.tz)
-    return games.running(ctx.tx, room)
+    return games.find_open_game(ctx.tx, room)
 
 
 def _daily_state(ctx: Context) -> DailyState:

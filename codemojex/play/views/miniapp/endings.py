@@ -40,9 +40,9 @@ def read(
         opponents: the opponent in each challenge or rematch, by game id.
     """
     closed = {seat.key: seat for seat in seats if not seat.game.open}
-    rows = fetch(tx, _FINISHES, {"seats": closed.keys()}) if closed else []
+    rows = fetch(tx, _SELECT_FINISHES, {"seats": closed.keys()}) if closed else []
     finished = {(row.game_id, row.player_id): row for row in rows}
-    found = {key: _ending(seat, finished.get(key)) for key, seat in closed.items()}
+    found = {key: _closed_game_ending(seat, finished.get(key)) for key, seat in closed.items()}
 
     duels = {key: each for key in closed if (each := opponents.get(key[0])) is not None}
     scores = rivalries.scores(tx, {(player_id, each.id) for (_, player_id), each in duels.items()})
@@ -62,7 +62,7 @@ def read(
     return found
 
 
-def _ending(seat: Seat, finish: AnyRow | None) -> Ending:
+def _closed_game_ending(seat: Seat, finish: AnyRow | None) -> Ending:
     """Return the ending of a closed game. For a daily, it assumes that the player did not finish."""
     game, daily = seat.game, seat.day is not None
     return Ending(
@@ -129,7 +129,7 @@ def _duel_result(finish: AnyRow | None) -> DuelResult:
 _CURRENT_RATING = select(seasons.c.rating).where(
     seasons.c.scope == GLOBAL_SCOPE, seasons.c.period == ALL_TIME, seasons.c.player_id == finishes.c.player_id
 )
-_FINISHES = (
+_SELECT_FINISHES = (
     select(finishes.c.game_id, finishes.c.player_id, finishes.c.cracked, finishes.c.guesses, finishes.c.hints)
     .add_columns(finishes.c.moved, _CURRENT_RATING.label("rating"))
     .where(pair_in_list(finishes.c.game_id, finishes.c.player_id, "seats"))

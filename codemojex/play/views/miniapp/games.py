@@ -33,7 +33,8 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
     own = _own_guesses(tx, seats)
     keys = [{"game_id": game_id, "player_id": player_id} for game_id, player_id in own]
     aids = {
-        (row.game_id, row.player_id): row for row in fetch(tx, _aids_query(tx.dialect.name), {"seats": keys})
+        (row.game_id, row.player_id): row
+        for row in fetch(tx, _notes_and_hints_query(tx.dialect.name), {"seats": keys})
     }
     shared_games = shared.SharedGames.read(tx, [seat for seat in seats if seat.shared])
     opponents = rivals.read(tx, seats)
@@ -67,7 +68,7 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
 def _own_guesses(tx: Connection, seats: Sequence[Seat]) -> dict[tuple[int, int], list[OwnGuess]]:
     by_key = {seat.key: seat for seat in seats}
     found: dict[tuple[int, int], list[OwnGuess]] = {key: [] for key in by_key}
-    for row in fetch(tx, _GUESSES, {"seats": by_key.keys()}):
+    for row in fetch(tx, _SELECT_OWN_GUESSES, {"seats": by_key.keys()}):
         key = row.game_id, row.player_id
         found[key].append(_own_guess(row, by_key[key]))
     return found
@@ -79,7 +80,7 @@ def _own_guess(row: AnyRow, seat: Seat) -> OwnGuess:
 
 
 # The query returns NULL for the score of a correct guess until its game is settled, so that it cannot be shown early.
-_GUESSES = (
+_SELECT_OWN_GUESSES = (
     select(guesses.c.game_id, guesses.c.player_id, guesses.c.id, guesses.c.number, guesses.c.symbols)
     .add_columns(
         *(case((is_published(), guesses.c[name])).label(name) for name in ("points", "exact", "misplaced"))
@@ -91,7 +92,7 @@ _GUESSES = (
 
 
 @cache
-def _aids_query(dialect: str) -> Any:
+def _notes_and_hints_query(dialect: str) -> Any:
     """Build the query for each seat's notes and hints. The hints are the last `MAX_HINTS` columns."""
     row = rows_from_json(dialect, "seats", game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c

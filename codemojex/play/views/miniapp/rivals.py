@@ -26,10 +26,12 @@ class Opponent(NamedTuple):
 def read(tx: Connection, seats: Sequence[Seat]) -> dict[int, Opponent]:
     """Return the opponents in the challenges among these seats, by game id. Forgotten players are left out."""
     ids = {seat.game.id for seat in seats if seat.kind is GameKind.CHALLENGE}
-    return {row.game_id: _opponent(row) for row in fetch(tx, _RIVALS, {"games": ids})} if ids else {}
+    return (
+        {row.game_id: _as_opponent(row) for row in fetch(tx, _SELECT_RIVALS, {"games": ids})} if ids else {}
+    )
 
 
-def _opponent(row: AnyRow) -> Opponent:
+def _as_opponent(row: AnyRow) -> Opponent:
     result = None if row.guesses is None else DuelResult(row.cracked, row.guesses, row.hints)
     return Opponent(row.id, Rival(full_name(row.first_name, row.last_name), result))
 
@@ -37,7 +39,7 @@ def _opponent(row: AnyRow) -> Opponent:
 # A rematch has the same two players as the duel that it answers, and either of them may have opened it.
 _duel = games.alias("duel")
 _rival = case((_duel.c.opened_by == games.c.opened_by, challenges.c.player_id), else_=_duel.c.opened_by)
-_RIVALS = (
+_SELECT_RIVALS = (
     select(games.c.id.label("game_id"), players.c.id, players.c.first_name, players.c.last_name)
     .add_columns(finishes.c.cracked, finishes.c.guesses, finishes.c.hints)
     .join_from(games, _duel, _duel.c.id == func.coalesce(games.c.rematch_of, games.c.id))

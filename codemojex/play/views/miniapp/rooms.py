@@ -16,7 +16,7 @@ from codemojex.store.statements import in_list
 
 def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
     """Return each player's friends' room, by player id. Players without a room are omitted."""
-    rows = fetch(tx, _JOINED_ROOMS, {"players": player_ids}) if player_ids else []
+    rows = fetch(tx, _SELECT_JOINED_ROOMS, {"players": player_ids}) if player_ids else []
     present = members_by_room(tx, {row.id for row in rows})
     # Build each room's member list only once, so that the cost stays low when all members of a large room request it.
     names = {
@@ -34,9 +34,9 @@ def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnap
     return found
 
 
-_OPEN_GAME = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)
-_JOINED_ROOMS = (
-    select(members.c.player_id, rooms.c.id, rooms.c.code, _OPEN_GAME.label("game_id"))
+_SELECT_OPEN_GAME_ID = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)
+_SELECT_JOINED_ROOMS = (
+    select(members.c.player_id, rooms.c.id, rooms.c.code, _SELECT_OPEN_GAME_ID.label("game_id"))
     .join(rooms, rooms.c.id == members.c.room_id)
     .where(in_list(members.c.player_id, "players"), members.c.left_at.is_(None))
 )

@@ -66,7 +66,7 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     A claim for a group also holds for the supergroup that it has become, because the app may have stayed open.
     """
     ids = {claim.game_id for claim in claims if is_valid_id(claim.game_id)}
-    rows = {row.id: row for row in fetch(tx, _GAMES, {"games": ids})} if ids else {}
+    rows = {row.id: row for row in fetch(tx, _SELECT_GAMES, {"games": ids})} if ids else {}
     views = {id: as_view(row) for id, row in rows.items()}
     present = members.members_by_room(tx, {row.room_id for row in rows.values() if row.kind == RoomKind.LINK})
     memberships = {
@@ -80,8 +80,8 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
         and not views[row.id].open
         and (row.room_id, claim.player_id) not in memberships
     ]
-    played = set(fetch(tx, _PLAYED_SEATS, {"seats": outsiders})) if outsiders else set()
-    group_id_by_game = {id: row.chat_id for id, row in rows.items() if _kind(row) is GameKind.GROUP}
+    played = set(fetch(tx, _SELECT_PLAYED_SEATS, {"seats": outsiders})) if outsiders else set()
+    group_id_by_game = {id: row.chat_id for id, row in rows.items() if _game_kind(row) is GameKind.GROUP}
     mismatched_chat_ids = (
         each.chat_id for each in claims if group_id_by_game.get(each.game_id) not in (None, each.chat_id)
     )
@@ -102,7 +102,7 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
         return Seat(
             claim.player_id,
             views[row.id],
-            _kind(row),
+            _game_kind(row),
             row.chat_id,
             row.thread_id,
             row.day,
@@ -113,7 +113,7 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     return [seat(claim) for claim in claims]
 
 
-def _kind(row: AnyRow) -> GameKind:
+def _game_kind(row: AnyRow) -> GameKind:
     return (
         _GAME_KIND_BY_ROOM_KIND[row.kind]
         if row.challenge_id is None and row.rematch_of is None
@@ -128,7 +128,7 @@ _GAME_KIND_BY_ROOM_KIND = {
     RoomKind.GROUP: GameKind.GROUP,
     RoomKind.TOPIC: GameKind.GROUP,
 }
-_GAMES = (
+_SELECT_GAMES = (
     select(*COLUMNS, games.c.challenge_id, games.c.rematch_of)
     .add_columns(rooms.c.kind, rooms.c.chat_id, rooms.c.thread_id, rooms.c.day)
     .add_columns(players.c.first_name, players.c.last_name)
@@ -136,6 +136,6 @@ _GAMES = (
     .outerjoin(players, players.c.id == games.c.winner_id)
     .where(in_list(games.c.id, "games"))
 )
-_PLAYED_SEATS = select(guesses.c.game_id, guesses.c.player_id).where(
+_SELECT_PLAYED_SEATS = select(guesses.c.game_id, guesses.c.player_id).where(
     pair_in_list_by_index(guesses.c.game_id, guesses.c.player_id, "seats")
 )

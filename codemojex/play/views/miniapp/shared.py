@@ -45,10 +45,13 @@ class SharedGames:
         """Read the games of these seats."""
         by_game = {seat.game.id: seat for seat in seats}
         standings_by_game = published_standings(tx, by_game.keys()) if seats else {}
-        boards = {id: _board(seat, standings_by_game.get(id, Standings())) for id, seat in by_game.items()}
+        boards = {
+            id: _board_rows_by_player(seat, standings_by_game.get(id, Standings()))
+            for id, seat in by_game.items()
+        }
         groups = [id for id, seat in by_game.items() if seat.kind is GameKind.GROUP]
         latest: dict[int, list[AnyRow]] = {}
-        for row in fetch(tx, _LATEST_GUESSES, {"games": groups}) if groups else ():
+        for row in fetch(tx, _SELECT_LATEST_GUESSES, {"games": groups}) if groups else ():
             latest.setdefault(row.game_id, []).append(row)
         return cls(
             boards, latest, votes.voters_by_game(tx, [id for id, seat in by_game.items() if seat.game.open])
@@ -95,7 +98,7 @@ class SharedGames:
         return VoteCount(vote.votes, vote.needed, seat.player_id in voters) if vote.votes else None
 
 
-def _board(seat: Seat, standings: Standings) -> dict[int, BoardRow]:
+def _board_rows_by_player(seat: Seat, standings: Standings) -> dict[int, BoardRow]:
     """Return a game's board. While it is open, the members of its room who have not guessed come last."""
     rows = {row.player_id: row for row in board_rows(seat.game, standings)}
     for member in seat.members if seat.game.open else ():
@@ -107,7 +110,7 @@ _other = guesses.alias("other")
 _last_ordinal = (
     select(func.max(_other.c.ordinal)).where(_other.c.game_id == guesses.c.game_id).scalar_subquery()
 )
-_LATEST_GUESSES = (
+_SELECT_LATEST_GUESSES = (
     select(
         guesses.c.game_id, guesses.c.player_id, guesses.c.symbols, players.c.first_name, players.c.last_name
     )

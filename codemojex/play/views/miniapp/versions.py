@@ -42,7 +42,7 @@ def read(tx: Connection, watched: Sequence[tuple[int | None, int]]) -> list[Vers
         for index, (game_id, player_id) in enumerate(watched)
     ]
     rows = tx.execute(_own_state_query(tx.dialect.name), {"seats": seats}).all()
-    found = tx.execute(_SHARED_STATE, {"games": {seat["game_id"] for seat in seats}})
+    found = tx.execute(_SELECT_SHARED_STATE, {"games": {seat["game_id"] for seat in seats}})
     shared = {row[0]: tuple(row) for row in found}
     return [
         Version(row[0], row[1:], shared.get(seat["game_id"])) for seat, row in zip(seats, rows, strict=True)
@@ -73,7 +73,7 @@ def _own_state_query(dialect: str) -> Any:
 
 
 _IS_CURRENT_MEMBER = members.c.room_id == games.c.room_id, members.c.left_at.is_(None)
-_SHARED_STATE = (
+_SELECT_SHARED_STATE = (
     select(games.c.id, _progress_counter(guesses.c.game_id == games.c.id))
     .add_columns(
         *(

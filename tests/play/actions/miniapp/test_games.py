@@ -151,7 +151,7 @@ async def test_an_open_or_blind_game_has_no_review(app):
 
 async def test_a_group_link_follows_the_group_to_its_supergroup(app):
     game_id = await app.group()
-    token = group_links.token(app.runner.rules.key, GROUP.id)
+    token = group_links.make_token(app.runner.rules.key, GROUP.id)
     assert await app.run(BO, views.group, token) == replace(GROUP, thread_id=0)
 
     await app.run(in_chat(in_group(ADA)), chats.migrate, GROUP.id, -1_002)
@@ -162,7 +162,7 @@ async def test_a_group_link_follows_the_group_to_its_supergroup(app):
 
 
 def test_a_group_link_cannot_be_altered_or_used_with_another_bot():
-    token = group_links.token(b"key", GROUP.id, 7)
+    token = group_links.make_token(b"key", GROUP.id, 7)
     altered = [token[:n] + ("A" if token[n] != "A" else "B") + token[n + 1 :] for n in range(len(token))]
 
     assert group_links.parse(b"key", token) == (GROUP.id, 7)

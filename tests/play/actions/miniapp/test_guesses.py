@@ -36,7 +36,7 @@ from tests.play.makers import FAR, NEAR, SECRET, T0, rows
 def test_message_ids_are_json_safe_integers_distinct_from_draft_and_telegram_ids():
     keys = [(player, f"key-{n}") for player in (1, 11, 2**52) for n in range(100)]
 
-    ids = {app_keys.source(player, key, T0).message_id for player, key in keys}
+    ids = {app_keys.make_source(player, key, T0).message_id for player, key in keys}
 
     assert len(ids) == len(keys)
     assert all(-(2**53) < id <= -(2**52) for id in ids)
