@@ -69,14 +69,16 @@ def take_token(bucket: TokenBucket, at: datetime, per_second: float, burst: int)
     """
     if per_second <= 0:
         return RateDecision(bucket, allowed=True, should_warn=False)
-    tokens, latest = float(burst), at
+    tokens, latest_at = float(burst), at
     if bucket.tokens is not None and bucket.at is not None and bucket.at - at <= _MAX_CLOCK_SKEW:
-        latest = max(bucket.at, at)
-        tokens = min(float(burst), bucket.tokens + (latest - bucket.at).total_seconds() * per_second)
-    warned = bucket.warned and tokens < burst
+        latest_at = max(bucket.at, at)
+        tokens = min(float(burst), bucket.tokens + (latest_at - bucket.at).total_seconds() * per_second)
+    was_warned = bucket.warned and tokens < burst
     if tokens < 1:
-        return RateDecision(TokenBucket(tokens, latest, warned=True), allowed=False, should_warn=not warned)
-    return RateDecision(TokenBucket(tokens - 1, latest, warned), allowed=True, should_warn=False)
+        return RateDecision(
+            TokenBucket(tokens, latest_at, warned=True), allowed=False, should_warn=not was_warned
+        )
+    return RateDecision(TokenBucket(tokens - 1, latest_at, was_warned), allowed=True, should_warn=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,7 +195,9 @@ def judge(facts: AdmissionFacts, guess: Guess) -> Decision:
     return Decision(refusal, decision.bucket)
 
 
-def _refuse_repeat(tried: EarlierGuess, mode: Mode) -> AlreadyTried:
+def _refuse_repeat(earlier_guess: EarlierGuess, mode: Mode) -> AlreadyTried:
     """Refuse a repeated guess, restating the feedback that it already received."""
-    shown = feedback(mode, tried.points, tried.exact, tried.misplaced)
-    return AlreadyTried(tried.number, shown.points, shown.exact, shown.misplaced)
+    visible_score = feedback(mode, earlier_guess.points, earlier_guess.exact, earlier_guess.misplaced)
+    return AlreadyTried(
+        earlier_guess.number, visible_score.points, visible_score.exact, visible_score.misplaced
+    )

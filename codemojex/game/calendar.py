@@ -36,8 +36,8 @@ def day_before(day: str) -> str:
 
 def minute_of_day(at: datetime, tz: str) -> int:
     """Return the time of day of ``at`` in the zone ``tz``, in minutes past midnight."""
-    local = at.astimezone(zones.load(tz))
-    return local.hour * 60 + local.minute
+    local_time = at.astimezone(zones.load(tz))
+    return local_time.hour * 60 + local_time.minute
 
 
 def at_minute(day: str, minute: int, tz: str) -> datetime:
@@ -45,8 +45,8 @@ def at_minute(day: str, minute: int, tz: str) -> datetime:
 
     A time that daylight saving time skips is interpreted with the offset from before the change.
     """
-    local = datetime.combine(date.fromisoformat(day), time(*divmod(minute, 60)), zones.load(tz))
-    return local.astimezone(UTC)
+    local_time = datetime.combine(date.fromisoformat(day), time(*divmod(minute, 60)), zones.load(tz))
+    return local_time.astimezone(UTC)
 
 
 def next_at(minute: int, now: datetime, tz: str) -> datetime:

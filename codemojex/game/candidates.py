@@ -84,10 +84,10 @@ class Table:
 def build_table(codes: Sequence[Code], symbols: int) -> Table:
     """Build the table for ``codes``, given the number of symbols on the keyboard."""
     columns = [bytes(column)[::-1] for column in zip(*codes, strict=True)]
-    at = [
+    bitsets = [
         [int(column.translate(_SYMBOL_MASKS[symbol]), 2) for column in columns] for symbol in range(symbols)
     ]
-    return Table(at, [_union(places) for places in at], (1 << len(codes)) - 1)
+    return Table(bitsets, [_union(places) for places in bitsets], (1 << len(codes)) - 1)
 
 
 # One `bytes.translate` table per symbol, which maps that symbol to the digit 1 and all others to 0.
@@ -112,25 +112,25 @@ def feedback_digits(table: Table, guess: Code, answer: type[Answer]) -> list[lis
     return [_add_bitwise(columns)]
 
 
-def filter_by_answer(table: Table, among: int, guess: Code, answer: Answer) -> int:
-    """Return the codes in ``among`` that would give ``answer`` to ``guess``."""
+def filter_by_answer(table: Table, candidates: int, guess: Code, answer: Answer) -> int:
+    """Return the codes in ``candidates`` that would give ``answer`` to ``guess``."""
     for number, digits in zip(answer.expected_sums, feedback_digits(table, guess, type(answer)), strict=True):
         if not 0 <= number < 1 << len(digits):
             return 0
         for place, codes in enumerate(digits):
-            with_digit = among & codes
-            among = with_digit if number >> place & 1 else among ^ with_digit
-    return among
+            codes_with_digit = candidates & codes
+            candidates = codes_with_digit if number >> place & 1 else candidates ^ codes_with_digit
+    return candidates
 
 
-def count_symbols_in_code(table: Table, among: int, symbols: Sequence[int]) -> int | None:
-    """Return how many of ``symbols`` each code in ``among`` contains, or None if the codes disagree."""
+def count_symbols_in_code(table: Table, candidates: int, symbols: Sequence[int]) -> int | None:
+    """Return how many of ``symbols`` each code in ``candidates`` contains, or None if the codes disagree."""
     number = 0
     for digit, codes in enumerate(_add_bitwise([[table.containing[symbol] for symbol in symbols]])):
-        with_digit = among & codes
-        if with_digit and with_digit != among:
+        codes_with_digit = candidates & codes
+        if codes_with_digit and codes_with_digit != candidates:
             return None
-        number |= bool(with_digit) << digit
+        number |= bool(codes_with_digit) << digit
     return number
 
 
@@ -156,30 +156,33 @@ class Candidates:
         """Return the candidates that would give ``answer`` to ``guess``."""
         tables = _tables(self.symbols, self.places)
         parts = (
-            (first, filter_by_answer(tables[first], bitset, guess, answer)) for first, bitset in self.parts
+            (first_symbol, filter_by_answer(tables[first_symbol], bitset, guess, answer))
+            for first_symbol, bitset in self.parts
         )
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
     def intersection(self, other: Candidates) -> Candidates:
         """Return the codes that are also in ``other``, which must use the same keyboard."""
         other_parts = dict(other.parts)
-        parts = ((first, bitset & other_parts.get(first, 0)) for first, bitset in self.parts)
+        parts = (
+            (first_symbol, bitset & other_parts.get(first_symbol, 0)) for first_symbol, bitset in self.parts
+        )
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
     def count_in_secret(self, symbols: Sequence[int]) -> int | None:
         """Return how many of ``symbols`` are in the secret, or None if that is not yet certain."""
-        found = {count_symbols_in_code(table, bitset, symbols) for table, bitset in self._tables()}
-        return found.pop() if len(found) == 1 else None
+        counts = {count_symbols_in_code(table, bitset, symbols) for table, bitset in self._tables()}
+        return counts.pop() if len(counts) == 1 else None
 
     def is_at(self, symbol: int, place: int) -> bool | None:
         """Return whether ``symbol`` is at the zero-based ``place``, or None if that is not yet certain."""
-        found = set()
+        answers = set()
         for table, bitset in self._tables():
-            with_symbol = bitset & table.at[symbol][place]
-            if with_symbol and with_symbol != bitset:
+            codes_with_symbol = bitset & table.at[symbol][place]
+            if codes_with_symbol and codes_with_symbol != bitset:
                 return None
-            found.add(bool(with_symbol))
-        return found.pop() if len(found) == 1 else None
+            answers.add(bool(codes_with_symbol))
+        return answers.pop() if len(answers) == 1 else None
 
     def sample(self, limit: int, rng: RandomSource) -> list[Code]:
         """Return a uniform random sample of up to ``limit`` codes. If that covers all codes, they are in order."""
@@ -187,30 +190,35 @@ class Candidates:
         # Each round drops a random half of the codes. Choose the number of rounds so that somewhat more than `limit`
         # codes are expected to remain.
         halvings = (count // (2 * limit + 6 * isqrt(limit) + 8)).bit_length()
-        drawn: list[Code] = []
-        while len(drawn) < min(limit, count):
-            drawn = [code for part in self._subsample(halvings, rng) for code in part]
-        return drawn if len(drawn) <= limit else rng.sample(drawn, limit)
+        codes: list[Code] = []
+        while len(codes) < min(limit, count):
+            codes = [code for part in self._subsample(halvings, rng) for code in part]
+        return codes if len(codes) <= limit else rng.sample(codes, limit)
 
     def _subsample(self, halvings: int, rng: RandomSource) -> Iterator[Iterator[Code]]:
         # Generating random bits is slow, so all rounds share one bit string and each starts at a random offset in it.
         offset = max((bitset.bit_length() for _, bitset in self.parts), default=0).bit_length()
         noise = rng.getrandbits(2 << offset) if halvings else 0
-        for first, bitset in self.parts:
+        for first_symbol, bitset in self.parts:
             for _ in range(halvings):
                 bitset &= noise >> rng.getrandbits(offset)
-            yield (_code_at(self.symbols, self.places, first, number) for number in _set_bit_indexes(bitset))
+            yield (
+                _code_at(self.symbols, self.places, first_symbol, number)
+                for number in _set_bit_indexes(bitset)
+            )
 
     def _tables(self) -> Iterator[tuple[Table, int]]:
         tables = _tables(self.symbols, self.places)
-        return ((tables[first], bitset) for first, bitset in self.parts)
+        return ((tables[first_symbol], bitset) for first_symbol, bitset in self.parts)
 
 
 @lru_cache
 def all_codes(symbols: int, places: int) -> Candidates:
     """Return all codes of ``places`` distinct symbols on a keyboard of ``symbols``. ``places`` must be at least 2."""
     tables = _tables(symbols, places)
-    return Candidates(symbols, places, tuple((first, table.all_codes) for first, table in enumerate(tables)))
+    return Candidates(
+        symbols, places, tuple((first_symbol, table.all_codes) for first_symbol, table in enumerate(tables))
+    )
 
 
 @lru_cache
@@ -248,11 +256,11 @@ def _add_bitwise(columns: Iterable[Iterable[int]]) -> list[int]:
     digits = []
     for place, column in enumerate(pending):
         while len(column) > 1:
-            one, other = column.pop(), column.pop()
+            first, second = column.pop(), column.pop()
             third = column.pop() if column else 0
-            half = one ^ other
-            column.append(half ^ third)
-            carry = one & other | half & third
+            partial_sum = first ^ second
+            column.append(partial_sum ^ third)
+            carry = first & second | partial_sum & third
             if carry:
                 if place + 1 == len(pending):
                     pending.append([])
@@ -264,22 +272,22 @@ def _add_bitwise(columns: Iterable[Iterable[int]]) -> list[int]:
 @lru_cache
 def _tables(symbols: int, places: int) -> list[Table]:
     """Return, for each symbol, the table of the codes that start with it."""
-    shorter = _full_table(symbols - 1, places - 1)
+    suffix_table = _full_table(symbols - 1, places - 1)
     tables = []
-    for first in range(symbols):
-        at = [[0, *row] for row in shorter.at]
-        at.insert(first, [shorter.all_codes] + [0] * (places - 1))
-        containing = list(shorter.containing)
-        containing.insert(first, shorter.all_codes)
-        tables.append(Table(at, containing, shorter.all_codes))
+    for first_symbol in range(symbols):
+        bitsets = [[0, *row] for row in suffix_table.at]
+        bitsets.insert(first_symbol, [suffix_table.all_codes] + [0] * (places - 1))
+        containing = list(suffix_table.containing)
+        containing.insert(first_symbol, suffix_table.all_codes)
+        tables.append(Table(bitsets, containing, suffix_table.all_codes))
     return tables
 
 
 def _full_table(symbols: int, places: int) -> Table:
     """Return the table of all codes of one size, in lexicographic order."""
-    packed, all_bits = _packed_table(symbols, places)
-    at = [[int.from_bytes(codes, "little") for codes in row] for row in packed]
-    return Table(at, [_union(row) for row in at], int.from_bytes(all_bits, "little"))
+    packed_rows, all_bits = _packed_table(symbols, places)
+    bitsets = [[int.from_bytes(codes, "little") for codes in row] for row in packed_rows]
+    return Table(bitsets, [_union(row) for row in bitsets], int.from_bytes(all_bits, "little"))
 
 
 def _packed_table(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
@@ -290,17 +298,20 @@ def _packed_table(symbols: int, places: int) -> tuple[list[list[bytes]], bytes]:
     numbers = range(symbols)
     if places == 1:
         size = _bit_length(symbols, 1) // 8
-        last = [[(1 << symbol).to_bytes(size, "little")] for symbol in numbers]
-        return last, ((1 << symbols) - 1).to_bytes(size, "little")
-    shorter, all_bits = _packed_table(symbols - 1, places - 1)
-    empty = bytes(len(all_bits))
+        last_place_rows = [[(1 << symbol).to_bytes(size, "little")] for symbol in numbers]
+        return last_place_rows, ((1 << symbols) - 1).to_bytes(size, "little")
+    suffix_rows, all_bits = _packed_table(symbols - 1, places - 1)
+    no_bits = bytes(len(all_bits))
 
     def at_first_place(symbol: int) -> bytes:
-        return b"".join(all_bits if symbol == first else empty for first in numbers)
+        return b"".join(all_bits if symbol == first_symbol else no_bits for first_symbol in numbers)
 
     def at_later_place(symbol: int, place: int) -> bytes:
         # Removing the first symbol lowers the index of every later symbol by one.
-        sets = (empty if symbol == first else shorter[symbol - (symbol > first)][place] for first in numbers)
+        sets = (
+            no_bits if symbol == first_symbol else suffix_rows[symbol - (symbol > first_symbol)][place]
+            for first_symbol in numbers
+        )
         return b"".join(sets)
 
     rows = [
@@ -316,13 +327,15 @@ def _bit_length(symbols: int, places: int) -> int:
     return (symbols + 7) // 8 * 8 if places == 1 else symbols * _bit_length(symbols - 1, places - 1)
 
 
-def _code_at(symbols: int, places: int, first: int, number: int) -> Code:
-    """Return the code at bit ``number`` in the table of the codes that start with ``first``."""
-    others = [symbol for symbol in range(symbols) if symbol != first]
-    code = [first]
-    for remaining in reversed(range(places - 1)):
-        nth, number = divmod(number, _bit_length(len(others) - 1, remaining)) if remaining else (number, 0)
-        code.append(others.pop(nth))
+def _code_at(symbols: int, places: int, first_symbol: int, number: int) -> Code:
+    """Return the code at bit ``number`` in the table of the codes that start with ``first_symbol``."""
+    unused_symbols = [symbol for symbol in range(symbols) if symbol != first_symbol]
+    code = [first_symbol]
+    for places_left in reversed(range(places - 1)):
+        index, number = (
+            divmod(number, _bit_length(len(unused_symbols) - 1, places_left)) if places_left else (number, 0)
+        )
+        code.append(unused_symbols.pop(index))
     return tuple(code)
 
 

@@ -75,48 +75,52 @@ def review(symbols: int, turns: Sequence[GuessResult], rng: RandomSource) -> lis
         turns: the guesses in order; at least one.
     """
     reviews = []
-    remaining = all_codes(symbols, len(turns[0].guess))
+    candidates = all_codes(symbols, len(turns[0].guess))
     for number, turn in enumerate(turns):
-        after = remaining.after(turn.guess, turn.answer)
-        reviews.append(_review_guess(remaining, len(after), turn, turns[:number], rng))
-        remaining = after
+        next_candidates = candidates.after(turn.guess, turn.answer)
+        reviews.append(_review_guess(candidates, len(next_candidates), turn, turns[:number], rng))
+        candidates = next_candidates
     return reviews
 
 
 def _review_guess(
-    remaining: Candidates, after: int, turn: GuessResult, earlier: Sequence[GuessResult], rng: RandomSource
+    candidates: Candidates,
+    count_after: int,
+    turn: GuessResult,
+    earlier_turns: Sequence[GuessResult],
+    rng: RandomSource,
 ) -> GuessReview:
-    sample = remaining.sample(_SAMPLE_SIZE, rng)
-    table, answer_type = build_table(sample, remaining.symbols), type(turn.answer)
+    sample = candidates.sample(_SAMPLE_SIZE, rng)
+    table, answer_type = build_table(sample, candidates.symbols), type(turn.answer)
     luck = _luck(table, turn)
-    if not earlier:
-        return GuessReview(len(remaining), after, None, luck)
-    others = [
-        tuple(rng.sample(range(remaining.symbols), remaining.places)) for _ in range(_RANDOM_ALTERNATIVES)
+    if not earlier_turns:
+        return GuessReview(len(candidates), count_after, None, luck)
+    random_codes = [
+        tuple(rng.sample(range(candidates.symbols), candidates.places)) for _ in range(_RANDOM_ALTERNATIVES)
     ]
-    alternatives = [*rng.sample(sample, min(len(sample), _POSSIBLE_ALTERNATIVES)), *others]
-    best_value, best = max(
+    alternatives = [*rng.sample(sample, min(len(sample), _POSSIBLE_ALTERNATIVES)), *random_codes]
+    best_value, best_guess = max(
         ((_guess_value(table, code, answer_type), code) for code in alternatives), key=lambda each: each[0]
     )
     value = _guess_value(table, turn.guess, answer_type)
-    ruled_out = tuple(symbol for symbol in turn.guess if remaining.count_in_secret([symbol]) == 0)
+    ruled_out = tuple(symbol for symbol in turn.guess if candidates.count_in_secret([symbol]) == 0)
     return GuessReview(
-        len(remaining),
-        after,
+        len(candidates),
+        count_after,
         round(MAX_SCORE * min(1.0, value / best_value)),
         luck,
-        best if best_value > value else None,
+        best_guess if best_value > value else None,
         ruled_out,
         tuple(
             (symbol, place)
             for place, symbol in enumerate(turn.guess)
-            if symbol not in ruled_out and remaining.is_at(symbol, place) is False
+            if symbol not in ruled_out and candidates.is_at(symbol, place) is False
         ),
         next(
             (
                 number
-                for number, each in enumerate(earlier)
-                if not _is_consistent(turn.guess, each, remaining.symbols)
+                for number, each in enumerate(earlier_turns)
+                if not _is_consistent(turn.guess, each, candidates.symbols)
             ),
             None,
         ),
@@ -136,18 +140,26 @@ def _luck(table: Table, turn: GuessResult) -> int:
 
     Feedback that leaves equally many codes counts half.
     """
-    actual = filter_by_answer(table, table.all_codes, turn.guess, turn.answer).bit_count()
+    actual_size = filter_by_answer(table, table.all_codes, turn.guess, turn.answer).bit_count()
     sizes = [codes.bit_count() for codes in _partition_by_answer(table, turn.guess, type(turn.answer))]
-    worse = sum(size for size in sizes if size > actual) + sum(size for size in sizes if size == actual) / 2
-    return round(MAX_SCORE * worse / table.all_codes.bit_count())
+    unluckier_count = (
+        sum(size for size in sizes if size > actual_size)
+        + sum(size for size in sizes if size == actual_size) / 2
+    )
+    return round(MAX_SCORE * unluckier_count / table.all_codes.bit_count())
 
 
 def _partition_by_answer(table: Table, guess: Code, answer_type: type[Answer]) -> list[int]:
     """Partition the codes of a table by the feedback that they give to ``guess``."""
     sets = [table.all_codes]
     for digits in feedback_digits(table, guess, answer_type):
-        for with_digit in digits:
-            sets = [part for codes in sets for part in (codes & with_digit, codes & ~with_digit) if part]
+        for codes_with_digit in digits:
+            sets = [
+                part
+                for codes in sets
+                for part in (codes & codes_with_digit, codes & ~codes_with_digit)
+                if part
+            ]
     return sets
 
 
@@ -177,60 +189,62 @@ Fact = CountFact | PositionFact
 
 
 def deduce(
-    remaining: Candidates, before: Candidates, turns: Sequence[GuessResult], rng: RandomSource
+    candidates: Candidates, earlier_candidates: Candidates, turns: Sequence[GuessResult], rng: RandomSource
 ) -> Fact | None:
     """Return one fact that holds for every remaining code, or None if there is no simple one.
 
     Prefer a fact that no single result states outright, and then one that only became certain with the last result.
 
     Args:
-        remaining: the possible codes after all ``turns``.
-        before: the possible codes before the last turn.
+        candidates: the possible codes after all ``turns``.
+        earlier_candidates: the possible codes before the last turn.
     """
-    best, best_obviousness = None, 4
-    for fact in _certain_facts(remaining, rng):
-        obviousness = 2 * any(_is_stated_by(turn, fact) for turn in turns) + _is_certain(before, fact)
+    best_fact, best_obviousness = None, 4
+    for fact in _certain_facts(candidates, rng):
+        obviousness = 2 * any(_is_stated_by(turn, fact) for turn in turns) + _is_certain(
+            earlier_candidates, fact
+        )
         if obviousness < best_obviousness:
-            best, best_obviousness = fact, obviousness
+            best_fact, best_obviousness = fact, obviousness
         if not best_obviousness:
             break
-    return best
+    return best_fact
 
 
-def _certain_facts(remaining: Candidates, rng: RandomSource) -> Iterator[Fact]:
+def _certain_facts(candidates: Candidates, rng: RandomSource) -> Iterator[Fact]:
     """Yield the facts that are certain, the most helpful first."""
-    symbols, places = range(remaining.symbols), range(remaining.places)
-    numbers = {symbol: remaining.count_in_secret([symbol]) for symbol in symbols}
-    present = [symbol for symbol in symbols if numbers[symbol] == 1]
-    for symbol in present:
-        yield from (PositionFact(symbol, place, True) for place in places if remaining.is_at(symbol, place))
-    yield from (CountFact((symbol,), 1) for symbol in present)
-    yield from (CountFact((symbol,), 0) for symbol in symbols if numbers[symbol] == 0)
-    yield from _group_facts(remaining, [symbol for symbol in symbols if numbers[symbol] is None], rng)
+    symbols, places = range(candidates.symbols), range(candidates.places)
+    counts = {symbol: candidates.count_in_secret([symbol]) for symbol in symbols}
+    present_symbols = [symbol for symbol in symbols if counts[symbol] == 1]
+    for symbol in present_symbols:
+        yield from (PositionFact(symbol, place, True) for place in places if candidates.is_at(symbol, place))
+    yield from (CountFact((symbol,), 1) for symbol in present_symbols)
+    yield from (CountFact((symbol,), 0) for symbol in symbols if counts[symbol] == 0)
+    yield from _group_facts(candidates, [symbol for symbol in symbols if counts[symbol] is None], rng)
     for symbol in symbols:
-        if numbers[symbol] != 0:
+        if counts[symbol] != 0:
             yield from (
                 PositionFact(symbol, place, False)
                 for place in places
-                if remaining.is_at(symbol, place) is False
+                if candidates.is_at(symbol, place) is False
             )
 
 
-def _group_facts(remaining: Candidates, symbols: Sequence[int], rng: RandomSource) -> Iterator[Fact]:
+def _group_facts(candidates: Candidates, symbols: Sequence[int], rng: RandomSource) -> Iterator[Fact]:
     """Yield facts of the form "exactly n of these are in the code" for pairs and triples of undecided symbols."""
-    sample = build_table(remaining.sample(_SAMPLE_SIZE, rng), remaining.symbols)
+    sample = build_table(candidates.sample(_SAMPLE_SIZE, rng), candidates.symbols)
     for size in (2, 3):
         for group in combinations(symbols, size):
             # Check the sample first, because a fact that fails there needs no check against all codes.
             number = count_symbols_in_code(sample, sample.all_codes, group)
-            if number is not None and remaining.count_in_secret(group) == number:
+            if number is not None and candidates.count_in_secret(group) == number:
                 yield CountFact(group, number)
 
 
-def _is_certain(remaining: Candidates, fact: Fact) -> bool:
+def _is_certain(candidates: Candidates, fact: Fact) -> bool:
     if isinstance(fact, PositionFact):
-        return remaining.is_at(fact.symbol, fact.place) is fact.is_there
-    return remaining.count_in_secret(fact.symbols) == fact.number
+        return candidates.is_at(fact.symbol, fact.place) is fact.is_there
+    return candidates.count_in_secret(fact.symbols) == fact.number
 
 
 def _is_stated_by(turn: GuessResult, fact: Fact) -> bool:

@@ -30,11 +30,11 @@ class DuelResult:
         return self.guesses + self.hints if self.cracked else math.inf
 
 
-def outcome(mine: DuelResult, theirs: DuelResult) -> Outcome:
-    """Return the outcome for the player whose result is ``mine``. The lower cost wins."""
-    if mine.cost == theirs.cost:
+def outcome(own_result: DuelResult, rival_result: DuelResult) -> Outcome:
+    """Return the outcome for the player whose result is ``own_result``. The lower cost wins."""
+    if own_result.cost == rival_result.cost:
         return Outcome.DRAWN
-    return Outcome.WON if mine.cost < theirs.cost else Outcome.LOST
+    return Outcome.WON if own_result.cost < rival_result.cost else Outcome.LOST
 
 
 @dataclass(frozen=True, slots=True)

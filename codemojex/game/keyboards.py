@@ -131,5 +131,5 @@ def restore_keyboard(theme: str, level: Level, chars: str) -> Keyboard:
 
     A theme may change between releases, but a game keeps the symbols that it started with.
     """
-    names = {symbol.char: symbol.name for known in THEMES.values() for symbol in known.symbols}
+    names = {symbol.char: symbol.name for known_theme in THEMES.values() for symbol in known_theme.symbols}
     return Keyboard(theme, level, tuple(Symbol(char, names.get(char, char)) for char in chars))

@@ -105,9 +105,9 @@ def feedback(
 ) -> Feedback:
     """Mask a score according to its mode. Pass ``over=True`` once the game has ended."""
     spec = MODES[mode]
-    shown = spec.reveals | spec.final if over else spec.reveals
+    visible_fields = spec.reveals | spec.final if over else spec.reveals
     return Feedback(
-        points if "points" in shown else None,
-        exact if "exact" in shown else None,
-        misplaced if "misplaced" in shown else None,
+        points if "points" in visible_fields else None,
+        exact if "exact" in visible_fields else None,
+        misplaced if "misplaced" in visible_fields else None,
     )

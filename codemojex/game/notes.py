@@ -33,7 +33,7 @@ def check_notes(notes: Notes, keyboard: Keyboard) -> Notes:
         if symbol is not None and symbol not in keyboard.chars:
             raise NotOnKeyboard(symbol)
     for index, symbol in enumerate(notes.locked):
-        if symbol is not None and (first := notes.locked.index(symbol)) < index:
-            raise PinTaken(symbol, first + 1)
-    free = (None,) * (keyboard.places - len(notes.locked))
-    return Notes(tuple(dict.fromkeys(notes.crossed_out)), notes.locked + free)
+        if symbol is not None and (first_index := notes.locked.index(symbol)) < index:
+            raise PinTaken(symbol, first_index + 1)
+    padding = (None,) * (keyboard.places - len(notes.locked))
+    return Notes(tuple(dict.fromkeys(notes.crossed_out)), notes.locked + padding)

@@ -15,7 +15,7 @@ from codemojex.game.words import Vocabulary
 MAX_WORDS: Final = 5
 """The maximum number of words that a message may contain besides its guess."""
 
-_WORD = regex.compile(r"\p{L}[\p{L}\p{M}\p{N}_'’-]*")
+_WORD_PATTERN = regex.compile(r"\p{L}[\p{L}\p{M}\p{N}_'’-]*")
 
 
 class Overheard(NamedTuple):
@@ -47,14 +47,16 @@ def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -
     """
     if len(text) > MAX_CODE_POINTS:
         return None
-    word_count = len(_WORD.findall(text))
+    word_count = len(_WORD_PATTERN.findall(text))
     # Punctuation and list numbers may stand between the symbols of a code.
-    tokens = [each for each in split_graphemes(text) if is_emoji(each) or each[0].isalpha()]
-    runs = [tuple(run) for known, run in groupby(tokens, keyboard.chars.__contains__) if known]
+    tokens = [grapheme for grapheme in split_graphemes(text) if is_emoji(grapheme) or grapheme[0].isalpha()]
+    runs = [
+        tuple(run) for is_on_keyboard, run in groupby(tokens, keyboard.chars.__contains__) if is_on_keyboard
+    ]
     if len(runs) == 1 and _is_code(runs[0], keyboard) and word_count <= MAX_WORDS:
         return Overheard(runs[0], with_words=word_count > 0)
-    if bare := _bare_emojis(text):
-        return Overheard(bare)
+    if emojis := _bare_emojis(text):
+        return Overheard(emojis)
     if len(_named_symbols(text, vocabulary)) != keyboard.places:
         return None
     reading = words.read(text, keyboard.chars, (keyboard.places,), vocabulary)
@@ -67,7 +69,7 @@ def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -
 
 def _bare_emojis(text: str) -> tuple[str, ...]:
     """Return the emojis in ``text``, or an empty tuple if it contains any word."""
-    return () if _WORD.search(text) else tuple(filter(is_emoji, split_graphemes(text)))
+    return () if _WORD_PATTERN.search(text) else tuple(filter(is_emoji, split_graphemes(text)))
 
 
 def _named_symbols(text: str, vocabulary: Vocabulary) -> tuple[str, ...]:

@@ -29,15 +29,15 @@ _JOINER: Final = "\u200d"
 _IGNORED_CHARACTERS = regex.compile(
     r"(?V1)[[\p{Default_Ignorable_Code_Point}--[\u200d\ufe0e\ufe0f\U000e0020-\U000e007f]]\s\x1c-\x1f,;/|·•،、，；]+"
 )
-_CLUSTER = regex.compile(r"\X")
-_SELECTORS = str.maketrans("", "", "\ufe0e\ufe0f")
-_EMOJI = regex.compile(r"\p{Emoji_Presentation}|\p{Extended_Pictographic}|\p{Regional_Indicator}")
+_CLUSTER_PATTERN = regex.compile(r"\X")
+_SELECTOR_REMOVAL_TABLE = str.maketrans("", "", "\ufe0e\ufe0f")
+_EMOJI_PATTERN = regex.compile(r"\p{Emoji_Presentation}|\p{Extended_Pictographic}|\p{Regional_Indicator}")
 
 
 def split_graphemes(text: str) -> list[str]:
     """Split ``text`` into grapheme clusters, dropping invisible characters and separators. Runs in linear time."""
-    found = map(without_selectors, _CLUSTER.findall(_IGNORED_CHARACTERS.sub("", text)))
-    return [cluster for cluster in found if cluster]
+    clusters = map(without_selectors, _CLUSTER_PATTERN.findall(_IGNORED_CHARACTERS.sub("", text)))
+    return [cluster for cluster in clusters if cluster]
 
 
 def parse_guess(text: str, keyboard: Keyboard) -> tuple[str, ...]:
@@ -62,10 +62,12 @@ def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
         raise Empty(keyboard.places)
     if len(symbols) != keyboard.places:
         raise WrongLength(len(symbols), keyboard.places)
-    known = set(keyboard.chars)
-    unknown = [(i, _shorten(symbol)) for i, symbol in enumerate(symbols, 1) if symbol not in known]
-    if unknown:
-        raise Unknown(tuple(unknown))
+    keyboard_symbols = set(keyboard.chars)
+    unknown_symbols = [
+        (i, _shorten(symbol)) for i, symbol in enumerate(symbols, 1) if symbol not in keyboard_symbols
+    ]
+    if unknown_symbols:
+        raise Unknown(tuple(unknown_symbols))
     first_position: dict[str, int] = {}
     for position, symbol in enumerate(symbols, 1):
         if symbol in first_position:
@@ -81,18 +83,18 @@ def looks_like_guess(text: str) -> bool:
 
 def extract_emojis(text: str) -> list[str]:
     """Return the symbols of ``text`` if all of them are emojis, otherwise an empty list."""
-    found = split_graphemes(text[:MAX_CODE_POINTS])
-    return found if all(map(is_emoji, found)) else []
+    graphemes = split_graphemes(text[:MAX_CODE_POINTS])
+    return graphemes if all(map(is_emoji, graphemes)) else []
 
 
 def is_emoji(cluster: str) -> bool:
     """Return whether a grapheme cluster is an emoji."""
-    return _EMOJI.match(cluster) is not None
+    return _EMOJI_PATTERN.match(cluster) is not None
 
 
 def without_selectors(cluster: str) -> str:
     """Strip variation selectors and a trailing joiner, which do not change which emoji a cluster is."""
-    return cluster.translate(_SELECTORS).removesuffix(_JOINER)
+    return cluster.translate(_SELECTOR_REMOVAL_TABLE).removesuffix(_JOINER)
 
 
 def _shorten(symbol: str) -> str:

@@ -52,17 +52,17 @@ def merge(symbols: Sequence[str], pins: Sequence[str | None], keyboard: Keyboard
     """
     if not any(pins):
         return check_guess(symbols, keyboard)
-    free = sum(pin is None for pin in pins)
-    if free and not symbols:
+    free_count = sum(pin is None for pin in pins)
+    if free_count and not symbols:
         raise Empty(keyboard.places)
     if len(symbols) == keyboard.places:
-        merged = [symbol if pin is None else pin for symbol, pin in zip(symbols, pins, strict=True)]
-    elif len(symbols) == free:
-        rest = iter(symbols)
-        merged = [next(rest) if pin is None else pin for pin in pins]
+        guess = [symbol if pin is None else pin for symbol, pin in zip(symbols, pins, strict=True)]
+    elif len(symbols) == free_count:
+        typed_symbols = iter(symbols)
+        guess = [next(typed_symbols) if pin is None else pin for pin in pins]
     else:
-        raise WrongLengthWithPins(len(symbols), keyboard.places, free)
-    return check_guess(merged, keyboard)
+        raise WrongLengthWithPins(len(symbols), keyboard.places, free_count)
+    return check_guess(guess, keyboard)
 
 
 def with_pin(pins: Sequence[str | None], position: int, text: str, keyboard: Keyboard) -> Slots:
@@ -75,10 +75,10 @@ def with_pin(pins: Sequence[str | None], position: int, text: str, keyboard: Key
         PinTaken: the symbol is already pinned to another position.
     """
     check_position(position, keyboard.places)
-    found = split_graphemes(text[:MAX_CODE_POINTS])
-    if len(found) != 1:
-        raise NotOneSymbol(len(found))
-    [symbol] = found
+    graphemes = split_graphemes(text[:MAX_CODE_POINTS])
+    if len(graphemes) != 1:
+        raise NotOneSymbol(len(graphemes))
+    [symbol] = graphemes
     if symbol not in keyboard.chars:
         raise NotOnKeyboard(symbol)
     if symbol in pins and pins.index(symbol) != position - 1:

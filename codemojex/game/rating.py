@@ -47,13 +47,13 @@ class Attempt:
     """One player's result in a game.
 
     Attributes:
-        used: the number of guesses, plus one for each hint.
+        guesses_used: the number of guesses, plus one for each hint.
         cracked: whether the last guess was correct.
         stopped: other players or a shared clock ended the game, so the player could not continue.
         coached: the coach helped during the game, so the rating can fall but cannot rise.
     """
 
-    used: int
+    guesses_used: int
     cracked: bool
     stopped: bool = False
     coached: bool = False
@@ -71,19 +71,23 @@ def compute_rating_change(rating: int, games: int, puzzle: Puzzle, attempt: Atte
     strength = _strength(puzzle)
     if strength is None:
         return None
-    expected = _expected_result(rating - strength.rating)
+    expected_result = _expected_result(rating - strength.rating)
     # A game that predates the levels may allow more guesses than were measured.
-    result = strength.results[min(attempt.used, len(strength.results)) - 1] if attempt.cracked else 0.0
+    result = (
+        strength.results[min(attempt.guesses_used, len(strength.results)) - 1] if attempt.cracked else 0.0
+    )
     if attempt.stopped and not attempt.cracked:
         # Rate it as if the next guess had cracked the code, so that stalling cannot avoid a certain loss.
-        result = strength.results[attempt.used] if attempt.used < len(strength.results) else 0.0
-        if result >= expected:
+        result = (
+            strength.results[attempt.guesses_used] if attempt.guesses_used < len(strength.results) else 0.0
+        )
+        if result >= expected_result:
             return None
     if rating > strength.highest:
         return 0
     k_factor = max(_MIN_K_FACTOR, _K_NUMERATOR / (games + _K_PRIOR_GAMES))
     max_gain = 0 if attempt.coached else strength.highest - rating
-    return min(round(k_factor * (result - expected)), max_gain)
+    return min(round(k_factor * (result - expected_result)), max_gain)
 
 
 class _Strength(NamedTuple):
@@ -103,15 +107,18 @@ class _Strength(NamedTuple):
 
 @lru_cache(maxsize=256)
 def _strength(puzzle: Puzzle) -> _Strength | None:
-    measured = MEASURED.get((puzzle.places, puzzle.symbols, puzzle.mode))
-    if measured is None:
+    distributions = MEASURED.get((puzzle.places, puzzle.symbols, puzzle.mode))
+    if distributions is None:
         return None
-    careful, perfect = ([codes / SAMPLE_SIZE for codes in row[: puzzle.guesses]] for row in measured)
+    careful_shares, perfect_shares = (
+        [codes / SAMPLE_SIZE for codes in row[: puzzle.guesses]] for row in distributions
+    )
     results = [
-        1 - cumulative + share / 2 for share, cumulative in zip(careful, accumulate(careful), strict=True)
+        1 - cumulative_share + share / 2
+        for share, cumulative_share in zip(careful_shares, accumulate(careful_shares), strict=True)
     ]
-    rating = INITIAL_RATING - _rating_lead(_mean_result(results, careful))
-    return _Strength(rating, rating + _rating_lead(_mean_result(results, perfect)), results)
+    rating = INITIAL_RATING - _rating_lead(_mean_result(results, careful_shares))
+    return _Strength(rating, rating + _rating_lead(_mean_result(results, perfect_shares)), results)
 
 
 def _mean_result(results: Sequence[float], shares: Sequence[float]) -> float:

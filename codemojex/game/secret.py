@@ -42,10 +42,10 @@ def commitment(symbols: Sequence[str], nonce: str) -> str:
     return hashlib.sha256(_SEPARATOR.join([*symbols, nonce]).encode()).hexdigest()
 
 
-def verify(symbols: Sequence[str], nonce: str, committed: str) -> bool:
-    """Return whether ``committed`` is the commitment to these symbols and this nonce."""
+def verify(symbols: Sequence[str], nonce: str, expected_commitment: str) -> bool:
+    """Return whether ``expected_commitment`` is the commitment to these symbols and this nonce."""
     return bool(_NONCE_PATTERN.fullmatch(nonce)) and hmac.compare_digest(
-        commitment(symbols, nonce).encode(), committed.encode()
+        commitment(symbols, nonce).encode(), expected_commitment.encode()
     )
 
 

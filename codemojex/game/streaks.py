@@ -43,17 +43,17 @@ def extend_run(run: Run | None, day: date) -> Run:
     After a second missed day within seven days, the streak loses only the days before the first missed day. This
     ensures that finishing a day never shortens a streak, even if its score arrives late.
     """
-    missed = day - _ONE_DAY
-    if run is None or run.day < missed - _ONE_DAY:
+    previous_day = day - _ONE_DAY
+    if run is None or run.day < previous_day - _ONE_DAY:
         return Run(day, 1)
-    if run.day == missed:
+    if run.day == previous_day:
         return Run(day, run.length + 1, run.freeze)
-    kept = (
+    kept_length = (
         run.length
-        if run.freeze is None or missed - run.freeze >= FREEZE_INTERVAL
+        if run.freeze is None or previous_day - run.freeze >= FREEZE_INTERVAL
         else (run.day - run.freeze).days
     )
-    return Run(day, kept + 1, missed)
+    return Run(day, kept_length + 1, previous_day)
 
 
 def iter_runs(days: Iterable[date]) -> Iterator[Run]:

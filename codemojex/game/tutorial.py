@@ -56,23 +56,23 @@ def choose_advice(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Ad
     """Return the tip for the last of ``answers``; None after a correct guess or after `MAX_TIPS` guesses."""
     if not 0 < len(answers) <= MAX_TIPS:
         return None
-    last = answers[-1]
-    places = len(last.symbols)
-    if last.exact == places:
+    last_guess = answers[-1]
+    places = len(last_guess.symbols)
+    if last_guess.exact == places:
         return None
-    if last.absent == places:
+    if last_guess.absent == places:
         return Advice(Lesson.NONE)
-    if not last.absent:
-        return Advice(Lesson.SWAP if last.exact else Lesson.ORDER)
-    rest = "".join(symbol for symbol in keyboard if symbol not in last.symbols)
-    if len(rest) == last.absent:
-        return Advice(Lesson.REST, rest)
-    certain = _find_new_deduction(keyboard, answers)
-    if certain is not None:
-        return certain
-    if last.exact and last.misplaced:
+    if not last_guess.absent:
+        return Advice(Lesson.SWAP if last_guess.exact else Lesson.ORDER)
+    unused_symbols = "".join(symbol for symbol in keyboard if symbol not in last_guess.symbols)
+    if len(unused_symbols) == last_guess.absent:
+        return Advice(Lesson.REST, unused_symbols)
+    deduction = _find_new_deduction(keyboard, answers)
+    if deduction is not None:
+        return deduction
+    if last_guess.exact and last_guess.misplaced:
         return Advice(Lesson.MIX)
-    return Advice(Lesson.KEEP if last.exact else Lesson.MOVE)
+    return Advice(Lesson.KEEP if last_guess.exact else Lesson.MOVE)
 
 
 def _find_new_deduction(keyboard: Sequence[str], answers: Sequence[ScoredGuess]) -> Advice | None:
@@ -80,21 +80,25 @@ def _find_new_deduction(keyboard: Sequence[str], answers: Sequence[ScoredGuess])
 
     A candidate is a set of symbols that the code may consist of. An integer holds many candidates, one bit for each.
     """
-    *earlier, last = answers
-    places = len(last.symbols)
+    *earlier_guesses, last_guess = answers
+    places = len(last_guess.symbols)
     total = comb(len(keyboard), places)
-    if not earlier or total > _MAX_CANDIDATE_SETS:
+    if not earlier_guesses or total > _MAX_CANDIDATE_SETS:
         return None
-    containing = dict(zip(keyboard, _candidates_by_key(len(keyboard), places), strict=True))
-    before = (1 << total) - 1
-    for answer in earlier:
-        before = _filter_by_answer(before, containing, answer)
-    after = _filter_by_answer(before, containing, last)
+    candidates_by_symbol = dict(zip(keyboard, _candidates_by_key(len(keyboard), places), strict=True))
+    old_candidates = (1 << total) - 1
+    for answer in earlier_guesses:
+        old_candidates = _filter_by_answer(old_candidates, candidates_by_symbol, answer)
+    new_candidates = _filter_by_answer(old_candidates, candidates_by_symbol, last_guess)
     # Prefer a symbol that was not in the previous guess, because the deduction is easier to follow.
-    for symbol in sorted(last.symbols, key=lambda symbol: symbol in earlier[-1].symbols):
-        was_uncertain = before & containing[symbol] not in (0, before)
-        if was_uncertain and after and after & containing[symbol] in (0, after):
-            return Advice(Lesson.IN if after & containing[symbol] else Lesson.OUT, symbol)
+    for symbol in sorted(last_guess.symbols, key=lambda symbol: symbol in earlier_guesses[-1].symbols):
+        was_uncertain = old_candidates & candidates_by_symbol[symbol] not in (0, old_candidates)
+        if (
+            was_uncertain
+            and new_candidates
+            and new_candidates & candidates_by_symbol[symbol] in (0, new_candidates)
+        ):
+            return Advice(Lesson.IN if new_candidates & candidates_by_symbol[symbol] else Lesson.OUT, symbol)
     return None
 
 
@@ -102,16 +106,18 @@ def _find_new_deduction(keyboard: Sequence[str], answers: Sequence[ScoredGuess])
 def _candidates_by_key(keys: int, places: int) -> tuple[int, ...]:
     """Return, for each key of a keyboard, the candidates that contain its symbol."""
     candidates = list(combinations(range(keys), places))
-    return tuple(sum(1 << bit for bit, each in enumerate(candidates) if key in each) for key in range(keys))
+    return tuple(
+        sum(1 << bit for bit, candidate in enumerate(candidates) if key in candidate) for key in range(keys)
+    )
 
 
-def _filter_by_answer(candidates: int, containing: Mapping[str, int], answer: ScoredGuess) -> int:
+def _filter_by_answer(candidates: int, candidates_by_symbol: Mapping[str, int], answer: ScoredGuess) -> int:
     """Return the candidates that have as many symbols in common with the guess as its result says."""
-    sharing = [candidates]  # sharing[n]: the candidates that contain n of the symbols seen so far
+    by_overlap = [candidates]  # by_overlap[n]: the candidates that contain n of the symbols seen so far
     for symbol in answer.symbols:
-        with_symbol = containing[symbol]
-        sharing = [
-            same & ~with_symbol | fewer & with_symbol
-            for same, fewer in zip([*sharing, 0], [0, *sharing], strict=True)
+        symbol_mask = candidates_by_symbol[symbol]
+        by_overlap = [
+            same_overlap & ~symbol_mask | smaller_overlap & symbol_mask
+            for same_overlap, smaller_overlap in zip([*by_overlap, 0], [0, *by_overlap], strict=True)
         ]
-    return sharing[answer.exact + answer.misplaced]
+    return by_overlap[answer.exact + answer.misplaced]

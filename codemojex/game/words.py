@@ -21,13 +21,15 @@ _MAX_NAME_WORDS: Final = 3
 """The maximum number of words in an emoji's name."""
 _MIN_PREFIX_LENGTH: Final = 3
 """The minimum length of a prefix that stands for a name."""
-_TOKEN = regex.compile(r"[\p{L}\p{M}]+(?:['’]\p{L}+)*|[0-9]+|\X")
+_TOKEN_PATTERN = regex.compile(r"[\p{L}\p{M}]+(?:['’]\p{L}+)*|[0-9]+|\X")
 _PHRASE_SIMILARITY: Final = 0.8
 """How much two words must resemble a two-word name to be read as a typo of it."""
 # Matches list numbering such as "2.", either before a word or an emoji, or at the start of a guess typed as digits.
-_NUMBERING = regex.compile(r"(?<![0-9])[0-9]{1,2}[.):](?=\s*[^\s0-9.):])|^\W*[0-9]{1,2}[.):](?=\s[\s0-9,]+$)")
+_NUMBERING_PATTERN = regex.compile(
+    r"(?<![0-9])[0-9]{1,2}[.):](?=\s*[^\s0-9.):])|^\W*[0-9]{1,2}[.):](?=\s[\s0-9,]+$)"
+)
 _PLURALS: Final = (("s", ""), ("es", ""), ("ies", "y"))
-_KEYCAPS = str.maketrans("", "", "\ufe0f\u20e3")
+_KEYCAP_REMOVAL_TABLE = str.maketrans("", "", "\ufe0f\u20e3")
 # Ordinary words that also spell a valid guess in the letters of an 18-key keyboard. They may be conversation.
 _AMBIGUOUS_WORDS_TEXT = """
     able bead bike cafe cake calf chef deaf each face fade head help hide home idea jail lake lead leaf life like line
@@ -94,7 +96,10 @@ def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabular
     if any(len(token) > 1 for token in tokens):  # otherwise "a" and "i" are key letters, not fillers
         tokens = [token for token in tokens if normalize_name(token) not in vocabulary.fillers]
     reader = _Reader(
-        keyboard, lengths, vocabulary, joined=len(tokens) == 1 or not regex.search(r"\s", text.strip())
+        keyboard,
+        lengths,
+        vocabulary,
+        split_into_keys=len(tokens) == 1 or not regex.search(r"\s", text.strip()),
     )
     reader.read(tokens)
     reading = reader.classify(tokens)
@@ -103,10 +108,14 @@ def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabular
         and reading.kind is not TextKind.POSSIBLE_GUESS
         and 1 < len(tokens) <= _MAX_NAME_WORDS * max(lengths)
     ):
-        lenient = _Reader(keyboard, lengths, vocabulary, joined=False, typos=True)
-        lenient.read(tokens)
-        if not lenient.unknown_words and lenient.valid_guess(lenient.symbols) == tuple(lenient.symbols):
-            return Reading(TextKind.GUESS, reading.symbols, reading.unknown_words, tuple(lenient.symbols))
+        lenient_reader = _Reader(keyboard, lengths, vocabulary, split_into_keys=False, allow_typos=True)
+        lenient_reader.read(tokens)
+        if not lenient_reader.unknown_words and lenient_reader.valid_guess(lenient_reader.symbols) == tuple(
+            lenient_reader.symbols
+        ):
+            return Reading(
+                TextKind.GUESS, reading.symbols, reading.unknown_words, tuple(lenient_reader.symbols)
+            )
     return reading
 
 
@@ -117,7 +126,7 @@ def symbols(
 
     Use this for input that is known to be a guess and cannot be conversation.
     """
-    reader = _Reader(keyboard, lengths, vocabulary, joined=True, any_length=True)
+    reader = _Reader(keyboard, lengths, vocabulary, split_into_keys=True, allow_any_length=True)
     reader.read(_tokenize(text[:MAX_CODE_POINTS]))
     return None if reader.unknown_words else tuple(reader.symbols)
 
@@ -127,9 +136,13 @@ def parse_symbol(text: str, keyboard: Sequence[str], vocabulary: Vocabulary) -> 
     reading = read(text, keyboard, (1,), vocabulary)
     if len(reading.symbols) == 1 and not reading.unknown_words:
         return reading.symbols[0]
-    lenient = _Reader(keyboard, (1,), vocabulary, joined=False, typos=True)
-    lenient.read(_tokenize(text[:MAX_CODE_POINTS]))
-    return lenient.symbols[0] if len(lenient.symbols) == 1 and not lenient.unknown_words else text
+    lenient_reader = _Reader(keyboard, (1,), vocabulary, split_into_keys=False, allow_typos=True)
+    lenient_reader.read(_tokenize(text[:MAX_CODE_POINTS]))
+    return (
+        lenient_reader.symbols[0]
+        if len(lenient_reader.symbols) == 1 and not lenient_reader.unknown_words
+        else text
+    )
 
 
 def symbol_for_key(token: str, keyboard: Sequence[str]) -> str | None:
@@ -145,9 +158,12 @@ def symbol_for_key(token: str, keyboard: Sequence[str]) -> str | None:
 
 def _tokenize(text: str) -> list[str]:
     """Split ``text`` into words, numbers and emojis, dropping everything else."""
-    plain = _NUMBERING.sub(" ", text.translate(_KEYCAPS).replace("_", " "))
-    found = (token if token[0].isalnum() else without_selectors(token) for token in _TOKEN.findall(plain))
-    return [token for token in found if token and (token[0].isalnum() or is_emoji(token))]
+    plain_text = _NUMBERING_PATTERN.sub(" ", text.translate(_KEYCAP_REMOVAL_TABLE).replace("_", " "))
+    tokens = (
+        token if token[0].isalnum() else without_selectors(token)
+        for token in _TOKEN_PATTERN.findall(plain_text)
+    )
+    return [token for token in tokens if token and (token[0].isalnum() or is_emoji(token))]
 
 
 class _Reader:
@@ -159,62 +175,66 @@ class _Reader:
         lengths: Collection[int],
         vocabulary: Vocabulary,
         *,
-        joined: bool,
-        any_length: bool = False,
-        typos: bool = False,
+        split_into_keys: bool,
+        allow_any_length: bool = False,
+        allow_typos: bool = False,
     ) -> None:
         self._keyboard, self._lengths, self._vocabulary = keyboard, lengths, vocabulary
-        self._split_into_keys = joined  # read "abcd" as four key letters rather than as a word
-        self._any_length = any_length  # split a single word into keys whatever its length, as with "ab"
-        self._allow_typos = typos  # read a misspelled word as the closest name
+        self._split_into_keys = split_into_keys  # read "abcd" as four key letters rather than as a word
+        self._allow_any_length = (
+            allow_any_length  # split a single word into keys whatever its length, as with "ab"
+        )
+        self._allow_typos = allow_typos  # read a misspelled word as the closest name
         self._names = {name: char for name, char in vocabulary.names.items() if char in keyboard}
         self.symbols: list[str] = []
         self.unknown_words: list[str] = []
         self._name_count = 0
-        self._unpaired: Counter[tuple[str, bool]] = Counter()
+        self._unpaired_counts: Counter[tuple[str, bool]] = Counter()
 
     def read(self, tokens: Sequence[str]) -> None:
-        at = 0
-        while at < len(tokens):
-            spelled = self._symbols_for_keys(tokens[at]) if self._split_into_keys else None
-            if spelled and len(tokens) == 1 and self._is_key_sequence(spelled):
-                self.symbols += spelled
+        index = 0
+        while index < len(tokens):
+            spelled_symbols = self._symbols_for_keys(tokens[index]) if self._split_into_keys else None
+            if spelled_symbols and len(tokens) == 1 and self._is_key_sequence(spelled_symbols):
+                self.symbols += spelled_symbols
                 return
-            char, length = self._name_at(tokens, at)
+            char, length = self._name_at(tokens, index)
             if char is not None:
                 self._name_count += 1
                 self._add(char, as_emoji=False)
-            elif is_emoji(tokens[at]):
-                self._add(tokens[at], as_emoji=True)
-            elif key_symbol := symbol_for_key(tokens[at], self._keyboard):
+            elif is_emoji(tokens[index]):
+                self._add(tokens[index], as_emoji=True)
+            elif key_symbol := symbol_for_key(tokens[index], self._keyboard):
                 self.symbols.append(key_symbol)
-            elif spelled and (len(tokens) > 1 or self._any_length):
-                self.symbols += spelled
+            elif spelled_symbols and (len(tokens) > 1 or self._allow_any_length):
+                self.symbols += spelled_symbols
             else:
-                self.unknown_words.append(tokens[at])
-            at += length
+                self.unknown_words.append(tokens[index])
+            index += length
 
     def _add(self, char: str, *, as_emoji: bool) -> None:
         """Append a symbol. One that is written both ways, as in "apple 🍎", counts once."""
-        if self._unpaired[char, not as_emoji]:
-            self._unpaired[char, not as_emoji] -= 1
+        if self._unpaired_counts[char, not as_emoji]:
+            self._unpaired_counts[char, not as_emoji] -= 1
         else:
-            self._unpaired[char, as_emoji] += 1
+            self._unpaired_counts[char, as_emoji] += 1
             self.symbols.append(char)
 
     def classify(self, tokens: Sequence[str]) -> Reading:
         """Classify the text from what `read` has collected."""
         emojis = [token for token in tokens if is_emoji(token)]
         guess = (() if self.unknown_words else self.valid_guess(self.symbols)) or self.valid_guess(emojis)
-        likely = bool(emojis) or self._name_count > 1 or self._is_near_valid_length(len(self.symbols))
+        is_likely_guess = (
+            bool(emojis) or self._name_count > 1 or self._is_near_valid_length(len(self.symbols))
+        )
         kind = TextKind.CONVERSATION
         if self.unknown_words:
-            mostly_names = (
+            is_mostly_names = (
                 self._name_count > len(self.unknown_words)
                 and self._name_count + len(self.unknown_words) in self._lengths
             )
-            kind = TextKind.GUESS if mostly_names else kind
-        elif likely and not (len(tokens) == 1 and normalize_name(tokens[0]) in _AMBIGUOUS_WORDS):
+            kind = TextKind.GUESS if is_mostly_names else kind
+        elif is_likely_guess and not (len(tokens) == 1 and normalize_name(tokens[0]) in _AMBIGUOUS_WORDS):
             # An extra emoji beside a full guess, such as a smiley, makes it only a possible guess.
             kind = TextKind.GUESS if len(self.symbols) in self._lengths or not guess else kind
         if kind is TextKind.CONVERSATION and guess:
@@ -223,36 +243,40 @@ class _Reader:
 
     def valid_guess(self, symbols: Sequence[str]) -> tuple[str, ...]:
         """Return the symbols that are on the keyboard if they form a valid guess, otherwise an empty tuple."""
-        known = tuple(char for char in symbols if char in self._keyboard)
-        return known if len(known) in self._lengths and len(set(known)) == len(known) else ()
+        keyboard_symbols = tuple(char for char in symbols if char in self._keyboard)
+        return (
+            keyboard_symbols
+            if len(keyboard_symbols) in self._lengths and len(set(keyboard_symbols)) == len(keyboard_symbols)
+            else ()
+        )
 
     def _lookup(self, name: str) -> str | None:
         """Return the emoji with this name, preferring one that is on the keyboard."""
-        char, other = self._vocabulary.names.get(name), self._vocabulary.synonyms.get(name)
-        return other if other in self._keyboard and char not in self._keyboard else char
+        char, synonym_char = self._vocabulary.names.get(name), self._vocabulary.synonyms.get(name)
+        return synonym_char if synonym_char in self._keyboard and char not in self._keyboard else char
 
-    def _name_at(self, tokens: Sequence[str], at: int) -> tuple[str | None, int]:
-        """Return the emoji named at index ``at``, or None, and the number of tokens consumed.
+    def _name_at(self, tokens: Sequence[str], start: int) -> tuple[str | None, int]:
+        """Return the emoji named at index ``start``, or None, and the number of tokens consumed.
 
         The longest full name wins. Failing that, an unambiguous prefix is accepted.
         """
-        if not tokens[at][0].isalpha():
+        if not tokens[start][0].isalpha():
             return None, 1
-        for length in range(min(_MAX_NAME_WORDS, len(tokens) - at), 0, -1):
-            words = normalize_name(" ".join(tokens[at : at + length]))
+        for length in range(min(_MAX_NAME_WORDS, len(tokens) - start), 0, -1):
+            words = normalize_name(" ".join(tokens[start : start + length]))
             singulars = [words.removesuffix(end) + stem for end, stem in _PLURALS if words.endswith(end)]
             char = next(filter(None, map(self._lookup, [words, *singulars])), None)
             if char is not None:
                 return char, length
-        if self._allow_typos and (char := self._misspelled_phrase(tokens[at : at + 2])):
+        if self._allow_typos and (char := self._misspelled_phrase(tokens[start : start + 2])):
             return char, 2
-        prefix = normalize_name(tokens[at])
+        prefix = normalize_name(tokens[start])
         if len(prefix) < _MIN_PREFIX_LENGTH:
             return None, 1
-        found = {char for name, char in self._names.items() if name.startswith(prefix)}
-        if len(found) == 1:
-            return found.pop(), 1
-        return (closest_match(prefix, self._names) if self._allow_typos and not found else None), 1
+        matches = {char for name, char in self._names.items() if name.startswith(prefix)}
+        if len(matches) == 1:
+            return matches.pop(), 1
+        return (closest_match(prefix, self._names) if self._allow_typos and not matches else None), 1
 
     def _misspelled_phrase(self, pair: Sequence[str]) -> str | None:
         """Return the emoji whose two-word name two tokens resemble, as "ice craem" does."""
@@ -263,8 +287,8 @@ class _Reader:
 
     def _symbols_for_keys(self, token: str) -> list[str] | None:
         """Return the symbols for a run of key letters or digits, or None if a character is not a key."""
-        found = [symbol_for_key(char, self._keyboard) for char in token]
-        return None if None in found else [char for char in found if char is not None]
+        key_symbols = [symbol_for_key(char, self._keyboard) for char in token]
+        return None if None in key_symbols else [char for char in key_symbols if char is not None]
 
     def _is_key_sequence(self, symbols: Sequence[str]) -> bool:
         """Return whether a single word is meant as key letters or digits.

@@ -55,10 +55,10 @@ def offset(zone: str, at: datetime) -> int:
 
 def read_offset(text: str) -> int | None:
     """Parse an offset such as ``UTC+3``, ``GMT-5`` or ``+5:30`` into minutes. Return None for any other text."""
-    found = _OFFSET_PATTERN.fullmatch(text)
-    if found is None:
+    match = _OFFSET_PATTERN.fullmatch(text)
+    if match is None:
         return None
-    minutes = (int(found[2]) * 60 + int(found[3] or 0)) * (1 if found[1] == "+" else -1)
+    minutes = (int(match[2]) * 60 + int(match[3] or 0)) * (1 if match[1] == "+" else -1)
     return minutes if minutes in _VALID_OFFSET_MINUTES else None
 
 
@@ -67,12 +67,12 @@ def fixed_offset_name(minutes: int) -> str:
     return "UTC{}{:02}:{:02}".format("-" if minutes < 0 else "+", *divmod(abs(minutes), 60))
 
 
-def zone_for_clock(minute: int, now: datetime, likely: Iterable[str]) -> str:
-    """Return the first ``likely`` zone whose clocks show this minute of the day, or else a fixed offset."""
+def zone_for_clock(minute: int, now: datetime, likely_zones: Iterable[str]) -> str:
+    """Return the first ``likely_zones`` zone whose clocks show this minute of the day, or else a fixed offset."""
     # Round to 15 minutes: every offset is a multiple of that, and the typed time may be slightly out of date.
     utc_offset = round((minute - now.timestamp() // 60) / 15) * 15 % (24 * 60)
-    matching = (zone for zone in likely if offset(zone, now) % (24 * 60) == utc_offset)
+    matching_zones = (zone for zone in likely_zones if offset(zone, now) % (24 * 60) == utc_offset)
     return next(
-        matching,
+        matching_zones,
         fixed_offset_name(utc_offset if utc_offset in _VALID_OFFSET_MINUTES else utc_offset - 24 * 60),
     )

@@ -52,7 +52,7 @@ def languages_by_chat(tx: Connection, ids: Collection[int]) -> dict[int, str]:
 
 def known_languages(tx: Connection, ids: Collection[int]) -> dict[int, str]:
     """Return the language of each chat, omitting unknown chats."""
-    return {id: each.language for id, each in addressees(tx, ids).items()}
+    return {id: addressee.language for id, addressee in addressees(tx, ids).items()}
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,9 +83,9 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
             result[person.id] = Addressee(language, person.unreachable_at is None)
     if groups:
         for group in fetch(tx, _SELECT_GROUPS, {"ids": groups}):
-            reachable = group.unreachable_at is None
+            is_reachable = group.unreachable_at is None
             result[group.id] = Addressee(
-                group.locale or DEFAULT, reachable, bool(group.sees_all), group.settings
+                group.locale or DEFAULT, is_reachable, bool(group.sees_all), group.settings
             )
     return result
 

@@ -110,11 +110,11 @@ def read_tap(data: str | None) -> Tap | None:
     match = _TAP_PATTERN.fullmatch(data or "")
     if match is None:
         return None
-    game, key, version, removes = match.groups()
-    if int(game) >= 2**63 or (removes and not key.isdigit()):
+    game, key, version, removal_suffix = match.groups()
+    if int(game) >= 2**63 or (removal_suffix and not key.isdigit()):
         return None
-    pressed = int(key) if key.isdigit() else ButtonAction(key)
-    return Tap(int(game), pressed, None if version == "-" else int(version), bool(removes))
+    pressed_key = int(key) if key.isdigit() else ButtonAction(key)
+    return Tap(int(game), pressed_key, None if version == "-" else int(version), bool(removal_suffix))
 
 
 def key_rows(
@@ -153,8 +153,8 @@ def page_row(game_id: int, *pages: tuple[str, int]) -> list[dict[str, str]]:
 
 def button(label: str, tap: Tap, style: str | None = None) -> dict[str, str]:
     """Return an inline keyboard button."""
-    plain = {"text": label, "callback_data": tap_data(tap)}
-    return plain if style is None else plain | {"style": style}
+    fields = {"text": label, "callback_data": tap_data(tap)}
+    return fields if style is None else fields | {"style": style}
 
 
 def _split_into_rows(buttons: Sequence[dict[str, str]]) -> list[Sequence[dict[str, str]]]:

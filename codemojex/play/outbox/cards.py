@@ -241,8 +241,8 @@ def _get_or_create(
     tx: Connection, kind: CardKind, chat_id: int, thread_id: int, game_id: int, player_id: int | None
 ) -> Card:
     values = {"kind": kind, "chat_id": chat_id, "thread_id": thread_id, "game_id": game_id}
-    created = tx.execute(_upsert_card(tx.dialect.name), {**values, "player_id": player_id})
-    return as_card(created.one())
+    result = tx.execute(_upsert_card(tx.dialect.name), {**values, "player_id": player_id})
+    return as_card(result.one())
 
 
 def find(tx: Connection, condition: ColumnElement[bool]) -> list[Card]:
@@ -265,8 +265,8 @@ def _cards_for_games(tx: Connection, game_ids: Collection[int]) -> list[Card]:
 
 def as_card(row: AnyRow) -> Card:
     """Convert a row of `cards` to a `Card`."""
-    id, kind, *others = _card_fields(row)
-    return Card(id, CardKind(kind), *others)
+    id, kind, *other_fields = _card_fields(row)
+    return Card(id, CardKind(kind), *other_fields)
 
 
 _card_fields = attrgetter(*Card._fields)
@@ -367,9 +367,11 @@ def upsert_notice(dialect: str, *, replace_data: bool = False) -> Any:
     With ``replace_data``, the pending notice also takes the new data and thread.
     """
     insert = upsert(dialect, notices)
-    changed = {"data": insert.excluded.data, "thread_id": insert.excluded.thread_id} if replace_data else {}
+    replacements = (
+        {"data": insert.excluded.data, "thread_id": insert.excluded.thread_id} if replace_data else {}
+    )
     # The card's content has changed, so reset ``unreadable_by`` to let a sender try rendering it again.
-    values = {"unreadable_by": literal_column("0"), **changed}
+    values = {"unreadable_by": literal_column("0"), **replacements}
     statement = insert.on_conflict_do_update(
         index_elements=["card_id"], index_where=text(_NEVER_SENT_SQL), set_=values
     )
@@ -395,8 +397,8 @@ def pending_by_chat(tx: Connection, chat_ids: Collection[int], limit: int) -> di
     """
     params = {"chats": sorted(chat_ids), "most": limit}
     rows = fetch(tx, _SELECT_PENDING_BY_CHAT, params)
-    complete = [id for id in chat_ids if len(rows) < limit or id < rows[-1].chat_id]
-    pending: dict[int, list[PendingNotice]] = {id: [] for id in complete}
+    complete_chat_ids = [id for id in chat_ids if len(rows) < limit or id < rows[-1].chat_id]
+    pending: dict[int, list[PendingNotice]] = {id: [] for id in complete_chat_ids}
     for row in rows:
         if row.chat_id in pending:
             pending[row.chat_id].append(PendingNotice(as_notice(row), _joined_card(row)))
@@ -407,8 +409,8 @@ def _joined_card(row: AnyRow) -> Card | None:
     """Return the card that was joined to a notice's row, if any."""
     if row.shown_id is None:
         return None
-    id, kind, *others = _joined_card_fields(row)
-    return Card(id, CardKind(kind), *others)
+    id, kind, *other_fields = _joined_card_fields(row)
+    return Card(id, CardKind(kind), *other_fields)
 
 
 _joined_card_fields = attrgetter(*(f"shown_{name}" for name in Card._fields))
@@ -440,10 +442,10 @@ def _select_pending_by_chat() -> AnySelect:
     card_columns = [cards.c[name].label(f"shown_{name}") for name in Card._fields]
     # Listing every kind lets the database use the index that starts with the `kind` column.
     same_chat = cards.c.kind.in_(list(CardKind)) & (cards.c.chat_id == notices.c.chat_id)
-    shows = or_(notices.c.card_id == cards.c.id, notices.c.kind.in_(KINDS_SHOWN_ON_CARD))
+    shows_notice = or_(notices.c.card_id == cards.c.id, notices.c.kind.in_(KINDS_SHOWN_ON_CARD))
     return (
         select(notices, *card_columns)
-        .outerjoin(cards, same_chat & (cards.c.game_id == notices.c.game_id) & shows)
+        .outerjoin(cards, same_chat & (cards.c.game_id == notices.c.game_id) & shows_notice)
         .where(in_list(notices.c.chat_id, "chats"), SENDABLE)
         .order_by(notices.c.chat_id, notices.c.id)
         .limit(bindparam("most"))
@@ -475,17 +477,17 @@ _NOTICE_IS_FOR_CARD = (notices.c.game_id == bindparam("game")) & (notices.c.card
 _SELECT_SENT_NOTICE = select(notices.c.id).where(_NOTICE_IS_FOR_CARD, notices.c.sent_at.is_not(None)).limit(1)
 
 
-def claim(tx: Connection, seen: Collection[Card], now: datetime) -> dict[int, Card]:
+def claim(tx: Connection, snapshots: Collection[Card], now: datetime) -> dict[int, Card]:
     """Lock these cards and set their ``shown_at`` to ``now``.
 
     Returns:
         The updated cards by id, except those that another sender has shown since they were read.
     """
-    shown_at = {card.id: card.shown_at for card in seen}
+    shown_at = {card.id: card.shown_at for card in snapshots}
     rows = fetch(tx, _LOCK_CARDS, {"ids": list(shown_at)})
-    claimed = {row.id: as_card(row) for row in rows if row.shown_at == shown_at[row.id]}
-    tx.execute(_CLAIM_CARDS, {"ids": list(claimed), "now": now})
-    return {id: card._replace(shown_at=now) for id, card in claimed.items()}
+    claimed_cards = {row.id: as_card(row) for row in rows if row.shown_at == shown_at[row.id]}
+    tx.execute(_CLAIM_CARDS, {"ids": list(claimed_cards), "now": now})
+    return {id: card._replace(shown_at=now) for id, card in claimed_cards.items()}
 
 
 # Always lock cards in chat order, to avoid deadlocks.
@@ -505,7 +507,7 @@ class Delivery(NamedTuple):
 def mark_shown(tx: Connection, deliveries: Sequence[Delivery], now: datetime) -> None:
     """Record that cards were delivered. A card that has since moved to another chat is left unchanged."""
     if deliveries:
-        tx.execute(_MARK_SHOWN, [{**each._asdict(), "now": now} for each in deliveries])
+        tx.execute(_MARK_SHOWN, [{**delivery._asdict(), "now": now} for delivery in deliveries])
 
 
 _MARK_SHOWN = (
@@ -521,8 +523,8 @@ _MARK_SHOWN = (
 
 def mark_vanished(tx: Connection, card_id: int, message_id: int) -> None:
     """Record that a card's message no longer exists, so that the card is sent again without the usual cooldown."""
-    current = (cards.c.id == card_id) & (cards.c.message_id == message_id)
-    tx.execute(update(cards).where(current).values(message_id=None, shown_at=None))
+    is_current_message = (cards.c.id == card_id) & (cards.c.message_id == message_id)
+    tx.execute(update(cards).where(is_current_message).values(message_id=None, shown_at=None))
 
 
 def withdraw(tx: Connection, ids: Sequence[str]) -> None:
@@ -536,8 +538,8 @@ def release(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: dateti
     Args:
         attempt, claimed_at: identify the claim; see `outbox.release`.
     """
-    deleted = tx.execute(_DELETE_CLAIMED, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at})
-    _reinsert(tx, deleted, {"sends": attempt - 1, "sending_at": None})
+    deleted_rows = tx.execute(_DELETE_CLAIMED, {"ids": ids, "attempt": attempt, "claimed_at": claimed_at})
+    _reinsert(tx, deleted_rows, {"sends": attempt - 1, "sending_at": None})
 
 
 def retry(tx: Connection, ids: Sequence[str]) -> None:
@@ -552,8 +554,8 @@ _DELETE_CLAIMED = _DELETE_RETURNING.where(CLAIMED)
 _DELETE_DROPPED = _DELETE_RETURNING.where(DROPPED)
 
 
-def _reinsert(tx: Connection, deleted: Result[*tuple[Any, ...]], changes: dict[str, Any]) -> None:
-    for mapping in deleted.mappings().all():
+def _reinsert(tx: Connection, deleted_rows: Result[*tuple[Any, ...]], changes: dict[str, Any]) -> None:
+    for mapping in deleted_rows.mappings().all():
         tx.execute(
             upsert_notice(tx.dialect.name, replace_data=mapping["data"] != dump_data({})),
             {**mapping, **changes},

@@ -15,8 +15,8 @@ def is_menu(tx: Connection, chat_id: int, message_id: int) -> bool:
     A card is not a menu. A message whose notices were deleted is not a menu either. Notices are deleted after their
     retention period, or within ten minutes if the recipient is not a registered player.
     """
-    found = set(tx.execute(_SELECT_MESSAGE_KINDS, {"chat": chat_id, "message": message_id}).scalars())
-    return bool(found) and found.issubset(kinds.names_with_trait(Trait.MENU))
+    message_kinds = set(tx.execute(_SELECT_MESSAGE_KINDS, {"chat": chat_id, "message": message_id}).scalars())
+    return bool(message_kinds) and message_kinds.issubset(kinds.names_with_trait(Trait.MENU))
 
 
 _SELECT_MESSAGE_KINDS = select(notices.c.kind).where(

@@ -28,7 +28,7 @@ def notify_outage(
         older_than: guesses admitted after this time are ignored, because they may still be in flight.
         limit: the maximum number of chats. The next call handles the rest.
     """
-    delayed = (
+    delayed_guesses = (
         select(guesses.c.chat_id, guesses.c.thread_id)
         .add_columns(func.min(guesses.c.id).label("oldest"), func.count().label("guesses"))
         .where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.scored_at.is_(None))
@@ -36,11 +36,14 @@ def notify_outage(
         .group_by(guesses.c.chat_id, guesses.c.thread_id)
         .subquery()
     )
-    notified = exists().where(
-        recorded.c.chat_id == delayed.c.chat_id, recorded.c.subject == _SUBJECT_PREFIX + delayed.c.oldest
+    was_notified = exists().where(
+        recorded.c.chat_id == delayed_guesses.c.chat_id,
+        recorded.c.subject == _SUBJECT_PREFIX + delayed_guesses.c.oldest,
     )
     drafts = []
-    for row in tx.execute(select(delayed).where(~notified).order_by(delayed.c.oldest).limit(limit)):
+    for row in tx.execute(
+        select(delayed_guesses).where(~was_notified).order_by(delayed_guesses.c.oldest).limit(limit)
+    ):
         if record_if_new(tx, row.chat_id, f"{_SUBJECT_PREFIX}{row.oldest}", now):
             drafts.append(kinds.SAFE.to(row.chat_id, {"guesses": row.guesses}, thread_id=row.thread_id))
     return outbox.write_many(tx, mint, now, drafts)

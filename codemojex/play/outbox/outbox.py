@@ -119,7 +119,9 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNo
     rows = [_notice_row(draft, mint("JOB"), now) for draft in drafts]
     if not rows:
         return []
-    written = set(tx.execute(_insert_notices(tx.dialect.name), {"notices": rows, "now": now}).scalars().all())
+    written_ids = set(
+        tx.execute(_insert_notices(tx.dialect.name), {"notices": rows, "now": now}).scalars().all()
+    )
     pairs = zip(rows, drafts, strict=True)
     if incompatible_ids := [
         row["id"] for row, draft in pairs if not version_0_2.can_read(draft.kind, draft.data)
@@ -130,7 +132,7 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNo
     return [
         NoticeRef(row["id"], row["chat_id"], Priority(row["priority"]))
         for row in rows
-        if row["id"] in written and row["sent_at"] is None
+        if row["id"] in written_ids and row["sent_at"] is None
     ]
 
 
@@ -199,8 +201,8 @@ def _insert_notices(dialect: str) -> Any:
     row["created_at"] = bindparam("now", type_=UtcDateTime)
     # Without a WHERE clause, SQLite would parse ON CONFLICT as part of a join.
     source = select(*row.values()).where(true())
-    inserted = upsert(dialect, notices).from_select(list(row), source)
-    return inserted.on_conflict_do_nothing(index_elements=["guess_id"]).returning(notices.c.id)
+    statement = upsert(dialect, notices).from_select(list(row), source)
+    return statement.on_conflict_do_nothing(index_elements=["guess_id"]).returning(notices.c.id)
 
 
 _INSERTED_COLUMNS = (
@@ -238,8 +240,8 @@ def _notice_row(draft: NewNotice, id: str, now: datetime) -> dict[str, Any]:
 
 def as_notice(row: AnyRow) -> Notice:
     """Convert a row of `notices` to a `Notice`."""
-    id, chat_id, thread_id, kind, data, *others = _notice_fields(row)
-    return Notice(id, chat_id, thread_id, kind, json.loads(data), *others)
+    id, chat_id, thread_id, kind, data, *other_fields = _notice_fields(row)
+    return Notice(id, chat_id, thread_id, kind, json.loads(data), *other_fields)
 
 
 _notice_fields = attrgetter(*Notice._fields)
@@ -253,22 +255,24 @@ _RETAINED_DATA = case(
 )
 
 
-def claim(tx: Connection, seen: Iterable[Notice], now: datetime) -> list[Notice]:
+def claim(tx: Connection, snapshots: Iterable[Notice], now: datetime) -> list[Notice]:
     """Claim notices for one send attempt by incrementing ``sends``, skipping any that changed since they were read.
 
     Returns:
         The claimed notices with their new values, in the order given. The others were claimed, sent or dropped by
         another process and must not be sent.
     """
-    seen = list(seen)
+    snapshots = list(snapshots)
     claimed_ids: set[str] = set()
-    for sends in sorted({notice.sends for notice in seen}):
-        for chunk in chunks(sorted(notice.id for notice in seen if notice.sends == sends)):
+    for sends in sorted({notice.sends for notice in snapshots}):
+        for chunk in chunks(sorted(notice.id for notice in snapshots if notice.sends == sends)):
             params = {"ids": chunk, "seen": sends, "next": sends + 1, "now": now}
-            claimed = tx.execute(_update_claimed(tx.dialect.name), params)
-            claimed_ids.update(claimed.scalars().all())
+            result = tx.execute(_update_claimed(tx.dialect.name), params)
+            claimed_ids.update(result.scalars().all())
     return [
-        notice._replace(sends=notice.sends + 1, sending_at=now) for notice in seen if notice.id in claimed_ids
+        notice._replace(sends=notice.sends + 1, sending_at=now)
+        for notice in snapshots
+        if notice.id in claimed_ids
     ]
 
 
@@ -301,16 +305,16 @@ def mark_all_delivered(tx: Connection, message_ids: Mapping[str, int | None], no
     Args:
         message_ids: the id of each notice's message, or None if Telegram's response does not name it.
     """
-    marked: set[str] = set()
+    marked_ids: set[str] = set()
     for ids in chunks(sorted(message_ids)):
         rows = [{"notice": id, "message": message_ids[id]} for id in ids]
-        marked.update(
+        marked_ids.update(
             tx.execute(_update_notices_delivered(tx.dialect.name), {"deliveries": rows, "now": now})
             .scalars()
             .all()
         )
         tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": ids, "now": now})
-    return marked
+    return marked_ids
 
 
 def release(tx: Connection, ids: Sequence[str], attempt: int, claimed_at: datetime, sends: int) -> None:
@@ -362,9 +366,9 @@ def retry(tx: Connection, ids: Sequence[str]) -> None:
     Use `cards.retry` for card notices. The count of earlier sends is preserved.
     """
     for chunk in chunks(sorted(ids)):
-        conditions = _with_lock_order(tx.dialect.name, _IN_IDS, notices.c.id, *_LOCK_ORDER), DROPPED
-        reset = update(notices).where(*conditions).values(failure=None, failed_at=None)
-        linked_ids = tx.execute(reset.returning(notices.c.guess_id), {"ids": chunk}).scalars()
+        conditions = _with_lock_order(tx.dialect.name, _HAS_LISTED_ID, notices.c.id, *_LOCK_ORDER), DROPPED
+        statement = update(notices).where(*conditions).values(failure=None, failed_at=None)
+        linked_ids = tx.execute(statement.returning(notices.c.guess_id), {"ids": chunk}).scalars()
         guess_ids = sorted(id for id in linked_ids if id is not None)
         lock_guess_ids(tx, guess_ids)
         tx.execute(update(guesses).where(guesses.c.id.in_(guess_ids)).values(dropped_at=None))
@@ -385,8 +389,8 @@ def _drop(
     }
     if refused:
         values["sends"] = notices.c.sends - 1
-    dropped = update(notices).where(condition, PENDING).values(values)
-    rows = tx.execute(dropped.returning(notices.c.guess_id, notices.c.broadcast_id)).all()
+    statement = update(notices).where(condition, PENDING).values(values)
+    rows = tx.execute(statement.returning(notices.c.guess_id, notices.c.broadcast_id)).all()
     for chunk in chunks(sorted(row.guess_id for row in rows if row.guess_id is not None)):
         lock_guess_ids(tx, chunk)
         tx.execute(_MARK_GUESSES_DROPPED, {"ids": chunk, "now": now})
@@ -402,11 +406,11 @@ def _with_lock_order(
     """Build a condition for an update that makes PostgreSQL lock the rows in a fixed order, to avoid deadlocks."""
     if dialect == "sqlite":
         return condition
-    locked = select(id).where(condition).order_by(*order, id).with_for_update(key_share=True)
-    return id.in_(locked.correlate(None))
+    locked_ids = select(id).where(condition).order_by(*order, id).with_for_update(key_share=True)
+    return id.in_(locked_ids.correlate(None))
 
 
-_IN_IDS = in_list(notices.c.id, "ids")
+_HAS_LISTED_ID = in_list(notices.c.id, "ids")
 _LOCK_ORDER = notices.c.chat_id, notices.c.card_id  # the order in which card refreshes lock notices
 
 
@@ -415,7 +419,7 @@ def _update_claimed(dialect: str) -> Any:
     return (
         update(notices)
         .where(
-            _with_lock_order(dialect, _IN_IDS, notices.c.id, *_LOCK_ORDER),
+            _with_lock_order(dialect, _HAS_LISTED_ID, notices.c.id, *_LOCK_ORDER),
             notices.c.sends == bindparam("seen"),
             PENDING,
         )
@@ -427,7 +431,7 @@ def _update_claimed(dialect: str) -> Any:
 @cache
 def _update_guesses_delivered(dialect: str) -> Any:
     is_linked_guess = guesses.c.id.in_(
-        select(notices.c.guess_id).where(_IN_IDS, notices.c.guess_id.is_not(None))
+        select(notices.c.guess_id).where(_HAS_LISTED_ID, notices.c.guess_id.is_not(None))
     )
     return (
         update(guesses)
@@ -436,9 +440,12 @@ def _update_guesses_delivered(dialect: str) -> Any:
     )
 
 
-_RELEASE = update(notices).where(_IN_IDS, CLAIMED).values(sends=bindparam("arrived"), sending_at=None)
+_RELEASE = update(notices).where(_HAS_LISTED_ID, CLAIMED).values(sends=bindparam("arrived"), sending_at=None)
 _LOCK_NOTICES = (
-    select(notices.c.id).where(_IN_IDS).order_by(*_LOCK_ORDER, notices.c.id).with_for_update(key_share=True)
+    select(notices.c.id)
+    .where(_HAS_LISTED_ID)
+    .order_by(*_LOCK_ORDER, notices.c.id)
+    .with_for_update(key_share=True)
 )
 
 _ADD_FAILURES = (

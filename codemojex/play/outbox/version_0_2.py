@@ -30,4 +30,7 @@ def can_read(kind: str, data: Mapping[str, Any]) -> bool:
 
 def is_sending(tx: Connection) -> bool:
     """Return whether a 0.2.0 sender is running."""
-    return any(each.role == Role.NOTIFIER and each.version == "0.2.0" for each in heartbeats.read_live(tx))
+    return any(
+        heartbeat.role == Role.NOTIFIER and heartbeat.version == "0.2.0"
+        for heartbeat in heartbeats.read_live(tx)
+    )

@@ -83,24 +83,24 @@ def export(
 
     Scores of open games are left out, because the game's mode may still hide them.
     """
-    position, last = (0, None) if after is None else json.loads(after)
+    position, last_key = (0, None) if after is None else json.loads(after)
     plan_each_call(tx)
-    found: dict[str, list[str]] = {}
+    rows_by_subject: dict[str, list[str]] = {}
     while limit > 0 and position < len(_SUBJECTS):
         subject = _SUBJECTS[position]
-        result = tx.execute(_page_query(subject, player_id, last, limit))
+        result = tx.execute(_page_query(subject, player_id, last_key, limit))
         names = [str(name) for name in result.keys()][: -len(subject.key)]  # noqa: SIM118
         rows = result.all()
         # The sort key's columns come last in each row. `names` omits them, so `zip` leaves them out of the export.
-        found.setdefault(subject.name, []).extend(
+        rows_by_subject.setdefault(subject.name, []).extend(
             _to_json(dict(zip(names, row, strict=False))) for row in rows
         )
         if len(rows) < limit:
-            position, last = position + 1, None
+            position, last_key = position + 1, None
         else:
-            last = list(rows[-1][len(names) :])
+            last_key = list(rows[-1][len(names) :])
         limit -= len(rows)
-    return ExportPart(found, None if position == len(_SUBJECTS) else _to_json([position, last]))
+    return ExportPart(rows_by_subject, None if position == len(_SUBJECTS) else _to_json([position, last_key]))
 
 
 def _to_json(value: Any) -> str:
@@ -111,19 +111,19 @@ _KEY_PREFIX = "key_"
 
 
 class _Subject(NamedTuple):
-    """One kind of exported rows. ``key`` is their sort order, and ``of`` builds the query for a player's rows."""
+    """One kind of exported rows. ``key`` is their sort order, and ``build_query`` selects a player's rows."""
 
     name: str
     key: Sequence[ColumnElement[Any]]
-    of: Callable[[int], AnySelect]
+    build_query: Callable[[int], AnySelect]
 
 
-def _page_query(subject: _Subject, player_id: int, last: Sequence[Any] | None, limit: int) -> AnySelect:
-    query = subject.of(player_id)
+def _page_query(subject: _Subject, player_id: int, last_key: Sequence[Any] | None, limit: int) -> AnySelect:
+    query = subject.build_query(player_id)
     query = query.add_columns(*(column.label(f"{_KEY_PREFIX}{n}") for n, column in enumerate(subject.key)))
     # If an older version began this subject with a different sort key, restart the subject.
-    if last is not None and len(last) == len(subject.key):
-        query = query.where(tuple_(*subject.key) > tuple_(*map(_cursor_value, subject.key, last)))
+    if last_key is not None and len(last_key) == len(subject.key):
+        query = query.where(tuple_(*subject.key) > tuple_(*map(_cursor_value, subject.key, last_key)))
     return query.order_by(*subject.key).limit(limit)
 
 
@@ -148,12 +148,14 @@ def _table_subject(table: Any, *order: ColumnElement[Any]) -> _Subject:
 
 
 _IS_GAME_CLOSED = games.c.state == IS_CLOSED
-_SCORES = (
+_SCORE_COLUMNS = (
     case((_IS_GAME_CLOSED, guesses.c[name])).label(name) for name in ("points", "exact", "misplaced", "late")
 )
 _SELECT_GUESSES = (
     select(guesses.c.game_id, guesses.c.number, guesses.c.symbols, guesses.c.chat_id)
-    .add_columns(guesses.c.message_id, guesses.c.in_app, guesses.c.admitted_at, guesses.c.told_at, *_SCORES)
+    .add_columns(
+        guesses.c.message_id, guesses.c.in_app, guesses.c.admitted_at, guesses.c.told_at, *_SCORE_COLUMNS
+    )
     .join(games, games.c.id == guesses.c.game_id)
 )
 _SELECT_GAMES = select(games.c.id, games.c.mode, games.c.level, games.c.theme, games.c.opened_at).add_columns(
@@ -162,8 +164,8 @@ _SELECT_GAMES = select(games.c.id, games.c.mode, games.c.level, games.c.theme, g
 
 
 def _games_query(player_id: int) -> AnySelect:
-    opened, won = games.c.opened_by == player_id, games.c.winner_id == player_id
-    return _SELECT_GAMES.add_columns(opened.label("opened_by_you"), won.label("won_by_you"))
+    is_opener, is_winner = games.c.opened_by == player_id, games.c.winner_id == player_id
+    return _SELECT_GAMES.add_columns(is_opener.label("opened_by_you"), is_winner.label("won_by_you"))
 
 
 def _has_guessed(player_id: int) -> ColumnElement[bool]:
@@ -193,13 +195,13 @@ _ORDER_BY_GAME = (guesses.c.game_id, guesses.c.number)
 _SELECT_UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
 _SELECT_MESSAGES = select(notices.c.kind, notices.c.created_at, notices.c.sent_at)
 _NOT_ABOUT_A_GUESS = (notices.c.chat_id == notices.c.player_id, notices.c.guess_id.is_(None))
-_OWN_DAYS = days.c.player_id == players.c.id
-_SELECT_LAST_STREAK = select(days.c.streak).where(_OWN_DAYS).order_by(days.c.day.desc()).limit(1)
+_IS_OWN_DAY = days.c.player_id == players.c.id
+_SELECT_LAST_STREAK = select(days.c.streak).where(_IS_OWN_DAY).order_by(days.c.day.desc()).limit(1)
 _SELECT_PLAYER = select(
     players,
     func.coalesce(_SELECT_LAST_STREAK.scalar_subquery(), 0).label("streak"),
-    select(func.coalesce(func.max(days.c.streak), 0)).where(_OWN_DAYS).label("best_streak"),
-    select(func.max(days.c.day)).where(_OWN_DAYS).label("streak_day"),
+    select(func.coalesce(func.max(days.c.streak), 0)).where(_IS_OWN_DAY).label("best_streak"),
+    select(func.max(days.c.day)).where(_IS_OWN_DAY).label("streak_day"),
 )
 _SELECT_SEASONS = select(
     *(column for column in seasons.c if column.name != "player_id"),
@@ -210,8 +212,8 @@ _HAS_ONLY_LATE_GUESSES = guesses.c.late, ~exists().where(_FINISH_MATCHES_GUESS)
 
 
 def _late_games_query(player_id: int) -> AnySelect:
-    late = select(guesses.c.game_id).where(guesses.c.player_id == player_id, *_HAS_ONLY_LATE_GUESSES)
-    return _games_query(player_id).where(games.c.id.in_(late), games.c.opened_by != player_id)
+    late_game_ids = select(guesses.c.game_id).where(guesses.c.player_id == player_id, *_HAS_ONLY_LATE_GUESSES)
+    return _games_query(player_id).where(games.c.id.in_(late_game_ids), games.c.opened_by != player_id)
 
 
 # Add new subjects only at the end, because an export in progress stores its position in this tuple.

@@ -83,17 +83,17 @@ def erase_notices(tx: Connection, player: Player, pseudonym_id: int, now: dateti
     in_their_chat = notices.c.chat_id == player.id
     tx.execute(delete(notices).where(in_their_chat, PENDING, notices.c.guess_id.is_(None)))
     outbox.drop_chat(tx, player.id, ERASURE_REASON, now)
-    by_id = notices.c.player_id == player.id
-    _anonymize_pending(tx, player, pseudonym_id, by_id | _mentions(player, pseudonym_id))
+    has_player_id = notices.c.player_id == player.id
+    _anonymize_pending(tx, player, pseudonym_id, has_player_id | _mentions(player, pseudonym_id))
     in_their_games = notices.c.game_id.in_(_shared_games(pseudonym_id)) & _contains_id_or_name(player)
-    for condition in (by_id, in_their_chat & NOT_FOR_CHAT_OWNER, in_their_games):
+    for condition in (has_player_id, in_their_chat & NOT_FOR_CHAT_OWNER, in_their_games):
         tx.execute(update(notices).where(~PENDING, condition).values(data="{}"))
     own_cards = select(cards.c.id).where(cards.c.player_id == player.id)
     tx.execute(update(notices).where(notices.c.card_id.in_(own_cards)).values(card_id=None))
-    tx.execute(update(notices).where(by_id).values(player_id=pseudonym_id))
+    tx.execute(update(notices).where(has_player_id).values(player_id=pseudonym_id))
     # No notice belongs to the player any more, so a partial index covers all that remain in their chat.
-    detached = {"chat_id": pseudonym_id, "reply_to": None, "message_id": None}
-    tx.execute(update(notices).where(in_their_chat, NOT_FOR_CHAT_OWNER).values(**detached))
+    detached_values = {"chat_id": pseudonym_id, "reply_to": None, "message_id": None}
+    tx.execute(update(notices).where(in_their_chat, NOT_FOR_CHAT_OWNER).values(**detached_values))
 
 
 def erase_traces(tx: Connection, player_id: int) -> None:
@@ -102,8 +102,8 @@ def erase_traces(tx: Connection, player_id: int) -> None:
     A redelivered update is still recognized by its update id.
     """
     id_text = str(player_id)
-    cleared = {"chat_id": None, "message_id": None}
-    tx.execute(update(updates).where(updates.c.chat_id == player_id).values(**cleared))
+    cleared_values = {"chat_id": None, "message_id": None}
+    tx.execute(update(updates).where(updates.c.chat_id == player_id).values(**cleared_values))
     about_player = told_once.c.subject.in_(
         [once.subject_for(subject, player_id) for subject in once.PER_PLAYER_SUBJECTS]
     )
@@ -117,8 +117,8 @@ def erase_traces(tx: Connection, player_id: int) -> None:
 
 def _mentions(player: Player, pseudonym_id: int) -> ColumnElement[bool]:
     """Match notices that contain a person's id, or that belong to one of their games and contain their name."""
-    by_name = notices.c.game_id.in_(_shared_games(pseudonym_id)) & _contains_id_or_name(player)
-    return or_(notices.c.data.contains(str(player.id)), by_name)
+    is_named_in_game = notices.c.game_id.in_(_shared_games(pseudonym_id)) & _contains_id_or_name(player)
+    return or_(notices.c.data.contains(str(player.id)), is_named_in_game)
 
 
 def _contains_id_or_name(player: Player) -> ColumnElement[bool]:
@@ -145,14 +145,20 @@ def _anonymize_pending(
     tx: Connection, player: Player, pseudonym_id: int, condition: ColumnElement[bool]
 ) -> None:
     """Remove a person from the data of the pending notices that match ``condition``."""
-    found = tx.execute(select(notices.c.id, notices.c.data).where(PENDING, condition)).all()
-    if found:
+    rows = tx.execute(select(notices.c.id, notices.c.data).where(PENDING, condition)).all()
+    if rows:
         statement = (
             update(notices).where(notices.c.id == bindparam("notice")).values(data=bindparam("payload"))
         )
-        cleaned = [dump_data(_anonymize(json.loads(row.data), player, pseudonym_id)) for row in found]
+        anonymized_payloads = [
+            dump_data(_anonymize(json.loads(row.data), player, pseudonym_id)) for row in rows
+        ]
         tx.execute(
-            statement, [{"notice": row.id, "payload": data} for row, data in zip(found, cleaned, strict=True)]
+            statement,
+            [
+                {"notice": row.id, "payload": data}
+                for row, data in zip(rows, anonymized_payloads, strict=True)
+            ],
         )
 
 
@@ -246,14 +252,16 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
 
 def _refresh_live_views(tx: Connection, player_id: int) -> None:
     """Refresh the live views that show a player's name: their room, their games and their challenges."""
-    rooms_joined = select(members.c.room_id).where(
+    joined_room_ids = select(members.c.room_id).where(
         members.c.player_id == player_id, members.c.left_at.is_(None)
     )
-    played = select(guesses.c.game_id).where(guesses.c.player_id == player_id)
-    accepted = select(games.c.id).join(challenges, challenges.c.id == games.c.challenge_id)
-    accepted = accepted.where(challenges.c.player_id == player_id, games.c.challenge_id.is_not(None))
-    changes.note(tx, *map(changes.room, tx.scalars(rooms_joined)))
-    changes.note(tx, *map(changes.game, tx.scalars(played.union(accepted))))
+    played_game_ids = select(guesses.c.game_id).where(guesses.c.player_id == player_id)
+    challenge_game_ids = select(games.c.id).join(challenges, challenges.c.id == games.c.challenge_id)
+    challenge_game_ids = challenge_game_ids.where(
+        challenges.c.player_id == player_id, games.c.challenge_id.is_not(None)
+    )
+    changes.note(tx, *map(changes.room, tx.scalars(joined_room_ids)))
+    changes.note(tx, *map(changes.game, tx.scalars(played_game_ids.union(challenge_game_ids))))
 
 
 FORGET_BATCH_SIZE = 100  # small, so that other writers are blocked only briefly
@@ -268,15 +276,15 @@ def forget_batch(tx: Connection, player: Player, now: datetime) -> int:
     lock_player(tx, player.id)
     params = {"player": player.id, "limit": FORGET_BATCH_SIZE}
     for query in (_SELECT_GUESSED_GAMES, _SELECT_OPENED_GAMES):
-        found = list(tx.execute(query, params).scalars())
-        if len(found) == FORGET_BATCH_SIZE:
-            _forget_games(tx, player, sorted(set(found)), now)
+        game_ids = list(tx.execute(query, params).scalars())
+        if len(game_ids) == FORGET_BATCH_SIZE:
+            _forget_games(tx, player, sorted(set(game_ids)), now)
             return FORGET_BATCH_SIZE
     for ids_query, *statements in _CLEANUP_STEPS:
-        found = list(tx.execute(ids_query, params).scalars())
-        if len(found) == FORGET_BATCH_SIZE:
+        game_ids = list(tx.execute(ids_query, params).scalars())
+        if len(game_ids) == FORGET_BATCH_SIZE:
             for statement in statements:
-                tx.execute(statement, {"ids": found})
+                tx.execute(statement, {"ids": game_ids})
             return FORGET_BATCH_SIZE
     return 0
 
@@ -285,11 +293,11 @@ def _select_batch(id: Column[Any], *conditions: ColumnElement[bool] | TextClause
     return select(id).where(*conditions).limit(bindparam("limit"))
 
 
-_IS_OVER = games.c.state == IS_CLOSED
+_IS_GAME_CLOSED = games.c.state == IS_CLOSED
 _SELECT_GUESSED_GAMES = _select_batch(
-    guesses.c.game_id, guesses.c.player_id == bindparam("player"), _IS_OVER
+    guesses.c.game_id, guesses.c.player_id == bindparam("player"), _IS_GAME_CLOSED
 ).join(games, games.c.id == guesses.c.game_id)
-_SELECT_OPENED_GAMES = _select_batch(games.c.id, games.c.opened_by == bindparam("player"), _IS_OVER)
+_SELECT_OPENED_GAMES = _select_batch(games.c.id, games.c.opened_by == bindparam("player"), _IS_GAME_CLOSED)
 
 # Each step is a query for ids, followed by the statements to run on them. The steps cover cards of finished games, sent
 # notices that report no guess (those about the player, and those sent to the player about others), and processed
@@ -300,7 +308,7 @@ _TO_PLAYER = notices.c.chat_id == bindparam("player")
 _LISTED_NOTICES = in_list(notices.c.id, "ids")
 _CLEANUP_STEPS = (
     (
-        _select_batch(cards.c.id, cards.c.player_id == bindparam("player"), _IS_OVER).join(
+        _select_batch(cards.c.id, cards.c.player_id == bindparam("player"), _IS_GAME_CLOSED).join(
             games, games.c.id == cards.c.game_id
         ),
         update(notices).where(in_list(notices.c.card_id, "ids")).values(card_id=None),
@@ -334,11 +342,11 @@ def _forget_games(tx: Connection, player: Player, game_ids: Sequence[int], now: 
     params = {"games": game_ids, "pairs": pairs, "player": player.id, "pseudonym": pseudonym_id}
     if tx.dialect.name == "postgresql":
         tx.execute(_LOCK_GUESSES, params)
-    moved = list(tx.execute(_MOVE_GUESSES, params).scalars())
+    moved_guess_ids = list(tx.execute(_MOVE_GUESSES, params).scalars())
     for statement in _GAME_STATEMENTS:
         tx.execute(statement, params)
     # Pending notices are left to `forget`, which drops them or removes the name.
-    tx.execute(_CLEAR_SENT_RESULTS, {"guesses": moved, **params})
+    tx.execute(_CLEAR_SENT_RESULTS, {"guesses": moved_guess_ids, **params})
     tx.execute(
         update(notices).where(~PENDING, _NOTICES_OF_GAMES, _contains_id_or_name(player)).values(data="{}"),
         params,
@@ -400,9 +408,9 @@ _CLEAR_SENT_RESULTS = (
 
 def _finish_games(tx: Connection, player: Player, now: datetime, mint: Mint, tz: str) -> list[NoticeRef]:
     """Score a player's pending guesses, settle the games that end as a result, and give up their solo game."""
-    unscored = select(guesses.c.id).where(guesses.c.player_id == player.id, guesses.c.scored_at.is_(None))
-    scored = scores.score(tx, list(tx.execute(unscored).scalars()), now, mint, tz)
-    refs, causes = scored.notices, dict.fromkeys(sorted(scored.to_settle))
+    unscored_ids = select(guesses.c.id).where(guesses.c.player_id == player.id, guesses.c.scored_at.is_(None))
+    scoring_result = scores.score(tx, list(tx.execute(unscored_ids).scalars()), now, mint, tz)
+    refs, causes = scoring_result.notices, dict.fromkeys(sorted(scoring_result.to_settle))
     solo_games = (
         select(games.c.id)
         .join(rooms, rooms.c.id == games.c.room_id)
@@ -410,6 +418,6 @@ def _finish_games(tx: Connection, player: Player, now: datetime, mint: Mint, tz:
     )
     causes |= dict.fromkeys(tx.execute(solo_games).scalars(), EndReason.GAVE_UP)
     for game_id, cause in causes.items():
-        settled = settlement.settle(tx, game_id, now, mint, cause, tz=tz)
-        refs += [] if settled is None else settled.notices
+        settlement_result = settlement.settle(tx, game_id, now, mint, cause, tz=tz)
+        refs += [] if settlement_result is None else settlement_result.notices
     return refs

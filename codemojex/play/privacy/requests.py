@@ -46,8 +46,8 @@ class Request:
 
 def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
     """Store a request and return None. If one of the same kind is in progress, return that instead."""
-    existing = _find(tx, request.player_id, request.kind)
-    if existing is None:
+    existing_request = _find(tx, request.player_id, request.kind)
+    if existing_request is None:
         values = {
             "player_id": request.player_id,
             "kind": request.kind,
@@ -55,7 +55,7 @@ def ask(tx: Connection, request: Request, now: datetime) -> Request | None:
             "asked_at": now,
         }
         tx.execute(upsert(tx.dialect.name, requests).on_conflict_do_nothing(), values)
-    return existing
+    return existing_request
 
 
 def pending_requests(tx: Connection, limit: int) -> list[Request]:
@@ -75,9 +75,11 @@ def any_unfinished(tx: Connection) -> bool:
 def advance(tx: Connection, request: Request, rows: int, after: str | None = None, files: int = 0) -> bool:
     """Save a request's progress. Return False, and save nothing, if another process has advanced it meanwhile."""
     values = {"rows": request.rows + rows, "after": after, "files": request.files + files}
-    unchanged = requests.c.rows == request.rows, requests.c.files == request.files
+    is_unchanged = requests.c.rows == request.rows, requests.c.files == request.files
     return (
-        tx.execute(update(requests).where(*_request_conditions(request), *unchanged).values(values)).rowcount
+        tx.execute(
+            update(requests).where(*_request_conditions(request), *is_unchanged).values(values)
+        ).rowcount
         > 0
     )
 
@@ -100,12 +102,12 @@ def send_export_file(
         return []
     if after is None:
         tx.execute(delete(requests).where(*_request_conditions(request)))
-    single_file, part = after is None and not request.files, request.files + 1
-    name = "codemojex.json" if single_file else f"codemojex-{part}.json"
+    is_single_file, part = after is None and not request.files, request.files + 1
+    name = "codemojex.json" if is_single_file else f"codemojex-{part}.json"
     data: payloads.Document = {
         "name": name,
         "packed": packed,
-        "part": None if single_file else part,
+        "part": None if is_single_file else part,
         "more": after is not None,
     }
     return outbox.write_many(tx, mint, now, [kinds.DOCUMENT.to(request.player_id, data)])

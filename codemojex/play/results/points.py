@@ -52,13 +52,13 @@ def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
     boards: defaultdict[tuple[Any, ...], Counter[str]] = defaultdict(Counter)
     players: defaultdict[tuple[Any, ...], Counter[str]] = defaultdict(Counter)
     for result in results:
-        earned = {"points": result.points, "wins": int(result.won), "games": 1}
+        increments = {"points": result.points, "wins": int(result.won), "games": 1}
         for period in periods_of(local_day(result.closed_at, tz)):
-            boards[GLOBAL_SCOPE, period, result.player_id].update(earned)
+            boards[GLOBAL_SCOPE, period, result.player_id].update(increments)
             if result.group_id is not None:
-                boards[result.group_id, period, result.player_id].update(earned)
+                boards[result.group_id, period, result.player_id].update(increments)
         total = players[result.player_id,]
-        total.update(earned, cracks=int(result.cracked), guesses=result.guesses)
+        total.update(increments, cracks=int(result.cracked), guesses=result.guesses)
         total["best"] = max(total["best"], result.points)
     for table, sums in ((points, boards), (totals, players)):
         names = table.primary_key.columns.keys()
@@ -92,11 +92,13 @@ def _upsert_sums(dialect: str, table: Table) -> Any:
     row = rows_from_json(dialect, "rows", **{column.name: column.type for column in table.c})
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
     insert = upsert(dialect, table).from_select(list(row), select(*row.values()).where(true()))
-    new = insert.excluded
-    merged = {old.name: old + new[old.name] for old in table.c if not old.primary_key}
+    new_row = insert.excluded
+    merged_values = {
+        column.name: column + new_row[column.name] for column in table.c if not column.primary_key
+    }
     if table is totals:
-        merged["best"] = case((new.best > totals.c.best, new.best), else_=totals.c.best)
-    return insert.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=merged)
+        merged_values["best"] = case((new_row.best > totals.c.best, new_row.best), else_=totals.c.best)
+    return insert.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=merged_values)
 
 
 _SELECT_ANY_UNCOUNTED = select(finishes.c.game_id).where(UNCOUNTED).limit(1)

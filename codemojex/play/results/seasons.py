@@ -77,7 +77,7 @@ class RecordedResults(NamedTuple):
     ratings: dict[tuple[int | None, int], payloads.RatingChange]
 
 
-def record(tx: Connection, ended: Sequence[EndedGame], tz: str) -> RecordedResults:
+def record(tx: Connection, ended_games: Sequence[EndedGame], tz: str) -> RecordedResults:
     """Store each player's result in these games, and update their ratings, seasons and points.
 
     Forgotten players are skipped.
@@ -85,37 +85,45 @@ def record(tx: Connection, ended: Sequence[EndedGame], tz: str) -> RecordedResul
     Args:
         tz: DAILY_TZ, an IANA time zone name.
     """
-    rated_games = [ending for ending in ended if ending.game.kind not in GROUP_ROOM_KINDS]
+    rated_games = [ending for ending in ended_games if ending.game.kind not in GROUP_ROOM_KINDS]
     ratings = _load_ratings(tx, rated_games)
     finish_rows: list[dict[str, Any]] = []
     sums: dict[tuple[int, str, int], dict[str, Any]] = {}
-    recorded = RecordedResults([], {})
-    for ending in sorted(ended, key=lambda ending: ending.over_at):
+    results = RecordedResults([], {})
+    for ending in sorted(ended_games, key=lambda ending: ending.over_at):
         month = month_of(ending.game.day or local_day(ending.over_at, tz))
         for standing in _registered_standings(ending):
-            rated = ratings.get(standing.player_id)
+            player_rating = ratings.get(standing.player_id)
             delta = (
                 None
-                if rated is None or ending.game.kind in GROUP_ROOM_KINDS
-                else _apply_rating(rated, ending, standing)
+                if player_rating is None or ending.game.kind in GROUP_ROOM_KINDS
+                else _apply_rating(player_rating, ending, standing)
             )
             finish_rows.append(_finish_row(ending, standing, delta))
             if ending.game.kind in GROUP_ROOM_KINDS:
                 _add_to_sums(
                     sums, ending.game.chat_id, month, standing, won=standing.player_id == ending.winner_id
                 )
-            elif rated is not None and delta is not None:
+            elif player_rating is not None and delta is not None:
                 _add_to_sums(
-                    sums, GLOBAL_SCOPE, month, standing, won=standing.cracked, delta=delta, rated=rated
+                    sums,
+                    GLOBAL_SCOPE,
+                    month,
+                    standing,
+                    won=standing.cracked,
+                    delta=delta,
+                    player_rating=player_rating,
                 )
-                recorded.ratings[ending.game.id, standing.player_id] = {
-                    "rating": rated.rating,
+                results.ratings[ending.game.id, standing.player_id] = {
+                    "rating": player_rating.rating,
                     "moved": delta,
                 }
-                if rated.games == PROVISIONAL_GAMES and not rated.named:
+                if player_rating.games == PROVISIONAL_GAMES and not player_rating.named:
                     # The notice has no game id, so it goes to the chat even after a Mini App game. The app cannot ask
                     # this question itself.
-                    recorded.questions.append(kinds.RANKED.to(standing.player_id, {"rating": rated.rating}))
+                    results.questions.append(
+                        kinds.RANKED.to(standing.player_id, {"rating": player_rating.rating})
+                    )
     if finish_rows:
         tx.execute(_INSERT_FINISH, finish_rows)
     if sums:
@@ -123,42 +131,49 @@ def record(tx: Connection, ended: Sequence[EndedGame], tz: str) -> RecordedResul
         tx.execute(_upsert_seasons(tx.dialect.name), [sums[key] for key in sorted(sums)])
     points.record(
         tx,
-        (_points_result(ending, standing) for ending in ended for standing in _registered_standings(ending)),
+        (
+            _points_result(ending, standing)
+            for ending in ended_games
+            for standing in _registered_standings(ending)
+        ),
         tz,
     )
-    return recorded
+    return results
 
 
 def _registered_standings(ending: EndedGame) -> list[PlayerStanding]:
     return [standing for standing in ending.standings.players if standing.player_id > 0]
 
 
-def _load_ratings(tx: Connection, ended: Sequence[EndedGame]) -> dict[int, _Rating]:
+def _load_ratings(tx: Connection, ended_games: Sequence[EndedGame]) -> dict[int, _Rating]:
     """Return the current ratings of the players of these games."""
-    player_ids = {standing.player_id for ending in ended for standing in _registered_standings(ending)}
-    params = {"players": player_ids, "games": [ending.game.id for ending in ended]}
-    found: dict[int, _Rating] = {}
+    player_ids = {standing.player_id for ending in ended_games for standing in _registered_standings(ending)}
+    params = {"players": player_ids, "games": [ending.game.id for ending in ended_games]}
+    ratings: dict[int, _Rating] = {}
     for row in tx.execute(_SELECT_RATINGS, params) if player_ids else ():
-        rated = found.setdefault(row.id, _Rating(row.rating, row.games, row.named))
-        rated.coached.add(row.coached)  # None if the coach did not help
-    return found
+        player_rating = ratings.setdefault(row.id, _Rating(row.rating, row.games, row.named))
+        player_rating.coached.add(row.coached)  # None if the coach did not help
+    return ratings
 
 
-def _apply_rating(rated: _Rating, ending: EndedGame, standing: PlayerStanding) -> int | None:
+def _apply_rating(player_rating: _Rating, ending: EndedGame, standing: PlayerStanding) -> int | None:
     """Apply a game to a player's rating and return the change, or None if the game is unrated."""
     game = ending.game
     if game.challenge_id is not None:  # the challenger knows the code
         return None
     puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
     # A game can be cut short by another player, and a daily by midnight.
-    interruptible = len(ending.standings.players) > 1 or game.kind == RoomKind.DAILY
-    stopped = interruptible and standing.guesses < game.guess_limit
+    is_interruptible = len(ending.standings.players) > 1 or game.kind == RoomKind.DAILY
+    was_stopped = is_interruptible and standing.guesses < game.guess_limit
     attempt = Attempt(
-        standing.guesses + standing.hints, standing.cracked, stopped, coached=game.id in rated.coached
+        standing.guesses + standing.hints,
+        standing.cracked,
+        was_stopped,
+        coached=game.id in player_rating.coached,
     )
-    delta = compute_rating_change(rated.rating, rated.games, puzzle, attempt)
+    delta = compute_rating_change(player_rating.rating, player_rating.games, puzzle, attempt)
     if delta is not None:
-        rated.rating, rated.games = rated.rating + delta, rated.games + 1
+        player_rating.rating, player_rating.games = player_rating.rating + delta, player_rating.games + 1
     return delta
 
 
@@ -199,7 +214,7 @@ def _add_to_sums(
     *,
     won: bool,
     delta: int = 0,
-    rated: _Rating | None = None,
+    player_rating: _Rating | None = None,
 ) -> None:
     """Add a player's result to their monthly and all-time rows in ``sums``."""
     for period in (month, ALL_TIME):
@@ -208,8 +223,8 @@ def _add_to_sums(
         row["games"] += 1
         row["wins"] += won
         row["by"] += delta
-        row["rating"] = None if rated is None else rated.rating
-        row["ranked"] = rated is not None and rated.games >= PROVISIONAL_GAMES
+        row["rating"] = None if player_rating is None else player_rating.rating
+        row["ranked"] = player_rating is not None and player_rating.games >= PROVISIONAL_GAMES
 
 
 _SELECT_RATINGS = (
@@ -237,10 +252,10 @@ def _upsert_seasons(dialect: str) -> Any:
 
     The all-time rating is incremented, so concurrent settlements both count.
     """
-    new = upsert(dialect, seasons)
-    summed = {name: seasons.c[name] + new.excluded[name] for name in ("games", "wins")}
-    moved = case(
-        (seasons.c.period == ALL_TIME, seasons.c.rating + bindparam("by")), else_=new.excluded.rating
+    statement = upsert(dialect, seasons)
+    summed_counts = {name: seasons.c[name] + statement.excluded[name] for name in ("games", "wins")}
+    new_rating = case(
+        (seasons.c.period == ALL_TIME, seasons.c.rating + bindparam("by")), else_=statement.excluded.rating
     )
-    changed = summed | {"rating": moved, "ranked": new.excluded.ranked}
-    return new.on_conflict_do_update(index_elements=["scope", "period", "player_id"], set_=changed)
+    changes = summed_counts | {"rating": new_rating, "ranked": statement.excluded.ranked}
+    return statement.on_conflict_do_update(index_elements=["scope", "period", "player_id"], set_=changes)

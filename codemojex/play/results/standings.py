@@ -95,8 +95,8 @@ def standings(
     Args:
         unreported: the guesses about to be reported, for which `Standings.previous_best` is filled in.
     """
-    found = {game_id: Standings() for game_id in game_ids}
-    return found | _read_standings(tx, {"games": found.keys()}, unreported)
+    empty_standings = {game_id: Standings() for game_id in game_ids}
+    return empty_standings | _read_standings(tx, {"games": empty_standings.keys()}, unreported)
 
 
 def published_standings(tx: Connection, game_ids: Collection[int]) -> dict[int, Standings]:
@@ -121,10 +121,10 @@ def _read_standings(
     tx: Connection, params: Mapping[str, Collection[Any]], unreported: Collection[str]
 ) -> dict[int, Standings]:
     rows = fetch(tx, _best_guesses_query("players" in params), params)
-    wanted = list(unreported)
+    unreported_ids = list(unreported)
     previous_bests: dict[int, dict[str, int]] = {}
-    if rows and wanted:
-        for row in tx.execute(_SELECT_PREVIOUS_BEST, {"unreported": wanted}):
+    if rows and unreported_ids:
+        for row in tx.execute(_SELECT_PREVIOUS_BEST, {"unreported": unreported_ids}):
             previous_bests.setdefault(row.game_id, {})[row.id] = max(row.earlier_best, row.reported_best)
     return {
         game_id: Standings(tuple(_rank_players(group)), previous_bests.get(game_id, {}))
@@ -175,7 +175,7 @@ def _best_guesses_query(some_players: bool, only_published: bool = False) -> Any
         .group_by(guesses.c.game_id, guesses.c.player_id)
         .subquery()
     )
-    best = guesses.alias()
+    best_guess = guesses.alias()
     hint_count = (
         select(func.count())
         .where(hints.c.game_id == per_player.c.game_id, hints.c.player_id == per_player.c.player_id)
@@ -184,13 +184,15 @@ def _best_guesses_query(some_players: bool, only_published: bool = False) -> Any
     return (
         select(per_player.c.game_id, per_player.c.player_id, per_player.c.guesses, per_player.c.scored)
         .add_columns(func.nullif(per_player.c.best // _ORDINAL_RANGE - 1, -1).label("best"))
-        .add_columns(best.c.exact, best.c.misplaced, best.c.ordinal, hint_count.label("hints"))
-        .add_columns(func.coalesce(is_crack(best), false()).label("cracked"))
+        .add_columns(
+            best_guess.c.exact, best_guess.c.misplaced, best_guess.c.ordinal, hint_count.label("hints")
+        )
+        .add_columns(func.coalesce(is_crack(best_guess), false()).label("cracked"))
         .add_columns(players.c.first_name, players.c.last_name)
         .join(
-            best,
-            (best.c.game_id == per_player.c.game_id)
-            & (best.c.ordinal == _ORDINAL_RANGE - 1 - per_player.c.best % _ORDINAL_RANGE),
+            best_guess,
+            (best_guess.c.game_id == per_player.c.game_id)
+            & (best_guess.c.ordinal == _ORDINAL_RANGE - 1 - per_player.c.best % _ORDINAL_RANGE),
         )
         .join(players, players.c.id == per_player.c.player_id)
         .order_by(per_player.c.game_id)
@@ -202,36 +204,40 @@ def _previous_best_query() -> AnySelect:
 
     Guesses are scored in any order, so a later guess that was already reported counts too.
     """
-    requested, earlier, reported = guesses.alias(), guesses.alias(), guesses.alias()
+    requested_guess, earlier_guess, reported_guess = guesses.alias(), guesses.alias(), guesses.alias()
     earlier_best = select(
-        func.max(func.coalesce(earlier.c.points, func.length(earlier.c.symbols) * EXACT_POINTS))
-    ).where(*_same_player_and_game(earlier, requested), earlier.c.number < requested.c.number)
-    reported_best = select(func.max(func.coalesce(reported.c.points, 0))).where(
-        *_same_player_and_game(reported, requested), not_(in_list(reported.c.id, "unreported"))
+        func.max(func.coalesce(earlier_guess.c.points, func.length(earlier_guess.c.symbols) * EXACT_POINTS))
+    ).where(
+        *_same_player_and_game(earlier_guess, requested_guess),
+        earlier_guess.c.number < requested_guess.c.number,
+    )
+    reported_best = select(func.max(func.coalesce(reported_guess.c.points, 0))).where(
+        *_same_player_and_game(reported_guess, requested_guess),
+        not_(in_list(reported_guess.c.id, "unreported")),
     )
     return select(
-        requested.c.game_id,
-        requested.c.id,
+        requested_guess.c.game_id,
+        requested_guess.c.id,
         func.coalesce(earlier_best.scalar_subquery(), 0).label("earlier_best"),
         func.coalesce(reported_best.scalar_subquery(), 0).label("reported_best"),
-    ).where(in_list(requested.c.id, "unreported"), requested.c.late.is_(False))
+    ).where(in_list(requested_guess.c.id, "unreported"), requested_guess.c.late.is_(False))
 
 
-def _same_player_and_game(one: FromClause, other: FromClause) -> tuple[ColumnElement[bool], ...]:
-    """Match the guesses in ``one`` that are not late and have the same player and game as ``other``."""
+def _same_player_and_game(first: FromClause, second: FromClause) -> tuple[ColumnElement[bool], ...]:
+    """Match the guesses in ``first`` that are not late and have the same player and game as ``second``."""
     return (
-        one.c.game_id == other.c.game_id,
-        one.c.player_id == other.c.player_id,
-        one.c.late.is_(False),
+        first.c.game_id == second.c.game_id,
+        first.c.player_id == second.c.player_id,
+        first.c.late.is_(False),
     )
 
 
 _SELECT_PREVIOUS_BEST = _previous_best_query()
 
 
-def _rank_players(bests: Iterable[AnyRow]) -> Iterator[PlayerStanding]:
+def _rank_players(best_guesses: Iterable[AnyRow]) -> Iterator[PlayerStanding]:
     """Turn each player's best guess into a standing, best first."""
-    for rank, row in enumerate(sorted(bests, key=_rank_key), 1):
+    for rank, row in enumerate(sorted(best_guesses, key=_rank_key), 1):
         yield PlayerStanding(
             player_id=row.player_id,
             name=full_name(row.first_name, row.last_name),

@@ -28,8 +28,12 @@ def _rating_changes_query(source: FromClause) -> AnySelect:
 
 
 def _latest_changes(source: FromClause) -> Subquery:
-    own = _rating_changes_query(source).where(source.c.player_id == bindparam("player"))
-    return own.order_by(source.c.closed_at.desc(), source.c.game_id.desc()).limit(TREND_GAME_COUNT).subquery()
+    own_changes = _rating_changes_query(source).where(source.c.player_id == bindparam("player"))
+    return (
+        own_changes.order_by(source.c.closed_at.desc(), source.c.game_id.desc())
+        .limit(TREND_GAME_COUNT)
+        .subquery()
+    )
 
 
 _recent_changes = _latest_changes(
@@ -42,11 +46,12 @@ _SAVE_CHANGES = rating_changes.insert().from_select(
         in_list(finishes.c.game_id, "games"), in_list(finishes.c.player_id, "players")
     ),
 )
-_saved, _other = rating_changes.c, rating_changes.alias().c
+_saved_change, _other_change = rating_changes.c, rating_changes.alias().c
 _newer_count = select(func.count()).where(
-    _other.player_id == _saved.player_id,
-    tuple_(_other.closed_at, _other.game_id) > tuple_(_saved.closed_at, _saved.game_id),
+    _other_change.player_id == _saved_change.player_id,
+    tuple_(_other_change.closed_at, _other_change.game_id)
+    > tuple_(_saved_change.closed_at, _saved_change.game_id),
 )
 _TRIM_CHANGES = delete(rating_changes).where(
-    in_list(_saved.player_id, "players"), _newer_count.scalar_subquery() >= TREND_GAME_COUNT
+    in_list(_saved_change.player_id, "players"), _newer_count.scalar_subquery() >= TREND_GAME_COUNT
 )

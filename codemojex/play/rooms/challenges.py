@@ -92,7 +92,7 @@ def get_or_create_code(
 ) -> str:
     """Return the challenge code for a solo game that ``player`` has finished. It is the same on every call."""
     existing_code = select(challenges.c.code).where(challenges.c.game_id == game.id)
-    root = tx.execute(_SELECT_ROOT_GAME_ID, {"game": game.id}).scalar_one_or_none() or game.id
+    root_id = tx.execute(_SELECT_ROOT_GAME_ID, {"game": game.id}).scalar_one_or_none() or game.id
     for _ in range(_MAX_CODE_ATTEMPTS):
         code = tx.execute(existing_code).scalar_one_or_none()
         if code is not None:
@@ -100,7 +100,7 @@ def get_or_create_code(
         values = {
             "code": "".join(rng.sample(CODE_ALPHABET, CODE_LENGTH)),
             "game_id": game.id,
-            "root_id": root,
+            "root_id": root_id,
         }
         statement = upsert(tx.dialect.name, challenges).on_conflict_do_nothing()
         tx.execute(statement, {**values, "player_id": player.id, "created_at": now})
@@ -128,20 +128,22 @@ def accept(
         GameRunning: they must finish their open game first.
     """
     row = tx.execute(_SELECT_CHALLENGE, {"code": code.upper()}).one_or_none() if may_be_code(code) else None
-    original = None if row is None else games_.game(tx, row.game_id)
+    original_game = None if row is None else games_.game(tx, row.game_id)
     if (
         row is None
-        or original is None
-        or original.secret is None
-        or original.nonce is None
-        or not _can_reopen(original)
+        or original_game is None
+        or original_game.secret is None
+        or original_game.nonce is None
+        or not _can_reopen(original_game)
     ):
         raise NoSuchChallenge(code)
     if tx.execute(_SELECT_ALREADY_PLAYED, {"root": row.root_id, "player": player.id}).scalar_one():
         raise CodeKnown
-    options = GameOptions(original.level, original.mode, original.theme, fixed_secret=original.secret)
-    limits = Limits(alone=original.guess_limit)
-    game = games_.open_game(tx, room, player, options, now, rng, original.nonce, limits)
+    options = GameOptions(
+        original_game.level, original_game.mode, original_game.theme, fixed_secret=original_game.secret
+    )
+    limits = Limits(alone=original_game.guess_limit)
+    game = games_.open_game(tx, room, player, options, now, rng, original_game.nonce, limits)
     tx.execute(_LINK_TO_CHALLENGE, {"opened": game.id, "challenge": row.id})
     name = full_name(row.first_name, row.last_name)
     return Challenge(game, row.player_id, name, DuelResult(row.won, row.guesses, row.hints))
@@ -183,9 +185,9 @@ _SELECT_CHALLENGE = (
 
 def _already_played_query() -> AnySelect:
     """Build the query for whether a player opened the original game, or any challenge derived from it."""
-    derived = select(challenges.c.id).where(challenges.c.root_id == bindparam("root"))
-    same = or_(games.c.id == bindparam("root"), games.c.challenge_id.in_(derived))
-    return select(exists().where(same, games.c.opened_by == bindparam("player")))
+    derived_challenge_ids = select(challenges.c.id).where(challenges.c.root_id == bindparam("root"))
+    has_same_secret = or_(games.c.id == bindparam("root"), games.c.challenge_id.in_(derived_challenge_ids))
+    return select(exists().where(has_same_secret, games.c.opened_by == bindparam("player")))
 
 
 _SELECT_ALREADY_PLAYED = _already_played_query()

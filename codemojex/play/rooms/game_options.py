@@ -11,7 +11,7 @@ from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.refusals import BadOption
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameOptions, check_minutes
-from codemojex.play.rooms.preferences import Chosen, chosen
+from codemojex.play.rooms.preferences import ChosenSettings, chosen
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.schema import finishes, games, rooms
 
@@ -32,13 +32,13 @@ class RequestedOptions:
         if self.minutes is not None:
             check_minutes(self.minutes)
 
-    def with_defaults(self, others: RequestedOptions) -> RequestedOptions:
-        """Return these options, with the unset ones taken from ``others``."""
+    def with_defaults(self, defaults: RequestedOptions) -> RequestedOptions:
+        """Return these options, with the unset ones taken from ``defaults``."""
         return RequestedOptions(
-            self.level or others.level,
-            self.mode or others.mode,
-            self.theme or others.theme,
-            self.minutes or others.minutes,
+            self.level or defaults.level,
+            self.mode or defaults.mode,
+            self.theme or defaults.theme,
+            self.minutes or defaults.minutes,
         )
 
 
@@ -75,34 +75,36 @@ def options_for(
         settings = chosen(tx, room.chat_id, room.thread_id)
     else:
         settings = {} if chosen_mode is None else {"mode": chosen_mode}
-    merged = (requested or RequestedOptions()).with_defaults(_from_settings(settings)).with_defaults(defaults)
-    level = merged.level or (
+    options = (
+        (requested or RequestedOptions()).with_defaults(_from_settings(settings)).with_defaults(defaults)
+    )
+    level = options.level or (
         last_level_in_room(tx, room.id) if in_group else last_level_of_player(tx, player_id)
     )
-    return GameOptions(level, merged.mode or DEFAULT_MODE, merged.theme or DEFAULT_THEME, merged.minutes)
+    return GameOptions(level, options.mode or DEFAULT_MODE, options.theme or DEFAULT_THEME, options.minutes)
 
 
-def _from_settings(chosen: Chosen) -> RequestedOptions:
+def _from_settings(settings: ChosenSettings) -> RequestedOptions:
     """Extract the game options from a chat's settings."""
-    level, mode, clock = (chosen.get(name) for name in ("level", "mode", "clock"))
+    level, mode, clock = (settings.get(name) for name in ("level", "mode", "clock"))
     return RequestedOptions(
         None if level is None else Level(level),
         None if mode is None else Mode(mode),
-        chosen.get("theme"),
+        settings.get("theme"),
         None if clock is None else int(clock),
     )
 
 
 def last_level_of_player(tx: Connection, player_id: int) -> Level:
     """Return the level of the player's last finished solo or friends' game, or `Level.FIRST`."""
-    found = tx.execute(_SELECT_LAST_LEVEL_OF_PLAYER, {"player": player_id}).scalar_one_or_none()
-    return Level.FIRST if found is None else Level(found)
+    level = tx.execute(_SELECT_LAST_LEVEL_OF_PLAYER, {"player": player_id}).scalar_one_or_none()
+    return Level.FIRST if level is None else Level(level)
 
 
 def last_level_in_room(tx: Connection, room_id: int) -> Level:
     """Return the level of the last game played in a group, or `Level.FIRST` if there is none."""
-    found = tx.execute(_SELECT_LAST_LEVEL_IN_ROOM, {"room": room_id}).scalar_one_or_none()
-    return Level.FIRST if found is None else Level(found)
+    level = tx.execute(_SELECT_LAST_LEVEL_IN_ROOM, {"room": room_id}).scalar_one_or_none()
+    return Level.FIRST if level is None else Level(level)
 
 
 _SELECT_LAST_LEVEL_IN_ROOM = (

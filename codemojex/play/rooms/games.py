@@ -181,11 +181,11 @@ def open_game(
     if row is not None:
         changes.note(tx, changes.room(room.id))
         return as_view(row)
-    existing = find_open_game(tx, room)
-    if existing is None:
+    existing_game = find_open_game(tx, room)
+    if existing_game is None:
         raise TryAgain("the conflicting game has just ended")
-    wanted = format_options(options) if room.alone or room.chat_id is not None else None
-    raise GameRunning(existing.opened_at, wanted, alone=room.alone)
+    requested_options = format_options(options) if room.alone or room.chat_id is not None else None
+    raise GameRunning(existing_game.opened_at, requested_options, alone=room.alone)
 
 
 def find_open_game(tx: Connection, room: Room) -> GameView | None:

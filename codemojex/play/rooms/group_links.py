@@ -45,10 +45,10 @@ def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
 
     If the group has become a supergroup, the supergroup is returned.
     """
-    parsed = parse(key, text)
-    if parsed is None:
+    chat_and_topic = parse(key, text)
+    if chat_and_topic is None:
         return None
-    chat_id, thread_id = parsed
+    chat_id, thread_id = chat_and_topic
     row = tx.execute(_SELECT_GROUP, {"chat": chat_id}).one_or_none()
     return None if row is None else ChatRef(row.id, row.kind, row.title, thread_id)
 

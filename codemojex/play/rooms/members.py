@@ -61,10 +61,10 @@ class Membership:
 def get_or_create_room(tx: Connection, player: Player, now: datetime, rng: RandomSource) -> Room:
     """Return the player's friends' room, creating and joining one if they are in none."""
     _lock_player(tx, player.id)
-    current = joined_room(tx, player.id)
-    if current is not None:
-        mark_active(tx, current, player.id, now)
-        return current
+    current_room = joined_room(tx, player.id)
+    if current_room is not None:
+        mark_active(tx, current_room, player.id, now)
+        return current_room
     room = _create_room(tx, now, rng)
     _add_member(tx, room, player.id, now)
     return room
@@ -91,12 +91,12 @@ def join(tx: Connection, player: Player, code: str, now: datetime) -> Room:
         raise NoSuchRoom(code)
     room = as_room(row)
     _lock_player(tx, player.id)
-    current = joined_room(tx, player.id)
-    if current is None or current.id != room.id:
+    current_room = joined_room(tx, player.id)
+    if current_room is None or current_room.id != room.id:
         _remove_member(tx, player.id, now)
         _add_member(tx, room, player.id, now)
-        if current is not None:
-            _delete_if_unused(tx, current)
+        if current_room is not None:
+            _delete_if_unused(tx, current_room)
     else:
         mark_active(tx, room, player.id, now)
     return room
@@ -111,11 +111,11 @@ def mark_active(tx: Connection, room: Room, player_id: int, now: datetime) -> No
 def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
     """Remove the player from their friends' room. Return that room, or None if they were not in one."""
     _lock_player(tx, player.id)
-    current = joined_room(tx, player.id)
-    if current is not None:
+    current_room = joined_room(tx, player.id)
+    if current_room is not None:
         _remove_member(tx, player.id, now)
-        _delete_if_unused(tx, current)
-    return current
+        _delete_if_unused(tx, current_room)
+    return current_room
 
 
 def owned_room(tx: Connection, player_id: int) -> tuple[Room, list[Member]] | None:
@@ -159,11 +159,11 @@ def _delete_if_unused(tx: Connection, room: Room) -> None:
     """Delete a friends' room that has no members and no games."""
     # A joining player locks this row, so wait for them: the check below must see their membership.
     tx.execute(select(rooms.c.id).where(rooms.c.id == room.id).with_for_update())
-    used = or_(
+    is_used = or_(
         exists().where(members.c.room_id == room.id, _IS_CURRENT_MEMBER),
         exists().where(games.c.room_id == room.id),
     )
-    if not tx.execute(select(used)).scalar_one():
+    if not tx.execute(select(is_used)).scalar_one():
         tx.execute(delete(members).where(members.c.room_id == room.id))
         tx.execute(delete(rooms).where(rooms.c.id == room.id))
 
@@ -185,8 +185,10 @@ def membership(tx: Connection, player_id: int) -> Membership | None:
 
 def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
     """Return the friends' room that a player is in, unless it is dormant for them."""
-    found = membership(tx, player_id)
-    return None if found is None or found.is_dormant(now) else found.room
+    current_membership = membership(tx, player_id)
+    return (
+        None if current_membership is None or current_membership.is_dormant(now) else current_membership.room
+    )
 
 
 def current_members(tx: Connection, room_id: int) -> list[Member]:
@@ -196,10 +198,12 @@ def current_members(tx: Connection, room_id: int) -> list[Member]:
 
 def members_by_room(tx: Connection, room_ids: Collection[int]) -> dict[int, list[Member]]:
     """Return the current members by room id, in at most one statement. Empty rooms are omitted."""
-    found: dict[int, list[Member]] = {}
+    room_members: dict[int, list[Member]] = {}
     for row in fetch(tx, _SELECT_CURRENT_MEMBERS, {"rooms": room_ids}) if room_ids else ():
-        found.setdefault(row.room_id, []).append(Member(row.id, full_name(row.first_name, row.last_name)))
-    return found
+        room_members.setdefault(row.room_id, []).append(
+            Member(row.id, full_name(row.first_name, row.last_name))
+        )
+    return room_members
 
 
 def member_chat_ids(tx: Connection, room_id: int) -> list[int]:
@@ -260,8 +264,10 @@ def _add_member(tx: Connection, room: Room, player_id: int, now: datetime) -> No
 
 def _remove_member(tx: Connection, player_id: int, now: datetime) -> None:
     conditions = members.c.player_id == player_id, _IS_CURRENT_MEMBER
-    left = tx.execute(update(members).where(*conditions).values(left_at=now).returning(members.c.room_id))
-    changes.note(tx, changes.player(player_id), *map(changes.room, left.scalars()))
+    left_rooms = tx.execute(
+        update(members).where(*conditions).values(left_at=now).returning(members.c.room_id)
+    )
+    changes.note(tx, changes.player(player_id), *map(changes.room, left_rooms.scalars()))
 
 
 @cache
@@ -274,5 +280,5 @@ def _insert_room(dialect: str) -> Any:
 def _upsert_member(dialect: str) -> Any:
     """Build a statement that adds a member to a room, or reactivates their earlier membership."""
     statement = upsert(dialect, members)
-    rejoined = {"joined_at": statement.excluded.joined_at, "left_at": null()}
-    return statement.on_conflict_do_update(index_elements=["room_id", "player_id"], set_=rejoined)
+    rejoin_values = {"joined_at": statement.excluded.joined_at, "left_at": null()}
+    return statement.on_conflict_do_update(index_elements=["room_id", "player_id"], set_=rejoin_values)

@@ -24,7 +24,7 @@ from codemojex.store.schema import AnyRow, chats, players
 from codemojex.store.statements import in_list
 
 # The chosen value of each setting, by name. Settings that were never changed are missing.
-Chosen = Mapping[str, str]
+ChosenSettings = Mapping[str, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,47 +36,47 @@ class Setting:
         words: its values in button order, each mapped to its stored form.
         default: the value until another is chosen.
         column: the column of `players` or `chats` that stores it; None to store it in their ``settings`` JSON.
-        of_topic: each forum topic may have its own value.
+        per_topic: each forum topic may have its own value.
         inherited: a topic without its own value uses the group's, rather than the default.
-        other: a function that normalizes a typed value that is not in ``words``, or returns None if it is invalid.
+        parse_other: normalizes a typed value that is not in ``words``, or returns None if it is invalid.
     """
 
     name: str
     words: Mapping[str, Any]
     default: str
     column: str | None = None
-    of_topic: bool = False
+    per_topic: bool = False
     inherited: bool = True
-    other: Callable[[str], str | None] = lambda _: None
+    parse_other: Callable[[str], str | None] = lambda _: None
 
-    def word(self, typed: str) -> str | None:
+    def word(self, text: str) -> str | None:
         """Return the normalized form of a typed value; None if it is invalid."""
-        lowered = typed.lower()
-        return lowered if lowered in self.words else self.other(typed)
+        lowercase_text = text.lower()
+        return lowercase_text if lowercase_text in self.words else self.parse_other(text)
 
-    def from_stored(self, stored: object) -> str | None:
+    def from_stored(self, stored_value: object) -> str | None:
         """Convert a stored value to the word that users see. Return None if it is unset or no longer valid."""
-        if stored is None:
+        if stored_value is None:
             return None
-        known = next((word for word, value in self.words.items() if value == stored), None)
-        return known or self.word(str(stored))
+        known_word = next((word for word, value in self.words.items() if value == stored_value), None)
+        return known_word or self.word(str(stored_value))
 
 
 def _identity_mapping(words: Iterable[str]) -> dict[str, Any]:
     return {str(word): str(word) for word in words}
 
 
-def _parse_minutes(typed: str) -> str | None:
-    if not (typed.isascii() and typed.isdigit()) or len(typed) > 4:
+def _parse_minutes(text: str) -> str | None:
+    if not (text.isascii() and text.isdigit()) or len(text) > 4:
         return None
-    return str(int(typed)) if MIN_MINUTES <= int(typed) <= MAX_MINUTES else None
+    return str(int(text)) if MIN_MINUTES <= int(text) <= MAX_MINUTES else None
 
 
 _DAILY_POST_TIMES = ("08:00", "09:00", "10:00", "12:00", "15:00", "18:00", "19:00", "20:00", "21:00")
 
 
-def _parse_time(typed: str) -> str | None:
-    minute = read_clock(typed)
+def _parse_time(text: str) -> str | None:
+    minute = read_clock(text)
     return None if minute is None else format_clock(minute)
 
 
@@ -94,23 +94,27 @@ PERSONAL = _by_name(
 """The settings of a player."""
 
 GROUP_CHAT_SETTINGS = _by_name(
-    Setting("level", _identity_mapping(Level), Level.FIRST, of_topic=True),
-    Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode", of_topic=True),
+    Setting("level", _identity_mapping(Level), Level.FIRST, per_topic=True),
+    Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode", per_topic=True),
     Setting(
-        "clock", _identity_mapping(["5", "10", "15", "30", "60"]), "15", of_topic=True, other=_parse_minutes
+        "clock",
+        _identity_mapping(["5", "10", "15", "30", "60"]),
+        "15",
+        per_topic=True,
+        parse_other=_parse_minutes,
     ),
-    Setting("theme", _identity_mapping(THEMES), DEFAULT_THEME, of_topic=True),
+    Setting("theme", _identity_mapping(THEMES), DEFAULT_THEME, per_topic=True),
     Setting("start", _identity_mapping(["everybody", "admins"]), "everybody"),
-    Setting("next", _identity_mapping(["off", "on"]), "off", of_topic=True),
+    Setting("next", _identity_mapping(["off", "on"]), "off", per_topic=True),
     Setting(
         "daily",
         _identity_mapping(["off", *_DAILY_POST_TIMES]),
         "off",
-        of_topic=True,
+        per_topic=True,
         inherited=False,
-        other=_parse_time,
+        parse_other=_parse_time,
     ),
-    Setting("coach", _identity_mapping(["off", "on"]), "off", of_topic=True),
+    Setting("coach", _identity_mapping(["off", "on"]), "off", per_topic=True),
     Setting("quiet", _identity_mapping(["off", "on"]), "off"),
     Setting("pin", _identity_mapping(["on", "off"]), "on"),
     Setting("clean", _identity_mapping(["off", "on"]), "off"),
@@ -141,16 +145,18 @@ def chosen_values(row: AnyRow, settings: Mapping[str, Setting], thread_id: int =
     """Return the chosen values in a row of `players` or `chats`."""
     values = json.loads(row.settings or "{}")
     values |= {name: row._mapping[each.column] for name, each in settings.items() if each.column is not None}
-    found = {name: _chosen_value(values, setting, thread_id) for name, setting in settings.items()}
-    return {name: word for name, word in found.items() if word is not None}
+    words = {name: _chosen_value(values, setting, thread_id) for name, setting in settings.items()}
+    return {name: word for name, word in words.items() if word is not None}
 
 
 def _chosen_value(values: Mapping[str, Any], setting: Setting, thread_id: int) -> str | None:
     """Return the chosen value of one setting."""
-    stored = values.get("topics", {}).get(str(thread_id), {}).get(setting.name) if setting.of_topic else None
-    if stored is None and (setting.inherited or not thread_id):
-        stored = values.get(setting.name)
-    return setting.from_stored(stored)
+    stored_value = (
+        values.get("topics", {}).get(str(thread_id), {}).get(setting.name) if setting.per_topic else None
+    )
+    if stored_value is None and (setting.inherited or not thread_id):
+        stored_value = values.get(setting.name)
+    return setting.from_stored(stored_value)
 
 
 def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id: int = 0) -> None:
@@ -161,7 +167,7 @@ def choose(tx: Connection, chat_id: int, setting: Setting, word: str, thread_id:
     """
     table, value = _settings_table(chat_id), setting.words.get(word, word)
     statement = update(table).where(table.c.id == chat_id)
-    topic = thread_id if setting.of_topic else 0
+    topic = thread_id if setting.per_topic else 0
     if setting.column is not None and not topic:
         tx.execute(statement.values({setting.column: value}))
         return

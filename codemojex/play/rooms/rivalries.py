@@ -105,7 +105,7 @@ def scores(tx: Connection, pairs: Collection[tuple[int, int]]) -> dict[tuple[int
 def recent_rivalries(tx: Connection, player_id: int, limit: int) -> list[Rivalry]:
     """Return up to ``limit`` rivalries, the most recently played first. Forgotten rivals are left out."""
     rivals = tx.execute(_recent_rivals_query(), {"player": player_id, "limit": limit}).scalars().all()
-    return [found for rival_id in rivals if (found := find_rivalry(tx, player_id, rival_id)) is not None]
+    return [rivalry for rival_id in rivals if (rivalry := find_rivalry(tx, player_id, rival_id)) is not None]
 
 
 def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
@@ -119,14 +119,16 @@ def standings(tx: Connection, player_id: int, limit: int) -> list[Standing]:
     params = {"player": player_id, "games": {each.last for each in rivals}}
     duels = {row.game_id: row for row in tx.execute(_duel_details_query(), params)}
     score = scores(tx, [(player_id, each.rival_id) for each in rivals])
-    found = []
-    for rival_id, last, received, sent in rivals:
-        if (duel := duels.get(last)) is not None:
+    results = []
+    for rival_id, last_duel_id, received, sent in rivals:
+        if (duel := duels.get(last_duel_id)) is not None:
             name = full_name(duel.first_name, duel.last_name)
-            rivalry = Rivalry(rival_id, name, score[player_id, rival_id], last)
-            challenger = duel.opened_by == rival_id
-            found.append(Standing(rivalry, *_as_duel_results(duel), challenger, bool(received), bool(sent)))
-    return found
+            rivalry = Rivalry(rival_id, name, score[player_id, rival_id], last_duel_id)
+            is_challenger = duel.opened_by == rival_id
+            results.append(
+                Standing(rivalry, *_as_duel_results(duel), is_challenger, bool(received), bool(sent))
+            )
+    return results
 
 
 def total_score(tx: Connection, player_id: int) -> DuelScore:
@@ -188,20 +190,22 @@ def _duels_subquery(*, pair: bool, many: bool = False) -> Subquery:
     def matches_param(column: ColumnElement[int], name: str) -> ColumnElement[bool]:
         return in_list(column, f"{name}s") if many else column == bindparam(name)
 
-    sent, answered = finishes.alias("sent"), finishes.alias("answered")
+    challenger_finish, friend_finish = finishes.alias("sent"), finishes.alias("answered")
     tables = (
         games.join(challenges, challenges.c.id == games.c.challenge_id)
-        .outerjoin(sent, sent.c.game_id == challenges.c.game_id)
-        .outerjoin(answered, answered.c.game_id == games.c.id)
+        .outerjoin(challenger_finish, challenger_finish.c.game_id == challenges.c.game_id)
+        .outerjoin(friend_finish, friend_finish.c.game_id == games.c.id)
     )
-    challenger, friend = (challenges.c.player_id, sent), (games.c.opened_by, answered)
+    challenger, friend = (challenges.c.player_id, challenger_finish), (games.c.opened_by, friend_finish)
     sides = []
-    for (me, mine), (rival, theirs) in ((challenger, friend), (friend, challenger)):
+    for (own_id, own_finish), (rival, rival_finish) in ((challenger, friend), (friend, challenger)):
         side = (
-            select(games.c.id.label("game_id"), me.label("player_id"), rival.label("rival_id"))
-            .add_columns(*_result_columns(mine, "my"), *_result_columns(theirs, "their"))
+            select(games.c.id.label("game_id"), own_id.label("player_id"), rival.label("rival_id"))
+            .add_columns(*_result_columns(own_finish, "my"), *_result_columns(rival_finish, "their"))
             .select_from(tables)
-            .where(matches_param(me, "player"), games.c.state == IS_CLOSED, games.c.challenge_id.is_not(None))
+            .where(
+                matches_param(own_id, "player"), games.c.state == IS_CLOSED, games.c.challenge_id.is_not(None)
+            )
         )
         sides.append(side.where(matches_param(rival, "rival")) if pair else side)
     return union_all(*sides).subquery()
@@ -246,15 +250,15 @@ def _recent_rivals_query() -> AnySelect:
 def _rivals_by_priority_query() -> AnySelect:
     duels, rematch = _duels_subquery(pair=False), games.alias("rematch")
     pending = (rematch.c.rematch_of == duels.c.game_id) & _is_pending(rematch, duels.c.rival_id)
-    last = func.max(duels.c.game_id).label("last")
-    received = func.count().filter(rematch.c.opened_by == duels.c.rival_id)
-    sent = func.count().filter(rematch.c.opened_by == duels.c.player_id)
+    last_duel_id = func.max(duels.c.game_id).label("last")
+    received_count = func.count().filter(rematch.c.opened_by == duels.c.rival_id)
+    sent_count = func.count().filter(rematch.c.opened_by == duels.c.player_id)
     return (
-        select(duels.c.rival_id, last, received, sent)
+        select(duels.c.rival_id, last_duel_id, received_count, sent_count)
         .outerjoin_from(duels, rematch, pending)
         .where(duels.c.rival_id > 0)
         .group_by(duels.c.rival_id)
-        .order_by(received.desc(), last.desc())
+        .order_by(received_count.desc(), last_duel_id.desc())
         .limit(bindparam("limit"))
     )
 
@@ -282,13 +286,13 @@ def _pending_rematches_query() -> AnySelect:
 def _is_pending(rematch: FromClause, rival: ColumnElement[int]) -> ColumnElement[bool]:
     """Build the condition for a pending rematch: it is finished, and neither player has opened it as a challenge."""
     answer = games.alias("answer")
-    opened = exists().where(
+    is_opened = exists().where(
         challenges.c.root_id == rematch.c.id,
         answer.c.challenge_id == challenges.c.id,
         answer.c.opened_by.in_([bindparam("player"), rival]),
     )
-    finished = exists().where(finishes.c.game_id == rematch.c.id)
-    return finished.correlate_except(finishes) & ~opened.correlate_except(challenges, answer)
+    is_finished = exists().where(finishes.c.game_id == rematch.c.id)
+    return is_finished.correlate_except(finishes) & ~is_opened.correlate_except(challenges, answer)
 
 
 _duel = games.alias("duel")

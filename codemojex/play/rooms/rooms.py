@@ -83,8 +83,8 @@ def enter(tx: Connection, chat: ChatRef, now: datetime) -> Room:
     if kind is not RoomKind.PRIVATE:
         chat_id = upsert_group(tx, chat, now)
     values = {"kind": kind, "chat_id": chat_id, "thread_id": thread_id, "title": title, "created_at": now}
-    entered = tx.execute(_upsert_room(tx.dialect.name), values)
-    return Room(entered.scalar_one(), kind, chat_id, thread_id, title)
+    result = tx.execute(_upsert_room(tx.dialect.name), values)
+    return Room(result.scalar_one(), kind, chat_id, thread_id, title)
 
 
 def find(tx: Connection, chat: ChatRef) -> Room | None:
@@ -112,28 +112,24 @@ def upsert_group(tx: Connection, group: ChatRef, now: datetime) -> int:
         Its id, or the supergroup's if it has been migrated.
     """
     profile = {"kind": group.type, "title": group.title or ""}
-    stored = tx.execute(_SELECT_GROUP_BY_ID, {"chat": group.id}).one_or_none()
-    if stored is not None and stored.moved_to is not None:
-        return int(stored.moved_to)
+    row = tx.execute(_SELECT_GROUP_BY_ID, {"chat": group.id}).one_or_none()
+    if row is not None and row.moved_to is not None:
+        return int(row.moved_to)
     # Most messages change nothing about their group, so skip the write.
-    if (
-        stored is None
-        or stored.unreachable_at is not None
-        or profile != {"kind": stored.kind, "title": stored.title}
-    ):
+    if row is None or row.unreachable_at is not None or profile != {"kind": row.kind, "title": row.title}:
         tx.execute(_upsert_group(tx.dialect.name), {"id": group.id, "created_at": now, **profile})
     return group.id
 
 
 def is_bot_in_group(tx: Connection, chat_id: int) -> bool:
     """Return whether the bot is known to be in a group."""
-    stored = tx.execute(_SELECT_GROUP_BY_ID, {"chat": chat_id}).one_or_none()
-    return stored is not None and stored.unreachable_at is None and stored.moved_to is None
+    row = tx.execute(_SELECT_GROUP_BY_ID, {"chat": chat_id}).one_or_none()
+    return row is not None and row.unreachable_at is None and row.moved_to is None
 
 
-def set_sees_all(tx: Connection, chat_id: int, everything: bool) -> None:
+def set_sees_all(tx: Connection, chat_id: int, enabled: bool) -> None:
     """Record whether the bot receives every message in a group. An unknown id is ignored."""
-    tx.execute(update(chats).where(chats.c.id == chat_id).values(sees_all=everything))
+    tx.execute(update(chats).where(chats.c.id == chat_id).values(sees_all=enabled))
 
 
 def sees_all(tx: Connection, chat_id: int) -> bool:
@@ -180,17 +176,17 @@ def as_room(row: AnyRow) -> Room:
 def _upsert_room(dialect: str) -> Any:
     """Build a statement that inserts a room or updates its title, and returns the room's id."""
     statement = upsert(dialect, rooms)
-    changed = {"title": statement.excluded.title}
+    changes = {"title": statement.excluded.title}
     key_columns = ["chat_id", "thread_id"]
-    return statement.on_conflict_do_update(index_elements=key_columns, set_=changed).returning(rooms.c.id)
+    return statement.on_conflict_do_update(index_elements=key_columns, set_=changes).returning(rooms.c.id)
 
 
 @cache
 def _upsert_group(dialect: str) -> Any:
     """Build a statement that inserts a group, or updates its kind and title and marks it as reachable."""
     statement = upsert(dialect, chats)
-    changed = {"kind": statement.excluded.kind, "title": statement.excluded.title, "unreachable_at": null()}
-    return statement.on_conflict_do_update(index_elements=["id"], set_=changed)
+    changes = {"kind": statement.excluded.kind, "title": statement.excluded.title, "unreachable_at": null()}
+    return statement.on_conflict_do_update(index_elements=["id"], set_=changes)
 
 
 _SELECT_ROOM_BY_ID = select(*COLUMNS).where(rooms.c.id == bindparam("room"))

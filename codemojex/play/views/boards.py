@@ -108,25 +108,27 @@ def board(
     view = games.game(tx, game_id)
     if view is None:
         raise LookupError(f"no game has the id {game_id}")
-    cached = None if cache is None else cache.get((game_id, view.open))
-    if cached is not None and now is not None and abs(now - cached.at) < _CACHE_TTL:
-        mine = None if viewer_id is None else _standing(tx, view, cached.table, viewer_id)
+    cached_board = None if cache is None else cache.get((game_id, view.open))
+    if cached_board is not None and now is not None and abs(now - cached_board.at) < _CACHE_TTL:
+        viewer_standing = None if viewer_id is None else _standing(tx, view, cached_board.table, viewer_id)
         own_standings = (
             None if viewer_id is None else standings_among(tx, [game_id], [viewer_id], ()).get(game_id)
         )
-        if mine is not None and own_standings is not None:
-            mine = replace(
-                mine, guesses=own_standings.players[0].guesses, hints=own_standings.players[0].hints
+        if viewer_standing is not None and own_standings is not None:
+            viewer_standing = replace(
+                viewer_standing,
+                guesses=own_standings.players[0].guesses,
+                hints=own_standings.players[0].hints,
             )
-        return BoardView(view, cached.rows, mine)
+        return BoardView(view, cached_board.rows, viewer_standing)
     game_standings = standings(tx, [game_id])[game_id]
     rows = board_rows(view, game_standings)
     if cache is not None and now is not None and len(rows) >= _MIN_PLAYERS_TO_CACHE:
-        for old in [key for key, each in cache.items() if abs(now - each.at) >= _CACHE_TTL]:
-            del cache[old]
+        for expired_key in [key for key, entry in cache.items() if abs(now - entry.at) >= _CACHE_TTL]:
+            del cache[expired_key]
         cache[game_id, view.open] = CachedBoard(now, rows, game_standings)
-    mine = None if viewer_id is None else _standing(tx, view, game_standings, viewer_id)
-    return BoardView(view, rows, mine)
+    viewer_standing = None if viewer_id is None else _standing(tx, view, game_standings, viewer_id)
+    return BoardView(view, rows, viewer_standing)
 
 
 def boards(tx: Connection, views: Collection[GameView]) -> dict[int, BoardView]:
@@ -152,30 +154,32 @@ def board_rows(view: GameView, game_standings: Standings) -> tuple[BoardRow, ...
 
 
 def _board_row(standing: PlayerStanding, view: GameView) -> BoardRow:
-    best = Feedback()
+    best_score = Feedback()
     if not _is_ranking_hidden(view):
-        best = feedback(view.mode, standing.best, standing.exact, standing.misplaced, over=not view.open)
+        best_score = feedback(
+            view.mode, standing.best, standing.exact, standing.misplaced, over=not view.open
+        )
     return BoardRow(
         rank=None if _is_ranking_hidden(view) else standing.rank,
         player_id=standing.player_id,
         name=standing.name,
-        best=best.points,
-        exact=best.exact,
-        misplaced=best.misplaced,
+        best=best_score.points,
+        exact=best_score.exact,
+        misplaced=best_score.misplaced,
         guesses=standing.guesses,
         hints=standing.hints,
     )
 
 
 def _standing(tx: Connection, view: GameView, game_standings: Standings, player_id: int) -> Standing:
-    standing, of = (
+    standing, ranked_count = (
         game_standings.of(player_id),
         0 if _is_ranking_hidden(view) else game_standings.ranked_count,
     )
     if standing is None:
-        return Standing(None, None, of, hints=len(hints.revealed_symbols(tx, view.id, player_id)))
+        return Standing(None, None, ranked_count, hints=len(hints.revealed_symbols(tx, view.id, player_id)))
     row = _board_row(standing, view)
-    return Standing(row.best, row.rank, of, standing.guesses, standing.hints)
+    return Standing(row.best, row.rank, ranked_count, standing.guesses, standing.hints)
 
 
 class FeedLine(NamedTuple):
@@ -217,9 +221,9 @@ def feed(tx: Connection, game: GameView, carried: Collection[str], limit: int, p
     params = {"game": game.id, "carried": carried, "max_rows": limit, "skip": (page - 1) * limit}
     rows = fetch(tx, _SELECT_FEED_PAGE, params)
     carried_ids = {row.id for row in rows if row.id in carried}
-    others = [row.id for row in rows if row.id not in carried_ids]
-    shown = carried_ids.union(others[: max(0, limit - len(carried_ids))])
-    lines = [_feed_line(row, game) for row in reversed(rows) if row.id in shown]
+    other_ids = [row.id for row in rows if row.id not in carried_ids]
+    shown_ids = carried_ids.union(other_ids[: max(0, limit - len(carried_ids))])
+    lines = [_feed_line(row, game) for row in reversed(rows) if row.id in shown_ids]
     return Feed(lines, rows[0].last if rows else 0)
 
 
@@ -229,10 +233,10 @@ def guesses_by_card(tx: Connection, games_by_card: Mapping[int, GameView]) -> di
     Args:
         games_by_card: the game of each card.
     """
-    found: dict[int, list[FeedLine]] = {}
+    lines_by_card: dict[int, list[FeedLine]] = {}
     for row in fetch(tx, _SELECT_GUESSES_BY_CARD, {"cards": games_by_card.keys()}) if games_by_card else ():
-        found.setdefault(row.card, []).append(_feed_line(row, games_by_card[row.card]))
-    return found
+        lines_by_card.setdefault(row.card, []).append(_feed_line(row, games_by_card[row.card]))
+    return lines_by_card
 
 
 def delivered_guesses(tx: Connection, game: GameView, player_id: int) -> list[FeedLine]:
@@ -269,14 +273,16 @@ _SELECT_GUESSES_BY_CARD = (
 
 def _page_query() -> AnySelect:
     in_game = guesses.c.game_id == bindparam("game")
-    others = guesses.alias()
-    last: Any = (
-        select(func.max(others.c.ordinal)).where(others.c.game_id == bindparam("game")).scalar_subquery()
+    other_guess = guesses.alias()
+    last_ordinal: Any = (
+        select(func.max(other_guess.c.ordinal))
+        .where(other_guess.c.game_id == bindparam("game"))
+        .scalar_subquery()
     )
-    top = last - bindparam("skip")
-    on_page = (guesses.c.ordinal <= top) & (guesses.c.ordinal > top - bindparam("max_rows"))
+    top_ordinal = last_ordinal - bindparam("skip")
+    on_page = (guesses.c.ordinal <= top_ordinal) & (guesses.c.ordinal > top_ordinal - bindparam("max_rows"))
     return (
-        _SELECT_REPORTED_GUESSES.add_columns(last.label("last"))
+        _SELECT_REPORTED_GUESSES.add_columns(last_ordinal.label("last"))
         .where(in_game, or_(in_list(guesses.c.id, "carried"), on_page))
         .order_by(guesses.c.ordinal.desc())
     )
@@ -286,6 +292,6 @@ _SELECT_FEED_PAGE = _page_query()
 
 
 def _feed_line(row: AnyRow, game: GameView) -> FeedLine:
-    shown = feedback(game.mode, row.points, row.exact, row.misplaced, over=not game.open)
+    visible_score = feedback(game.mode, row.points, row.exact, row.misplaced, over=not game.open)
     name = full_name(row.first_name, row.last_name)
-    return FeedLine(name, row.player_id, row.symbols, *shown, row.late, row.ordinal)
+    return FeedLine(name, row.player_id, row.symbols, *visible_score, row.late, row.ordinal)

@@ -94,12 +94,12 @@ class CardView(NamedTuple):
         return self.player_id is None
 
 
-def card_views(tx: Connection, requested: Collection[Card]) -> dict[int, CardView]:
+def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, CardView]:
     """Return the view of each card, by card id. Group cards are returned without their guesses.
 
     The number of SQL statements does not depend on the number of cards, except for cards with pinned symbols.
     """
-    rows = fetch(tx, _SELECT_CARD_ROWS, {"cards": [card.id for card in requested]})
+    rows = fetch(tx, _SELECT_CARD_ROWS, {"cards": [card.id for card in requested_cards]})
     games = {row.id: as_view(row) for row in rows}
     own_guesses = guesses_by_card(tx, {row.card: games[row.id] for row in rows if row.player_id is not None})
     shared_ids = {row.id for row in rows if row.kind not in (RoomKind.PRIVATE, RoomKind.DAILY)}
@@ -144,25 +144,25 @@ def is_learning(tx: Connection, player_id: int, game_id: int | None) -> bool:
 
 
 def _is_learning_condition(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
-    played_before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
-    skipped = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS_SUBJECT)
-    return ~played_before & ~skipped
+    has_played_before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
+    has_skipped_tips = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS_SUBJECT)
+    return ~has_played_before & ~has_skipped_tips
 
 
 def _card_query() -> AnySelect:
     """Build the query for each card's game and room, its player's progress, and the messages below it."""
     game, player = cards.c.game_id, cards.c.player_id
     own_guesses = guesses.c.game_id == game, guesses.c.player_id == player
-    solved = exists().where(*own_guesses, is_crack())
+    is_solved = exists().where(*own_guesses, is_crack())
     has_pins = exists().where(pins.c.game_id == game, pins.c.player_id == player)
     hint_count = select(func.count()).where(hints.c.game_id == game, hints.c.player_id == player)
-    standalone = (
+    is_standalone = (
         notices.c.message_id.is_not(None) & notices.c.guess_id.is_(None) & notices.c.card_id.is_(None)
     )
     return (
         select(*COLUMNS, cards.c.id.label("card"), player, cards.c.topic)
         .add_columns(rooms.c.kind, rooms.c.code, rooms.c.day)
-        .add_columns(drafts.c.symbols, drafts.c.version, solved.label("solved"), has_pins.label("pins"))
+        .add_columns(drafts.c.symbols, drafts.c.version, is_solved.label("solved"), has_pins.label("pins"))
         .add_columns(and_(player.is_not(None), _is_learning_condition(game, player)).label("learning"))
         .add_columns(
             hint_count.scalar_subquery().label("hints"), games.c.challenge_id.is_not(None).label("challenge")
@@ -170,7 +170,7 @@ def _card_query() -> AnySelect:
         .add_columns(select(func.count()).where(*own_guesses).scalar_subquery().label("used"))
         .add_columns(
             _count_later_messages(updates).label("received"),
-            _count_later_messages(notices, standalone).label("sent"),
+            _count_later_messages(notices, is_standalone).label("sent"),
         )
         .add_columns(and_(rooms.c.kind == RoomKind.LINK, votes.has_voted(game, player)).label("voted"))
         .select_from(cards)
@@ -184,10 +184,12 @@ def _card_query() -> AnySelect:
 def _count_later_messages(table: FromClause, *conditions: ColumnElement[bool]) -> ColumnElement[int]:
     """Count the messages in ``table`` that come after a card, up to `OFF_SCREEN_MESSAGE_COUNT`."""
     row = table.c
-    lower = row.chat_id == cards.c.chat_id, row.message_id > cards.c.message_id
-    later = select(row.message_id).where(*lower, row.thread_id == cards.c.topic, *conditions)
-    limited = later.distinct().limit(OFF_SCREEN_MESSAGE_COUNT).correlate(cards).subquery()
-    return select(func.count()).select_from(limited).scalar_subquery()
+    is_later_in_chat = row.chat_id == cards.c.chat_id, row.message_id > cards.c.message_id
+    later_messages = select(row.message_id).where(
+        *is_later_in_chat, row.thread_id == cards.c.topic, *conditions
+    )
+    limited_messages = later_messages.distinct().limit(OFF_SCREEN_MESSAGE_COUNT).correlate(cards).subquery()
+    return select(func.count()).select_from(limited_messages).scalar_subquery()
 
 
 _SELECT_CARD_ROWS = _card_query()

@@ -83,21 +83,25 @@ def global_leaderboard(
 ) -> LeaderBoard:
     """Return the global rating leaderboard. It names only the viewer and the players who agreed to be named."""
     params = {"period": period_key(period, local_day(at, tz))}
-    best = tx.execute(_SELECT_TOP_PLAYERS, params).all()
+    top_rows = tx.execute(_SELECT_TOP_PLAYERS, params).all()
 
     def as_leader(row: AnyRow, rank: int) -> Leader:
-        named = row.named or row.player_id == viewer_id
-        return Leader(rank, row.player_id, _player_name(row) if named else None, row.rating)
+        shows_name = row.named or row.player_id == viewer_id
+        return Leader(rank, row.player_id, _player_name(row) if shows_name else None, row.rating)
 
-    top = tuple(as_leader(row, 1 + sum(other.rating > row.rating for other in best)) for row in best)
-    if viewer_id is None or len(top) < TOP_SIZE or any(row.player_id == viewer_id for row in top):
-        return LeaderBoard(top)
-    mine = tx.execute(_SELECT_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
-    if mine is None:
-        return LeaderBoard(top)
-    ahead = tx.execute(_COUNT_AHEAD, params | {"rating": mine.rating, "max_rows": MAX_RANK}).scalar_one()
-    ahead -= tx.execute(_COUNT_BANNED_AHEAD, params | {"rating": mine.rating}).scalar_one()
-    return LeaderBoard(top, as_leader(mine, ahead + 1))
+    leaders = tuple(
+        as_leader(row, 1 + sum(other.rating > row.rating for other in top_rows)) for row in top_rows
+    )
+    if viewer_id is None or len(leaders) < TOP_SIZE or any(row.player_id == viewer_id for row in leaders):
+        return LeaderBoard(leaders)
+    viewer_row = tx.execute(_SELECT_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
+    if viewer_row is None:
+        return LeaderBoard(leaders)
+    ahead_count = tx.execute(
+        _COUNT_AHEAD, params | {"rating": viewer_row.rating, "max_rows": MAX_RANK}
+    ).scalar_one()
+    ahead_count -= tx.execute(_COUNT_BANNED_AHEAD, params | {"rating": viewer_row.rating}).scalar_one()
+    return LeaderBoard(leaders, as_leader(viewer_row, ahead_count + 1))
 
 
 def group_leaderboard(
@@ -116,8 +120,8 @@ def group_leaderboard(
         )
         for row in tx.execute(_SELECT_GROUP_LEADERBOARD, params)
     ]
-    mine = rows[TOP_SIZE] if len(rows) > TOP_SIZE else None
-    return LeaderBoard(tuple(rows[:TOP_SIZE]), mine)
+    viewer_row = rows[TOP_SIZE] if len(rows) > TOP_SIZE else None
+    return LeaderBoard(tuple(rows[:TOP_SIZE]), viewer_row)
 
 
 def _player_name(row: AnyRow) -> str:
@@ -161,35 +165,41 @@ def _group_query() -> Any:
 
     A player who has no rated game in the period is shown with their current rating.
     """
-    in_group, in_period, all_time = seasons.alias("here"), seasons.alias("then"), seasons.alias("now")
+    group_season, period_season, all_time_season = (
+        seasons.alias("here"),
+        seasons.alias("then"),
+        seasons.alias("now"),
+    )
 
-    def same_player(rated: Any, period: Any) -> Any:
+    def same_player(season: Any, period: Any) -> Any:
         return and_(
-            rated.c.scope == GLOBAL_SCOPE, rated.c.period == period, rated.c.player_id == in_group.c.player_id
+            season.c.scope == GLOBAL_SCOPE,
+            season.c.period == period,
+            season.c.player_id == group_season.c.player_id,
         )
 
-    rating = func.coalesce(in_period.c.rating, all_time.c.rating)
-    ranked = func.coalesce(in_period.c.ranked, all_time.c.ranked, False)
-    order = (ranked.desc(), func.coalesce(rating, 0).desc(), in_group.c.wins.desc())
+    rating = func.coalesce(period_season.c.rating, all_time_season.c.rating)
+    is_ranked = func.coalesce(period_season.c.ranked, all_time_season.c.ranked, False)
+    order = (is_ranked.desc(), func.coalesce(rating, 0).desc(), group_season.c.wins.desc())
     candidates = (
         select(
-            in_group.c.player_id,
-            in_group.c.wins,
+            group_season.c.player_id,
+            group_season.c.wins,
             rating.label("rating"),
-            ranked.label("ranked"),
+            is_ranked.label("ranked"),
             *_NAME_COLUMNS,
         )
         .add_columns(func.rank().over(order_by=order).label("place"))
-        .add_columns(func.row_number().over(order_by=(*order, in_group.c.player_id)).label("nth"))
-        .join(players, players.c.id == in_group.c.player_id)
-        .outerjoin(in_period, same_player(in_period, bindparam("period")))
-        .outerjoin(all_time, same_player(all_time, ALL_TIME))
-        .where(in_group.c.scope == bindparam("chat"), in_group.c.period == bindparam("period"))
+        .add_columns(func.row_number().over(order_by=(*order, group_season.c.player_id)).label("nth"))
+        .join(players, players.c.id == group_season.c.player_id)
+        .outerjoin(period_season, same_player(period_season, bindparam("period")))
+        .outerjoin(all_time_season, same_player(all_time_season, ALL_TIME))
+        .where(group_season.c.scope == bindparam("chat"), group_season.c.period == bindparam("period"))
         .where(players.c.banned_at.is_(None))
         .subquery()
     )
-    wanted = or_(candidates.c.nth <= TOP_SIZE, candidates.c.player_id == bindparam("viewer"))
-    return select(candidates).where(wanted).order_by(candidates.c.nth)
+    is_shown = or_(candidates.c.nth <= TOP_SIZE, candidates.c.player_id == bindparam("viewer"))
+    return select(candidates).where(is_shown).order_by(candidates.c.nth)
 
 
 _SELECT_GROUP_LEADERBOARD = _group_query()

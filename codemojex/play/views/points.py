@@ -41,20 +41,20 @@ def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_
     params = {"scope": scope, "period": period_key(period, today)}
 
     def as_row(row: AnyRow, rank: int) -> PointsRow:
-        named = scope != GLOBAL_SCOPE or row.named or row.player_id == viewer_id
-        name = full_name(row.first_name, row.last_name) if named else None
+        shows_name = scope != GLOBAL_SCOPE or row.named or row.player_id == viewer_id
+        name = full_name(row.first_name, row.last_name) if shows_name else None
         return PointsRow(rank, row.player_id, name, row.points, row.wins)
 
-    top = tuple(as_row(row, rank) for rank, row in enumerate(tx.execute(_SELECT_TOP_PLAYERS, params), 1))
-    if len(top) < TOP_SIZE or any(row.player_id == viewer_id for row in top):
-        return PointsBoard(top)
-    mine = tx.execute(_SELECT_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
-    if mine is None:
-        return PointsBoard(top)
-    ahead = tx.execute(
-        _COUNT_AHEAD, params | {"player": viewer_id, "points": mine.points, "max_rows": MAX_RANK}
+    top_rows = tuple(as_row(row, rank) for rank, row in enumerate(tx.execute(_SELECT_TOP_PLAYERS, params), 1))
+    if len(top_rows) < TOP_SIZE or any(row.player_id == viewer_id for row in top_rows):
+        return PointsBoard(top_rows)
+    viewer_row = tx.execute(_SELECT_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
+    if viewer_row is None:
+        return PointsBoard(top_rows)
+    ahead_count = tx.execute(
+        _COUNT_AHEAD, params | {"player": viewer_id, "points": viewer_row.points, "max_rows": MAX_RANK}
     ).scalar_one()
-    return PointsBoard(top, as_row(mine, min(ahead, MAX_RANK) + 1))
+    return PointsBoard(top_rows, as_row(viewer_row, min(ahead_count, MAX_RANK) + 1))
 
 
 _BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)

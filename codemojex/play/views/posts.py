@@ -65,14 +65,14 @@ class PostView:
 
 def post_view(tx: Connection, card: Card, game: GameView, day: str) -> PostView:
     """Return the view of the post ``card`` for the daily ``game``."""
-    found = [
+    entrant_list = [
         Entrant(row.id, full_name(row.first_name, row.last_name), row.guesses, row.hints)
         for row in tx.execute(_SELECT_ENTRANTS, {"card": card.id, "game": game.id, "day": day})
     ]
     params = {"chat": card.chat_id, "thread": card.thread_id, "day": day_before(day)}
     row = tx.execute(_SELECT_YESTERDAY_RESULT, params).one_or_none() if game.open else None
     yesterday = None if row is None else DayResult(row.secret, row.players, row.cracked)
-    return PostView(game, day, sorted(found, key=_sort_key), yesterday)
+    return PostView(game, day, sorted(entrant_list, key=_sort_key), yesterday)
 
 
 def _sort_key(entrant: Entrant) -> tuple[bool, bool]:

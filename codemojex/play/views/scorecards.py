@@ -60,18 +60,18 @@ def daily_scorecard(daily: SharedDaily) -> Scorecard:
     )
 
 
-def game_scorecard(tx: Connection, finished: FinishedGame, player_id: int) -> Scorecard:
+def game_scorecard(tx: Connection, finished_game: FinishedGame, player_id: int) -> Scorecard:
     """Return the scorecard of a player's finished game. For a group game, it shows the whole group's guesses."""
-    game = finished.game
+    game = finished_game.game
     if tx.execute(_SELECT_ROOM_KIND, {"room": game.room_id}).scalar_one() in GROUP_ROOM_KINDS:
-        return group_scorecard(tx, game, player_id, finished.hints)
+        return group_scorecard(tx, game, player_id, finished_game.hints)
     return Scorecard(
-        rows=finished.guesses[-MAX_ROWS:],
-        used=len(finished.guesses),
+        rows=finished_game.guesses[-MAX_ROWS:],
+        used=len(finished_game.guesses),
         limit=game.guess_limit,
         places=game.places,
-        cracked=finished.cracked,
-        hints=finished.hints,
+        cracked=finished_game.cracked,
+        hints=finished_game.hints,
         game_id=game.id,
         level=game.level,
         mode=game.mode,
@@ -80,10 +80,10 @@ def game_scorecard(tx: Connection, finished: FinishedGame, player_id: int) -> Sc
 
 def group_scorecard(tx: Connection, game: GameView, player_id: int, hints: int = 0) -> Scorecard:
     """Return the scorecard of a group's closed game, for the member ``player_id`` to share."""
-    latest = tx.execute(_SELECT_LATEST_GUESSES, {"game": game.id}).all()
+    latest_guesses = tx.execute(_SELECT_LATEST_GUESSES, {"game": game.id}).all()
     return Scorecard(
-        rows=tuple((row.exact, row.misplaced) for row in reversed(latest)),
-        used=latest[0].ordinal if latest else 0,
+        rows=tuple((row.exact, row.misplaced) for row in reversed(latest_guesses)),
+        used=latest_guesses[0].ordinal if latest_guesses else 0,
         limit=None,
         places=game.places,
         cracked=game.winner_id is not None,

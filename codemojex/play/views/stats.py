@@ -107,8 +107,8 @@ class StatsView:
     @property
     def fastest(self) -> tuple[int, Level] | None:
         """The lowest guess count in a cracked game, and that game's level. A tie goes to the hardest level."""
-        found = [(min(each.cracked), each.level) for each in reversed(self.levels) if each.cracked]
-        return min(found, key=lambda crack: crack[0], default=None)
+        fastest_by_level = [(min(each.cracked), each.level) for each in reversed(self.levels) if each.cracked]
+        return min(fastest_by_level, key=lambda crack: crack[0], default=None)
 
     @property
     def games_until_ranked(self) -> int:
@@ -123,18 +123,18 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         today: the local day; a streak that ended before yesterday is broken.
     """
     params = {"player": player_id}
-    played = tx.execute(_SELECT_ALL_TIME_SEASONS, params).all()
-    groups = [row for row in played if row.scope != GLOBAL_SCOPE]
+    season_rows = tx.execute(_SELECT_ALL_TIME_SEASONS, params).all()
+    groups = [row for row in season_rows if row.scope != GLOBAL_SCOPE]
     levels: dict[Level, tuple[dict[int, int], list[int]]] = {}
-    by_level = tx.execute(_SELECT_RESULTS_BY_LEVEL, params).all()
-    for row in by_level:
-        cracked, missed = levels.setdefault(Level(row.level), ({}, []))
+    level_rows = tx.execute(_SELECT_RESULTS_BY_LEVEL, params).all()
+    for row in level_rows:
+        crack_counts, miss_counts = levels.setdefault(Level(row.level), ({}, []))
         if row.cracked:
-            cracked[row.guesses] = cracked.get(row.guesses, 0) + row.games
+            crack_counts[row.guesses] = crack_counts.get(row.guesses, 0) + row.games
         else:
-            missed.append(row.games)
+            miss_counts.append(row.games)
     view = StatsView(
-        rating=next((row.rating for row in played if row.scope == GLOBAL_SCOPE), None),
+        rating=next((row.rating for row in season_rows if row.scope == GLOBAL_SCOPE), None),
         trend=trend.load_trend(tx, player_id),
         levels=tuple(
             LevelStats(level, levels[level][0], sum(levels[level][1])) for level in Level if level in levels
@@ -144,7 +144,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         streak=streaks.load_streak(tx, player_id, today),
         totals=Totals(*tx.execute(_SELECT_TOTALS, params).one_or_none() or ()),
         duels=rivalries.total_score(tx, player_id),
-        unrated=sum(row.unrated for row in by_level),
+        unrated=sum(row.unrated for row in level_rows),
     )
     if dailies := unsettled.of(tx, player_id):
         view = replace(
@@ -155,18 +155,20 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
 
 def _with_daily(view: StatsView, result: UnsettledDaily) -> StatsView:
     """Add a finished but unsettled daily to the statistics, in the same way that settlement later does."""
-    standing, old = result.place, view.totals
+    standing, old_totals = result.place, view.totals
     levels = {stats.level: stats for stats in view.levels}
-    before = levels.get(result.level, LevelStats(result.level, {}, 0))
-    cracked = Counter(before.cracked) + Counter({standing.guesses: int(standing.cracked)})
-    levels[result.level] = LevelStats(result.level, dict(cracked), before.missed + (not standing.cracked))
+    old_stats = levels.get(result.level, LevelStats(result.level, {}, 0))
+    crack_counts = Counter(old_stats.cracked) + Counter({standing.guesses: int(standing.cracked)})
+    levels[result.level] = LevelStats(
+        result.level, dict(crack_counts), old_stats.missed + (not standing.cracked)
+    )
     totals = replace(
-        old,
-        games=old.games + 1,
-        cracks=old.cracks + standing.cracked,
-        guesses=old.guesses + standing.guesses,
-        points=old.points + standing.net,
-        best=max(old.best, standing.net),
+        old_totals,
+        games=old_totals.games + 1,
+        cracks=old_totals.cracks + standing.cracked,
+        guesses=old_totals.guesses + standing.guesses,
+        points=old_totals.points + standing.net,
+        best=max(old_totals.best, standing.net),
     )
     return replace(view, levels=tuple(levels[level] for level in Level if level in levels), totals=totals)
 
@@ -214,11 +216,11 @@ def history(
         "before": HISTORY_PAGE_SIZE * (page - 1),
     }
     rows = tx.execute(_SELECT_HISTORY, params).all()
-    found = [_as_played_game(row) for row in rows[:HISTORY_PAGE_SIZE]]
+    played_games = [_as_played_game(row) for row in rows[:HISTORY_PAGE_SIZE]]
     if private and page == 1:
-        found += map(_played_daily, unsettled.of(tx, player_id))
-        found.sort(key=lambda game: game.closed_at, reverse=True)
-    return found, len(rows) > HISTORY_PAGE_SIZE
+        played_games += map(_played_daily, unsettled.of(tx, player_id))
+        played_games.sort(key=lambda game: game.closed_at, reverse=True)
+    return played_games, len(rows) > HISTORY_PAGE_SIZE
 
 
 def _played_daily(result: UnsettledDaily) -> PlayedGame:
@@ -251,8 +253,8 @@ def replay(
     game = games_.game(tx, game_id)
     if game is not None and game.open and private:
         day = next((each.day for each in unsettled.of(tx, player_id) if each.game_id == game_id), None)
-        if day is not None and (solved := daily.result_of(tx, player_id, day)) is not None:
-            return replace(game, secret=tuple(solved.code)), delivered_guesses(tx, game, player_id)
+        if day is not None and (finished_daily := daily.result_of(tx, player_id, day)) is not None:
+            return replace(game, secret=tuple(finished_daily.code)), delivered_guesses(tx, game, player_id)
     conditions = finishes.c.game_id == game_id, finishes.c.player_id == player_id
     if game is None or tx.execute(select(finishes.c.game_id).where(*conditions)).first() is None:
         return None
@@ -306,5 +308,5 @@ def last_ended_game(tx: Connection, player_id: int, room_ids: Collection[int]) -
         .order_by(games.c.closed_at.desc(), games.c.id.desc())
         .limit(1)
     )
-    found = tx.execute(query).scalar_one_or_none()
-    return None if found is None else games_.game(tx, found)
+    game_id = tx.execute(query).scalar_one_or_none()
+    return None if game_id is None else games_.game(tx, game_id)

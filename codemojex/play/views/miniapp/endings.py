@@ -39,63 +39,65 @@ def read(
         guesses: the player's own guesses, by `Seat.key`.
         opponents: the opponent in each challenge or rematch, by game id.
     """
-    closed = {seat.key: seat for seat in seats if not seat.game.open}
-    rows = fetch(tx, _SELECT_FINISHES, {"seats": closed.keys()}) if closed else []
-    finished = {(row.game_id, row.player_id): row for row in rows}
-    found = {key: _closed_game_ending(seat, finished.get(key)) for key, seat in closed.items()}
+    closed_seats = {seat.key: seat for seat in seats if not seat.game.open}
+    rows = fetch(tx, _SELECT_FINISHES, {"seats": closed_seats.keys()}) if closed_seats else []
+    finish_rows = {(row.game_id, row.player_id): row for row in rows}
+    endings = {key: _closed_game_ending(seat, finish_rows.get(key)) for key, seat in closed_seats.items()}
 
-    duels = {key: each for key in closed if (each := opponents.get(key[0])) is not None}
+    duels = {key: each for key in closed_seats if (each := opponents.get(key[0])) is not None}
     scores = rivalries.scores(tx, {(player_id, each.id) for (_, player_id), each in duels.items()})
     for key, opponent in duels.items():
-        if (theirs := opponent.rival.result) is not None:
-            duel = Duel(_duel_result(finished.get(key)), theirs, scores[key[1], opponent.id])
-            found[key] = replace(found[key], duel=duel, can_rematch=True)
+        if (rival_result := opponent.rival.result) is not None:
+            duel = Duel(_duel_result(finish_rows.get(key)), rival_result, scores[key[1], opponent.id])
+            endings[key] = replace(endings[key], duel=duel, can_rematch=True)
 
     finished_dailies = {
         (seat.player_id, seat.game.id): seat for seat in seats if _has_finished_daily(seat, guesses[seat.key])
     }
-    for player_game, solved in (
+    for player_game, finished_daily in (
         puzzles.load_finished_dailies(tx, finished_dailies.keys()).items() if finished_dailies else ()
     ):
         seat = finished_dailies[player_game]
-        found[seat.key] = _daily_ending(seat, solved, _rating_change(finished.get(seat.key)), now, tz)
-    return found
+        endings[seat.key] = _daily_ending(
+            seat, finished_daily, _rating_change(finish_rows.get(seat.key)), now, tz
+        )
+    return endings
 
 
 def _closed_game_ending(seat: Seat, finish: AnyRow | None) -> Ending:
     """Return the ending of a closed game. For a daily, it assumes that the player did not finish."""
-    game, daily = seat.game, seat.day is not None
+    game, is_daily = seat.game, seat.day is not None
     return Ending(
-        reason=EndReason.DAY_OVER if daily or game.closed_reason is None else game.closed_reason,
+        reason=EndReason.DAY_OVER if is_daily or game.closed_reason is None else game.closed_reason,
         won=game.winner_id == seat.player_id,
-        winner=None if daily else seat.winner,
+        winner=None if is_daily else seat.winner,
         secret=game.secret or (),
         rating=_rating_change(finish),
         daily=None,
         duel=None,
         can_review=finish is not None and game.mode.spec.coach is not None,
-        can_share=finish is not None and not daily,
+        can_share=finish is not None and not is_daily,
         can_rematch=False,
     )
 
 
 def _daily_ending(
-    seat: Seat, solved: FinishedDaily, rating: RatingChange | None, now: datetime, tz: str
+    seat: Seat, finished_daily: FinishedDaily, rating: RatingChange | None, now: datetime, tz: str
 ) -> Ending:
-    result = solved.shared
+    result = finished_daily.shared
     standing = DailyResult(
         streak=result.streak,
         best_streak=result.best_streak,
-        players=solved.players,
-        rank=solved.ahead + 1 if result.cracked and solved.players else None,
+        players=finished_daily.players,
+        rank=finished_daily.ahead + 1 if result.cracked and finished_daily.players else None,
         next_at=day_end(result.day, tz) if result.day == local_day(now, tz) else None,
-        reminder=solved.reminded,
+        reminder=finished_daily.reminded,
     )
     return Ending(
         reason=EndReason.CRACKED if result.cracked else EndReason.OUT_OF_GUESSES,
         won=result.cracked,
         winner=None,
-        secret=tuple(solved.code),
+        secret=tuple(finished_daily.code),
         rating=rating,
         daily=standing,
         duel=None,

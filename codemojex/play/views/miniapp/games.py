@@ -30,19 +30,24 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
     """
     if not seats:
         return []
-    own = _own_guesses(tx, seats)
-    keys = [{"game_id": game_id, "player_id": player_id} for game_id, player_id in own]
+    guesses_by_seat = _own_guesses(tx, seats)
+    keys = [{"game_id": game_id, "player_id": player_id} for game_id, player_id in guesses_by_seat]
     aids = {
         (row.game_id, row.player_id): row
         for row in fetch(tx, _notes_and_hints_query(tx.dialect.name), {"seats": keys})
     }
     shared_games = shared.SharedGames.read(tx, [seat for seat in seats if seat.shared])
     opponents = rivals.read(tx, seats)
-    ended = endings.read(tx, seats, own, opponents, now, tz)
+    endings_by_seat = endings.read(tx, seats, guesses_by_seat, opponents, now, tz)
     today = local_day(now, tz)
 
     def snapshot(seat: Seat) -> GameSnapshot:
-        game, own_guesses, aid, ending = seat.game, own[seat.key], aids[seat.key], ended.get(seat.key)
+        game, own_guesses, aid, ending = (
+            seat.game,
+            guesses_by_seat[seat.key],
+            aids[seat.key],
+            endings_by_seat.get(seat.key),
+        )
         opponent = opponents.get(game.id)
         hint_symbols = tuple(symbol for symbol in aid[-MAX_HINTS:] if symbol is not None)
         within_time_limit = game.takes_guesses(now) and seat.day in (None, today)
@@ -66,12 +71,12 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
 
 
 def _own_guesses(tx: Connection, seats: Sequence[Seat]) -> dict[tuple[int, int], list[OwnGuess]]:
-    by_key = {seat.key: seat for seat in seats}
-    found: dict[tuple[int, int], list[OwnGuess]] = {key: [] for key in by_key}
-    for row in fetch(tx, _SELECT_OWN_GUESSES, {"seats": by_key.keys()}):
+    seats_by_key = {seat.key: seat for seat in seats}
+    guesses_by_seat: dict[tuple[int, int], list[OwnGuess]] = {key: [] for key in seats_by_key}
+    for row in fetch(tx, _SELECT_OWN_GUESSES, {"seats": seats_by_key.keys()}):
         key = row.game_id, row.player_id
-        found[key].append(_own_guess(row, by_key[key]))
-    return found
+        guesses_by_seat[key].append(_own_guess(row, seats_by_key[key]))
+    return guesses_by_seat
 
 
 def _own_guess(row: AnyRow, seat: Seat) -> OwnGuess:

@@ -17,21 +17,25 @@ from codemojex.store.statements import in_list
 def snapshots(tx: Connection, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
     """Return each player's friends' room, by player id. Players without a room are omitted."""
     rows = fetch(tx, _SELECT_JOINED_ROOMS, {"players": player_ids}) if player_ids else []
-    present = members_by_room(tx, {row.id for row in rows})
+    room_members_by_id = members_by_room(tx, {row.id for row in rows})
     # Build each room's member list only once, so that the cost stays low when all members of a large room request it.
     names = {
-        id: [RoomMember(each.name, you=False) for each in room_members]
-        for id, room_members in present.items()
+        id: [RoomMember(member.name, you=False) for member in room_members]
+        for id, room_members in room_members_by_id.items()
     }
     indexes = {
-        each.player_id: index for room_members in present.values() for index, each in enumerate(room_members)
+        member.player_id: index
+        for room_members in room_members_by_id.values()
+        for index, member in enumerate(room_members)
     }
-    found = {}
+    snapshots_by_player = {}
     for row in rows:
         room_members, index = names[row.id].copy(), indexes[row.player_id]
         room_members[index] = RoomMember(room_members[index].name, you=True)
-        found[row.player_id] = RoomSnapshot(row.id, row.code, index == 0, tuple(room_members), row.game_id)
-    return found
+        snapshots_by_player[row.player_id] = RoomSnapshot(
+            row.id, row.code, index == 0, tuple(room_members), row.game_id
+        )
+    return snapshots_by_player
 
 
 _SELECT_OPEN_GAME_ID = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)

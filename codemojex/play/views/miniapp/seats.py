@@ -68,9 +68,13 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
     ids = {claim.game_id for claim in claims if is_valid_id(claim.game_id)}
     rows = {row.id: row for row in fetch(tx, _SELECT_GAMES, {"games": ids})} if ids else {}
     views = {id: as_view(row) for id, row in rows.items()}
-    present = members.members_by_room(tx, {row.room_id for row in rows.values() if row.kind == RoomKind.LINK})
+    members_by_room = members.members_by_room(
+        tx, {row.room_id for row in rows.values() if row.kind == RoomKind.LINK}
+    )
     memberships = {
-        (room_id, member.player_id) for room_id, room_members in present.items() for member in room_members
+        (room_id, member.player_id)
+        for room_id, room_members in members_by_room.items()
+        for member in room_members
     }
     outsiders = [
         (row.id, claim.player_id)
@@ -80,25 +84,25 @@ def find(tx: Connection, claims: Sequence[Claim]) -> list[Seat | GameRefused]:
         and not views[row.id].open
         and (row.room_id, claim.player_id) not in memberships
     ]
-    played = set(fetch(tx, _SELECT_PLAYED_SEATS, {"seats": outsiders})) if outsiders else set()
+    played_seats = set(fetch(tx, _SELECT_PLAYED_SEATS, {"seats": outsiders})) if outsiders else set()
     group_id_by_game = {id: row.chat_id for id, row in rows.items() if _game_kind(row) is GameKind.GROUP}
     mismatched_chat_ids = (
         each.chat_id for each in claims if group_id_by_game.get(each.game_id) not in (None, each.chat_id)
     )
-    moved = supergroup_ids(tx, mismatched_chat_ids)
+    migrated_chat_ids = supergroup_ids(tx, mismatched_chat_ids)
 
     def seat(claim: Claim) -> Seat | GameRefused:
         row = rows.get(claim.game_id)
         if row is None:
             return NoSuchGame()
-        chat_ids = claim.player_id, moved.get(claim.chat_id, claim.chat_id)
-        is_member = (row.room_id, claim.player_id) in memberships or (row.id, claim.player_id) in played
+        chat_ids = claim.player_id, migrated_chat_ids.get(claim.chat_id, claim.chat_id)
+        is_member = (row.room_id, claim.player_id) in memberships or (row.id, claim.player_id) in played_seats
         if not may_use_game(
             RoomKind(row.kind), row.chat_id, chat_ids=chat_ids, private=True, is_member=is_member
         ):
             return NotYourGame()
         winner = None if row.first_name is None else full_name(row.first_name, row.last_name)
-        room_members = present.get(row.room_id, ())
+        room_members = members_by_room.get(row.room_id, ())
         return Seat(
             claim.player_id,
             views[row.id],

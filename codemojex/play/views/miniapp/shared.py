@@ -43,26 +43,28 @@ class SharedGames:
     @classmethod
     def read(cls, tx: Connection, seats: Sequence[Seat]) -> SharedGames:
         """Read the games of these seats."""
-        by_game = {seat.game.id: seat for seat in seats}
-        standings_by_game = published_standings(tx, by_game.keys()) if seats else {}
+        seats_by_game = {seat.game.id: seat for seat in seats}
+        standings_by_game = published_standings(tx, seats_by_game.keys()) if seats else {}
         boards = {
             id: _board_rows_by_player(seat, standings_by_game.get(id, Standings()))
-            for id, seat in by_game.items()
+            for id, seat in seats_by_game.items()
         }
-        groups = [id for id, seat in by_game.items() if seat.kind is GameKind.GROUP]
-        latest: dict[int, list[AnyRow]] = {}
-        for row in fetch(tx, _SELECT_LATEST_GUESSES, {"games": groups}) if groups else ():
-            latest.setdefault(row.game_id, []).append(row)
+        group_game_ids = [id for id, seat in seats_by_game.items() if seat.kind is GameKind.GROUP]
+        latest_guesses: dict[int, list[AnyRow]] = {}
+        for row in fetch(tx, _SELECT_LATEST_GUESSES, {"games": group_game_ids}) if group_game_ids else ():
+            latest_guesses.setdefault(row.game_id, []).append(row)
         return cls(
-            boards, latest, votes.voters_by_game(tx, [id for id, seat in by_game.items() if seat.game.open])
+            boards,
+            latest_guesses,
+            votes.voters_by_game(tx, [id for id, seat in seats_by_game.items() if seat.game.open]),
         )
 
     def players(self, seat: Seat) -> tuple[PlayerRow, ...]:
         """Return the rows of the top players, plus the viewer's own row."""
         board = self.boards.get(seat.game.id, {})
         rows = list(islice(board.values(), MAX_PLAYERS))
-        if (own := board.get(seat.player_id)) is not None and own not in rows:
-            rows.append(own)
+        if (own_row := board.get(seat.player_id)) is not None and own_row not in rows:
+            rows.append(own_row)
         return tuple(
             PlayerRow(
                 row.name,
@@ -93,8 +95,8 @@ class SharedGames:
         if voters is None:
             return None
         guessers = {id for id, row in self.boards[seat.game.id].items() if row.guesses}
-        present = [member.player_id for member in seat.members] if seat.kind is GameKind.ROOM else None
-        vote = votes.tally(voters, votes.eligible_voters(guessers | voters, present))
+        member_ids = [member.player_id for member in seat.members] if seat.kind is GameKind.ROOM else None
+        vote = votes.tally(voters, votes.eligible_voters(guessers | voters, member_ids))
         return VoteCount(vote.votes, vote.needed, seat.player_id in voters) if vote.votes else None
 
 

@@ -29,9 +29,9 @@ class Version(NamedTuple):
     shared: tuple[object, ...] | None
 
 
-def read(tx: Connection, watched: Sequence[tuple[int | None, int]]) -> list[Version]:
+def read(tx: Connection, watched_seats: Sequence[tuple[int | None, int]]) -> list[Version]:
     """Return the version of each (game id or None, player id) pair, in order, in two statements."""
-    if not watched:
+    if not watched_seats:
         return []
     seats = [
         {
@@ -39,13 +39,14 @@ def read(tx: Connection, watched: Sequence[tuple[int | None, int]]) -> list[Vers
             "game_id": game_id if game_id and is_valid_id(game_id) else 0,
             "player_id": player_id,
         }
-        for index, (game_id, player_id) in enumerate(watched)
+        for index, (game_id, player_id) in enumerate(watched_seats)
     ]
     rows = tx.execute(_own_state_query(tx.dialect.name), {"seats": seats}).all()
-    found = tx.execute(_SELECT_SHARED_STATE, {"games": {seat["game_id"] for seat in seats}})
-    shared = {row[0]: tuple(row) for row in found}
+    shared_rows = tx.execute(_SELECT_SHARED_STATE, {"games": {seat["game_id"] for seat in seats}})
+    shared_states = {row[0]: tuple(row) for row in shared_rows}
     return [
-        Version(row[0], row[1:], shared.get(seat["game_id"])) for seat, row in zip(seats, rows, strict=True)
+        Version(row[0], row[1:], shared_states.get(seat["game_id"]))
+        for seat, row in zip(seats, rows, strict=True)
     ]
 
 
@@ -59,14 +60,14 @@ def _own_state_query(dialect: str) -> Any:
     row = rows_from_json(dialect, "seats", place=Integer(), game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c
 
-    def own(table: Table) -> ColumnElement[bool]:
+    def is_own_row(table: Table) -> ColumnElement[bool]:
         return (table.c.game_id == seat.game_id) & (table.c.player_id == seat.player_id)
 
     return (
-        select(any_row(players.c.id, players.c.id == seat.player_id), _progress_counter(own(guesses)))
+        select(any_row(players.c.id, players.c.id == seat.player_id), _progress_counter(is_own_row(guesses)))
         .add_columns(select(games.c.state).where(games.c.id == seat.game_id).scalar_subquery())
-        .add_columns(select(func.count()).where(own(hints)).scalar_subquery())
-        .add_columns(select(notes.c.locked + notes.c.crossed_out).where(own(notes)).scalar_subquery())
+        .add_columns(select(func.count()).where(is_own_row(hints)).scalar_subquery())
+        .add_columns(select(notes.c.locked + notes.c.crossed_out).where(is_own_row(notes)).scalar_subquery())
         .select_from(seat.place.table)
         .order_by(seat.place)
     )
