@@ -29,8 +29,8 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
         tip = _tip_data(request.symbols, turns, random.Random(seed))
         return reply_to(question, kinds.COACH_HELPS, payloads.CoachTip({**tip, **edits}))
     rng = random.Random("".join(guess.symbols for guess in request.guesses))
-    reviewed = _review_data(request.symbols, turns, rng)
-    return reply_to(question, kinds.COACH_REVIEWS, payloads.CoachReview({**reviewed, **edits}))
+    review_data = _review_data(request.symbols, turns, rng)
+    return reply_to(question, kinds.COACH_REVIEWS, payloads.CoachReview({**review_data, **edits}))
 
 
 def reply_to(question: Question, kind: kinds.Kind[kinds.Payload], data: kinds.Payload) -> NewNotice:
@@ -50,11 +50,11 @@ def _to_turn(request: OpenQuestion, guess: ScoredGuess) -> GuessResult:
 
 
 def _tip_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachTip:
-    before = remaining = all_codes(len(symbols), len(turns[0].guess))
+    previous_codes = remaining_codes = all_codes(len(symbols), len(turns[0].guess))
     for turn in turns:
-        before, remaining = remaining, remaining.after(turn.guess, turn.answer)
-    fact = deduce(remaining, before, turns, rng)
-    return {"left": len(remaining), "fact": None if fact is None else _fact_data(symbols, fact)}
+        previous_codes, remaining_codes = remaining_codes, remaining_codes.after(turn.guess, turn.answer)
+    fact = deduce(remaining_codes, previous_codes, turns, rng)
+    return {"left": len(remaining_codes), "fact": None if fact is None else _fact_data(symbols, fact)}
 
 
 def _fact_data(symbols: str, fact: Fact) -> payloads.PlaceFact | payloads.CountFact:
@@ -65,7 +65,7 @@ def _fact_data(symbols: str, fact: Fact) -> payloads.PlaceFact | payloads.CountF
 
 def _review_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachReview:
     verdicts = review(len(symbols), turns, rng)
-    return {"guesses": [_verdict_data(symbols, *each) for each in zip(turns, verdicts, strict=True)]}
+    return {"guesses": [_verdict_data(symbols, *pair) for pair in zip(turns, verdicts, strict=True)]}
 
 
 def _verdict_data(symbols: str, turn: GuessResult, verdict: GuessReview) -> payloads.ReviewedGuess:

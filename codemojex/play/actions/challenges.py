@@ -67,16 +67,16 @@ def accept(ctx: Context, code: str) -> ChallengeAccepted | StillPlaying:
         CodeKnown: the player has already played this secret.
     """
     ctx.register()
-    running = ctx.running(ctx.room())
-    if running is not None and challenges.challenge_code_of(ctx.tx, running.id) == code.upper():
-        return _resume(ctx, running, same=True)
+    running_game = ctx.running(ctx.room())
+    if running_game is not None and challenges.challenge_code_of(ctx.tx, running_game.id) == code.upper():
+        return _resume(ctx, running_game, same=True)
     try:
         return _accept(ctx, code)
     except GameRunning:
-        running = games.find_open_game(ctx.tx, ctx.room())
-        if running is None:
+        running_game = games.find_open_game(ctx.tx, ctx.room())
+        if running_game is None:
             raise
-        return _resume(ctx, running, same=False)
+        return _resume(ctx, running_game, same=False)
 
 
 @action(private_only=True)
@@ -94,18 +94,18 @@ def rematch(ctx: Context, game_id: int) -> ChallengeAccepted | RematchStarted | 
     if rivalry is None:
         raise NoSuchChallenge(str(game_id))
     player, room = ctx.player(), ctx.room()
-    if (running := ctx.running(room)) is not None:
+    if (running_game := ctx.running(room)) is not None:
         return _resume(
-            ctx, running, same=rivalries.find_opponent_id(ctx.tx, running.id, player.id) == rival_id
+            ctx, running_game, same=rivalries.find_opponent_id(ctx.tx, running_game.id, player.id) == rival_id
         )
-    pending = rivalries.pending_rematches(ctx.tx, player.id, rivalry.rival_id)
-    if rivalry.rival_id in pending:
-        return _accept(ctx, _rival_challenge_code(ctx, rivalry.rival_id, pending[rivalry.rival_id]))
-    if player.id in pending:
+    pending_rematches = rivalries.pending_rematches(ctx.tx, player.id, rivalry.rival_id)
+    if rivalry.rival_id in pending_rematches:
+        return _accept(ctx, _rival_challenge_code(ctx, rivalry.rival_id, pending_rematches[rivalry.rival_id]))
+    if player.id in pending_rematches:
         return RematchPending(rivalry)
-    last = _require_game(ctx, rivalry.last_duel)
-    started = open_game(ctx, room, player, GameOptions(last.level, last.mode, last.theme))
-    rivalries.mark_rematch(ctx.tx, started.game.id, rivalry)
+    last_duel = _require_game(ctx, rivalry.last_duel)
+    new_duel = open_game(ctx, room, player, GameOptions(last_duel.level, last_duel.mode, last_duel.theme))
+    rivalries.mark_rematch(ctx.tx, new_duel.game.id, rivalry)
     return RematchStarted(rivalry, _switch_to_solo(ctx))
 
 

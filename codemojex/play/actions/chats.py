@@ -77,9 +77,9 @@ def migrate(ctx: Context, old_id: int, new_id: int) -> None:
         return
     if ctx.actor.chat.id not in (old_id, new_id):
         raise NotYourGame
-    moved = migration.move_chat(ctx.tx, old_id, new_id, ctx.now, ctx.rules.mint, ctx.rules.tz)
-    if moved is not None:
-        ctx.announce(*moved.notices)
+    moved_chat = migration.move_chat(ctx.tx, old_id, new_id, ctx.now, ctx.rules.mint, ctx.rules.tz)
+    if moved_chat is not None:
+        ctx.announce(*moved_chat.notices)
 
 
 @action(keeps_cache=True)

@@ -54,8 +54,10 @@ def ask(
     _check_mode(game)
     if room.alone and not agreed and not coaching.was_helped(ctx.tx, game.id, player_id):
         return NeedsConsent(game)
-    edits = replaces if room.alone else None
-    return _store_question(ctx, Question(game.id, player_id, True, ctx.actor.topic_in(player_id), edits))
+    edited_message_id = replaces if room.alone else None
+    return _store_question(
+        ctx, Question(game.id, player_id, True, ctx.actor.topic_in(player_id), edited_message_id)
+    )
 
 
 @action(cost=_RATE_LIMIT_COST)
@@ -103,8 +105,8 @@ def _check_mode(game: GameView) -> None:
 
 
 def _store_question(ctx: Context, question: Question) -> QuestionAccepted:
-    reachable = ctx.actor.private or rooms.has_private_chat(ctx.tx, question.player_id)
-    if reachable:
+    is_reachable = ctx.actor.private or rooms.has_private_chat(ctx.tx, question.player_id)
+    if is_reachable:
         coaching.ask(ctx.tx, question, ctx.rules.mint, ctx.now)
         ctx.effects.requests = True
-    return QuestionAccepted(reachable)
+    return QuestionAccepted(is_reachable)

@@ -99,13 +99,13 @@ def set_zone(ctx: Context, zone: str) -> Reminder:
 
 
 @action(private_only=True)
-def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR_ZONES) -> Reminder:
+def set_clock(ctx: Context, minute: int, fallback_zones: Sequence[str] = zones.POPULAR_ZONES) -> Reminder:
     """Infer the player's time zone from the minute of the day that their clock shows.
 
     Raises the same errors as `remind_at`.
 
     Args:
-        likely: the zones to try, in order, if neither their current zone nor DAILY_TZ shows that time.
+        fallback_zones: the zones to try, in order, if neither their current zone nor DAILY_TZ shows that time.
     """
     _check_minute(minute)
     player_id = _prepare_subscriber(ctx)
@@ -114,7 +114,7 @@ def set_clock(ctx: Context, minute: int, likely: Sequence[str] = zones.POPULAR_Z
     reminders.set_zone(
         ctx.tx,
         player_id,
-        zones.zone_for_clock(minute, ctx.at, [*preferred_zones, *likely]),
+        zones.zone_for_clock(minute, ctx.at, [*preferred_zones, *fallback_zones]),
         ctx.now,
         ctx.rules.tz,
     )

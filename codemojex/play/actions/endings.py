@@ -55,12 +55,12 @@ def give_up(
         replaces: a message in the actor's chat that the vote count replaces.
         reply_to: a message in the group that the vote count replies to.
     """
-    anonymous_admin = ctx.actor.person is None and ctx.actor.admin
-    room = ctx.room() if anonymous_admin else _find_game_room(ctx, game_id)
+    is_anonymous_admin = ctx.actor.person is None and ctx.actor.admin
+    room = ctx.room() if is_anonymous_admin else _find_game_room(ctx, game_id)
     game = ctx.running(room)
     if game is None or game_id not in (None, game.id):
         raise NothingToGiveUp
-    player = None if anonymous_admin else ctx.player_in(game)
+    player = None if is_anonymous_admin else ctx.player_in(game)
     if room.alone and not confirmed and game.takes_guesses(ctx.now):
         return GiveUp.NEEDS_CONFIRMATION
     result = votes.give_up(
@@ -86,8 +86,8 @@ def last_game(ctx: Context) -> LastGame:
     room = ctx.room()
     if not room.alone:
         return LastGame(games.last_closed_game(ctx.tx, room), ctx.running(room))
-    joined = members.joined_room(ctx.tx, ctx.actor.id)
-    rooms = [room] if joined is None else [room, joined]
+    joined_room = members.joined_room(ctx.tx, ctx.actor.id)
+    rooms = [room] if joined_room is None else [room, joined_room]
     game = stats.last_ended_game(ctx.tx, ctx.actor.id, [each.id for each in rooms])
     return LastGame(game, ctx.running(ctx.watched_room()))
 
@@ -110,14 +110,14 @@ def _announce_vote(
         votes=vote.votes, needed=vote.needed, game=game.id, name=player.name, player_id=player.id
     )
     own_data = data if replaces is None else data | {"edits": replaces}
-    outdated = [
+    outdated_messages = [
         message for message in votes.vote_messages(ctx.tx, game.id) if message != (own_chat, replaces)
     ]
-    ctx.effects.answers += [MessageDeletion(*message) for message in outdated]
+    ctx.effects.answers += [MessageDeletion(*message) for message in outdated_messages]
     if room.kind is RoomKind.LINK:
-        voted = votes.voters(ctx.tx, game.id)
+        voter_ids = votes.voters(ctx.tx, game.id)
         for chat in members.member_chat_ids(ctx.tx, room.id):
-            chat_data = (own_data if chat == own_chat else data) | {"voted": chat in voted}
+            chat_data = (own_data if chat == own_chat else data) | {"voted": chat in voter_ids}
             ctx.write(kinds.VOTE.to(chat, chat_data, player_id=player.id, game_id=game.id))
     else:
         ctx.write(

@@ -68,7 +68,7 @@ def invite(ctx: Context) -> Lobby | Started:
 
 
 @action(private_only=True)
-def start(ctx: Context, requested: RequestedOptions | None = None) -> Started | Resumed | None:
+def start(ctx: Context, requested_options: RequestedOptions | None = None) -> Started | Resumed | None:
     """Start a game for everyone in the player's room, even if it is dormant, or return to its open game.
 
     Returns:
@@ -86,7 +86,7 @@ def start(ctx: Context, requested: RequestedOptions | None = None) -> Started | 
         ctx,
         room,
         player,
-        resolve_options(ctx.tx, requested or RequestedOptions(), room, player, ctx.rules.defaults),
+        resolve_options(ctx.tx, requested_options or RequestedOptions(), room, player, ctx.rules.defaults),
     )
 
 
@@ -137,18 +137,18 @@ def join(ctx: Context, code: str) -> Joined:
     previous_room = members.joined_room(ctx.tx, player.id)
     room = members.join(ctx.tx, player, code, ctx.now)
     daily.end(ctx.tx, player.id)
-    present = members.current_members(ctx.tx, room.id)
-    others = [member for member in present if member.player_id != player.id]
+    room_members = members.current_members(ctx.tx, room.id)
+    others = [member for member in room_members if member.player_id != player.id]
     game = ctx.running(room)
     if previous_room is None or previous_room.id != room.id:
-        data = payloads.Joined(name=player.name, id=player.id, here=len(present), awaits=room.awaits)
+        data = payloads.Joined(name=player.name, id=player.id, here=len(room_members), awaits=room.awaits)
         ctx.write(*(kinds.JOINED.to(other.player_id, data, player_id=player.id) for other in others))
         if previous_room is not None:
             _announce_departure(ctx, previous_room)
     if game is not None:
         ctx.send_card(game, player.id)
-    playing = game is not None or _start_if_all_joined(ctx, room, present) is not None
-    return Joined(room, others, playing)
+    is_playing = game is not None or _start_if_all_joined(ctx, room, room_members) is not None
+    return Joined(room, others, is_playing)
 
 
 @action(private_only=True)
@@ -179,26 +179,26 @@ def _enter_own_room(ctx: Context) -> Room:
 
 
 def _require_owned_room(ctx: Context) -> tuple[Room, list[Member]]:
-    owned = members.owned_room(ctx.tx, ctx.player().id)
-    if owned is None:
+    room_and_members = members.owned_room(ctx.tx, ctx.player().id)
+    if room_and_members is None:
         raise RoomNotYours
-    return owned
+    return room_and_members
 
 
 def _lobby(ctx: Context, room: Room) -> Lobby | Started:
-    present = members.current_members(ctx.tx, room.id)
-    started = _start_if_all_joined(ctx, room, present)
-    if started is not None:
-        return started
-    in_daily = daily.still_playing(ctx.tx, [member.player_id for member in present], ctx.today)
-    return Lobby(room, present, in_daily, owner=present[0].player_id == ctx.actor.id)
+    room_members = members.current_members(ctx.tx, room.id)
+    new_game = _start_if_all_joined(ctx, room, room_members)
+    if new_game is not None:
+        return new_game
+    daily_player_ids = daily.still_playing(ctx.tx, [member.player_id for member in room_members], ctx.today)
+    return Lobby(room, room_members, daily_player_ids, owner=room_members[0].player_id == ctx.actor.id)
 
 
-def _start_if_all_joined(ctx: Context, room: Room, present: Sequence[Member]) -> Started | None:
+def _start_if_all_joined(ctx: Context, room: Room, room_members: Sequence[Member]) -> Started | None:
     """Start a game with the owner's default options if the room has the members it was waiting for."""
-    if room.awaits is None or len(present) < room.awaits or ctx.running(room) is not None:
+    if room.awaits is None or len(room_members) < room.awaits or ctx.running(room) is not None:
         return None
-    owner = players.known_player(ctx.tx, present[0].player_id)
+    owner = players.known_player(ctx.tx, room_members[0].player_id)
     if owner is None:
         return None
     return open_game(

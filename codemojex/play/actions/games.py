@@ -39,7 +39,7 @@ class IfRunning(Flag):
     """In a solo game: give up the open game."""
     REPLACE_UNPLAYED = auto()
     """In a solo game: discard the open game if it has no guesses yet."""
-    CORRECT_UNPLAYED = auto()
+    DISCARD_MISMATCHED = auto()
     """Checked first: discard a solo game that has no guesses and whose level or mode differs from the request."""
 
 
@@ -75,7 +75,7 @@ class Queued:
 
 @action()
 def start(
-    ctx: Context, requested: RequestedOptions, if_running: IfRunning = IfRunning.REFUSE
+    ctx: Context, requested_options: RequestedOptions, if_running: IfRunning = IfRunning.REFUSE
 ) -> Started | Resumed | Queued:
     """Open a game in the group or, in a private chat, in the player's active friends' room or else as a solo game.
 
@@ -84,13 +84,13 @@ def start(
         GameRunning: a game is open and ``if_running`` does not apply.
         BadOption, BadMinutes: the options are invalid. An open game is left as it is.
     """
-    requested.check()
+    requested_options.check()
     player = ctx.register()
-    room, dormant = _room_for_new_game(ctx)
+    room, dormant_membership = _room_for_new_game(ctx)
     if (
-        IfRunning.CORRECT_UNPLAYED in if_running
+        IfRunning.DISCARD_MISMATCHED in if_running
         and room.alone
-        and _differs_from_request(ctx.running(room), requested)
+        and _differs_from_request(ctx.running(room), requested_options)
     ):
         discard_unplayed(ctx, room)
     if IfRunning.RESUME in if_running and (game := ctx.running(room)) is not None:
@@ -100,7 +100,7 @@ def start(
             daily.end(ctx.tx, player.id)
         _send_card_again(ctx, room, game)
         return Resumed(game, left_daily)
-    options = resolve_options(ctx.tx, requested, room, player, ctx.rules.defaults)
+    options = resolve_options(ctx.tx, requested_options, room, player, ctx.rules.defaults)
     if IfRunning.QUEUE in if_running and room.group_id is not None:
         if games.plan_next(ctx.tx, room, options):
             return Queued(options)
@@ -108,20 +108,20 @@ def start(
         _give_up(ctx, room, player)
     elif IfRunning.REPLACE_UNPLAYED in if_running and room.alone:
         discard_unplayed(ctx, room)
-    started = open_game(ctx, room, player, options)
-    if dormant is not None and not _played_solo_since(ctx, room, dormant.used_at):
-        return replace(started, dormant_room=dormant.room)
-    return started
+    result = open_game(ctx, room, player, options)
+    if dormant_membership is not None and not _played_solo_since(ctx, room, dormant_membership.used_at):
+        return replace(result, dormant_room=dormant_membership.room)
+    return result
 
 
 @action()
-def preview(ctx: Context, requested: RequestedOptions) -> GameOptions:
+def preview(ctx: Context, requested_options: RequestedOptions) -> GameOptions:
     """Return the options that `start` would use. Raises the same permission and option errors as `start`."""
-    requested.check()
+    requested_options.check()
     player = ctx.find_player()
     room, _ = _room_for_new_game(ctx)
     chosen_mode = None if player is None else player.mode
-    return options_for(ctx.tx, room, ctx.actor.id, chosen_mode, ctx.rules.defaults, requested)
+    return options_for(ctx.tx, room, ctx.actor.id, chosen_mode, ctx.rules.defaults, requested_options)
 
 
 @action()
@@ -186,16 +186,16 @@ def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Pla
     """
     actor_id = ctx.actor.id
     player_ids = members.member_chat_ids(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
-    in_daily: set[int] = set()
+    daily_player_ids: set[int] = set()
     if opener.daily is not None or len(player_ids) > 1:
-        in_daily = daily.still_playing(ctx.tx, player_ids, ctx.today)
+        daily_player_ids = daily.still_playing(ctx.tx, player_ids, ctx.today)
         daily.end(ctx.tx, actor_id)
     for player_id in player_ids:
         ctx.send_card(game, player_id, fresh=True)
-        if player_id in in_daily and player_id != actor_id:
+        if player_id in daily_player_ids and player_id != actor_id:
             reminder = kinds.IN_DAILY.to(player_id, {}, player_id=player_id, game_id=game.id)
             ctx.after_reply(partial(ctx.write, reminder))
-    return actor_id in in_daily
+    return actor_id in daily_player_ids
 
 
 def _room_for_new_game(ctx: Context) -> tuple[Room, Membership | None]:
@@ -206,28 +206,32 @@ def _room_for_new_game(ctx: Context) -> tuple[Room, Membership | None]:
     """
     room = ctx.room()
     if room.group_id is None:
-        joined = members.membership(ctx.tx, ctx.actor.id)
-        return (room, joined) if joined is None or joined.is_dormant(ctx.now) else (joined.room, None)
+        membership = members.membership(ctx.tx, ctx.actor.id)
+        return (
+            (room, membership)
+            if membership is None or membership.is_dormant(ctx.now)
+            else (membership.room, None)
+        )
     if not ctx.actor.admin and preferences.admin_only_group_ids(ctx.tx, [room.group_id]):
         raise OnlyAdminsStartGames
     return room, None
 
 
 def _played_solo_since(ctx: Context, room: Room, since: datetime) -> bool:
-    last = games.last_closed_game(ctx.tx, room)
-    return last is not None and last.opened_at > since
+    last_game = games.last_closed_game(ctx.tx, room)
+    return last_game is not None and last_game.opened_at > since
 
 
 def _give_up(ctx: Context, room: Room, player: Player) -> None:
     if ctx.running(room) is not None:
-        ended = votes.give_up(ctx.tx, room, player, ctx.now, ctx.rules.mint, tz=ctx.rules.tz)
-        if isinstance(ended, SettledGame):
-            ctx.announce(*ended.notices)
+        result = votes.give_up(ctx.tx, room, player, ctx.now, ctx.rules.mint, tz=ctx.rules.tz)
+        if isinstance(result, SettledGame):
+            ctx.announce(*result.notices)
 
 
-def _differs_from_request(game: GameView | None, requested: RequestedOptions) -> bool:
+def _differs_from_request(game: GameView | None, requested_options: RequestedOptions) -> bool:
     return game is not None and (
-        requested.level not in (None, game.level) or requested.mode not in (None, game.mode)
+        requested_options.level not in (None, game.level) or requested_options.mode not in (None, game.mode)
     )
 
 
@@ -235,10 +239,10 @@ def discard_unplayed(ctx: Context, room: Room) -> bool:
     """Close the room's open game if it has no guesses and is not a challenge. Return whether it was closed."""
     game_id = games.unplayed_game_id(ctx.tx, room)
     if game_id is not None:
-        ended = settlement.settle(
+        settled_game = settlement.settle(
             ctx.tx, game_id, ctx.now, ctx.rules.mint, EndReason.REPLACED, tz=ctx.rules.tz
         )
-        if ended is not None:
-            ctx.announce(*ended.notices)
+        if settled_game is not None:
+            ctx.announce(*settled_game.notices)
         ctx.session.cache.games.clear()
     return game_id is not None

@@ -67,7 +67,7 @@ class NotAGuess:
 
 
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
-def submit(ctx: Context, typed: TypedText, game_id: int | None = None) -> SubmittedGuess:
+def submit(ctx: Context, message: TypedText, game_id: int | None = None) -> SubmittedGuess:
     """Submit emojis, or their names, to the player's current game or to ``game_id``.
 
     Raises:
@@ -75,22 +75,22 @@ def submit(ctx: Context, typed: TypedText, game_id: int | None = None) -> Submit
         NoSuchGame, NotYourGame: the player may not play ``game_id``.
         GuessRefused: the text is not a valid guess, or `Guesses.submit` refused it.
     """
-    return _submit(ctx, typed, game_id)
+    return _submit(ctx, message, game_id)
 
 
 @action(keeps_cache=True)
-def submit_words(ctx: Context, typed: TypedText) -> SubmittedGuess | NotAGuess:
+def submit_words(ctx: Context, message: TypedText) -> SubmittedGuess | NotAGuess:
     """Submit free text if it is clearly a guess. Raises the same errors as `submit`."""
     game = ctx.running(ctx.target_room())
     if game is None:
         return NotAGuess()
-    reading, keys = _parse_words(typed, game, ctx.pinned(game)), game.keyboard.chars
+    reading, keys = _parse_words(message, game, ctx.pinned(game)), game.keyboard.chars
     # A single symbol name is treated like a single emoji: as a guess that is too short.
     if (
         reading.kind is TextKind.GUESS
-        or typed.vocabulary.names.get(words.normalize_name(typed.text.strip())) in keys
+        or message.vocabulary.names.get(words.normalize_name(message.text.strip())) in keys
     ):
-        return _submit(ctx, typed)
+        return _submit(ctx, message)
     if reading.kind is TextKind.POSSIBLE_GUESS:
         return NotAGuess(game, suggestion=reading.symbols)
     named_symbols = () if reading.unknown_words else reading.symbols
@@ -98,7 +98,7 @@ def submit_words(ctx: Context, typed: TypedText) -> SubmittedGuess | NotAGuess:
 
 
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
-def submit_overheard(ctx: Context, typed: TypedText) -> SubmittedGuess | None:
+def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
     """Submit a group message if it is plainly a guess for the group's game. Return None for conversation.
 
     Raises:
@@ -108,18 +108,18 @@ def submit_overheard(ctx: Context, typed: TypedText) -> SubmittedGuess | None:
     room = ctx.room()
     game = ctx.running(room)
     if game is None:
-        if _is_late_guess(ctx, typed, room):
+        if _is_late_guess(ctx, message, room):
             raise GameOver
         return None
-    if len(typed.text) > MAX_CODE_POINTS and looks_like_guess(typed.text):
-        return _submit(ctx, typed)  # the refusal explains how long a guess is
-    parsed = extract_group_guess(typed.text, game.keyboard, typed.vocabulary)
-    if parsed is None or not _is_meant_as_guess(ctx, parsed.symbols, game):
+    if len(message.text) > MAX_CODE_POINTS and looks_like_guess(message.text):
+        return _submit(ctx, message)  # the refusal explains how long a guess is
+    reading = extract_group_guess(message.text, game.keyboard, message.vocabulary)
+    if reading is None or not _is_meant_as_guess(ctx, reading.symbols, game):
         return None
-    code = "".join(parsed.symbols)
-    if parsed.with_words and (typed.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
+    code = "".join(reading.symbols)
+    if reading.with_words and (message.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
         return None  # the message quotes a guess instead of making one
-    return _submit(ctx, replace(typed, text=code))
+    return _submit(ctx, replace(message, text=code))
 
 
 def admit(ctx: Context, game: GameView, symbols: tuple[str, ...], source: Source) -> SubmittedGuess:
@@ -130,8 +130,8 @@ def admit(ctx: Context, game: GameView, symbols: tuple[str, ...], source: Source
     return SubmittedGuess(symbols, receipt)
 
 
-def _submit(ctx: Context, typed: TypedText, game_id: int | None = None) -> SubmittedGuess:
-    if typed.forwarded:
+def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> SubmittedGuess:
+    if message.forwarded:
         raise Forwarded
     if game_id is None:
         game, thread_id = ctx.current_game(), ctx.actor.reply_thread
@@ -139,20 +139,20 @@ def _submit(ctx: Context, typed: TypedText, game_id: int | None = None) -> Submi
         game, room = ctx.game(game_id)
         thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
     pins = ctx.pinned(game)
-    symbols = read_guess(_as_emojis(typed, game, pins), pins, game.keyboard)
-    source = Source(ctx.actor.chat.id, typed.message_id, ctx.at, thread_id, typed.update_id)
+    symbols = read_guess(_as_emojis(message, game, pins), pins, game.keyboard)
+    source = Source(ctx.actor.chat.id, message.message_id, ctx.at, thread_id, message.update_id)
     return admit(ctx, game, symbols, source)
 
 
-def _parse_words(typed: TypedText, game: GameView, pins: Slots) -> Reading:
-    return words.read(typed.text, game.keyboard.chars, (len(pins), pins.count(None)), typed.vocabulary)
+def _parse_words(message: TypedText, game: GameView, pins: Slots) -> Reading:
+    return words.read(message.text, game.keyboard.chars, (len(pins), pins.count(None)), message.vocabulary)
 
 
-def _as_emojis(typed: TypedText, game: GameView, pins: Slots) -> str:
+def _as_emojis(message: TypedText, game: GameView, pins: Slots) -> str:
     """Replace symbol names with their emojis. Raise `NotAName` for a word that is not a symbol name."""
-    if len(typed.text) > MAX_CODE_POINTS or looks_like_guess(typed.text):
-        return typed.text
-    reading = _parse_words(typed, game, pins)
+    if len(message.text) > MAX_CODE_POINTS or looks_like_guess(message.text):
+        return message.text
+    reading = _parse_words(message, game, pins)
     if reading.unknown_words and reading.kind is not TextKind.POSSIBLE_GUESS:
         raise NotAName(reading.unknown_words, reading.suggestion)
     return "".join(reading.symbols)
@@ -166,11 +166,11 @@ def _is_meant_as_guess(ctx: Context, symbols: tuple[str, ...], game: GameView) -
     return len(symbols) == ctx.pinned(game).count(None) and set(symbols) <= set(game.keyboard.chars)
 
 
-def _is_late_guess(ctx: Context, typed: TypedText, room: Room) -> bool:
-    game = None if typed.forwarded else games.last_closed_game(ctx.tx, room)
+def _is_late_guess(ctx: Context, message: TypedText, room: Room) -> bool:
+    game = None if message.forwarded else games.last_closed_game(ctx.tx, room)
     if game is None or game.closed_at is None or ctx.at > game.closed_at + _LATE_GUESS_WINDOW:
         return False
-    parsed = extract_group_guess(typed.text, game.keyboard, typed.vocabulary)
-    if parsed is None or parsed.with_words:
+    reading = extract_group_guess(message.text, game.keyboard, message.vocabulary)
+    if reading is None or reading.with_words:
         return False
-    return len(parsed.symbols) == game.places and set(parsed.symbols) <= set(game.keyboard.chars)
+    return len(reading.symbols) == game.places and set(reading.symbols) <= set(game.keyboard.chars)

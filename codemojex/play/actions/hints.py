@@ -21,13 +21,13 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
         None, without spending a hint, if the player asks in a group and has no private chat with the bot.
     """
     game = ctx.current_game() if game_id is None else ctx.game(game_id)[0]
-    player_id, private = ctx.player_id(), ctx.actor.private
-    if not (private or ctx.actor.in_app) and not rooms.has_private_chat(ctx.tx, player_id):
+    player_id, is_private = ctx.player_id(), ctx.actor.private
+    if not (is_private or ctx.actor.in_app) and not rooms.has_private_chat(ctx.tx, player_id):
         return None
     player = ctx.player_in(game)
     hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.rng)
     data = payloads.Hint(
-        symbol=hint.symbol, number=hint.number, left=hint.left, mode=str(game.mode), in_group=not private
+        symbol=hint.symbol, number=hint.number, left=hint.left, mode=str(game.mode), in_group=not is_private
     )
     ctx.write(kinds.HINT.to(player.id, data, player_id=player.id, game_id=game.id))
     if not hint.left:

@@ -52,10 +52,10 @@ def submit_draft(
     symbols, draft = drafts.build_guess(ctx.tx, game, ctx.player_in(game), version, ctx.now)
     thread_id = ctx.actor.thread_id if ctx.actor.private else room.thread_id
     source = Source(ctx.actor.chat.id, draft.message_id, ctx.now, thread_id, update_id)
-    submitted = admit(ctx, game, symbols, source)
+    submitted_guess = admit(ctx, game, symbols, source)
     drafts.start_next_version(ctx.tx, draft)
     ctx.redraw(game, Priority.DRAFT)  # usually the guess's result redraws the card before this does
-    return submitted
+    return submitted_guess
 
 
 @action(cost=(RateLimitKind.TAP,))

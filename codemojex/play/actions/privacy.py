@@ -23,6 +23,6 @@ def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request 
     # A person who is not registered may still appear in stored updates or messages. Register them, because a deletion
     # request needs a player row.
     player = ctx.register() if kind is RequestKind.FORGET else ctx.player()
-    in_progress = requests.ask(ctx.tx, Request(player.id, kind, confirmation), ctx.now)
+    pending_request = requests.ask(ctx.tx, Request(player.id, kind, confirmation), ctx.now)
     ctx.effects.requests = True
-    return in_progress
+    return pending_request

@@ -48,8 +48,8 @@ def statistics(ctx: Context) -> StatsView:
 def history(ctx: Context, page: int = 1) -> History:
     """Return a page of the player's finished games. ``page`` is clamped to the range 1 to 1,000."""
     page = max(1, min(page, _MAX_PAGE))
-    games, more = stats.history(ctx.tx, ctx.player_id(), page, private=ctx.actor.private)
-    return History(games, page, more)
+    games, has_more = stats.history(ctx.tx, ctx.player_id(), page, private=ctx.actor.private)
+    return History(games, page, has_more)
 
 
 @action()

@@ -53,8 +53,8 @@ class Runner:
         self._gate, self._gate_loaded_at = Gate(), -math.inf
         self._may_have_committed = False
         concurrency = _POSTGRES_CONCURRENT_BATCHES if store.file is None else 1
-        writes = partial(self._commit, _call_each)
-        self._writes = SharedTransactions(writes, _ACTION_BATCH_SIZE, concurrency=concurrency)
+        commit_writes = partial(self._commit, _call_each)
+        self._writes = SharedTransactions(commit_writes, _ACTION_BATCH_SIZE, concurrency=concurrency)
         self._reads = SharedTransactions(self._read_each, _ACTION_BATCH_SIZE, _BATCH_INTERVAL_S, concurrency)
         self._guesses = SharedTransactions(
             partial(self._commit, _submit_all), _GUESS_BATCH_SIZE, _BATCH_INTERVAL_S
@@ -81,8 +81,8 @@ class Runner:
             except (GuessRefused, GameRefused) as refusal:
                 return session.rates.charge_refusal(actor.id, action.cost, at, refusal)
 
-        shared = self._reads if action.read_only and actor.in_app else self._writes
-        result: R | Refusal = await shared.run(actor.id, work)
+        transactions = self._reads if action.read_only and actor.in_app else self._writes
+        result: R | Refusal = await transactions.run(actor.id, work)
         return _raise_if_refused(result)
 
     async def submit(self, guess: AppGuess) -> Receipt:
@@ -127,8 +127,8 @@ class Runner:
 
     async def close(self) -> None:
         """Cancel the requests that are waiting for a transaction."""
-        for shared in (self._reads, self._writes, self._guesses):
-            await shared.close()
+        for transactions in (self._reads, self._writes, self._guesses):
+            await transactions.close()
 
     async def transact(self, work: Callable[[Session], R], gate: Gate) -> R:
         """Run ``work`` in one transaction. After the commit, apply its rate limit charges and effects.

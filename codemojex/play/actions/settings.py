@@ -91,8 +91,10 @@ def _editable_setting(ctx: Context, chat_id: int, name: str) -> Setting:
 
 def _current_settings(ctx: Context, chat_id: int) -> CurrentSettings:
     defaults = ctx.rules.defaults
-    configured = {"level": defaults.level, "mode": defaults.mode, "theme": defaults.theme}
-    chosen = {name: str(word) for name, word in configured.items() if word is not None}
-    chosen |= preferences.chosen(ctx.tx, chat_id, ctx.actor.thread_id)
-    values = {name: chosen.get(name, each.default) for name, each in preferences.settings_of(chat_id).items()}
+    server_defaults = {"level": defaults.level, "mode": defaults.mode, "theme": defaults.theme}
+    chosen_values = {name: str(word) for name, word in server_defaults.items() if word is not None}
+    chosen_values |= preferences.chosen(ctx.tx, chat_id, ctx.actor.thread_id)
+    values = {
+        name: chosen_values.get(name, each.default) for name, each in preferences.settings_of(chat_id).items()
+    }
     return CurrentSettings(values, _may_edit(ctx))

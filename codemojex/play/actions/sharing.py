@@ -44,14 +44,14 @@ def share(ctx: Context, game: int | str | None = None) -> SharedResult | None:
     """
     if game is None:
         return _share_latest(ctx)
-    found = (
+    result = (
         _share_daily(ctx, game)
         if isinstance(game, str)
         else _share_game(ctx, game) or _share_watched_game(ctx, game)
     )
-    if found is None:
+    if result is None:
         raise NothingToShare
-    return found
+    return result
 
 
 @action(cost=(RateLimitKind.TAP,))
@@ -60,18 +60,24 @@ def shareable(ctx: Context) -> list[SharedResult]:
     player = players.known_player(ctx.tx, ctx.actor.id)
     if player is None:
         return []
-    finished = challenges.find_finished(ctx.tx, player.id)
-    solo = _build_shared_result(ctx, player, finished) if finished is not None and finished.alone else None
-    return [each for each in (solo, _share_daily(ctx, ctx.today)) if each is not None]
+    finished_game = challenges.find_finished(ctx.tx, player.id)
+    solo_result = (
+        _build_shared_result(ctx, player, finished_game)
+        if finished_game is not None and finished_game.alone
+        else None
+    )
+    return [each for each in (solo_result, _share_daily(ctx, ctx.today)) if each is not None]
 
 
 def _share_latest(ctx: Context) -> SharedResult | None:
     """Return the player's most recent result. A daily counts as finished at their last guess, not at midnight."""
-    finished = challenges.find_finished(ctx.tx, ctx.actor.id)
-    day = daily.last_finished(ctx.tx, ctx.actor.id, None if finished is None else finished.game.closed_at)
+    finished_game = challenges.find_finished(ctx.tx, ctx.actor.id)
+    day = daily.last_finished(
+        ctx.tx, ctx.actor.id, None if finished_game is None else finished_game.game.closed_at
+    )
     if day is not None and (puzzle := _share_daily(ctx, day)) is not None:
         return puzzle
-    return None if finished is None else _build_shared_result(ctx, ctx.player(), finished)
+    return None if finished_game is None else _build_shared_result(ctx, ctx.player(), finished_game)
 
 
 def _share_daily(ctx: Context, day: str) -> SharedResult | None:
@@ -80,16 +86,16 @@ def _share_daily(ctx: Context, day: str) -> SharedResult | None:
 
 
 def _share_game(ctx: Context, game_id: int) -> SharedResult | None:
-    finished = challenges.find_finished(ctx.tx, ctx.actor.id, game_id)
-    return None if finished is None else _build_shared_result(ctx, ctx.player(), finished)
+    finished_game = challenges.find_finished(ctx.tx, ctx.actor.id, game_id)
+    return None if finished_game is None else _build_shared_result(ctx, ctx.player(), finished_game)
 
 
-def _build_shared_result(ctx: Context, player: Player, finished: FinishedGame) -> SharedResult:
-    card = scorecards.game_scorecard(ctx.tx, finished, player.id)
-    if not finished.alone:
+def _build_shared_result(ctx: Context, player: Player, finished_game: FinishedGame) -> SharedResult:
+    card = scorecards.game_scorecard(ctx.tx, finished_game, player.id)
+    if not finished_game.alone:
         return SharedResult(card)
     return SharedResult(
-        card, challenges.get_or_create_code(ctx.tx, player, finished.game, ctx.now, ctx.rules.rng)
+        card, challenges.get_or_create_code(ctx.tx, player, finished_game.game, ctx.now, ctx.rules.rng)
     )
 
 

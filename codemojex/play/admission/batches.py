@@ -68,13 +68,13 @@ class BatchSnapshot:
         senders: the registered senders, by id.
         rooms: the rooms with their open games, by chat id or, for a daily, by day.
         tz: DAILY_TZ.
-        returning: true if an unregistered sender may be a forgotten player whose guesses must be restored.
+        may_have_returning_players: an unregistered sender may be a forgotten player whose guesses must be restored.
     """
 
     senders: Mapping[int, SenderState] = field(default_factory=dict)
     rooms: Mapping[int | str, AnyRow] = field(default_factory=dict)
     tz: str = field(kw_only=True)
-    returning: bool = False
+    may_have_returning_players: bool = False
 
     @classmethod
     def of(cls, tx: Connection, messages: Collection[PlainMessage], tz: str) -> BatchSnapshot:
@@ -82,29 +82,37 @@ class BatchSnapshot:
         if not messages:
             return cls(tz=tz)
         people = {message.person.id for message in messages}
-        known = senders(tx, people, lock=True)
-        days = {sender.daily for sender in known.values() if sender.daily is not None}
+        known_senders = senders(tx, people, lock=True)
+        days = {sender.daily for sender in known_senders.values() if sender.daily is not None}
         rooms = _load_rooms(tx, {message.chat.id for message in messages}, days)
-        return cls(known, rooms, len(known) < len(people) and pseudonyms.any_restorable_progress(tx), tz=tz)
+        return cls(
+            known_senders,
+            rooms,
+            len(known_senders) < len(people) and pseudonyms.any_restorable_progress(tx),
+            tz=tz,
+        )
 
     def read(self, message: PlainMessage) -> Reading:
         """Return the guess that a message submits, or the reason why the fast path refuses or skips it."""
         person, chat = message.person, message.chat
-        private, sender = chat.id > 0, self.senders.get(person.id, _UNKNOWN_SENDER)
+        is_private, sender = chat.id > 0, self.senders.get(person.id, _UNKNOWN_SENDER)
         if (
-            (private or self.returning)
+            (is_private or self.may_have_returning_players)
             if sender is _UNKNOWN_SENDER
             else not sender.qualifies_for_fast_path(person)
         ):
             return Skipped.NEEDS_HANDLER
         room = self.rooms.get(chat.id)
         # If the first destination refuses the guess, the regular handler tries the next one.
-        destination = destinations(sender, message.at, self.tz, private=private)[0]
+        destination = destinations(sender, message.at, self.tz, private=is_private)[0]
         target = self._destination_room(destination, sender, room)
         if room is None or not _matches_stored_chat(room, chat) or target is None or target.game_id is None:
             return Skipped.NEEDS_HANDLER
         keyboard = restore_keyboard(target.theme, Level(target.level), target.keyboard)
-        if not private and (guess_intent := classify_intent(message.symbols, keyboard)) is not Intent.GUESS:
+        if (
+            not is_private
+            and (guess_intent := classify_intent(message.symbols, keyboard)) is not Intent.GUESS
+        ):
             return Skipped.CHATTER if guess_intent is Intent.CHATTER else Skipped.NEEDS_HANDLER
         try:
             guess = "".join(check_guess(message.symbols, keyboard))
@@ -137,17 +145,15 @@ def submit_plain(
     new_ids = {each.player_id for each in submissions} - snapshot.senders.keys()
     _create_players(tx, [people[id] for id in sorted(new_ids)], now)  # players are locked before games
     results = admission.submit_many(submissions) if submissions else []
-    already_marked: set[int] = set()  # saving a player's rate limit also sets `seen_at`
+    marked_ids: set[int] = set()  # saving a player's rate limit also sets `seen_at`
     if admission.limits.per_second > 0:
-        already_marked = {
-            each.player_id for each in results if isinstance(each, Receipt) and not each.duplicate
-        }
-    if people.keys() - already_marked:
-        tx.execute(_MARK_SEEN, {"players": sorted(people.keys() - already_marked), "now": now})
-    found = iter(
+        marked_ids = {each.player_id for each in results if isinstance(each, Receipt) and not each.duplicate}
+    if people.keys() - marked_ids:
+        tx.execute(_MARK_SEEN, {"players": sorted(people.keys() - marked_ids), "now": now})
+    outcomes = iter(
         Skipped.NEEDS_HANDLER if isinstance(each, _DAILY_FINISHED_REFUSALS) else each for each in results
     )
-    return [next(found) if isinstance(each, Submission) else each for _, each in readings]
+    return [next(outcomes) if isinstance(each, Submission) else each for _, each in readings]
 
 
 _UNKNOWN_SENDER = SenderState()
@@ -161,16 +167,16 @@ def _matches_stored_chat(room: AnyRow, chat: ChatRef) -> bool:
         return False
     if chat.type == "private":
         return True
-    same_chat = room.chat_kind == chat.type and room.chat_title == room.title
-    return same_chat and room.moved_to is None and room.unreachable_at is None
+    is_same_chat = room.chat_kind == chat.type and room.chat_title == room.title
+    return is_same_chat and room.moved_to is None and room.unreachable_at is None
 
 
 def _load_rooms(tx: Connection, chat_ids: Iterable[int], days: Collection[str]) -> dict[int | str, AnyRow]:
     """Return the chat rooms by chat id and the daily rooms by day, each with its open game."""
-    found = fetch(tx, _SELECT_CHAT_ROOMS, {"chats": sorted(chat_ids)})
+    rows = fetch(tx, _SELECT_CHAT_ROOMS, {"chats": sorted(chat_ids)})
     if days:
-        found += fetch(tx, _SELECT_DAILY_ROOMS, {"days": sorted(days)})
-    return {row.day or row.chat_id: row for row in found}
+        rows += fetch(tx, _SELECT_DAILY_ROOMS, {"days": sorted(days)})
+    return {row.day or row.chat_id: row for row in rows}
 
 
 def _create_players(tx: Connection, people: Collection[Person], now: datetime) -> None:
@@ -192,8 +198,10 @@ def _insert_players(dialect: str) -> Any:
 def _rooms_with_games_query() -> AnySelect:
     # Use a subquery instead of a join. In a new database PostgreSQL underestimates the number of open games, and would
     # scan them all for each room.
-    other = games.alias("other")
-    open_game = select(other.c.id).where(other.c.room_id == rooms.c.id, other.c.state == IS_OPEN)
+    other_games = games.alias("other")
+    open_game = select(other_games.c.id).where(
+        other_games.c.room_id == rooms.c.id, other_games.c.state == IS_OPEN
+    )
     return (
         select(rooms.c.chat_id, rooms.c.day, rooms.c.title)
         .add_columns(games.c.id.label("game_id"), games.c.theme, games.c.level, games.c.keyboard)

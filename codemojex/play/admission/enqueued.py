@@ -33,9 +33,9 @@ def read_jobs(tx: Connection, query: AnySelect) -> list[GuessJob]:
 def mark_enqueued(tx: Connection, ids: Sequence[str], now: datetime) -> None:
     """Set ``enqueued_at`` on the unscored guesses among ``ids``, overwriting any earlier time."""
     for chunk in chunks(ids):
-        unscored = tx.execute(_LOCK_UNSCORED, {"ids": chunk}).scalars().all()
-        if unscored:
-            tx.execute(_MARK_ENQUEUED, {"ids": unscored, "now": now})
+        unscored_ids = tx.execute(_LOCK_UNSCORED, {"ids": chunk}).scalars().all()
+        if unscored_ids:
+            tx.execute(_MARK_ENQUEUED, {"ids": unscored_ids, "now": now})
 
 
 _LOCK_UNSCORED = (

@@ -166,33 +166,33 @@ class Guesses:
         )
         rows = [_submission_row(place, each) for place, each in enumerate(submissions)]
         stored_rows = fetch(self.tx, _stored_state_query(self.tx.dialect.name), {"submitted": rows})
-        earlier = self._load_earlier(
-            {id for stored in stored_rows for id in (stored.first, stored.tried) if id}
+        earlier_guesses = self._load_earlier(
+            {id for stored_row in stored_rows for id in (stored_row.first, stored_row.tried) if id}
         )
         if daily_rows := [row for row in rows if state.games[row["game_id"]].day is not None]:
             cracks = self.tx.execute(_cracks_query(self.tx.dialect.name), {"submitted": daily_rows}).all()
-            state.solved = {(each.game_id, each.player_id) for each in cracks if each.solved}
+            state.solvers = {(each.game_id, each.player_id) for each in cracks if each.solved}
             state.cracks = {(each.game_id, each.symbols) for each in cracks if each.cracks}
         results: list[Receipt | GuessRefused] = []
-        admitted: list[dict[str, Any]] = []
-        for each, row, stored in zip(submissions, rows, stored_rows, strict=True):
-            if stored.first is not None:
-                first = earlier[stored.first]
-                results.append(Receipt(first.id, first.number, True, first.game_id, each.player_id))
+        admitted_rows: list[dict[str, Any]] = []
+        for each, row, stored_row in zip(submissions, rows, stored_rows, strict=True):
+            if stored_row.first is not None:
+                original = earlier_guesses[stored_row.first]
+                results.append(Receipt(original.id, original.number, True, original.game_id, each.player_id))
                 continue
-            facts = state.facts(each, stored, earlier.get(stored.tried))
+            facts = state.facts(each, stored_row, earlier_guesses.get(stored_row.tried))
             decision = judge(facts, Guess(each.source.at, local_day(each.source.at, self.tz)))
             if decision.bucket != facts.bucket:
                 state.buckets[each.player_id] = decision.bucket
             if decision.refusal is not None:
                 results.append(decision.refusal)
                 continue
-            ordinal, number = state.add(each, stored)
+            ordinal, number = state.add(each, stored_row)
             id = self.mint("JOB")
-            admitted.append(row | {"id": id, "ordinal": ordinal, "number": number})
+            admitted_rows.append(row | {"id": id, "ordinal": ordinal, "number": number})
             results.append(Receipt(id, number, False, each.game_id, each.player_id))
         self._save_buckets(state.buckets)
-        self._insert(admitted)
+        self._insert(admitted_rows)
         return results
 
     admit = submit_many  # alias for the method's name in version 0.1.0
@@ -212,12 +212,12 @@ class Guesses:
             ]
             self.tx.execute(_update_buckets(self.tx.dialect.name), {"paces": rows, "now": self.now})
 
-    def _insert(self, admitted: Sequence[dict[str, Any]]) -> None:
-        if admitted:
-            written = self.tx.execute(
-                _insert_guesses(self.tx.dialect.name), {"admitted": admitted, "now": self.now}
+    def _insert(self, rows: Sequence[dict[str, Any]]) -> None:
+        if rows:
+            result = self.tx.execute(
+                _insert_guesses(self.tx.dialect.name), {"admitted": rows, "now": self.now}
             )
-            if written.rowcount < len(admitted):
+            if result.rowcount < len(rows):
                 # Rows are also skipped if a guess id collides, which can happen when two processes share a node id.
                 raise TryAgain("a message was admitted by another transaction")
 
@@ -229,8 +229,8 @@ class _BatchState:
     Attributes:
         ordinals: the last ordinal, by game.
         numbers: the last guess number, by game and player.
-        tried: earlier guesses, by game, player and symbols.
-        solved: the (game id, player id) pairs of players who have cracked a daily.
+        earlier_guesses: earlier guesses, by game, player and symbols.
+        solvers: the (game id, player id) pairs of players who have cracked a daily.
         cracks: the (game id, symbols) pairs of the submissions that crack a daily.
         buckets: the rate limit state, by player.
     """
@@ -239,35 +239,37 @@ class _BatchState:
     rate: RateLimit
     ordinals: dict[int, int] = field(default_factory=dict)
     numbers: dict[tuple[int, int], int] = field(default_factory=dict)
-    tried: dict[tuple[int, int, str], EarlierGuess] = field(default_factory=dict)
-    solved: set[tuple[int, int]] = field(default_factory=set)
+    earlier_guesses: dict[tuple[int, int, str], EarlierGuess] = field(default_factory=dict)
+    solvers: set[tuple[int, int]] = field(default_factory=set)
     cracks: set[tuple[int, str]] = field(default_factory=set)
     buckets: dict[int, TokenBucket] = field(default_factory=dict)
 
-    def facts(self, submission: Submission, stored: AnyRow, earlier: AnyRow | None) -> AdmissionFacts:
-        """Return the input for `judge`. ``earlier`` is the player's first guess with the same symbols."""
+    def facts(self, submission: Submission, stored_row: AnyRow, earlier_row: AnyRow | None) -> AdmissionFacts:
+        """Return the input for `judge`. ``earlier_row`` is the player's first guess with the same symbols."""
         key = submission.game_id, submission.player_id
-        tried = self.tried.get((*key, submission.symbols))
-        if tried is None and earlier is not None:
-            tried = EarlierGuess(earlier.number, earlier.points, earlier.exact, earlier.misplaced)
+        earlier_guess = self.earlier_guesses.get((*key, submission.symbols))
+        if earlier_guess is None and earlier_row is not None:
+            earlier_guess = EarlierGuess(
+                earlier_row.number, earlier_row.points, earlier_row.exact, earlier_row.misplaced
+            )
         bucket = self.buckets.get(submission.player_id) or TokenBucket(
-            stored.pace_tokens, stored.pace_at, stored.pace_told
+            stored_row.pace_tokens, stored_row.pace_at, stored_row.pace_told
         )
-        number = self.numbers.get(key, stored.number)
+        number = self.numbers.get(key, stored_row.number)
         return AdmissionFacts(
-            self.games[submission.game_id], number, tried, key in self.solved, bucket, self.rate
+            self.games[submission.game_id], number, earlier_guess, key in self.solvers, bucket, self.rate
         )
 
-    def add(self, submission: Submission, stored: AnyRow) -> tuple[int, int]:
+    def add(self, submission: Submission, stored_row: AnyRow) -> tuple[int, int]:
         """Count an admitted guess, and return its ordinal and number."""
         key = submission.game_id, submission.player_id
         ordinal = self.ordinals[submission.game_id] = (
-            self.ordinals.get(submission.game_id, stored.ordinal) + 1
+            self.ordinals.get(submission.game_id, stored_row.ordinal) + 1
         )
-        number = self.numbers[key] = self.numbers.get(key, stored.number) + 1
-        self.tried[*key, submission.symbols] = EarlierGuess(number)
+        number = self.numbers[key] = self.numbers.get(key, stored_row.number) + 1
+        self.earlier_guesses[*key, submission.symbols] = EarlierGuess(number)
         if (submission.game_id, submission.symbols) in self.cracks:
-            self.solved.add(key)
+            self.solvers.add(key)
         return ordinal, number
 
 
@@ -298,26 +300,31 @@ def _stored_state_query(dialect: str) -> Any:
         dialect, "submitted", place=Integer(), **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS}
     )
     # OFFSET 0 makes SQLite parse the JSON once, instead of once per column reference.
-    submitted = select(*row.values()).offset(0).subquery("submitted").c
+    submission = select(*row.values()).offset(0).subquery("submitted").c
     this_game, this_player = (
-        guesses.c.game_id == submitted.game_id,
-        guesses.c.player_id == submitted.player_id,
+        guesses.c.game_id == submission.game_id,
+        guesses.c.player_id == submission.player_id,
     )
-    first = select(guesses.c.id).where(
-        guesses.c.chat_id == submitted.chat_id, guesses.c.message_id == submitted.message_id
+    same_message_query = select(guesses.c.id).where(
+        guesses.c.chat_id == submission.chat_id, guesses.c.message_id == submission.message_id
     )
     # Take the first match: older versions accepted repeated guesses, so there may be several.
-    tried = select(guesses.c.id).where(this_game, this_player, guesses.c.symbols == submitted.symbols)
-    tried = tried.order_by(guesses.c.number).limit(1)
+    same_symbols_query = select(guesses.c.id).where(
+        this_game, this_player, guesses.c.symbols == submission.symbols
+    )
+    same_symbols_query = same_symbols_query.order_by(guesses.c.number).limit(1)
     # Use subqueries instead of joins, because PostgreSQL estimates 100 input rows, and would scan all guesses to join
     # them.
     return (
         select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told)
-        .add_columns(first.scalar_subquery().label("first"), tried.scalar_subquery().label("tried"))
+        .add_columns(
+            same_message_query.scalar_subquery().label("first"),
+            same_symbols_query.scalar_subquery().label("tried"),
+        )
         .add_columns(_max_or_zero(guesses.c.ordinal, this_game).label("ordinal"))
         .add_columns(_max_or_zero(guesses.c.number, this_game, this_player).label("number"))
-        .join_from(players, submitted.place.table, players.c.id == submitted.player_id)
-        .order_by(submitted.place)
+        .join_from(players, submission.place.table, players.c.id == submission.player_id)
+        .order_by(submission.place)
         .with_for_update(of=players, key_share=True)
     )
 
@@ -334,16 +341,16 @@ def _cracks_query(dialect: str) -> Any:
     The query does not return the secret.
     """
     row = rows_from_json(dialect, "submitted", **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS})
-    submitted = select(*row.values()).offset(0).subquery("submitted").c
-    solved = exists().where(
-        guesses.c.game_id == submitted.game_id,
-        guesses.c.player_id == submitted.player_id,
+    submission = select(*row.values()).offset(0).subquery("submitted").c
+    has_solved = exists().where(
+        guesses.c.game_id == submission.game_id,
+        guesses.c.player_id == submission.player_id,
         guesses.c.symbols == games.c.secret,
     )
     return (
-        select(submitted.game_id, submitted.player_id, submitted.symbols)
-        .add_columns((submitted.symbols == games.c.secret).label("cracks"), solved.label("solved"))
-        .join(games, games.c.id == submitted.game_id)
+        select(submission.game_id, submission.player_id, submission.symbols)
+        .add_columns((submission.symbols == games.c.secret).label("cracks"), has_solved.label("solved"))
+        .join(games, games.c.id == submission.game_id)
     )
 
 
@@ -365,5 +372,5 @@ def _insert_guesses(dialect: str) -> Any:
     row = rows_from_json(dialect, "admitted", **{name: guesses.c[name].type for name in _INSERT_COLUMNS})
     row["admitted_at"] = bindparam("now", type_=UtcDateTime)
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    written = upsert(dialect, guesses).from_select(list(row), select(*row.values()).where(true()))
-    return written.on_conflict_do_nothing().execution_options(preserve_rowcount=True)
+    statement = upsert(dialect, guesses).from_select(list(row), select(*row.values()).where(true()))
+    return statement.on_conflict_do_nothing().execution_options(preserve_rowcount=True)

@@ -30,13 +30,13 @@ class Destination(Enum):
 
 def destinations(sender: SenderState, at: datetime, tz: str, *, private: bool) -> list[Destination]:
     """Return the possible destinations of a guess sent at the given time, in order of precedence."""
-    found = []
+    candidates = []
     if private and sender.daily is not None and sender.daily == local_day(at, tz):
-        found.append(Destination.DAILY)
-    if private and sender.joined:
-        found.append(Destination.FRIENDS)
-    found.append(Destination.CHAT)
-    return found
+        candidates.append(Destination.DAILY)
+    if private and sender.is_in_room:
+        candidates.append(Destination.FRIENDS)
+    candidates.append(Destination.CHAT)
+    return candidates
 
 
 def find_room(
@@ -83,5 +83,5 @@ def classify_intent(symbols: Sequence[str], keyboard: Keyboard) -> Intent:
 
 def was_guessed(tx: Connection, game_id: int, symbols: str) -> bool:
     """Return whether any player has made this guess in the game."""
-    same = exists().where(guesses.c.game_id == game_id, guesses.c.symbols == symbols)
-    return bool(tx.execute(select(same)).scalar_one())
+    guess_exists = exists().where(guesses.c.game_id == game_id, guesses.c.symbols == symbols)
+    return bool(tx.execute(select(guess_exists)).scalar_one())

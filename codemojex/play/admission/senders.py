@@ -23,19 +23,21 @@ class SenderState:
         profile: the stored name and language; None for an unknown player.
         reachable: they have not blocked the bot.
         daily: the day of the daily that they have started and not left.
-        joined: they are in a friends' room.
-        pinned: they have pins in an open game.
+        is_in_room: they are in a friends' room.
+        has_pins: they have pins in an open game.
     """
 
     profile: Mapping[str, Any] | None = None
     reachable: bool = True
     daily: str | None = None
-    joined: bool = False
-    pinned: bool = False
+    is_in_room: bool = False
+    has_pins: bool = False
 
     def qualifies_for_fast_path(self, person: Person) -> bool:
         """Return whether the player is reachable, has no pins or friends' room, and is stored with this profile."""
-        return self.reachable and not (self.joined or self.pinned) and self.profile == profile_of(person)
+        return (
+            self.reachable and not (self.is_in_room or self.has_pins) and self.profile == profile_of(person)
+        )
 
 
 def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict[int, SenderState]:
@@ -44,7 +46,7 @@ def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict
     Args:
         lock: lock their rows in id order; see `store.locks`.
     """
-    found = fetch(tx, _SELECT_LOCKED_SENDERS if lock else _SELECT_SENDERS, {"players": sorted(ids)})
+    rows = fetch(tx, _SELECT_LOCKED_SENDERS if lock else _SELECT_SENDERS, {"players": sorted(ids)})
     return {
         row.id: SenderState(
             {name: getattr(row, name) for name in ("first_name", "last_name", "username", "language")},
@@ -53,13 +55,13 @@ def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict
             row.joined,
             row.pinned,
         )
-        for row in found
+        for row in rows
     }
 
 
 def _senders_query() -> AnySelect:
-    joined = exists().where(members.c.player_id == players.c.id, members.c.left_at.is_(None))
-    pinned = exists().where(
+    is_in_room = exists().where(members.c.player_id == players.c.id, members.c.left_at.is_(None))
+    has_pins = exists().where(
         pins.c.player_id == players.c.id, games.c.id == pins.c.game_id, games.c.state == IS_OPEN
     )
     row = players.c
@@ -67,7 +69,7 @@ def _senders_query() -> AnySelect:
         select(
             row.id, row.first_name, row.last_name, row.username, row.language, row.unreachable_at, row.daily
         )
-        .add_columns(joined.label("joined"), pinned.label("pinned"))
+        .add_columns(is_in_room.label("joined"), has_pins.label("pinned"))
         .where(in_list(row.id, "players"))
         .order_by(row.id)
     )

@@ -68,11 +68,11 @@ def find_processed(tx: Connection, keys: Sequence[UpdateKey]) -> SeenUpdates:
         "ids": [key.update_id for key in keys],
         "messages": [key.message for key in keys if key.message is not None],
     }
-    known = SeenUpdates()
+    seen_updates = SeenUpdates()
     for update_id, chat_id, message_id in tx.execute(_SELECT_PROCESSED_UPDATES, params):
-        known.update_ids.add(update_id)
-        known.messages.add((chat_id, message_id))
-    return known
+        seen_updates.update_ids.add(update_id)
+        seen_updates.messages.add((chat_id, message_id))
+    return seen_updates
 
 
 def record(tx: Connection, key: UpdateKey, outcome: str, now: datetime) -> None:
@@ -92,8 +92,8 @@ def record_all(tx: Connection, keys: Sequence[tuple[UpdateKey, str, str | None]]
     if not keys:
         return
     values = [_update_row(*key) for key in keys]
-    written = tx.execute(_insert_updates(tx.dialect.name), {"marks": values, "now": now})
-    if written.rowcount < len(keys):
+    result = tx.execute(_insert_updates(tx.dialect.name), {"marks": values, "now": now})
+    if result.rowcount < len(keys):
         raise TryAgain("an update was processed by another transaction")
 
 
@@ -130,15 +130,15 @@ def hold_update(tx: Connection, key: UpdateKey, raw: str, now: datetime) -> None
 
 def held_updates(tx: Connection) -> list[str]:
     """Return the held updates, oldest first."""
-    found = tx.execute(select(poison.c.raw).where(poison.c.error == HELD_MARKER).order_by(poison.c.id))
-    return list(found.scalars())
+    result = tx.execute(select(poison.c.raw).where(poison.c.error == HELD_MARKER).order_by(poison.c.id))
+    return list(result.scalars())
 
 
 def release_held(tx: Connection, ids: Collection[int]) -> None:
     """Release these updates if they are held, so that they can be processed as new ones."""
-    held = delete(poison).where(poison.c.error == HELD_MARKER, in_list(poison.c.update_id, "ids"))
-    found = list(tx.execute(held.returning(poison.c.update_id), {"ids": ids}).scalars())
-    tx.execute(delete(updates).where(in_list(updates.c.update_id, "ids")), {"ids": found})
+    statement = delete(poison).where(poison.c.error == HELD_MARKER, in_list(poison.c.update_id, "ids"))
+    released_ids = list(tx.execute(statement.returning(poison.c.update_id), {"ids": ids}).scalars())
+    tx.execute(delete(updates).where(in_list(updates.c.update_id, "ids")), {"ids": released_ids})
 
 
 def replay(tx: Connection, ids: Collection[int] = ()) -> int:
@@ -179,8 +179,8 @@ def _insert_updates(dialect: str) -> Any:
     row = rows_from_json(dialect, "marks", **{column.name: column.type for column in columns})
     row["seen_at"] = bindparam("now", type_=UtcDateTime)
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    written = upsert(dialect, updates).from_select(list(row), select(*row.values()).where(true()))
-    return written.on_conflict_do_nothing().execution_options(preserve_rowcount=True)
+    statement = upsert(dialect, updates).from_select(list(row), select(*row.values()).where(true()))
+    return statement.on_conflict_do_nothing().execution_options(preserve_rowcount=True)
 
 
 def _sanitize_text(text: str, limit: int) -> str:

@@ -107,8 +107,8 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
 
 def pending_jobs(tx: Connection, limit: int) -> list[GuessJob]:
     """Return the jobs of unanswered questions, oldest first. A question's job id is the same on every call."""
-    found = tx.execute(_SELECT_UNANSWERED_JOBS, {"limit": limit})
-    return [guess_job(row.job_id, row.player_id, row.game_id) for row in found]
+    rows = tx.execute(_SELECT_UNANSWERED_JOBS, {"limit": limit})
+    return [guess_job(row.job_id, row.player_id, row.game_id) for row in rows]
 
 
 def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
@@ -116,18 +116,20 @@ def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
     row = tx.execute(_SELECT_OPEN_QUESTION, {"job": job_id}).one_or_none()
     if row is None:
         return None
-    found = tx.execute(_SELECT_SCORED_GUESSES, {"game": row.game_id, "player": row.player_id})
-    scored = [ScoredGuess(each.symbols, each.points, each.exact, each.misplaced) for each in found]
+    guess_rows = tx.execute(_SELECT_SCORED_GUESSES, {"game": row.game_id, "player": row.player_id})
+    scored_guesses = [
+        ScoredGuess(each.symbols, each.points, each.exact, each.misplaced) for each in guess_rows
+    ]
     is_review = row.state == GameState.CLOSED or row.day is not None
     question = Question(row.game_id, row.player_id, not is_review, row.thread_id, row.edits)
-    return OpenQuestion(question, Mode(row.mode), row.keyboard, scored)
+    return OpenQuestion(question, Mode(row.mode), row.keyboard, scored_guesses)
 
 
 def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datetime) -> list[NoticeRef]:
     """Write an answer to the outbox, unless another worker already has. A review is also stored for the app."""
     review = outbox.dump_data(draft.data) if draft.kind == kinds.COACH_REVIEWS.name else None
-    answered = tx.execute(_MARK_ANSWERED, {"job": job_id, "now": now, "new_review": review}).one_or_none()
-    return [] if answered is None or answered.in_app else outbox.write_many(tx, mint, now, [draft])
+    answered_row = tx.execute(_MARK_ANSWERED, {"job": job_id, "now": now, "new_review": review}).one_or_none()
+    return [] if answered_row is None or answered_row.in_app else outbox.write_many(tx, mint, now, [draft])
 
 
 def review_state(tx: Connection, game_id: int, player_id: int) -> ReviewState:
@@ -190,11 +192,15 @@ def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
 
 @cache
 def _upsert_question(dialect: str) -> Any:
-    new = upsert(dialect, coachings)
-    changes = {name: new.excluded[name] for name in ("job_id", "thread_id", "edits", "in_app", "asked_at")}
-    changes |= {"helped": or_(coachings.c.helped, new.excluded.helped), "answered_at": None}
-    replaceable = ~_IS_UNANSWERED | (coachings.c.in_app & ~new.excluded.in_app)
-    return new.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=changes, where=replaceable)
+    statement = upsert(dialect, coachings)
+    changes = {
+        name: statement.excluded[name] for name in ("job_id", "thread_id", "edits", "in_app", "asked_at")
+    }
+    changes |= {"helped": or_(coachings.c.helped, statement.excluded.helped), "answered_at": None}
+    is_replaceable = ~_IS_UNANSWERED | (coachings.c.in_app & ~statement.excluded.in_app)
+    return statement.on_conflict_do_update(
+        index_elements=["game_id", "player_id"], set_=changes, where=is_replaceable
+    )
 
 
 _IS_UNANSWERED = coachings.c.answered_at.is_(None)

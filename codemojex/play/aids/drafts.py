@@ -54,9 +54,9 @@ def unpin(tx: Connection, game: GameView, player: Player, position: int | None =
 
 def load_pins(tx: Connection, game: GameView, player_id: int) -> Slots:
     """Return a player's pin for each position; None where there is none."""
-    found = tx.execute(_SELECT_PLAYER_PINS, {"game": game.id, "player": player_id})
-    by_position = {row.position: row.symbol for row in found}
-    return tuple(by_position.get(position) for position in range(1, game.places + 1))
+    rows = tx.execute(_SELECT_PLAYER_PINS, {"game": game.id, "player": player_id})
+    symbol_by_position = {row.position: row.symbol for row in rows}
+    return tuple(symbol_by_position.get(position) for position in range(1, game.places + 1))
 
 
 _SELECT_PLAYER_PINS = select(pins.c.position, pins.c.symbol).where(
@@ -67,9 +67,9 @@ _SELECT_PLAYER_PINS = select(pins.c.position, pins.c.symbol).where(
 @cache
 def _upsert_pin(dialect: str) -> Any:
     statement = upsert(dialect, pins)
-    changed = {name: statement.excluded[name] for name in ("symbol", "pinned_at")}
+    changes = {name: statement.excluded[name] for name in ("symbol", "pinned_at")}
     key_columns = ["game_id", "player_id", "position"]
-    return statement.on_conflict_do_update(index_elements=key_columns, set_=changed)
+    return statement.on_conflict_do_update(index_elements=key_columns, set_=changes)
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,8 +130,8 @@ def tap(
     symbols = _last_guess(tx, draft, slots) if key == "last" else _apply_key(draft.symbols, key, game, slots)
     if symbols == draft.symbols:
         return draft
-    changed = {"symbols": "".join(symbols), "changed_at": now}
-    tx.execute(update(drafts).where(drafts.c.id == draft.id).values(**changed))
+    changes = {"symbols": "".join(symbols), "changed_at": now}
+    tx.execute(update(drafts).where(drafts.c.id == draft.id).values(**changes))
     return replace(draft, symbols=symbols)
 
 
@@ -147,11 +147,11 @@ def build_guess(
     draft = _lock_draft(tx, game, player, version, now)
     slots = load_pins(tx, game, player.id)
     if GAP in draft.symbols:
-        chosen = len(draft.symbols) - draft.symbols.count(GAP)
+        symbol_count = len(draft.symbols) - draft.symbols.count(GAP)
         raise (
-            WrongLengthWithPins(chosen, game.places, slots.count(None))
+            WrongLengthWithPins(symbol_count, game.places, slots.count(None))
             if any(slots)
-            else WrongLength(chosen, game.places)
+            else WrongLength(symbol_count, game.places)
         )
     guess = merge(draft.symbols, slots, game.keyboard)
     if version is None and not draft.symbols and _last_submitted_symbols(tx, draft) == "".join(guess):
@@ -161,9 +161,9 @@ def build_guess(
 
 def start_next_version(tx: Connection, draft: DraftView) -> DraftView:
     """Start the next, empty version of a draft that has been submitted."""
-    bumped = replace(draft, symbols=(), version=draft.version + 1)
-    tx.execute(update(drafts).where(drafts.c.id == draft.id).values(symbols="", version=bumped.version))
-    return bumped
+    next_draft = replace(draft, symbols=(), version=draft.version + 1)
+    tx.execute(update(drafts).where(drafts.c.id == draft.id).values(symbols="", version=next_draft.version))
+    return next_draft
 
 
 def draft_of(tx: Connection, game_id: int, player_id: int) -> DraftView | None:
@@ -189,11 +189,11 @@ def _lock_draft(
 
 def _last_submitted_symbols(tx: Connection, draft: DraftView) -> str | None:
     """Return the symbols of the last guess submitted from a draft, if any."""
-    last = replace(draft, version=draft.version - 1).message_id
+    last_message_id = replace(draft, version=draft.version - 1).message_id
     query = select(guesses.c.symbols).where(
         guesses.c.game_id == draft.game_id,
         guesses.c.player_id == draft.player_id,
-        guesses.c.message_id == last,
+        guesses.c.message_id == last_message_id,
     )
     return tx.execute(query).scalar_one_or_none()
 
@@ -203,10 +203,12 @@ def _last_guess(tx: Connection, draft: DraftView, pins: Slots) -> tuple[str, ...
     query = select(guesses.c.symbols).where(
         guesses.c.game_id == draft.game_id, guesses.c.player_id == draft.player_id
     )
-    last = tx.scalar(query.order_by(guesses.c.number.desc()).limit(1))
-    if last is None:
+    last_symbols = tx.scalar(query.order_by(guesses.c.number.desc()).limit(1))
+    if last_symbols is None:
         return draft.symbols
-    return tuple(GAP if symbol in pins else symbol for symbol, pin in zip(last, pins, strict=True) if not pin)
+    return tuple(
+        GAP if symbol in pins else symbol for symbol, pin in zip(last_symbols, pins, strict=True) if not pin
+    )
 
 
 def _apply_key(

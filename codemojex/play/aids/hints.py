@@ -43,23 +43,23 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: Rand
         OutOfGuesses, AlreadySolved: they have no further guess to make, so a hint would be useless.
     """
     # The lock ensures that no hint is given, or charged, after the game is settled.
-    locked = lock_game(tx, game.id, now)
-    locked.check_open()
-    revealed = revealed_symbols(tx, game.id, player.id)
-    if len(revealed) >= MAX_HINTS:
+    locked_game = lock_game(tx, game.id, now)
+    locked_game.check_open()
+    known_symbols = revealed_symbols(tx, game.id, player.id)
+    if len(known_symbols) >= MAX_HINTS:
         raise NoHintsLeft(MAX_HINTS)
     if _count_guesses(tx, game.id, player.id) >= game.guess_limit:
         raise OutOfGuesses(game.guess_limit)
-    if locked.day is None and _is_cracked(tx, game.id):
+    if locked_game.day is None and _is_cracked(tx, game.id):
         raise GameOver
-    if locked.day is not None and _is_cracked(tx, game.id, player.id):
+    if locked_game.day is not None and _is_cracked(tx, game.id, player.id):
         raise AlreadySolved
-    symbol = _draw(tx, game, revealed, rng)
-    number = len(revealed) + 1
+    symbol = _draw(tx, game, known_symbols, rng)
+    number = len(known_symbols) + 1
     values = {"game_id": game.id, "player_id": player.id, "number": number, "symbol": symbol, "asked_at": now}
     tx.execute(insert(hints), values)
     # In a shared game, a hint can change everyone's rank.
-    changes.note(tx, changes.game(game.id) if locked.day is None else changes.player(player.id))
+    changes.note(tx, changes.game(game.id) if locked_game.day is None else changes.player(player.id))
     return Hint(symbol, number, MAX_HINTS - number)
 
 
@@ -86,13 +86,13 @@ def _count_guesses(tx: Connection, game_id: int, player_id: int) -> int:
     return tx.execute(query).scalar_one()
 
 
-def _draw(tx: Connection, game: GameView, revealed: Collection[str], rng: RandomSource) -> str:
+def _draw(tx: Connection, game: GameView, known_symbols: Collection[str], rng: RandomSource) -> str:
     """Draw another symbol of the secret. Candidates are in keyboard order, so the draw reveals no position.
 
     This reads the secret of an open game, which must not leave this function.
     """
     secret = tx.execute(select(games.c.secret).where(games.c.id == game.id)).scalar_one()
     [symbol] = rng.sample(
-        [char for char in game.keyboard.chars if char in secret and char not in revealed], 1
+        [char for char in game.keyboard.chars if char in secret and char not in known_symbols], 1
     )
     return symbol

@@ -38,5 +38,5 @@ def as_notes(crossed_out: str | None, locked: str | None, places: int) -> Notes:
 @cache
 def _upsert_notes(dialect: str) -> Any:
     statement = upsert(dialect, schema.notes)
-    changed = {name: statement.excluded[name] for name in ("crossed_out", "locked")}
-    return statement.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=changed)
+    changes = {name: statement.excluded[name] for name in ("crossed_out", "locked")}
+    return statement.on_conflict_do_update(index_elements=["game_id", "player_id"], set_=changes)

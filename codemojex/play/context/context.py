@@ -208,7 +208,7 @@ class Context:
 
     def pinned(self, game: GameView) -> Slots:
         """Return the player's pins in an open game."""
-        if not self._sender().pinned:
+        if not self._sender().has_pins:
             return no_pins(game.places)
         return drafts.load_pins(self.tx, game, self.actor.id)
 
@@ -217,12 +217,12 @@ class Context:
 
         If the actor is in the Mini App, messages for their private chat are dropped.
         """
-        routed = [
+        routed_messages = [
             replace(message, thread_id=self.actor.topic_in(message.chat_id) or message.thread_id)
             for message in messages
             if not self._uses_app(message.chat_id)
         ]
-        self.announce(*outbox.write_many(self.tx, self.rules.mint, self.now, routed))
+        self.announce(*outbox.write_many(self.tx, self.rules.mint, self.now, routed_messages))
 
     def announce(self, *notices: NoticeRef | None) -> None:
         """Schedule delivery of these notices after the commit. None values are skipped."""
@@ -293,10 +293,10 @@ class Context:
 
     def _may_play_in(self, room: Room) -> bool:
         actor = self.actor
-        joined = (
+        joined_room = (
             members.joined_room(self.tx, actor.id) if actor.private and room.kind is RoomKind.LINK else None
         )
-        is_member = joined is not None and joined.id == room.id
+        is_member = joined_room is not None and joined_room.id == room.id
         return may_use_game(
             room.kind, room.chat_id, chat_ids=[actor.chat.id], private=actor.private, is_member=is_member
         )

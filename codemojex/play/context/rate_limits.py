@@ -64,10 +64,12 @@ def rates(per_second: float, guesses: RateLimit = _DEFAULT_GUESS_RATE) -> Mappin
         RateLimitKind.MISTAKE: RateLimit(per_second, 10),
     }
     actions = [limits[kind] for kind in (RateLimitKind.COMMAND, RateLimitKind.TAP, RateLimitKind.GUESS)]
-    sustained = sum(rate.per_second for rate in actions) if all(rate.per_second for rate in actions) else 0.0
+    total_per_second = (
+        sum(rate.per_second for rate in actions) if all(rate.per_second for rate in actions) else 0.0
+    )
     return {
         **limits,
-        RateLimitKind.REQUEST: RateLimit(2 * sustained, 2 * sum(rate.burst for rate in actions)),
+        RateLimitKind.REQUEST: RateLimit(2 * total_per_second, 2 * sum(rate.burst for rate in actions)),
     }
 
 
@@ -79,8 +81,8 @@ class RateCheck:
     """
 
     rates: Mapping[RateLimitKind, RateLimit]
-    before: Mapping[_Key, TokenBucket]
-    after: dict[_Key, TokenBucket] = field(default_factory=dict)
+    committed_buckets: Mapping[_Key, TokenBucket]
+    pending_buckets: dict[_Key, TokenBucket] = field(default_factory=dict)
 
     def charge(self, actor: int, kinds: Iterable[RateLimitKind], at: datetime) -> None:
         """Count a request that ``actor`` made at the given time.
@@ -89,13 +91,14 @@ class RateCheck:
             TooManyRequests: a limit is exceeded. Only the first refusal of a flood has ``tell`` set.
         """
         for kind in kinds:
-            rate, bucket = self.rates[kind], self.after.get((actor, kind)) or self.before.get((actor, kind))
-            charged = take_token(bucket or TokenBucket(), at, rate.per_second, rate.burst)
-            self.after[actor, kind] = charged.bucket
-            if not charged.allowed:
-                raise TooManyRequests(
-                    charged.should_warn, (1 - (charged.bucket.tokens or 0)) / rate.per_second
-                )
+            rate, bucket = (
+                self.rates[kind],
+                self.pending_buckets.get((actor, kind)) or self.committed_buckets.get((actor, kind)),
+            )
+            result = take_token(bucket or TokenBucket(), at, rate.per_second, rate.burst)
+            self.pending_buckets[actor, kind] = result.bucket
+            if not result.allowed:
+                raise TooManyRequests(result.should_warn, (1 - (result.bucket.tokens or 0)) / rate.per_second)
 
     def charge_refusal(
         self, actor: int, kinds: Sequence[RateLimitKind], at: datetime, refusal: Refusal
@@ -122,7 +125,7 @@ class RateLimiter:
 
     def commit(self, check: RateCheck) -> None:
         """Apply the charges, and evict the least recently used buckets if there are too many."""
-        for key, bucket in check.after.items():
+        for key, bucket in check.pending_buckets.items():
             self._buckets.pop(key, None)
             self._buckets[key] = bucket
         for key in list(islice(self._buckets, max(0, len(self._buckets) - _MAX_TRACKED_BUCKETS))):

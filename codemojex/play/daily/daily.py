@@ -114,8 +114,8 @@ def started_day(tx: Connection, player_id: int) -> str | None:
 
 def still_playing(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
     """Return the ids of the given players who have started the daily for ``day`` and not finished it."""
-    started = tx.execute(_SELECT_STARTED_PLAYERS, {"players": sorted(player_ids), "day": day})
-    return {id for id in started.scalars() if not has_finished(tx, id, day)}
+    result = tx.execute(_SELECT_STARTED_PLAYERS, {"players": sorted(player_ids), "day": day})
+    return {id for id in result.scalars() if not has_finished(tx, id, day)}
 
 
 def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
@@ -168,18 +168,18 @@ def result_of(tx: Connection, player_id: int, day: str) -> FinishedDaily | None:
 
 def shareable_result(tx: Connection, player_id: int, day: str) -> SharedDaily | None:
     """Return a player's result on ``day`` without any symbols, so that others may see it."""
-    found = result_of(tx, player_id, day)
-    return None if found is None else found.shared
+    result = result_of(tx, player_id, day)
+    return None if result is None else result.shared
 
 
 def done_notice_data(
     tx: Connection, player_id: int, now: datetime, tz: str, day: str
 ) -> payloads.DailyDone | None:
     """Return the data of a ``daily_done`` notice for ``day``; None until there is a result."""
-    found = result_of(tx, player_id, day)
-    if found is None:
+    result = result_of(tx, player_id, day)
+    if result is None:
         return None
-    return found.notice_data(streaks.calendar(tx, player_id, local_day(now, tz)), now, tz)
+    return result.notice_data(streaks.calendar(tx, player_id, local_day(now, tz)), now, tz)
 
 
 def oldest_day(now: datetime, tz: str) -> str:

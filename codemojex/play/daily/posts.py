@@ -66,18 +66,18 @@ def enter(
 
 
 def refresh(
-    tx: Connection, mint: Mint, now: datetime, finished: Collection[tuple[int, int]]
+    tx: Connection, mint: Mint, now: datetime, finishers: Collection[tuple[int, int]]
 ) -> list[NoticeRef]:
     """Refresh the posts that list these players.
 
     Args:
         finished: the (player id, game id) pairs of the dailies that were just finished.
     """
-    if not finished:
+    if not finishers:
         return []
     entrant_cards = select(entrants.c.card_id).join(cards_, cards_.c.id == entrants.c.card_id)
     query = entrant_cards.where(pair_in_list(entrants.c.player_id, cards_.c.game_id, "finished"))
-    ids = list(tx.execute(query, {"finished": finished}).scalars())
+    ids = list(tx.execute(query, {"finished": finishers}).scalars())
     return cards.refresh_all(tx, mint, now, ids) if ids else []
 
 

@@ -143,28 +143,28 @@ def finish_puzzles(
             last_results[key], finishes[key] = result, Finish(result.player_id, guess_count, now, Run(day, 1))
     if not last_results:
         return []
-    new, known = streaks.record(tx, finishes.values())
-    _add_to_tallies(tx, new)
-    recent: dict[int, list[Finish]] = {}
-    for finish in known:
-        recent.setdefault(finish.player_id, []).append(finish)
+    new_finishes, all_finishes = streaks.record(tx, finishes.values())
+    _add_to_tallies(tx, new_finishes)
+    finishes_by_player: dict[int, list[Finish]] = {}
+    for finish in all_finishes:
+        finishes_by_player.setdefault(finish.player_id, []).append(finish)
     finished_dailies = load_finished_dailies(tx, list(last_results))
     notices = []
     for key, result in last_results.items():
-        calendar = streaks.build_calendar(recent[result.player_id], local_date(now, tz))
+        calendar = streaks.build_calendar(finishes_by_player[result.player_id], local_date(now, tz))
         notices.append(_done_notice(result, finished_dailies[key].notice_data(calendar, now, tz)))
     return notices
 
 
-def _done_notice(last: Result, data: payloads.DailyDone) -> NewNotice:
+def _done_notice(last_result: Result, data: payloads.DailyDone) -> NewNotice:
     """Return a notice to send after the result of a player's last guess."""
     return kinds.DAILY_DONE.to(
-        last.chat_id,
+        last_result.chat_id,
         data,
-        thread_id=last.thread_id,
-        player_id=last.player_id,
-        game_id=last.game_id,
-        in_app=last.in_app,
+        thread_id=last_result.thread_id,
+        player_id=last_result.player_id,
+        game_id=last_result.game_id,
+        in_app=last_result.in_app,
     )
 
 
@@ -173,11 +173,13 @@ def _has_finished(standing: PlayerStanding, limit: int) -> bool:
     return standing.scored == standing.guesses and (standing.cracked or standing.guesses >= limit)
 
 
-def _add_to_tallies(tx: Connection, new: Iterable[Finish]) -> None:
+def _add_to_tallies(tx: Connection, new_finishes: Iterable[Finish]) -> None:
     """Count these finishes in the per-day tallies. Rows are sorted, so that concurrent transactions cannot deadlock."""
-    added = Counter((finish.day.isoformat(), finish.guesses) for finish in new)
-    if added:
-        rows = [{"day": day, "guesses": n, "players": players} for (day, n), players in sorted(added.items())]
+    counts = Counter((finish.day.isoformat(), finish.guesses) for finish in new_finishes)
+    if counts:
+        rows = [
+            {"day": day, "guesses": n, "players": players} for (day, n), players in sorted(counts.items())
+        ]
         tx.execute(_upsert_tallies(tx.dialect.name), {"tallies": rows})
 
 
@@ -189,11 +191,11 @@ def load_finished_dailies(
     Args:
         keys: (player id, game id) pairs.
     """
-    found = groupby(
+    row_groups = groupby(
         tx.execute(_SELECT_DAILY_RESULTS, {"who": keys}), key=lambda row: (row.player_id, row.game_id)
     )
-    results = {key: _build_result(list(rows)) for key, rows in found}
-    return {key: solved for key, solved in results.items() if solved is not None}
+    results = {key: _build_result(list(rows)) for key, rows in row_groups}
+    return {key: result for key, result in results.items() if result is not None}
 
 
 def _build_result(rows: Sequence[AnyRow]) -> FinishedDaily | None:
@@ -202,25 +204,27 @@ def _build_result(rows: Sequence[AnyRow]) -> FinishedDaily | None:
     if row.secret is None:
         return None
     places = len(row.secret)
-    last = next((n for n, guess in enumerate(rows) if guess.exact == places), len(rows) - 1)
-    counted = rows[: last + 1]
-    if any(guess.exact is None for guess in counted):
+    last_index = next((n for n, guess in enumerate(rows) if guess.exact == places), len(rows) - 1)
+    counted_guesses = rows[: last_index + 1]
+    if any(guess.exact is None for guess in counted_guesses):
         return None
-    shared = SharedDaily(
+    shared_daily = SharedDaily(
         day=row.day,
         limit=row.guess_limit,
         places=places,
-        guesses=tuple((guess.exact, guess.misplaced) for guess in counted),
-        cracked=counted[-1].exact == places,
+        guesses=tuple((guess.exact, guess.misplaced) for guess in counted_guesses),
+        cracked=counted_guesses[-1].exact == places,
         streak=row.streak or 0,
         best_streak=row.best or 0,
         hints=row.hints,
     )
-    frozen = (
+    freeze_used = (
         row.freeze is not None and date.fromisoformat(row.day) - date.fromisoformat(row.freeze) == _ONE_DAY
     )
     players = 0 if row.streak is None else row.finished or 0
-    return FinishedDaily(shared, row.secret, players, row.ahead or 0, frozen, row.reminded, row.game_id)
+    return FinishedDaily(
+        shared_daily, row.secret, players, row.ahead or 0, freeze_used, row.reminded, row.game_id
+    )
 
 
 def _daily_results_query() -> Any:
@@ -230,11 +234,11 @@ def _daily_results_query() -> Any:
     at most one row per number of guesses, however many people play.
     """
     partition = guesses.c.player_id, guesses.c.game_id
-    cracked = func.max(guesses.c.exact).over(partition_by=partition) == func.length(games.c.secret)
-    exhausted = func.count(guesses.c.points).over(partition_by=partition) >= games.c.guess_limit
-    best = days.alias()
+    is_cracked = func.max(guesses.c.exact).over(partition_by=partition) == func.length(games.c.secret)
+    is_exhausted = func.count(guesses.c.points).over(partition_by=partition) >= games.c.guess_limit
+    all_days = days.alias()
     finisher_count = select(func.sum(tallies.c.players)).where(tallies.c.day == rooms.c.day)
-    ahead = finisher_count.where(
+    ahead_count = finisher_count.where(
         tallies.c.guesses > 0, or_(days.c.guesses == 0, tallies.c.guesses < days.c.guesses)
     )
     hint_count = select(func.count()).where(
@@ -243,16 +247,18 @@ def _daily_results_query() -> Any:
     return (
         select(guesses.c.player_id, guesses.c.game_id, guesses.c.exact, guesses.c.misplaced)
         .add_columns(
-            rooms.c.day, games.c.guess_limit, case((or_(cracked, exhausted), games.c.secret)).label("secret")
+            rooms.c.day,
+            games.c.guess_limit,
+            case((or_(is_cracked, is_exhausted), games.c.secret)).label("secret"),
         )
         .add_columns(days.c.streak, days.c.freeze, reminders.c.due_at.is_not(None).label("reminded"))
         .add_columns(
-            select(func.max(best.c.streak))
-            .where(best.c.player_id == guesses.c.player_id)
+            select(func.max(all_days.c.streak))
+            .where(all_days.c.player_id == guesses.c.player_id)
             .scalar_subquery()
             .label("best"),
             finisher_count.scalar_subquery().label("finished"),
-            ahead.scalar_subquery().label("ahead"),
+            ahead_count.scalar_subquery().label("ahead"),
             hint_count.scalar_subquery().label("hints"),
         )
         .join(games, games.c.id == guesses.c.game_id)

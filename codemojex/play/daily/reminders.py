@@ -35,7 +35,7 @@ from codemojex.play.outbox.priority import Priority
 from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, players, reminders
 from codemojex.store.statements import rows_from_json, upsert
 
-MAX_UNANSWERED = 3
+MAX_UNANSWERED_REMINDERS = 3
 """Reminders stop once the player has ignored this many in a row, by not finishing the puzzle."""
 
 _MINUTES_PER_DAY = 24 * 60
@@ -68,9 +68,9 @@ class _Settings:
     """The settings in a row of `reminders`. Earlier releases stored no zone, only an offset from DAILY_TZ."""
 
     minute: int | None = None
-    ahead: int | None = None
+    offset_minutes: int | None = None
     zone: str | None = None
-    on: bool = False
+    enabled: bool = False
 
     @classmethod
     def of(cls, row: AnyRow | None) -> _Settings:
@@ -79,13 +79,13 @@ class _Settings:
     @property
     def local_minute(self) -> int | None:
         """The chosen time on the player's clock; None for their usual time."""
-        return None if self.minute is None else (self.minute + (self.ahead or 0)) % _MINUTES_PER_DAY
+        return None if self.minute is None else (self.minute + (self.offset_minutes or 0)) % _MINUTES_PER_DAY
 
     def zone_at(self, now: datetime, tz: str) -> str:
-        """Return the player's stored zone, else a fixed offset derived from ``ahead``, else ``tz``."""
-        if self.zone is not None or not self.ahead:
+        """Return the player's stored zone, else a fixed offset derived from ``offset_minutes``, else ``tz``."""
+        if self.zone is not None or not self.offset_minutes:
             return self.zone or tz
-        return zones.zone_for_clock(minute_of_day(now, tz) + self.ahead, now, ())
+        return zones.zone_for_clock(minute_of_day(now, tz) + self.offset_minutes, now, ())
 
     def schedule(self, finishes: Iterable[Finish], tz: str) -> tuple[int, str]:
         """Return the reminder's minute of the day, and the zone of that minute."""
@@ -93,7 +93,7 @@ class _Settings:
             return usual_minute(finishes, tz), tz
         if self.zone is None:
             return self.minute, tz
-        return (self.minute + (self.ahead or 0)) % _MINUTES_PER_DAY, self.zone
+        return (self.minute + (self.offset_minutes or 0)) % _MINUTES_PER_DAY, self.zone
 
 
 def load_reminder(tx: Connection, player_id: int, now: datetime, tz: str) -> Reminder:
@@ -102,7 +102,11 @@ def load_reminder(tx: Connection, player_id: int, now: datetime, tz: str) -> Rem
     at, zone = _next_due_at(tx, player_id, settings, now, tz), settings.zone_at(now, tz)
     minute = minute_of_day(at, zone) if settings.local_minute is None else settings.local_minute
     return Reminder(
-        at if settings.on else None, settings.minute is None, minute, zone, settings.ahead is not None
+        at if settings.enabled else None,
+        settings.minute is None,
+        minute,
+        zone,
+        settings.offset_minutes is not None,
     )
 
 
@@ -110,7 +114,8 @@ def choose(tx: Connection, player_id: int, minute: int | None, now: datetime, tz
     """Turn a player's reminder on, at ``minute`` past their local midnight, or at their usual time if None."""
     settings = _load_settings(tx, player_id)
     settings = replace(
-        settings, minute=None if minute is None else (minute - (settings.ahead or 0)) % _MINUTES_PER_DAY
+        settings,
+        minute=None if minute is None else (minute - (settings.offset_minutes or 0)) % _MINUTES_PER_DAY,
     )
     _save(
         tx,
@@ -129,12 +134,18 @@ def stop(tx: Connection, player_id: int) -> None:
 def set_zone(tx: Connection, player_id: int, zone: str, now: datetime, tz: str) -> None:
     """Store a player's time zone. Their chosen reminder time keeps its local clock time."""
     old_settings = _load_settings(tx, player_id)
-    ahead = zones.offset(zone, now) - zones.offset(tz, now)
+    offset_minutes = zones.offset(zone, now) - zones.offset(tz, now)
     minute = (
-        None if old_settings.local_minute is None else (old_settings.local_minute - ahead) % _MINUTES_PER_DAY
+        None
+        if old_settings.local_minute is None
+        else (old_settings.local_minute - offset_minutes) % _MINUTES_PER_DAY
     )
-    due_at = _next_due_at(tx, player_id, _Settings(minute, ahead, zone), now, tz) if old_settings.on else None
-    _save(tx, player_id, zone=zone, ahead=ahead, minute=minute, due_at=due_at)
+    due_at = (
+        _next_due_at(tx, player_id, _Settings(minute, offset_minutes, zone), now, tz)
+        if old_settings.enabled
+        else None
+    )
+    _save(tx, player_id, zone=zone, ahead=offset_minutes, minute=minute, due_at=due_at)
 
 
 def usual_minute(finishes: Iterable[Finish], tz: str) -> int:
@@ -158,8 +169,8 @@ def _next_due_at(tx: Connection, player_id: int, settings: _Settings, now: datet
 
 def any_due(tx: Connection, now: datetime) -> bool:
     """Return whether a reminder is due and the outbox has room for more bulk messages."""
-    due = select(reminders.c.player_id).where(reminders.c.due_at <= now).limit(1)
-    if tx.execute(due).first() is None:
+    query = select(reminders.c.player_id).where(reminders.c.due_at <= now).limit(1)
+    if tx.execute(query).first() is None:
         return False
     return outbox.bulk_capacity(tx) > 0
 
@@ -170,15 +181,15 @@ def remind(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
     A player is skipped if they have finished the open puzzle, have finished any puzzle since 04:00 local time, or
     have blocked the bot.
     """
-    due = list(tx.execute(_SELECT_DUE_REMINDERS, {"now": now, "limit": limit}))
-    if not due:
+    due_rows = list(tx.execute(_SELECT_DUE_REMINDERS, {"now": now, "limit": limit}))
+    if not due_rows:
         return []
-    finishes: dict[int, list[Finish]] = {row.player_id: [] for row in due}
+    finishes: dict[int, list[Finish]] = {row.player_id: [] for row in due_rows}
     for finish in streaks.recent_finishes(tx, finishes, local_date(now, tz)):
         finishes[finish.player_id].append(finish)
-    checked = [_check_due(row, finishes[row.player_id], now, tz) for row in due]
-    tx.execute(_update_reminders(tx.dialect.name), {"reminders": [each for each, _ in checked]})
-    return outbox.write_many(tx, mint, now, [draft for _, draft in checked if draft is not None])
+    outcomes = [_check_due(row, finishes[row.player_id], now, tz) for row in due_rows]
+    tx.execute(_update_reminders(tx.dialect.name), {"reminders": [each for each, _ in outcomes]})
+    return outbox.write_many(tx, mint, now, [draft for _, draft in outcomes if draft is not None])
 
 
 def _check_due(
@@ -187,9 +198,9 @@ def _check_due(
     """Return the new values of a due row, and the reminder to send, if any."""
     today = local_day(now, tz)
     last_finished_day = finishes[-1].day.isoformat() if finishes else ""
-    unanswered = 0 if row.reminded is None or last_finished_day >= row.reminded else row.unanswered
-    values = {"player_id": row.player_id, "reminded": row.reminded, "unanswered": unanswered}
-    if unanswered >= MAX_UNANSWERED:
+    unanswered_count = 0 if row.reminded is None or last_finished_day >= row.reminded else row.unanswered
+    values = {"player_id": row.player_id, "reminded": row.reminded, "unanswered": unanswered_count}
+    if unanswered_count >= MAX_UNANSWERED_REMINDERS:
         return values | {"due_at": None}, None
     settings = _Settings.of(row)
     minute, zone = settings.schedule(finishes, tz)
@@ -205,10 +216,10 @@ def _check_due(
         "streak": finishes[-1].run.as_of(local_date(now, tz)) if finishes else 0,
         "now": int(now.timestamp()),
         "ends_at": int(day_end(today, tz).timestamp()),
-        "last": unanswered + 1 == MAX_UNANSWERED,
+        "last": unanswered_count + 1 == MAX_UNANSWERED_REMINDERS,
     }
     reminder = kinds.REMINDER.to(row.player_id, data, player_id=row.player_id, priority=Priority.BULK)
-    return values | {"reminded": today, "unanswered": unanswered + 1}, reminder
+    return values | {"reminded": today, "unanswered": unanswered_count + 1}, reminder
 
 
 def _last_dawn(now: datetime, zone: str) -> datetime:
@@ -245,5 +256,5 @@ def _update_reminders(dialect: str) -> Any:
         "unanswered": Integer(),
     }
     row = rows_from_json(dialect, "reminders", player_id=TelegramId(), **types)
-    changed = {name: row[name] for name in types}
-    return update(reminders).where(reminders.c.player_id == row["player_id"]).values(**changed)
+    changes = {name: row[name] for name in types}
+    return update(reminders).where(reminders.c.player_id == row["player_id"]).values(**changes)

@@ -75,22 +75,26 @@ def record(tx: Connection, finishes: Collection[Finish]) -> tuple[list[Finish], 
     Returns:
         The finishes that were new, and all of these players' recent finishes, ordered by player and day.
     """
-    since = min(finish.day for finish in finishes) - _CALENDAR_SPAN
-    params = {"players": {finish.player_id for finish in finishes}, "since": since.isoformat()}
-    known = {
+    first_day = min(finish.day for finish in finishes) - _CALENDAR_SPAN
+    params = {"players": {finish.player_id for finish in finishes}, "since": first_day.isoformat()}
+    stored_finishes = {
         (finish.player_id, finish.day): finish
         for finish in map(_as_finish, tx.execute(_SELECT_FINISHES_SINCE, params))
     }
-    new = {
+    new_finishes = {
         (finish.player_id, finish.day): finish
         for finish in finishes
-        if (finish.player_id, finish.day) not in known
+        if (finish.player_id, finish.day) not in stored_finishes
     }
-    recomputed = _with_streaks([finish for _, finish in sorted((known | new).items())])
-    changed = [finish for finish in recomputed if known.get((finish.player_id, finish.day)) != finish]
-    if changed:
-        tx.execute(_upsert_days(tx.dialect.name), {"days": [_as_row(finish) for finish in changed]})
-    return [finish for finish in changed if (finish.player_id, finish.day) in new], recomputed
+    all_finishes = _with_streaks([finish for _, finish in sorted((stored_finishes | new_finishes).items())])
+    changed_finishes = [
+        finish for finish in all_finishes if stored_finishes.get((finish.player_id, finish.day)) != finish
+    ]
+    if changed_finishes:
+        tx.execute(_upsert_days(tx.dialect.name), {"days": [_as_row(finish) for finish in changed_finishes]})
+    return [
+        finish for finish in changed_finishes if (finish.player_id, finish.day) in new_finishes
+    ], all_finishes
 
 
 def _with_streaks(finishes: Sequence[Finish]) -> list[Finish]:
@@ -113,8 +117,8 @@ def load_streak(tx: Connection, player_id: int, today: str) -> Streak:
 
 def calendar(tx: Connection, player_id: int, today: str) -> str:
     """Return a `Mark` for each day from the player's first finish in the last `CALENDAR_WEEKS` weeks to ``today``."""
-    until = date.fromisoformat(today)
-    return build_calendar(recent_finishes(tx, [player_id], until), until)
+    last_day = date.fromisoformat(today)
+    return build_calendar(recent_finishes(tx, [player_id], last_day), last_day)
 
 
 def recent_finishes(tx: Connection, player_ids: Collection[int], today: date) -> list[Finish]:
@@ -127,22 +131,24 @@ def recent_finishes(tx: Connection, player_ids: Collection[int], today: date) ->
 
 def build_calendar(finishes: Iterable[Finish], today: date) -> str:
     """Return the `calendar` for one player's recent finishes."""
-    by_day = {finish.day: finish for finish in finishes if today - _CALENDAR_SPAN < finish.day <= today}
-    if not by_day:
+    finish_by_day = {
+        finish.day: finish for finish in finishes if today - _CALENDAR_SPAN < finish.day <= today
+    }
+    if not finish_by_day:
         return Mark.OPEN
-    frozen = {finish.run.freeze for finish in by_day.values()}
-    if max(by_day) == today - 2 * _ONE_DAY:
-        frozen.add(today - _ONE_DAY)  # a freeze covers yesterday if the player finishes today
+    frozen_days = {finish.run.freeze for finish in finish_by_day.values()}
+    if max(finish_by_day) == today - 2 * _ONE_DAY:
+        frozen_days.add(today - _ONE_DAY)  # a freeze covers yesterday if the player finishes today
 
     def mark(day: date) -> Mark:
-        if day in by_day:
-            return Mark.DONE if by_day[day].guesses else Mark.LOST
+        if day in finish_by_day:
+            return Mark.DONE if finish_by_day[day].guesses else Mark.LOST
         if day == today:
             return Mark.OPEN
-        return Mark.FROZEN if day in frozen else Mark.MISSED
+        return Mark.FROZEN if day in frozen_days else Mark.MISSED
 
-    first = min(by_day)
-    return "".join(mark(first + n * _ONE_DAY) for n in range((today - first).days + 1))
+    first_day = min(finish_by_day)
+    return "".join(mark(first_day + n * _ONE_DAY) for n in range((today - first_day).days + 1))
 
 
 def as_run(row: AnyRow) -> Run:

@@ -55,7 +55,7 @@ def rating_change(dailies: Iterable[UnsettledDaily], rating: int, rated_games: i
     return total
 
 
-_recent_days = (
+_RECENT_DAYS = (
     select(days.c.day, days.c.finished_at)
     .where(days.c.player_id == bindparam("player"))
     .order_by(days.c.day.desc())
@@ -64,9 +64,9 @@ _recent_days = (
 )
 _SELECT_UNSETTLED_DAILIES = (
     select(games.c.id, games.c.level, games.c.mode, games.c.guess_limit)
-    .add_columns(_recent_days.c.day, _recent_days.c.finished_at.label("at"))
-    .join_from(_recent_days, rooms, rooms.c.day == _recent_days.c.day)
+    .add_columns(_RECENT_DAYS.c.day, _RECENT_DAYS.c.finished_at.label("at"))
+    .join_from(_RECENT_DAYS, rooms, rooms.c.day == _RECENT_DAYS.c.day)
     .join(games, games.c.room_id == rooms.c.id)
     .where(games.c.state == IS_OPEN)
-    .order_by(_recent_days.c.day)
+    .order_by(_RECENT_DAYS.c.day)
 )

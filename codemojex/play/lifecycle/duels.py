@@ -32,23 +32,35 @@ def ending_notices(tx: Connection, game: AnyRow, standings: Standings) -> list[N
     player = players.known_player(tx, game.opened_by)
     if rivalry is None or player is None:
         return []
-    about_rival = payloads.Person(name=rivalry.name, id=rivalry.rival_id)
-    about_player = payloads.Person(name=player.name, id=player.id)
+    rival_data = payloads.Person(name=rivalry.name, id=rivalry.rival_id)
+    player_data = payloads.Person(name=player.name, id=player.id)
     rival_id = rivalry.rival_id
     if game.challenge_id is not None:
-        mine, theirs = map(asdict, rivalries.duel_results(tx, game.id, player.id, rival_id))
+        player_result, rival_result = map(asdict, rivalries.duel_results(tx, game.id, player.id, rival_id))
         score, reversed_score = asdict(rivalry.score), asdict(rivalry.score.reversed())
-        to_player: payloads.Duel = {**about_rival, "mine": mine, "theirs": theirs, "score": score}
-        to_rival: payloads.Duel = {**about_player, "mine": theirs, "theirs": mine, "score": reversed_score}
+        player_payload: payloads.Duel = {
+            **rival_data,
+            "mine": player_result,
+            "theirs": rival_result,
+            "score": score,
+        }
+        rival_payload: payloads.Duel = {
+            **player_data,
+            "mine": rival_result,
+            "theirs": player_result,
+            "score": reversed_score,
+        }
         return [
-            kinds.DUEL.to(player.id, to_player, player_id=rival_id, game_id=game.id),
-            kinds.DUEL.to(rival_id, to_rival, player_id=player.id, game_id=game.id),
+            kinds.DUEL.to(player.id, player_payload, player_id=rival_id, game_id=game.id),
+            kinds.DUEL.to(rival_id, rival_payload, player_id=player.id, game_id=game.id),
         ]
     standing = standings.of(player.id)
     if standing is None:  # a rematch that ended without a guess has no result to beat
         return []
-    to_beat = asdict(DuelResult(standing.cracked, standing.guesses, standing.hints))
+    target_result = asdict(DuelResult(standing.cracked, standing.guesses, standing.hints))
     return [
-        kinds.REMATCH_SENT.to(player.id, about_rival, player_id=rival_id, game_id=game.id),
-        kinds.REMATCH.to(rival_id, {**about_player, "theirs": to_beat}, player_id=player.id, game_id=game.id),
+        kinds.REMATCH_SENT.to(player.id, rival_data, player_id=rival_id, game_id=game.id),
+        kinds.REMATCH.to(
+            rival_id, {**player_data, "theirs": target_result}, player_id=player.id, game_id=game.id
+        ),
     ]

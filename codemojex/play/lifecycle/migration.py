@@ -48,8 +48,10 @@ class MovedChat:
     notices: list[NoticeRef] = field(default_factory=list)
 
 
-def move_chat(tx: Connection, old: int, new: int, now: datetime, mint: Mint, tz: str) -> MovedChat | None:
-    """Move all data from the chat id ``old`` to ``new``.
+def move_chat(
+    tx: Connection, old_id: int, new_id: int, now: datetime, mint: Mint, tz: str
+) -> MovedChat | None:
+    """Move all data from the chat id ``old_id`` to ``new_id``.
 
     If both chats have an open game, the old chat's game continues and the other is settled.
 
@@ -59,23 +61,23 @@ def move_chat(tx: Connection, old: int, new: int, now: datetime, mint: Mint, tz:
     Returns:
         None if there was nothing to move, because the chat is unknown or was already migrated.
     """
-    if old == new:
+    if old_id == new_id:
         return None
-    old_rooms = _lock_rooms(tx, old)
-    moved = [_move_settings(tx, old, new)]
+    old_rooms = _lock_rooms(tx, old_id)
+    move_results = [_move_settings(tx, old_id, new_id)]
     refs: list[NoticeRef] = []
     for old_room in old_rooms:
-        new_room = rooms_.enter(tx, ChatRef(new, _SUPERGROUP, old_room.title, old_room.thread_id), now)
+        new_room = rooms_.enter(tx, ChatRef(new_id, _SUPERGROUP, old_room.title, old_room.thread_id), now)
         conflict = _conflicting_game(tx, old_room, new_room)
-        settled = conflict and settlement.settle(tx, conflict, now, mint, EndReason.MOVED, tz=tz)
-        refs += settled.notices if settled else []
+        settled_game = conflict and settlement.settle(tx, conflict, now, mint, EndReason.MOVED, tz=tz)
+        refs += settled_game.notices if settled_game else []
         _merge_rooms(tx, new_room, old_room)
-    moved += [_move_scope(tx, table, old, new) for table in (seasons, points, sums)]
-    moved.append(_move_once_flags(tx, old, new))
-    refs += _move_notices(tx, old, new)
-    to_resend = _move_cards(tx, old, new)
-    refs += [ref for card in to_resend if (ref := cards_.refresh(tx, mint, now, card)) is not None]
-    return MovedChat(refs) if old_rooms or refs or any(moved) else None
+    move_results += [_move_scope(tx, table, old_id, new_id) for table in (seasons, points, sums)]
+    move_results.append(_move_once_flags(tx, old_id, new_id))
+    refs += _move_notices(tx, old_id, new_id)
+    open_card_ids = _move_cards(tx, old_id, new_id)
+    refs += [ref for card in open_card_ids if (ref := cards_.refresh(tx, mint, now, card)) is not None]
+    return MovedChat(refs) if old_rooms or refs or any(move_results) else None
 
 
 def _lock_rooms(tx: Connection, chat_id: int) -> list[Room]:
@@ -87,8 +89,8 @@ def _lock_rooms(tx: Connection, chat_id: int) -> list[Room]:
 def _conflicting_game(tx: Connection, old_room: Room, new_room: Room) -> int | None:
     """Return the id of the open game in ``new_room`` if both rooms have an open game, or else None."""
     conditions = games.c.room_id.in_([old_room.id, new_room.id]), games.c.state == IS_OPEN
-    found = tx.execute(select(games.c.room_id, games.c.id).where(*conditions))
-    game_by_room = {row.room_id: row.id for row in found}
+    rows = tx.execute(select(games.c.room_id, games.c.id).where(*conditions))
+    game_by_room = {row.room_id: row.id for row in rows}
     return game_by_room[new_room.id] if len(game_by_room) > 1 else None
 
 
@@ -100,20 +102,20 @@ def _merge_rooms(tx: Connection, new_room: Room, old_room: Room) -> None:
     tx.execute(update(rooms).where(rooms.c.id == old_room.id).values(chat_id=new_room.chat_id))
 
 
-def _move_settings(tx: Connection, old: int, new: int) -> bool:
+def _move_settings(tx: Connection, old_id: int, new_id: int) -> bool:
     """Copy the old chat's settings to the new one, and return False if there was nothing to copy.
 
     The old chat's settings take precedence, because the new chat has at most an inferred language. The old row
     is kept and points to the new id, to redirect messages that were sent before the migration but arrive after it.
     """
     # The destination must not redirect elsewhere, or a move back would create a cycle.
-    tx.execute(update(chats).where(chats.c.id == new).values(moved_to=None))
-    row = tx.execute(select(chats).where(chats.c.id == old)).one_or_none()
-    if row is None or row.moved_to == new:
+    tx.execute(update(chats).where(chats.c.id == new_id).values(moved_to=None))
+    row = tx.execute(select(chats).where(chats.c.id == old_id)).one_or_none()
+    if row is None or row.moved_to == new_id:
         return False
-    values = {**row._mapping, "id": new, "kind": _SUPERGROUP, "unreachable_at": None, "moved_to": None}
+    values = {**row._mapping, "id": new_id, "kind": _SUPERGROUP, "unreachable_at": None, "moved_to": None}
     tx.execute(_upsert_settings(tx.dialect.name), values)
-    tx.execute(update(chats).where(chats.c.id == old).values(moved_to=new))
+    tx.execute(update(chats).where(chats.c.id == old_id).values(moved_to=new_id))
     return True
 
 
@@ -122,52 +124,56 @@ def move_stranded_points(tx: Connection) -> None:
 
     Version 0.1.0 leaves them behind when it migrates a chat.
     """
-    stranded = chats.c.moved_to.is_not(None), exists().where(points.c.scope == chats.c.id)
-    query = select(chats.c.id, chats.c.moved_to).where(*stranded).with_for_update(skip_locked=True)
-    for old, new in tx.execute(query).all():
-        _move_scope(tx, points, old, new)
+    conditions = chats.c.moved_to.is_not(None), exists().where(points.c.scope == chats.c.id)
+    query = select(chats.c.id, chats.c.moved_to).where(*conditions).with_for_update(skip_locked=True)
+    for old_id, new_id in tx.execute(query).all():
+        _move_scope(tx, points, old_id, new_id)
 
 
-def _move_scope(tx: Connection, table: Table, old: int, new: int) -> bool:
-    tx.execute(_merge_sums(tx.dialect.name, table), {"old": old, "new": new})
-    return tx.execute(delete(table).where(table.c.scope == old)).rowcount > 0
+def _move_scope(tx: Connection, table: Table, old_id: int, new_id: int) -> bool:
+    tx.execute(_merge_sums(tx.dialect.name, table), {"old": old_id, "new": new_id})
+    return tx.execute(delete(table).where(table.c.scope == old_id)).rowcount > 0
 
 
-def _move_once_flags(tx: Connection, old: int, new: int) -> bool:
-    tx.execute(_copy_once_flags(tx.dialect.name), {"old": old, "new": new})
-    return tx.execute(delete(told_once).where(told_once.c.chat_id == old)).rowcount > 0
+def _move_once_flags(tx: Connection, old_id: int, new_id: int) -> bool:
+    tx.execute(_copy_once_flags(tx.dialect.name), {"old": old_id, "new": new_id})
+    return tx.execute(delete(told_once).where(told_once.c.chat_id == old_id)).rowcount > 0
 
 
-def _move_notices(tx: Connection, old: int, new: int) -> list[NoticeRef]:
+def _move_notices(tx: Connection, old_id: int, new_id: int) -> list[NoticeRef]:
     """Redirect pending notices to the new id. They lose ``reply_to``, because that message is not in the new chat."""
-    pending = notices.c.chat_id == old, PENDING
-    moved = update(notices).where(*pending).values(chat_id=new, reply_to=None).returning(notices.c.id)
-    return [NoticeRef(id, new) for id in sorted(tx.execute(moved).scalars())]
+    conditions = notices.c.chat_id == old_id, PENDING
+    statement = (
+        update(notices).where(*conditions).values(chat_id=new_id, reply_to=None).returning(notices.c.id)
+    )
+    return [NoticeRef(id, new_id) for id in sorted(tx.execute(statement).scalars())]
 
 
-def _move_cards(tx: Connection, old: int, new: int) -> list[int]:
+def _move_cards(tx: Connection, old_id: int, new_id: int) -> list[int]:
     """Move the cards and clear their message ids. Return the ids of the open games' cards, which must be resent."""
-    moved = update(cards).where(cards.c.chat_id == old).values(chat_id=new, message_id=None, shown_at=None)
-    ids = list(tx.execute(moved.returning(cards.c.id)).scalars())
+    statement = (
+        update(cards).where(cards.c.chat_id == old_id).values(chat_id=new_id, message_id=None, shown_at=None)
+    )
+    ids = list(tx.execute(statement.returning(cards.c.id)).scalars())
     query = select(cards.c.id).join(games, games.c.id == cards.c.game_id)
-    to_resend = tx.execute(query.where(cards.c.id.in_(ids), games.c.state == IS_OPEN).order_by(cards.c.id))
-    return list(to_resend.scalars())
+    open_cards = tx.execute(query.where(cards.c.id.in_(ids), games.c.state == IS_OPEN).order_by(cards.c.id))
+    return list(open_cards.scalars())
 
 
 @cache
 def _upsert_settings(dialect: str) -> Any:
     statement = upsert(dialect, chats)
     names = ("locale", "mode", "sees_all", "settings")
-    chosen = {name: func.coalesce(statement.excluded[name], chats.c[name]) for name in names}
-    return statement.on_conflict_do_update(index_elements=["id"], set_=chosen)
+    merged_values = {name: func.coalesce(statement.excluded[name], chats.c[name]) for name in names}
+    return statement.on_conflict_do_update(index_elements=["id"], set_=merged_values)
 
 
 @cache
 def _merge_sums(dialect: str, table: Table) -> Any:
     names = [name for name in ("games", "wins", "points") if name in table.c]
     statement = _copy_rows(dialect, table, "scope")
-    summed = {name: table.c[name] + statement.excluded[name] for name in names}
-    return statement.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=summed)
+    totals = {name: table.c[name] + statement.excluded[name] for name in names}
+    return statement.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=totals)
 
 
 @cache
@@ -177,7 +183,11 @@ def _copy_once_flags(dialect: str) -> Any:
 
 def _copy_rows(dialect: str, table: Table, key: str) -> Any:
     """Build an INSERT that copies the rows whose ``key`` column equals ``:old``, with that column set to ``:new``."""
-    others = [column for column in table.c if column.name != key]
-    moved = bindparam("new", type_=table.c[key].type)
-    rows = select(moved, *others).where(table.c[key] == bindparam("old")).order_by(*table.primary_key.columns)
-    return upsert(dialect, table).from_select([key, *(column.name for column in others)], rows)
+    other_columns = [column for column in table.c if column.name != key]
+    new_key = bindparam("new", type_=table.c[key].type)
+    rows = (
+        select(new_key, *other_columns)
+        .where(table.c[key] == bindparam("old"))
+        .order_by(*table.primary_key.columns)
+    )
+    return upsert(dialect, table).from_select([key, *(column.name for column in other_columns)], rows)

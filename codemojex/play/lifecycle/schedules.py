@@ -65,23 +65,23 @@ class AutoStartConfig:
     rng: random.Random = field(default_factory=random.SystemRandom)
 
 
-def schedule_next_rounds(tx: Connection, played: Sequence[AnyRow], now: datetime) -> set[int]:
+def schedule_next_rounds(tx: Connection, ended_games: Sequence[AnyRow], now: datetime) -> set[int]:
     """Schedule the next round after these games, in the groups that want one.
 
     Args:
-        played: games that have just ended, and that had players or a queued successor. Each row includes its room's
-            ``kind`` and ``thread_id`` and its group's ``settings``.
+        ended_games: games that have just ended, and that had players or a queued successor. Each row includes its
+            room's ``kind`` and ``thread_id`` and its group's ``settings``.
 
     Returns:
         The ids of the games after which a round was scheduled.
     """
-    group_games = [game for game in played if game.kind in (RoomKind.GROUP, RoomKind.TOPIC)]
-    wanted = [
+    group_games = [game for game in ended_games if game.kind in (RoomKind.GROUP, RoomKind.TOPIC)]
+    games_with_next_round = [
         game for game in group_games if game.next or preferences.is_chosen(game, "next", "on", game.thread_id)
     ]
-    for game in wanted:
+    for game in games_with_next_round:
         _schedule(tx, game.room_id, ScheduleKind.ROUND, now + ROUND_PAUSE)
-    return {game.id for game in wanted}
+    return {game.id for game in games_with_next_round}
 
 
 def find_due_starts(tx: Connection, now: datetime) -> list[ScheduledStart]:
@@ -99,8 +99,8 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
         now: the earliest time for the post.
         tz: DAILY_TZ, the time zone of the chosen time.
     """
-    chosen = {} if room.chat_id is None else preferences.chosen(tx, room.chat_id, room.thread_id)
-    minute = read_clock(chosen.get("daily", ""))
+    chosen_settings = {} if room.chat_id is None else preferences.chosen(tx, room.chat_id, room.thread_id)
+    minute = read_clock(chosen_settings.get("daily", ""))
     if minute is None:
         tx.execute(_DELETE_SCHEDULE, {"room": room.id, "kind": ScheduleKind.DAILY})
     else:
@@ -108,31 +108,31 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
 
 
 def run_scheduled(
-    tx: Connection, scheduled: ScheduledStart, now: datetime, mint: Mint, opening: AutoStartConfig, tz: str
+    tx: Connection, start: ScheduledStart, now: datetime, mint: Mint, config: AutoStartConfig, tz: str
 ) -> list[NoticeRef]:
     """Carry out a scheduled start, unless another process already has, and return the resulting notices.
 
     Args:
         tz: DAILY_TZ.
     """
-    params = {"room": scheduled.room_id, "kind": scheduled.kind, "due": scheduled.due_at}
+    params = {"room": start.room_id, "kind": start.kind, "due": start.due_at}
     if tx.execute(_CLAIM_SCHEDULE, params).one_or_none() is None:
         return []
-    room = rooms.room(tx, scheduled.room_id)
+    room = rooms.room(tx, start.room_id)
     if room is None or room.chat_id is None:
         return []
-    if scheduled.kind is ScheduleKind.DAILY:
+    if start.kind is ScheduleKind.DAILY:
         # Schedule the next post first, because today's may be skipped below.
         plan_daily(tx, room, now + timedelta.resolution, tz)
     if not rooms.is_bot_in_group(tx, room.chat_id):
         return []  # the bot was removed from the group
-    if scheduled.kind is ScheduleKind.DAILY:
-        if local_day(scheduled.due_at, tz) != local_day(now, tz):
+    if start.kind is ScheduleKind.DAILY:
+        if local_day(start.due_at, tz) != local_day(now, tz):
             return []
-        return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, opening.rng, tz)
-    if now - scheduled.due_at > _MAX_DELAY:
+        return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, config.rng, tz)
+    if now - start.due_at > _MAX_DELAY:
         return []
-    return _open_next_round(tx, room, room.chat_id, now, mint, opening)
+    return _open_next_round(tx, room, room.chat_id, now, mint, config)
 
 
 def _open_next_round(
@@ -140,8 +140,8 @@ def _open_next_round(
 ) -> list[NoticeRef]:
     """Open the next round. No real player opens it, so any member may end it before the first guess."""
     player = _placeholder_player(tx, now)
-    requested = game_options.parse_options(games.next_game_options(tx, room))
-    options = game_options.resolve_options(tx, requested, room, player, config.defaults)
+    requested_options = game_options.parse_options(games.next_game_options(tx, room))
+    options = game_options.resolve_options(tx, requested_options, room, player, config.defaults)
     nonce = secrets.token_hex(16)
     try:
         game = games.open_game(tx, room, player, options, now, config.rng, nonce, config.limits)

@@ -89,16 +89,16 @@ def result_data(result: Result, standings: Standings) -> payloads.GuessResult:
     ``new_best`` is true if this guess scored more than all of the player's earlier guesses. ``best`` does not include
     the points deducted for ``hints``, but ``rank`` does.
     """
-    shown = feedback(result.mode, result.score.total, result.score.exact, result.score.misplaced)
-    before = standings.previous_best.get(result.id)
+    visible_score = feedback(result.mode, result.score.total, result.score.exact, result.score.misplaced)
+    previous_best = standings.previous_best.get(result.id)
     data: payloads.GuessResult = {
         "name": result.name,
         "player_id": result.player_id,
         "symbols": list(result.symbols),
-        "total": shown.points,
-        "percent": None if shown.points is None else result.score.percent,
-        "exact": shown.exact,
-        "misplaced": shown.misplaced,
+        "total": visible_score.points,
+        "percent": None if visible_score.points is None else result.score.percent,
+        "exact": visible_score.exact,
+        "misplaced": visible_score.misplaced,
         "best": None,
         "new_best": None,
         "hints": None,
@@ -117,7 +117,7 @@ def result_data(result: Result, standings: Standings) -> payloads.GuessResult:
             "rank": standing.rank,
             "of": standings.ranked_count,
         }
-        data["new_best"] = before is not None and result.score.total > before
+        data["new_best"] = previous_best is not None and result.score.total > previous_best
     return data
 
 
@@ -130,8 +130,8 @@ def _result_destination(row: AnyRow) -> tuple[int, int]:
     """Return the chat and thread to send a result to: the room's current chat in a group, else the guess's chat."""
     if row.room_chat_id is None or row.kind == RoomKind.PRIVATE:
         return row.chat_id, row.thread_id
-    in_comments = row.thread_id < 0
-    return row.room_chat_id, row.thread_id if in_comments else row.room_thread_id
+    is_in_comments = row.thread_id < 0
+    return row.room_chat_id, row.thread_id if is_in_comments else row.room_thread_id
 
 
 # Selects guesses with every column that `as_result` reads. Timestamps are omitted because they are slow to convert.
@@ -176,36 +176,40 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     """
     rows = fetch(tx, _LOCK_UNSCORED_BY_ID, {"ids": ids})
     results = write_scores(tx, rows, now)
-    scored = {result.id for result in results}
-    others = [] if len(scored) == len(set(ids)) else _load_existing(tx, set(ids) - scored)
-    found = scored | {row.id for row in others}
+    scored_ids = {result.id for result in results}
+    other_rows = [] if len(scored_ids) == len(set(ids)) else _load_existing(tx, set(ids) - scored_ids)
+    existing_ids = scored_ids | {row.id for row in other_rows}
     # Include guesses that are already scored if their game is open: a worker may have crashed after scoring the guess
     # that ends the game, but before settling it.
-    rows += [row for row in others if row.state == GameState.OPEN]
+    rows += [row for row in other_rows if row.state == GameState.OPEN]
     rows = [row for row in rows if row.kind != RoomKind.DAILY]
     game_ids = {row.game_id for row in rows}
     # Load standings only for modes whose result notices include them. Cards load their own when rendered.
     ranked_games = {row.game_id for row in rows if _reports_standing(Mode(row.mode))}
-    standings_by_game = standings(tx, ranked_games, scored) if ranked_games else {}
+    standings_by_game = standings(tx, ranked_games, scored_ids) if ranked_games else {}
     progress = (
         {row.game_id: row for row in fetch(tx, _SELECT_GAME_PROGRESS, {"games": game_ids})}
         if game_ids
         else {}
     )
     cracks = {id: row.crack for id, row in progress.items() if row.crack is not None}
-    to_notify = [
+    reportable_results = [
         result for result in results if result.ordinal < cracks.get(result.game_id, result.ordinal + 1)
     ]
-    refs = _write_notices(tx, to_notify, standings_by_game, now, mint, tz)
+    refs = _write_notices(tx, reportable_results, standings_by_game, now, mint, tz)
     # In a friends' room, each player's card shows the others' progress.
     room_games = {row.game_id for row in rows if row.kind == RoomKind.LINK}
     refs += cards.refresh_games(
-        tx, mint, now, room_games | group_games_with_app_guesses(to_notify), _sole_app_guessers(results)
+        tx,
+        mint,
+        now,
+        room_games | group_games_with_app_guesses(reportable_results),
+        _sole_app_guessers(results),
     )
     return ScoredBatch(
         scored=[result.id for result in results],
-        already=[row.id for row in others],
-        missing=[id for id in dict.fromkeys(ids) if id not in found],
+        already=[row.id for row in other_rows],
+        missing=[id for id in dict.fromkeys(ids) if id not in existing_ids],
         notices=refs,
         to_settle=set(cracks) | _exhausted_games(rows, progress),
     )
@@ -263,12 +267,14 @@ def _write_notices(
     if not dailies:
         return outbox.write_many(tx, mint, now, result_notices(results, standings_by_game))
     standings_by_game = standings_by_game | puzzles.lock_standings(tx, dailies)
-    finished = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
-    refs = outbox.write_many(tx, mint, now, result_notices(results, standings_by_game) + finished)
-    finishers = {(draft.player_id, draft.game_id) for draft in finished if draft.player_id and draft.game_id}
+    done_notices = puzzles.finish_puzzles(tx, dailies, standings_by_game, now, tz)
+    refs = outbox.write_many(tx, mint, now, result_notices(results, standings_by_game) + done_notices)
+    finishers = {
+        (draft.player_id, draft.game_id) for draft in done_notices if draft.player_id and draft.game_id
+    }
     # Sending the last result removes the daily card's buttons. Mini App results are not sent, so refresh those cards.
-    in_app = {(result.player_id, result.game_id) for result in dailies if result.in_app}
-    refs += cards.refresh_composers(tx, mint, now, finishers & in_app)
+    app_players = {(result.player_id, result.game_id) for result in dailies if result.in_app}
+    refs += cards.refresh_composers(tx, mint, now, finishers & app_players)
     return refs + posts.refresh(tx, mint, now, finishers)
 
 

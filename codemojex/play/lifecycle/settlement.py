@@ -61,10 +61,10 @@ def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:
 
 def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyRow]:
     """Return each game's earliest admitted correct guess, by game id. Only scored guesses are considered."""
-    found: dict[int, AnyRow] = {}
+    crack_by_game: dict[int, AnyRow] = {}
     for row in tx.execute(_SELECT_CRACKS, {"games": game_ids}) if game_ids else ():
-        found.setdefault(row.game_id, row)
-    return found
+        crack_by_game.setdefault(row.game_id, row)
+    return crack_by_game
 
 
 def guess_counts(tx: Connection, game_ids: Collection[int]) -> dict[int, int]:
@@ -82,8 +82,8 @@ def lock_game_guesses(tx: Connection, game_ids: Collection[int]) -> None:
 def mark_late(tx: Connection, cracks: Mapping[int, AnyRow]) -> None:
     """Mark the guesses that were admitted after their game's crack as late."""
     if cracks:
-        late = [{"game": id, "crack": crack.ordinal} for id, crack in cracks.items()]
-        tx.execute(_MARK_LATE, late)
+        params = [{"game": id, "crack": crack.ordinal} for id, crack in cracks.items()]
+        tx.execute(_MARK_LATE, params)
 
 
 def close(
@@ -93,15 +93,15 @@ def close(
     last_guess_at = {
         row.game_id: row.at for row in tx.execute(_SELECT_LAST_GUESS_TIMES, {"games": causes.keys()})
     }
-    closed = []
+    rows = []
     for game_id, cause in causes.items():
         crack = cracks.get(game_id)
         # ``now`` may have been read before another transaction took the lock and admitted a guess.
         at = max(now, last_guess_at.get(game_id, now))
         params = {"game": game_id, "now": at, "cause": cause}
         winner = {"winner": crack and crack.player_id, "guess": crack and crack.id}
-        closed.append(params | winner)
-    tx.execute(_CLOSE_GAME, closed)
+        rows.append(params | winner)
+    tx.execute(_CLOSE_GAME, rows)
     tx.execute(_DELETE_PSEUDONYM_LINKS, {"games": causes.keys()})
     return last_guess_at
 
@@ -189,14 +189,14 @@ def ending_notices(
     winner: PlayerStanding | None,
     final_standings: Standings,
     *,
-    followed: bool = False,
+    has_next_round: bool = False,
 ) -> list[NewNotice]:
     """Return a game's game-over notices: one for the room's chat or, if it has no chat, one for each player.
 
     Args:
         game: the game's row with its room's ``kind``, ``chat_id``, ``thread_id`` and ``day``.
         final_standings: the standings with every guess scored.
-        followed: another round starts automatically.
+        has_next_round: another round starts automatically.
     """
     if reason is EndReason.REPLACED:
         return []
@@ -212,15 +212,15 @@ def ending_notices(
         "level": game.level,
         "room": game.kind,
         "day": game.day,
-        "next": followed,
+        "next": has_next_round,
     }
     topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics_by_chat(tx, game)
     # Telegram gives a private chat the id of the person in it.
-    by_player = {standing.player_id: standing for standing in final_standings.players}
+    standing_by_player = {standing.player_id: standing for standing in final_standings.players}
     return [
         kinds.ENDED.to(
             chat_id,
-            {**outcome, **_own_result(by_player.get(chat_id), winner, final_standings)},
+            {**outcome, **_own_result(standing_by_player.get(chat_id), winner, final_standings)},
             thread_id=topics.get(chat_id, game.thread_id),
             game_id=game.id,
         )
@@ -261,11 +261,11 @@ def _ending_recipients(
             if standing is winner or not _has_finished(standing, game)
         )
         return sorted(standing.player_id for standing in recipients if standing.player_id > 0)
-    present = select(members.c.player_id).where(
+    members_query = select(members.c.player_id).where(
         members.c.room_id == game.room_id, members.c.left_at.is_(None)
     )
-    played = select(guesses.c.player_id).where(guesses.c.game_id == game.id)
-    player_ids = tx.execute(union(present, played)).scalars()
+    guessers_query = select(guesses.c.player_id).where(guesses.c.game_id == game.id)
+    player_ids = tx.execute(union(members_query, guessers_query)).scalars()
     return sorted(player_id for player_id in player_ids if player_id > 0)
 
 
@@ -325,10 +325,10 @@ def settle(
     Returns:
         None, with nothing changed, if the game has no reason to end or has already ended.
     """
-    settled = settle_all(tx, [game_id], now, mint, cause, tz=tz, app_user=app_user)
-    if game_id not in settled.causes:
+    result = settle_all(tx, [game_id], now, mint, cause, tz=tz, app_user=app_user)
+    if game_id not in result.causes:
         return None
-    return SettledGame(game_id, settled.causes[game_id], settled.winners.get(game_id), list(settled.notices))
+    return SettledGame(game_id, result.causes[game_id], result.winners.get(game_id), list(result.notices))
 
 
 def settle_all(
@@ -348,11 +348,15 @@ def settle_all(
     if not games:
         return SettledGames({}, {}, ())
     batch = _close_games(tx, games, causes, now)
-    followed = _schedule_next_rounds(tx, batch, now)
+    continued_game_ids = _schedule_next_rounds(tx, batch, now)
     daily_results = _finish_dailies(tx, batch, now, tz)
-    drafts = [draft for game in games for draft in _final_notices(tx, batch, game, daily_results, followed)]
-    recorded = _record_results(tx, batch, now, tz)
-    drafts = [_with_rating(draft, recorded) for draft in drafts] + recorded.questions
+    drafts = [
+        draft
+        for game in games
+        for draft in _final_notices(tx, batch, game, daily_results, continued_game_ids)
+    ]
+    recorded_results = _record_results(tx, batch, now, tz)
+    drafts = [_with_rating(draft, recorded_results) for draft in drafts] + recorded_results.questions
     drafts += [draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])]
     refs = _announce(tx, batch, drafts, now, mint, app_user)
     return SettledGames(batch.causes, batch.winners, refs)
@@ -364,8 +368,8 @@ class _ClosedBatch:
 
     Attributes:
         cracks: the winning guesses.
-        scored: the results that this settlement scored.
-        unreported: the results that have no notice yet.
+        scored_results: the results that this settlement scored.
+        unreported_results: the results that have no notice yet.
     """
 
     games: Sequence[AnyRow]
@@ -373,8 +377,8 @@ class _ClosedBatch:
     cracks: Mapping[int, AnyRow]
     last_guess_at: Mapping[int, datetime]
     standings: Mapping[int, Standings]
-    scored: Sequence[Result]
-    unreported: Sequence[Result]
+    scored_results: Sequence[Result]
+    unreported_results: Sequence[Result]
     winners: Mapping[int, int]
 
 
@@ -385,15 +389,17 @@ def _close_games(
 
     A game with a correct guess ends as cracked, whatever reason ``causes`` gives for it.
     """
-    scored, cracks = _finish_scoring(tx, games, now)
+    scored_results, cracks = _finish_scoring(tx, games, now)
     causes = {**causes, **dict.fromkeys(cracks, EndReason.CRACKED)}
     last_guess_at = close(tx, causes, cracks, now)
     changes.note(tx, *map(changes.game, causes), *(changes.room(game.room_id) for game in games))
-    unreported = results_without_notice(tx, causes)
-    standings_by_game = standings(tx, causes, [result.id for result in unreported])
+    unreported_results = results_without_notice(tx, causes)
+    standings_by_game = standings(tx, causes, [result.id for result in unreported_results])
     mark_notices_late(tx, [game.id for game in games if _ended_by_crack(game, cracks)], standings_by_game)
     winners = {id: crack.player_id for id, crack in cracks.items()}
-    return _ClosedBatch(games, causes, cracks, last_guess_at, standings_by_game, scored, unreported, winners)
+    return _ClosedBatch(
+        games, causes, cracks, last_guess_at, standings_by_game, scored_results, unreported_results, winners
+    )
 
 
 def _schedule_next_rounds(tx: Connection, batch: _ClosedBatch, now: datetime) -> Collection[int]:
@@ -408,7 +414,7 @@ def _schedule_next_rounds(tx: Connection, batch: _ClosedBatch, now: datetime) ->
 
 def _finish_dailies(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str) -> list[NewNotice]:
     """Finish the daily of each player whose last guess was only scored now, and return their notices."""
-    results = [result for result in batch.scored if result.day is not None]
+    results = [result for result in batch.scored_results if result.day is not None]
     if results:
         lock_players_for_scoring(tx, {result.player_id for result in results})
     return puzzles.finish_puzzles(tx, results, batch.standings, now, tz)
@@ -419,39 +425,44 @@ def _final_notices(
     batch: _ClosedBatch,
     game: AnyRow,
     daily_results: Sequence[NewNotice],
-    followed: Collection[int],
+    continued_game_ids: Collection[int],
 ) -> list[NewNotice]:
     """Return a game's last notices in order: unreported results, finished dailies, then the endings."""
     final_standings, winner_id = batch.standings[game.id], batch.winners.get(game.id)
     winner = None if winner_id is None else final_standings.of(winner_id)
     return [
         *result_notices(
-            [result for result in batch.unreported if result.game_id == game.id], batch.standings
+            [result for result in batch.unreported_results if result.game_id == game.id], batch.standings
         ),
         *(draft for draft in daily_results if draft.game_id == game.id),
         *ending_notices(
-            tx, game, batch.causes[game.id], winner, final_standings, followed=game.id in followed
+            tx,
+            game,
+            batch.causes[game.id],
+            winner,
+            final_standings,
+            has_next_round=game.id in continued_game_ids,
         ),
     ]
 
 
 def _record_results(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str) -> seasons.RecordedResults:
     """Store each player's result, and update their ratings, seasons and points."""
-    ended = []
+    ended_games = []
     for game in batch.games:
         cause, last_guess_at = batch.causes[game.id], batch.last_guess_at.get(game.id, now)
-        over_at = _ended_at(game, cause, last_guess_at, now)
-        ended.append(
+        ended_at = _ended_at(game, cause, last_guess_at, now)
+        ended_games.append(
             EndedGame(
                 game,
                 batch.winners.get(game.id),
-                over_at,
+                ended_at,
                 max(now, last_guess_at),
                 batch.standings[game.id],
                 cause,
             )
         )
-    return seasons.record(tx, ended, tz)
+    return seasons.record(tx, ended_games, tz)
 
 
 def _announce(
@@ -466,10 +477,10 @@ def _announce(
 
     A player who ended a game from the Mini App sees the ending there, so it is not sent to their chat.
     """
-    in_app = _ended_in_app(tx, batch.games, batch.causes, batch.cracks) | {
+    app_endings = _ended_in_app(tx, batch.games, batch.causes, batch.cracks) | {
         (id, app_user) for id in batch.causes
     }
-    drafts = [replace(each, in_app=True) if _is_shown_in_app(each, in_app) else each for each in drafts]
+    drafts = [replace(each, in_app=True) if _is_shown_in_app(each, app_endings) else each for each in drafts]
     refs = cards.retire(tx, mint, now, batch.causes)  # first, so that the endings appear below the cards
     return refs + outbox.write_many(tx, mint, now, drafts)
 
@@ -478,10 +489,10 @@ def _ended_in_app(
     tx: Connection, games: Sequence[AnyRow], causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow]
 ) -> set[tuple[int | None, int | None]]:
     """Return (game id, player id) for each game ended by a Mini App guess that was correct or the last allowed."""
-    last = [cracks[game.id] for game in games if _ended_by_crack(game, cracks)]
-    if exhausted := [id for id, cause in causes.items() if cause is EndReason.OUT_OF_GUESSES]:
-        last += tx.execute(_SELECT_LAST_ALLOWED_GUESSES, {"games": exhausted})
-    return {(guess.game_id, guess.player_id) for guess in last if guess.in_app}
+    last_guesses = [cracks[game.id] for game in games if _ended_by_crack(game, cracks)]
+    if exhausted_ids := [id for id, cause in causes.items() if cause is EndReason.OUT_OF_GUESSES]:
+        last_guesses += tx.execute(_SELECT_LAST_ALLOWED_GUESSES, {"games": exhausted_ids})
+    return {(guess.game_id, guess.player_id) for guess in last_guesses if guess.in_app}
 
 
 _GUESS_LIMIT = select(games.c.guess_limit).where(games.c.id == guesses.c.game_id).scalar_subquery()
@@ -490,17 +501,21 @@ _SELECT_LAST_ALLOWED_GUESSES = select(guesses.c.game_id, guesses.c.player_id, gu
 )
 
 
-def _is_shown_in_app(draft: NewNotice, ended: Collection[tuple[int | None, int | None]]) -> bool:
+def _is_shown_in_app(draft: NewNotice, app_endings: Collection[tuple[int | None, int | None]]) -> bool:
     """Return whether a notice is shown only in the Mini App, because its recipient ended the game from there.
 
     This does not apply to the result of a guess: a guess that was made in the chat is still answered there.
     """
-    return draft.guess_id is None and (draft.game_id, draft.chat_id) in ended
+    return draft.guess_id is None and (draft.game_id, draft.chat_id) in app_endings
 
 
-def _with_rating(draft: NewNotice, recorded: seasons.RecordedResults) -> NewNotice:
+def _with_rating(draft: NewNotice, recorded_results: seasons.RecordedResults) -> NewNotice:
     """Add the recipient's rating change to the ending of a rated game."""
-    change = recorded.ratings.get((draft.game_id, draft.chat_id)) if draft.kind == kinds.ENDED.name else None
+    change = (
+        recorded_results.ratings.get((draft.game_id, draft.chat_id))
+        if draft.kind == kinds.ENDED.name
+        else None
+    )
     return draft if change is None else replace(draft, data={**draft.data, **change})
 
 
@@ -524,31 +539,31 @@ def _end_reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str
     """Return the reason for each game that ends automatically. Games that continue are left out."""
     ids = [game.id for game in games if game.kind != RoomKind.DAILY]
     cracks = earliest_cracks(tx, ids)
-    admitted = guess_counts(tx, [game.id for game in games if game.kind == RoomKind.PRIVATE])
-    found = {}
+    admitted_counts = guess_counts(tx, [game.id for game in games if game.kind == RoomKind.PRIVATE])
+    reasons = {}
     for game in games:
         if game.kind == RoomKind.DAILY:
             if day_end(game.day, tz) + GRACE <= now:
-                found[game.id] = EndReason.DAY_OVER
+                reasons[game.id] = EndReason.DAY_OVER
         elif game.id in cracks:
-            found[game.id] = EndReason.CRACKED
+            reasons[game.id] = EndReason.CRACKED
         elif game.closes_at is not None and game.closes_at <= now:
-            found[game.id] = EndReason.CLOCK
-        elif admitted.get(game.id, 0) >= game.guess_limit:
-            found[game.id] = EndReason.OUT_OF_GUESSES
-    return found
+            reasons[game.id] = EndReason.CLOCK
+        elif admitted_counts.get(game.id, 0) >= game.guess_limit:
+            reasons[game.id] = EndReason.OUT_OF_GUESSES
+    return reasons
 
 
 def _finish_scoring(
     tx: Connection, games: Sequence[AnyRow], now: datetime
 ) -> tuple[list[Result], dict[int, AnyRow]]:
     """Score the remaining guesses and mark the late ones. Return the new results, and the winning guess by game."""
-    non_daily = [game.id for game in games if game.kind != RoomKind.DAILY]
-    lock_game_guesses(tx, non_daily)
-    scored = score_remaining(tx, [game.id for game in games], now)
+    non_daily_ids = [game.id for game in games if game.kind != RoomKind.DAILY]
+    lock_game_guesses(tx, non_daily_ids)
+    scored_results = score_remaining(tx, [game.id for game in games], now)
     cracks = earliest_cracks(tx, [game.id for game in games])
-    mark_late(tx, {id: cracks[id] for id in non_daily if id in cracks})
-    return scored, cracks
+    mark_late(tx, {id: cracks[id] for id in non_daily_ids if id in cracks})
+    return scored_results, cracks
 
 
 def _ended_by_crack(game: AnyRow, cracks: Mapping[int, AnyRow]) -> bool:

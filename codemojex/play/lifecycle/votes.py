@@ -87,12 +87,12 @@ def give_up(
         if vote.votes < vote.needed:
             return vote
     app_user = player.id if in_app and player is not None else None
-    settled = settle(
+    settled_game = settle(
         tx, game.id, now, mint, EndReason.GAVE_UP if within_time_limit else None, tz=tz, app_user=app_user
     )
-    if settled is None:
+    if settled_game is None:
         raise NothingToGiveUp
-    return settled
+    return settled_game
 
 
 def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str) -> SettledGame | None:
@@ -107,30 +107,30 @@ def end(tx: Connection, game_id: int, now: datetime, mint: Mint, tz: str) -> Set
     return settle(tx, game_id, now, mint, EndReason.GAVE_UP, tz=tz)
 
 
-def eligible_voters(participants: Iterable[int], present: Iterable[int] | None = None) -> set[int]:
+def eligible_voters(participants: Iterable[int], member_ids: Iterable[int] | None = None) -> set[int]:
     """Return the players who count in a vote. Forgotten players, who have negative ids, do not.
 
     Args:
         participants: the players who have guessed or voted.
-        present: the current members, if the game is in a friends' room.
+        member_ids: the current members, if the game is in a friends' room.
     """
-    eligible = {id for id in participants if id > 0}
-    return eligible if present is None else eligible.intersection(present)
+    eligible_ids = {id for id in participants if id > 0}
+    return eligible_ids if member_ids is None else eligible_ids.intersection(member_ids)
 
 
-def tally(voter_ids: set[int], eligible: set[int]) -> Vote:
+def tally(voter_ids: set[int], eligible_ids: set[int]) -> Vote:
     """Return the number of eligible players who have voted, and the number needed for a majority."""
-    return Vote(len(voter_ids & eligible), len(eligible) // 2 + 1)
+    return Vote(len(voter_ids & eligible_ids), len(eligible_ids) // 2 + 1)
 
 
 def count_votes(tx: Connection, game_ids: Collection[int]) -> dict[int, Vote]:
     """Return the vote counts of these group games, by game id. Games without votes are omitted."""
-    found = {}
+    vote_by_game = {}
     for game_id, voter_ids in voters_by_game(tx, game_ids).items():
         vote = tally(voter_ids, eligible_voters(_participant_ids(tx, game_id)))
         if vote.votes:
-            found[game_id] = vote
-    return found
+            vote_by_game[game_id] = vote
+    return vote_by_game
 
 
 def voters(tx: Connection, game_id: int) -> set[int]:
@@ -140,10 +140,10 @@ def voters(tx: Connection, game_id: int) -> set[int]:
 
 def voters_by_game(tx: Connection, game_ids: Collection[int]) -> dict[int, set[int]]:
     """Return the voters' ids by game id, in at most one statement. Games without votes are omitted."""
-    voted: dict[int, set[int]] = {}
+    voter_ids_by_game: dict[int, set[int]] = {}
     for game_id, player_id in tx.execute(_SELECT_VOTERS, {"games": game_ids}) if game_ids else ():
-        voted.setdefault(game_id, set()).add(player_id)
-    return voted
+        voter_ids_by_game.setdefault(game_id, set()).add(player_id)
+    return voter_ids_by_game
 
 
 def has_voted(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> ColumnElement[bool]:
@@ -168,26 +168,28 @@ def _cast_vote(
     tx: Connection, game: GameView, room: Room, player: Player | None, now: datetime, *, admin: bool
 ) -> Vote:
     """Record a vote while holding the game's lock, so that concurrent votes are counted one after the other."""
-    locked = lock_game(tx, game.id, now)
-    if not locked.open:
+    locked_game = lock_game(tx, game.id, now)
+    if not locked_game.open:
         raise NothingToGiveUp
-    present = members.member_chat_ids(tx, room.id) if room.kind is RoomKind.LINK else None
-    eligible = eligible_voters(_participant_ids(tx, game.id), present)
+    member_ids = members.member_chat_ids(tx, room.id) if room.kind is RoomKind.LINK else None
+    eligible_ids = eligible_voters(_participant_ids(tx, game.id), member_ids)
     if player is None:
-        if eligible:
+        if eligible_ids:
             raise NotAPlayer
         return Vote(1, 1)
-    if not eligible and (admin or player.id == game.opened_by or _is_opener_gone(tx, game.opened_by, room)):
+    if not eligible_ids and (
+        admin or player.id == game.opened_by or _is_opener_gone(tx, game.opened_by, room)
+    ):
         return Vote(1, 1)
     if admin:
-        eligible.add(player.id)
-    if player.id not in eligible:
+        eligible_ids.add(player.id)
+    if player.id not in eligible_ids:
         raise NotYoursToGiveUp
     values = {"game_id": game.id, "player_id": player.id, "voted_at": now}
-    inserted = tx.execute(_insert_vote(tx.dialect.name), values).one_or_none()
+    inserted_row = tx.execute(_insert_vote(tx.dialect.name), values).one_or_none()
     changes.note(tx, changes.game(game.id))
-    vote = tally(voters(tx, game.id), eligible)
-    if inserted is None and vote.votes < vote.needed:
+    vote = tally(voters(tx, game.id), eligible_ids)
+    if inserted_row is None and vote.votes < vote.needed:
         raise VoteCounted(vote.votes, vote.needed)
     return vote
 
@@ -198,8 +200,8 @@ def _participant_ids(tx: Connection, game_id: int) -> Iterable[int]:
 
 def _is_opener_gone(tx: Connection, opener_id: int, room: Room) -> bool:
     """Return whether the player who opened a game has had their data deleted or has left the room."""
-    left = room.kind is RoomKind.LINK and opener_id not in members.member_chat_ids(tx, room.id)
-    return is_pseudonym(opener_id) or left
+    has_left = room.kind is RoomKind.LINK and opener_id not in members.member_chat_ids(tx, room.id)
+    return is_pseudonym(opener_id) or has_left
 
 
 _SELECT_PARTICIPANTS = union(

@@ -19,17 +19,17 @@ class Gate:
 
     Attributes:
         closed_at: when the current maintenance began; None if it is off.
-        banned: the ids of banned players who are still stored.
+        banned_ids: the ids of banned players who are still stored.
         marks: the keyed hashes of all banned players, forgotten ones included; see `pseudonyms.mark_of`.
     """
 
     closed_at: datetime | None = None
-    banned: frozenset[int] = frozenset()
+    banned_ids: frozenset[int] = frozenset()
     marks: frozenset[str] = frozenset()
 
     def refuses(self, player_id: int, mark_of: Callable[[int], str]) -> bool:
         """Return whether a player is banned."""
-        return player_id in self.banned or (bool(self.marks) and mark_of(player_id) in self.marks)
+        return player_id in self.banned_ids or (bool(self.marks) and mark_of(player_id) in self.marks)
 
 
 def load_gate(tx: Connection) -> Gate:

@@ -55,9 +55,9 @@ class Player:
         return all(getattr(self, name) == value for name, value in profile_of(person).items())
 
 
-def full_name(first: str, last: str | None) -> str:
+def full_name(first_name: str, last_name: str | None) -> str:
     """Join a first and a last name."""
-    return f"{first} {last}" if last else first
+    return f"{first_name} {last_name}" if last_name else first_name
 
 
 def profile_of(person: Person) -> dict[str, Any]:
@@ -87,8 +87,8 @@ def upsert_player(tx: Connection, person: Person, now: datetime, *, private: boo
 def update_player(tx: Connection, person: Person, now: datetime, *, private: bool) -> Player | None:
     """Update a stored player as `upsert_player` does. Return None, and store nothing, for an unknown person."""
     profile = profile_of(person) | {"seen_at": now}
-    reachable = {"unreachable_at": None} if private else {}
-    row = tx.execute(_UPDATE_PLAYER, {"player": person.id, **profile, **reachable}).one_or_none()
+    reachability = {"unreachable_at": None} if private else {}
+    row = tx.execute(_UPDATE_PLAYER, {"player": person.id, **profile, **reachability}).one_or_none()
     return None if row is None else Player(id=person.id, **row._mapping, **profile)
 
 
@@ -127,8 +127,8 @@ _MARK_UNREACHABLE = (
 def _upsert_player(dialect: str, private: bool) -> Any:
     """Build a statement that inserts or updates a player, and returns their creation time, mode and current daily."""
     statement = upsert(dialect, players)
-    changed = {name: statement.excluded[name] for name in _PROFILE_COLUMNS}
+    changes = {name: statement.excluded[name] for name in _PROFILE_COLUMNS}
     if private:
-        changed["unreachable_at"] = null()
-    statement = statement.on_conflict_do_update(index_elements=["id"], set_=changed)
+        changes["unreachable_at"] = null()
+    statement = statement.on_conflict_do_update(index_elements=["id"], set_=changes)
     return statement.returning(*_RETURNED_COLUMNS)

@@ -47,12 +47,12 @@ _PROGRESS_TABLES = (guesses, hints, votes, drafts)
 
 def link_open_games(tx: Connection, player_id: int, pseudonym_id: int, mark: str) -> None:
     """Record the open games in which the pseudonym ``pseudonym_id`` is about to replace a player."""
-    played = union(
+    played_games = union(
         *(select(table.c.game_id).where(table.c.player_id == player_id) for table in _PROGRESS_TABLES)
     )
-    still_open = select(games.c.id).where(games.c.id.in_(played), games.c.state == IS_OPEN)
+    open_games = select(games.c.id).where(games.c.id.in_(played_games), games.c.state == IS_OPEN)
     links = [
-        {"game_id": id, "player_id": pseudonym_id, "mark": mark} for id in tx.execute(still_open).scalars()
+        {"game_id": id, "player_id": pseudonym_id, "mark": mark} for id in tx.execute(open_games).scalars()
     ]
     if links:
         tx.execute(insert(pseudonyms), links)

@@ -21,10 +21,14 @@ def access_refusal(session: Session, actor: Actor) -> GameRefused | None:
     return None
 
 
-def find_seats(session: Session, wanted: Sequence[tuple[Actor, int]]) -> list[Seat | GameRefused]:
+def find_seats(session: Session, requests: Sequence[tuple[Actor, int]]) -> list[Seat | GameRefused]:
     """Return, for each (actor, game id) pair, the actor's `Seat` in that game or the refusal that denies access."""
-    found = seats.find(session.tx, [Claim(actor.id, actor.chat.id, game_id) for actor, game_id in wanted])
-    return [access_refusal(session, actor) or seat for (actor, _), seat in zip(wanted, found, strict=True)]
+    found_seats = seats.find(
+        session.tx, [Claim(actor.id, actor.chat.id, game_id) for actor, game_id in requests]
+    )
+    return [
+        access_refusal(session, actor) or seat for (actor, _), seat in zip(requests, found_seats, strict=True)
+    ]
 
 
 def require_seat(ctx: Context, game_id: int) -> Seat:

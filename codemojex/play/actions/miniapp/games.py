@@ -63,7 +63,7 @@ class Entered:
 
 
 @action()
-def start(ctx: Context, requested: RequestedOptions, in_group: bool = False) -> GameSnapshot:
+def start(ctx: Context, requested_options: RequestedOptions, in_group: bool = False) -> GameSnapshot:
     """Start a game where `games.start` would, or resume the open one.
 
     A solo game without guesses is replaced if its options differ from those requested.
@@ -74,22 +74,22 @@ def start(ctx: Context, requested: RequestedOptions, in_group: bool = False) -> 
     """
     if in_group and ctx.actor.private:
         raise NotYourGame
-    if in_group and (running := ctx.running(ctx.room())) is not None:
+    if in_group and (running_game := ctx.running(ctx.room())) is not None:
         ctx.register()
-        return snapshot(ctx, running.id)  # any member may join it, even where only admins start games
+        return snapshot(ctx, running_game.id)  # any member may join it, even where only admins start games
     with nullcontext(ctx) if in_group else in_private(ctx) as chat_ctx:
-        started = games.start(chat_ctx, requested, IfRunning.RESUME | IfRunning.CORRECT_UNPLAYED)
-    if isinstance(started, Queued):
+        result = games.start(chat_ctx, requested_options, IfRunning.RESUME | IfRunning.DISCARD_MISMATCHED)
+    if isinstance(result, Queued):
         raise TypeError("a game was queued without IfRunning.QUEUE")
-    return snapshot(ctx, started.game.id)
+    return snapshot(ctx, result.game.id)
 
 
 @action()
 def daily(ctx: Context) -> GameSnapshot:
     """Start or resume today's daily. If the player has finished it, the snapshot includes their result."""
     with in_private(ctx) as chat_ctx:
-        started = daily_actions.start(chat_ctx)
-    return snapshot(ctx, started.game.id if isinstance(started, DailyAlreadyFinished) else started.id)
+        result = daily_actions.start(chat_ctx)
+    return snapshot(ctx, result.game.id if isinstance(result, DailyAlreadyFinished) else result.id)
 
 
 @action(cost=challenges.accept.cost)
@@ -124,10 +124,10 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
         raise NoHintsLeft(given_hints.MAX_HINTS)
     with context_for_seat(ctx, seat) as chat_ctx:
         # Storing the player locks their row, so a repeated request sees the hint that the first request took.
-        taken = len(given_hints.revealed_symbols(ctx.tx, game_id, chat_ctx.player_in(seat.game).id))
-        if not 1 <= number <= taken + 1:
+        hint_count = len(given_hints.revealed_symbols(ctx.tx, game_id, chat_ctx.player_in(seat.game).id))
+        if not 1 <= number <= hint_count + 1:
             raise HintOutOfOrder
-        if number > taken:
+        if number > hint_count:
             hints.ask(chat_ctx, game_id)
     return snapshot(ctx, game_id)
 
@@ -139,9 +139,9 @@ def save_notes(ctx: Context, game_id: int, notes: Notes) -> None:
     Notes on a closed game, or from a person who is not registered, are ignored. See `check_notes` for refusals.
     """
     game = require_seat(ctx, game_id).game
-    checked = check_notes(notes, game.keyboard)
+    valid_notes = check_notes(notes, game.keyboard)
     if game.open and (player := ctx.find_player()) is not None:
-        stored_notes.save(ctx.tx, game_id, player.id, checked)
+        stored_notes.save(ctx.tx, game_id, player.id, valid_notes)
 
 
 @action()
@@ -169,10 +169,10 @@ def share(ctx: Context, game_id: int) -> SharedResult:
     """
     seat = require_seat(ctx, game_id)
     with context_for_seat(ctx, seat) as chat_ctx:
-        shared = sharing.share(chat_ctx, seat.day or game_id)
-    if shared is None:
+        shared_result = sharing.share(chat_ctx, seat.day or game_id)
+    if shared_result is None:
         raise NothingToShare
-    return shared
+    return shared_result
 
 
 @action()
@@ -186,7 +186,7 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
     """
     with in_private(ctx) as chat_ctx:
         try:
-            chosen = (
+            reminder = (
                 daily_actions.reminder(chat_ctx)
                 if time_zone is None
                 else daily_actions.set_zone(chat_ctx, time_zone)
@@ -195,10 +195,10 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
             return False
         if not enabled:
             return daily_actions.stop_reminders(chat_ctx).at is not None
-        chosen = daily_actions.remind_at(chat_ctx, None if chosen.usual else chosen.minute)
+        reminder = daily_actions.remind_at(chat_ctx, None if reminder.usual else reminder.minute)
     # The app has just obtained permission to message the player, but its initData is older and does not show it.
     players.mark_reachable(ctx.tx, ctx.actor.id)
-    return chosen.at is not None
+    return reminder.at is not None
 
 
 _STATUS_BY_RESULT_TYPE = {
@@ -216,7 +216,7 @@ def _enter_challenge(
     # The app starts a game whenever it opens, so a game without guesses must not block the challenge.
     if isinstance(result, StillPlaying) and not result.same and games.discard_unplayed(ctx, ctx.room()):
         result = attempt()
-    resumed = isinstance(result, StillPlaying) and result.same
-    status = EntryStatus.RESUMED if resumed else _STATUS_BY_RESULT_TYPE[type(result)]
+    is_resumed = isinstance(result, StillPlaying) and result.same
+    status = EntryStatus.RESUMED if is_resumed else _STATUS_BY_RESULT_TYPE[type(result)]
     game = ctx.running(ctx.room())
     return Entered(None if game is None else snapshot(ctx, game.id), status)

@@ -62,34 +62,36 @@ def submit_many(session: Session, guesses: Sequence[AppGuess]) -> list[Receipt |
     if not guesses:
         return []
     # The lock on the players also serializes two processes that receive the same key.
-    known = senders(session.tx, {each.actor.id for each in guesses}, lock=True)
+    known_senders = senders(session.tx, {each.actor.id for each in guesses}, lock=True)
     seats = find_seats(session, [(each.actor, each.game_id) for each in guesses])
     sources = [app_keys.make_source(each.actor.id, each.key, each.at or session.now) for each in guesses]
     keys = [(source.chat_id, source.message_id) for source in sources]
-    admitted = app_keys.find_admitted(session.tx, set(keys))
+    admitted_guesses = app_keys.find_admitted(session.tx, set(keys))
     results: dict[int, Receipt | Refusal] = {}
     while len(results) < len(guesses):  # a key that occurs twice in the batch waits for the next iteration
         batch: dict[tuple[int, int], tuple[int, Seat, Submission]] = {}
         for index, (guess, seat, key) in enumerate(zip(guesses, seats, keys, strict=True)):
             if index in results or key in batch:
                 continue
-            checked = _check_app_guess(session, guess, seat, admitted.get(key), guess.actor.id in known)
-            if isinstance(checked, Seat):
+            check_result = _check_app_guess(
+                session, guess, seat, admitted_guesses.get(key), guess.actor.id in known_senders
+            )
+            if isinstance(check_result, Seat):
                 submission = Submission(
                     guess.game_id, guess.actor.id, "".join(_normalized_symbols(guess)), sources[index]
                 )
-                batch[key] = index, checked, submission
+                batch[key] = index, check_result, submission
             else:
-                results[index] = checked
+                results[index] = check_result
         if not batch:
             break
-        _register(session, [guesses[index].actor for index, _, _ in batch.values()], known)
+        _register(session, [guesses[index].actor for index, _, _ in batch.values()], known_senders)
         outcomes = session.guesses.submit_many([submission for _, _, submission in batch.values()])
         for (key, (index, seat, submission)), outcome in zip(batch.items(), outcomes, strict=True):
             results[index] = outcome
             if isinstance(outcome, Receipt):
-                admitted[key] = AdmittedGuess(replace(outcome, duplicate=True), submission.symbols)
-                _update_routing(session, seat, known)
+                admitted_guesses[key] = AdmittedGuess(replace(outcome, duplicate=True), submission.symbols)
+                _update_routing(session, seat, known_senders)
     receipts = {each.id: each for each in results.values() if isinstance(each, Receipt)}
     session.effects.guesses += [receipt.item for receipt in receipts.values()]
     return [results[index] for index in range(len(guesses))]
@@ -100,36 +102,42 @@ def _normalized_symbols(guess: AppGuess) -> tuple[str, ...]:
 
 
 def _check_app_guess(
-    session: Session, guess: AppGuess, seat: Seat | GameRefused, first: AdmittedGuess | None, registered: bool
+    session: Session,
+    guess: AppGuess,
+    seat: Seat | GameRefused,
+    original: AdmittedGuess | None,
+    is_registered: bool,
 ) -> Seat | Receipt | Refusal:
     """Return the seat if the guess is to be submitted, and otherwise its result."""
-    if first is not None:
-        same = first.receipt.game_id == guess.game_id and tuple(first.symbols) == _normalized_symbols(guess)
-        return access_refusal(session, guess.actor) or (first.receipt if same else KeyReused())
+    if original is not None:
+        is_same_guess = original.receipt.game_id == guess.game_id and tuple(
+            original.symbols
+        ) == _normalized_symbols(guess)
+        return access_refusal(session, guess.actor) or (original.receipt if is_same_guess else KeyReused())
     if isinstance(seat, Seat):
         try:
             check_guess(_normalized_symbols(guess), seat.game.keyboard)
-            if not registered:
+            if not is_registered:
                 context_for_seat(Context(session, guess.actor), seat).check_may_join(seat.game)
         except (GuessRefused, GameRefused) as refusal:
             return refusal
     return seat
 
 
-def _register(session: Session, actors: Sequence[Actor], known: Mapping[int, SenderState]) -> None:
+def _register(session: Session, actors: Sequence[Actor], known_senders: Mapping[int, SenderState]) -> None:
     """Store the players who are new or have changed, in id order."""
     for actor in sorted(actors, key=lambda actor: actor.id):
-        sender = known.get(actor.id)
+        sender = known_senders.get(actor.id)
         if sender is None or actor.person is None or sender.profile != players.profile_of(actor.person):
             Context(session, actor).register()
 
 
-def _update_routing(session: Session, seat: Seat, known: dict[int, SenderState]) -> None:
+def _update_routing(session: Session, seat: Seat, known_senders: dict[int, SenderState]) -> None:
     """Route the player's chat guesses to the daily if this app game is a daily, and away from the daily if not."""
-    sender = known.get(seat.player_id, SenderState())
+    sender = known_senders.get(seat.player_id, SenderState())
     if seat.kind is GameKind.GROUP or sender.daily == seat.day:
         return
     daily.route(session.tx, seat.player_id, seat.day)
     cards.reserve(session.tx, seat.game.id, seat.player_id)
-    known[seat.player_id] = replace(sender, daily=seat.day)
+    known_senders[seat.player_id] = replace(sender, daily=seat.day)
     session.cache.clear()

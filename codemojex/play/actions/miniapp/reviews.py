@@ -25,10 +25,10 @@ def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
         NothingToReview: the player did not guess in it, or has not finished it.
         ReviewFailed: the coach could not compute it. The next call tries again.
     """
-    current, player_id = snapshot(ctx, game_id), ctx.actor.id
-    if current.game.mode.spec.coach is None:
+    game_snapshot, player_id = snapshot(ctx, game_id), ctx.actor.id
+    if game_snapshot.game.mode.spec.coach is None:
         raise ModeNotCoached
-    if current.ending is None or not current.ending.can_review:
+    if game_snapshot.ending is None or not game_snapshot.ending.can_review:
         raise NothingToReview
     state = coaching.review_state(ctx.tx, game_id, player_id)
     if state.failed:

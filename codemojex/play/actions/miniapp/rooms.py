@@ -43,7 +43,7 @@ def leave(ctx: Context) -> None:
 
 
 @action()
-def start(ctx: Context, requested: RequestedOptions) -> GameSnapshot:
+def start(ctx: Context, requested_options: RequestedOptions) -> GameSnapshot:
     """Start a game for everyone in the player's room, or resume its open one.
 
     Raises:
@@ -51,10 +51,10 @@ def start(ctx: Context, requested: RequestedOptions) -> GameSnapshot:
     """
     with in_private(ctx) as private_ctx:
         private_ctx.room()  # the game's results may be sent to this chat
-        started = friend_rooms.start(private_ctx, requested)
-    if started is None:
+        result = friend_rooms.start(private_ctx, requested_options)
+    if result is None:
         raise NotInRoom
-    return snapshot(ctx, started.game.id)
+    return snapshot(ctx, result.game.id)
 
 
 def _room_snapshot(ctx: Context) -> RoomSnapshot:

@@ -88,18 +88,18 @@ class AppStats:
 def session(ctx: Context) -> AppSession:
     """Return the actor's current state."""
     actor, tx = ctx.actor, ctx.tx
-    chosen = preferences.chosen(tx, actor.id)
+    chosen_settings = preferences.chosen(tx, actor.id)
     kind = RoomKind.PRIVATE if actor.private else RoomKind.GROUP
     room = rooms.find(tx, actor.chat) or Room(0, kind, actor.chat.id, actor.thread_id, "")  # none is created
-    current = _current_game(ctx, room)
-    options = options_for(tx, room, actor.id, chosen.get("mode"), ctx.rules.defaults)
+    current_game = _current_game(ctx, room)
+    options = options_for(tx, room, actor.id, chosen_settings.get("mode"), ctx.rules.defaults)
     player = players.known_player(tx, actor.id)
     return AppSession(
         registered_at=None if player is None else player.created_at,
-        language=chosen.get("language")
+        language=chosen_settings.get("language")
         or language_for(None if actor.person is None else actor.person.language),
-        learning=card_views.is_learning(tx, actor.id, None if current is None else current.id),
-        game=None if current is None else snapshot(ctx, current.id),
+        learning=card_views.is_learning(tx, actor.id, None if current_game is None else current_game.id),
+        game=None if current_game is None else snapshot(ctx, current_game.id),
         room=room_views.snapshots(tx, [actor.id]).get(actor.id),
         day=ctx.today,
         daily=_daily_state(ctx),
@@ -135,13 +135,13 @@ def stats(ctx: Context) -> AppStats:
 
 
 def game_snapshots(
-    session: Session, watched: Sequence[tuple[Actor, int]]
+    session: Session, watchers: Sequence[tuple[Actor, int]]
 ) -> list[GameSnapshot | GameRefused]:
     """Return the snapshot or the refusal for each (actor, game id) pair, in a constant number of SQL statements."""
-    seats = find_seats(session, watched)
-    allowed = [seat for seat in seats if isinstance(seat, Seat)]
-    found = iter(game_views.snapshots(session.tx, allowed, session.now, session.rules.tz))
-    return [next(found) if isinstance(seat, Seat) else seat for seat in seats]
+    seats = find_seats(session, watchers)
+    allowed_seats = [seat for seat in seats if isinstance(seat, Seat)]
+    snapshots = iter(game_views.snapshots(session.tx, allowed_seats, session.now, session.rules.tz))
+    return [next(snapshots) if isinstance(seat, Seat) else seat for seat in seats]
 
 
 def room_snapshots(session: Session, player_ids: Collection[int]) -> dict[int, RoomSnapshot]:
@@ -149,9 +149,9 @@ def room_snapshots(session: Session, player_ids: Collection[int]) -> dict[int, R
     return room_views.snapshots(session.tx, player_ids)
 
 
-def versions(session: Session, watched: Sequence[tuple[Actor, int | None]]) -> list[Version]:
+def versions(session: Session, watchers: Sequence[tuple[Actor, int | None]]) -> list[Version]:
     """Return a version for each (actor, game id) pair, which changes whenever the game does. Access is not checked."""
-    return version_views.read(session.tx, [(game_id, actor.id) for actor, game_id in watched])
+    return version_views.read(session.tx, [(game_id, actor.id) for actor, game_id in watchers])
 
 
 def _current_game(ctx: Context, room: Room) -> GameView | None:
@@ -163,9 +163,11 @@ def _current_game(ctx: Context, room: Room) -> GameView | None:
 
 
 def _daily_state(ctx: Context) -> DailyState:
-    used, done = daily.progress(ctx.tx, ctx.actor.id, ctx.today)
-    if done:
+    guess_count, has_finished = daily.progress(ctx.tx, ctx.actor.id, ctx.today)
+    if has_finished:
         return DailyState.FINISHED
     return (
-        DailyState.PLAYING if used or daily.started_day(ctx.tx, ctx.actor.id) == ctx.today else DailyState.NEW
+        DailyState.PLAYING
+        if guess_count or daily.started_day(ctx.tx, ctx.actor.id) == ctx.today
+        else DailyState.NEW
     )
