@@ -56,10 +56,10 @@ def main(folder: Path) -> None:
 
 def _resolve_types() -> None:
     """Resolve the annotations that pdoc would look up in the wrong module."""
-    for values in (emq.HeldJob, KeyVerdict):
-        values.__new__.__annotations__ = get_type_hints(values)
-    for side in (emq.sync.Queue, emq.sync.Lanes, emq.sync.Repeats):
-        for method in [one for one in vars(side).values() if hasattr(one, "__wrapped__")]:
+    for value_class in (emq.HeldJob, KeyVerdict):
+        value_class.__new__.__annotations__ = get_type_hints(value_class)
+    for blocking_class in (emq.sync.Queue, emq.sync.Lanes, emq.sync.Repeats):
+        for method in [member for member in vars(blocking_class).values() if hasattr(member, "__wrapped__")]:
             vars(method)["__signature__"] = inspect.signature(method, eval_str=True)
             del vars(method)["__wrapped__"]  # the wrapped method is async, but this one is not
 

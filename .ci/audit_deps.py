@@ -46,28 +46,28 @@ def main(files: Iterable[str]) -> int:
         return 0
     with ThreadPoolExecutor(_CONCURRENCY) as pool:
         answers = list(pool.map(lambda pin: _try_lookup(lookup, pin), pins))
-    unanswered = [
+    unchecked_pins = [
         f"{name} {version}" for (name, version), answer in zip(pins, answers, strict=True) if answer is None
     ]
-    bad = [
+    findings = [
         line
         for pin, answer in zip(pins, answers, strict=True)
         for line in _format_vulnerabilities(pin, answer or [])
     ]
-    for line in bad:
+    for line in findings:
         print(line)
-    if unanswered:
-        print(f"no answer about {', '.join(unanswered)}")
+    if unchecked_pins:
+        print(f"no answer about {', '.join(unchecked_pins)}")
     print(
-        f"{len(pins) - len(unanswered)} pinned versions were looked up, {len(bad)} vulnerabilities are known"
+        f"{len(pins) - len(unchecked_pins)} pinned versions were looked up, {len(findings)} vulnerabilities are known"
     )
-    return 1 if bad else 0
+    return 1 if findings else 0
 
 
 def parse_pins(text: str) -> list[Pin]:
     """Return the names and versions in a requirements file."""
-    found = (_PIN.match(line.strip()) for line in text.splitlines())
-    return [(pin["name"], pin["version"]) for pin in found if pin]
+    matches = (_PIN.match(line.strip()) for line in text.splitlines())
+    return [(pin["name"], pin["version"]) for pin in matches if pin]
 
 
 def registry() -> str:
@@ -100,15 +100,15 @@ def make_lookup(index_url: str) -> Any:
         request = urllib.request.Request(f"{root}/pypi/{name}/{version}/json", headers=headers)  # noqa: S310
         try:
             with urllib.request.urlopen(request, timeout=_TIMEOUT_S, context=context) as answer:  # noqa: S310
-                known = json.load(answer).get("vulnerabilities")
+                vulnerabilities = json.load(answer).get("vulnerabilities")
         except urllib.error.HTTPError as error:
             error.close()
             raise NoAnswer(f"the registry answers {error.code} when it is asked") from None
         except (OSError, ValueError, AttributeError) as error:
             raise NoAnswer(f"the registry does not answer ({type(error).__name__})") from None
-        if not isinstance(known, list):
+        if not isinstance(vulnerabilities, list):
             raise NoAnswer("the registry does not say which versions are vulnerable")
-        return known
+        return vulnerabilities
 
     return lookup
 
@@ -120,11 +120,11 @@ def _try_lookup(lookup: Any, pin: Pin) -> list[dict[str, Any]] | None:
         return None
 
 
-def _format_vulnerabilities(pin: Pin, known: Iterable[dict[str, Any]]) -> Iterator[str]:
-    for each in known:
-        if not each.get("withdrawn"):
-            fixed = ", ".join(map(str, each.get("fixed_in") or [])) or "no version yet"
-            yield f"VULNERABLE {pin[0]} {pin[1]}: {each.get('id', 'without a name')}, fixed in {fixed}"
+def _format_vulnerabilities(pin: Pin, vulnerabilities: Iterable[dict[str, Any]]) -> Iterator[str]:
+    for vulnerability in vulnerabilities:
+        if not vulnerability.get("withdrawn"):
+            fixes = ", ".join(map(str, vulnerability.get("fixed_in") or [])) or "no version yet"
+            yield f"VULNERABLE {pin[0]} {pin[1]}: {vulnerability.get('id', 'without a name')}, fixed in {fixes}"
 
 
 def _configured_index_url() -> str:

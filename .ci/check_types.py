@@ -29,26 +29,28 @@ def main() -> int:
     if npx is None or "pyright" not in _run(npx, "--version", folder=ROOT).stdout:
         print("pyright checked nothing: it needs Node.js and the npm registry")
         return 0
-    user = _run_pyright_json(npx, "tests/typing", folder=ROOT)
-    errors = user["generalDiagnostics"]
+    usage_report = _run_pyright_json(npx, "tests/typing", folder=ROOT)
+    errors = usage_report["generalDiagnostics"]
     for error in errors:
         print(f"{error['file']}:{error['range']['start']['line'] + 1}: {error['message']}")
     # pyright treats its working directory as the project, and verifies only packages outside it.
-    with tempfile.TemporaryDirectory() as elsewhere:
-        types = _run_pyright_json(npx, "--verifytypes", "emq", "--ignoreexternal", folder=Path(elsewhere))
-    known = types["typeCompleteness"]["completenessScore"]
-    if known < MIN_COMPLETENESS:
+    with tempfile.TemporaryDirectory() as temp_dir:
+        types = _run_pyright_json(npx, "--verifytypes", "emq", "--ignoreexternal", folder=Path(temp_dir))
+    score = types["typeCompleteness"]["completenessScore"]
+    if score < MIN_COMPLETENESS:
         for symbol in types["typeCompleteness"]["symbols"]:
-            print(*(f"{symbol['name']}: {found['message']}" for found in symbol["diagnostics"]), sep="\n")
-    print(
-        f"pyright: {user['summary']['filesAnalyzed']} files of user code, {len(errors)} errors; {known:.1%} typed"
-    )
-    return int(bool(errors) or not user["summary"]["filesAnalyzed"] or known < MIN_COMPLETENESS)
+            print(
+                *(f"{symbol['name']}: {diagnostic['message']}" for diagnostic in symbol["diagnostics"]),
+                sep="\n",
+            )
+    file_count = usage_report["summary"]["filesAnalyzed"]
+    print(f"pyright: {file_count} files of user code, {len(errors)} errors; {score:.1%} typed")
+    return int(bool(errors) or not usage_report["summary"]["filesAnalyzed"] or score < MIN_COMPLETENESS)
 
 
 def _run_pyright_json(npx: str, *arguments: str, folder: Path) -> dict[str, Any]:
-    done = _run(npx, "--pythonpath", sys.executable, "--outputjson", *arguments, folder=folder)
-    report: dict[str, Any] = json.loads(done.stdout)
+    process = _run(npx, "--pythonpath", sys.executable, "--outputjson", *arguments, folder=folder)
+    report: dict[str, Any] = json.loads(process.stdout)
     return report
 
 

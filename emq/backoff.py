@@ -89,8 +89,8 @@ def exponential(
         raise ValueError(f"a backoff must have 0 <= first_ms <= cap_ms, not {first_ms} and {cap_ms}")
 
     def delay_ms(attempts: int) -> int:
-        longest = min(cap_ms, first_ms << min(max(attempts, 1) - 1, _MAX_DOUBLINGS))
-        return round(longest * (0.5 + dice() / 2))
+        max_delay_ms = min(cap_ms, first_ms << min(max(attempts, 1) - 1, _MAX_DOUBLINGS))
+        return round(max_delay_ms * (0.5 + dice() / 2))
 
     return _NamedBackoff(f"exponential({first_ms}, {cap_ms})", delay_ms)
 
@@ -108,7 +108,7 @@ class Outage:
     """
 
     def __init__(self, who: str, log: logging.Logger) -> None:
-        self._who = who
+        self._name = who
         self._log = log
         self._failures: dict[str, int] = {}
         self._backoff = exponential(OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS)
@@ -125,7 +125,7 @@ class Outage:
             is_unexpected = not isinstance(error, EmqError | OSError)
             self._log.warning(
                 "%s: %s failed; retrying: %s",
-                self._who,
+                self._name,
                 verb,
                 reason_of(error),
                 exc_info=is_unexpected,
@@ -138,7 +138,7 @@ class Outage:
         """Record that the operation ``verb`` succeeded."""
         if self._failures.pop(verb, 0) and not self._failures:
             self._log.info(
-                "%s: the server is available again", self._who, extra={"event_key": "emq.server.recovered"}
+                "%s: the server is available again", self._name, extra={"event_key": "emq.server.recovered"}
             )
 
 

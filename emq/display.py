@@ -10,9 +10,9 @@ from .queue.views import Ages, Rate
 from .results import Counts
 
 
-def format_count(count: int, what: str) -> str:
+def format_count(count: int, noun: str) -> str:
     """Format a count with its noun: ``1 job``, ``2 jobs``."""
-    return f"{count:,} {what}{'' if count == 1 else 's'}"
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"
 
 
 def lane_name(group: object) -> str:
@@ -28,8 +28,8 @@ _NUMERIC_GROUP_LIMIT = 2**53
 
 def text(value: bytes | str | None, limit: int = 200) -> str:
     """Return the first ``limit`` characters of a value, followed by an ellipsis if there are more."""
-    shown = value.decode(errors="backslashreplace") if isinstance(value, bytes) else value or ""
-    return shown if len(shown) <= limit else shown[:limit] + "…"
+    string = value.decode(errors="backslashreplace") if isinstance(value, bytes) else value or ""
+    return string if len(string) <= limit else string[:limit] + "…"
 
 
 def format_age(ms: int | None) -> str:

@@ -28,9 +28,9 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
             f"{name} must be a number of seconds or a timedelta, not {short_repr(duration)}"
         )
     if not 0 <= seconds <= MAX_DURATION_S or not (seconds or allow_zero):
-        least = "at least 0" if allow_zero else "more than 0"
+        lower_bound = "at least 0" if allow_zero else "more than 0"
         raise MalformedArgument(
-            f"{name} must be {least} and at most {MAX_DURATION_S:,} seconds, not {short_repr(duration)}"
+            f"{name} must be {lower_bound} and at most {MAX_DURATION_S:,} seconds, not {short_repr(duration)}"
         )
     return max(math.ceil(round(seconds * 1_000, 6)), int(seconds > 0))
 

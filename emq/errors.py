@@ -109,9 +109,9 @@ class Uncertain(EmqError):
         self.settlements: list[Settlement | Refused | None] = list(verdicts)
         self.replies: list[Any] = list(replies)
         outcomes = self.verdicts or self.replies
-        known = len(outcomes) - outcomes.count(None)
+        known_count = len(outcomes) - outcomes.count(None)
         self.reason: str = reason or (
-            f"{cause}; {known} of {len(outcomes)} outcomes are known" if len(outcomes) > 1 else cause
+            f"{cause}; {known_count} of {len(outcomes)} outcomes are known" if len(outcomes) > 1 else cause
         )
         super().__init__(f"{self.reason}. {_RETRY_ADVICE}" if outcomes and not reason else cause)
 

@@ -16,7 +16,7 @@ _UNSAFE_CHARS = re.compile(
 
 def printable(text: str) -> str:
     r"""Return ``text`` with control characters escaped, as in ``\u001b[2J``. JSON text stays equivalent."""
-    return _UNSAFE_CHARS.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+    return _UNSAFE_CHARS.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
 
 
 class SafeFormatter(logging.Formatter):
@@ -34,12 +34,12 @@ def sanitize_record(record: logging.LogRecord) -> bool:
     formatters print instead.
     """
     message = record.getMessage()
-    if (safe := _sanitize(message)) != message:
-        record.msg, record.args = safe, ()
+    if (safe_text := _sanitize(message)) != message:
+        record.msg, record.args = safe_text, ()
     if record.exc_info:
         traceback = logging.Formatter().formatException(record.exc_info)
-        if (safe := _sanitize(traceback)) != traceback:
-            record.exc_text = safe
+        if (safe_text := _sanitize(traceback)) != traceback:
+            record.exc_text = safe_text
     return True
 
 

@@ -269,7 +269,7 @@ class Minter:
 
     def __init__(self, node: int | None = None, clock: Callable[[], int] = unix_ms) -> None:
         self._clock = clock
-        self._last = -1
+        self._last_counter = -1
         self._expires_at = math.inf
         self._lock = threading.RLock()
         self._node = secrets.choice(NODES) if node is None else _require_valid_node(node)
@@ -311,7 +311,7 @@ class Minter:
             if not self.chosen:
                 self._switch_node(node)
                 self._use_exclusive_node(
-                    (until_ms << 12) - _EPOCH_COUNTER, first=secrets.randbelow(_MIN_SHARED_SEQ // 2)
+                    (until_ms << 12) - _EPOCH_COUNTER, first_seq=secrets.randbelow(_MIN_SHARED_SEQ // 2)
                 )
 
     def share(self) -> None:
@@ -331,7 +331,7 @@ class Minter:
     def snowflake(self) -> int:
         """Return the next snowflake."""
         with self._lock:
-            self._last = counter = self._next_counter()
+            self._last_counter = counter = self._next_counter()
             return (counter >> 12) << 22 | self._node << 12 | (counter & MAX_SEQ)
 
     def mint(self, namespace: str) -> str:
@@ -355,7 +355,7 @@ class Minter:
             )
         with self._lock:
             counter, node = self._next_counter(), self._node
-            self._last = counter + count - 1
+            self._last_counter = counter + count - 1
         end = counter + count
         ids: list[str] = []
         while counter < end:
@@ -369,7 +369,7 @@ class Minter:
         """Return the next id's timestamp and sequence number, combined as ``ms << 12 | seq``.
 
         A signal handler may interrupt this thread and mint an id. Handlers run only at function calls, so there must be
-        no call between the read of ``_last`` here and the write in the caller.
+        no call between the read of ``_last_counter`` here and the write in the caller.
         """
         now = self._clock() << 12
         counter = now - self._counter_offset
@@ -381,28 +381,28 @@ class Minter:
                 raise NodeLapsed(
                     f"the lease of node id {self._node} has expired; lease or set a node id again"
                 )
-        return counter if counter > self._last else self._last + 1
+        return counter if counter > self._last_counter else self._last_counter + 1
 
-    def _use_exclusive_node(self, until: int, first: int = 0) -> None:
-        """Assume sole use of the node id until ``until``, and start each millisecond at sequence number ``first``."""
-        self._counter_offset, self._exclusive_until = _EPOCH_COUNTER - first, until
+    def _use_exclusive_node(self, until: int, first_seq: int = 0) -> None:
+        """Assume sole use of the node id until ``until``, and start each millisecond at ``first_seq``."""
+        self._counter_offset, self._exclusive_until = _EPOCH_COUNTER - first_seq, until
 
     def _use_shared_node(self) -> None:
         """Assume a shared node id, and start each millisecond at a random sequence number in the upper half."""
-        first = _MIN_SHARED_SEQ + secrets.randbelow(_MIN_SHARED_SEQ)
-        self._counter_offset, self._exclusive_until = _EPOCH_COUNTER - first, _NEVER
+        first_seq = _MIN_SHARED_SEQ + secrets.randbelow(_MIN_SHARED_SEQ)
+        self._counter_offset, self._exclusive_until = _EPOCH_COUNTER - first_seq, _NEVER
 
     def _switch_node(self, node: int) -> None:
         if node != self._node:
-            self._last |= MAX_SEQ  # leaves the initial -1 unchanged
+            self._last_counter |= MAX_SEQ  # leaves the initial -1 unchanged
             self._node = node
             self._used_nodes.add(node)
 
     def _forked(self) -> None:
         # Replace the lock after a fork: it may have been held by a thread that does not exist in the child.
         self._lock = threading.RLock()
-        free = [node for node in NODES if node not in self._used_nodes]
-        self._switch_node(secrets.choice(free or NODES))
+        free_nodes = [node for node in NODES if node not in self._used_nodes]
+        self._switch_node(secrets.choice(free_nodes or NODES))
         self.chosen = False
         self._use_shared_node()
 

@@ -120,8 +120,8 @@ class Keyspace:
 
 def queue_name_from_key(key: bytes) -> str | None:
     """Return the name of the queue that a key belongs to, or ``None``."""
-    found = _match_queue_key(key)
-    return None if found is None or found[1] == b"emq" else found[1].decode()
+    match = _match_queue_key(key)
+    return None if match is None or match[1] == b"emq" else match[1].decode()
 
 
 def slot(key: str | bytes) -> int:

@@ -31,10 +31,10 @@ _MAX_CHAR_BYTES = 4  # bytes of UTF-8
 _TRUNCATION_MARKER = re.compile(rb"\[truncated from (\d[\d,]{0,25}) bytes\]\Z")
 
 
-def require_length(text: str, limit: int, what: str) -> None:
+def require_length(text: str, limit: int, name: str) -> None:
     """Raise ``MalformedArgument`` if ``text`` has more than ``limit`` characters."""
     if len(text) > limit:
-        raise MalformedArgument(f"{what} must be at most {limit:,} characters, not {len(text):,}")
+        raise MalformedArgument(f"{name} must be at most {limit:,} characters, not {len(text):,}")
 
 
 def is_oversized(value: object) -> bool:
@@ -83,7 +83,8 @@ def note(text: str | bytes) -> bytes:
         raise MalformedPayload(f"a log line or progress value must be text, not {type(text).__name__}")
     # Encode in pieces, to measure a huge string without making a full copy of it.
     pieces = (
-        text[at : at + NOTE_BYTES].encode(errors="backslashreplace") for at in range(0, len(text), NOTE_BYTES)
+        text[start : start + NOTE_BYTES].encode(errors="backslashreplace")
+        for start in range(0, len(text), NOTE_BYTES)
     )
     head = next(pieces, b"")
     return truncate_bytes(head, NOTE_BYTES, len(head) + sum(map(len, pieces)))

@@ -153,10 +153,10 @@ class NodeKeeper:
         self._renewal = asyncio.ensure_future(self.keep())
 
     async def _renew(self) -> None:
-        leased_at, others = unix_ms(), random.sample(NODES, len(NODES))
+        leased_at, shuffled_nodes = unix_ms(), random.sample(NODES, len(NODES))
         for numbers in (
-            [self._minter.node, *others[:FIRST_REQUEST_CANDIDATES]],
-            others[FIRST_REQUEST_CANDIDATES:],
+            [self._minter.node, *shuffled_nodes[:FIRST_REQUEST_CANDIDATES]],
+            shuffled_nodes[FIRST_REQUEST_CANDIDATES:],
         ):
             number = await self._lease(numbers, TTL_MS)
             if number is not None:

@@ -114,11 +114,11 @@ class Previews:
 
         Source: lua/preview.lua
         """
-        found: list[Excerpt | None] = []
-        while (start := len(found)) < len(items):
+        excerpts: list[Excerpt | None] = []
+        while (start := len(excerpts)) < len(items):
             args = (kind, width, *items[start : start + _BATCH_SIZE])
-            found += _read_excerpts(await self._conn.run(script("preview"), (key, self._keys.base), args))
-        return found
+            excerpts += _read_excerpts(await self._conn.run(script("preview"), (key, self._keys.base), args))
+        return excerpts
 
     async def _fields(self, key: str, names: Sequence[bytes]) -> dict[str, Excerpt]:
         return _by_name(
@@ -137,8 +137,8 @@ class Previews:
             ):
                 if skip_wrong_type and isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
                     continue
-                found = _read_excerpts(reply)
-                yield index, found + await self.values(keys[index], "hash", fields[len(found) :])
+                excerpts = _read_excerpts(reply)
+                yield index, excerpts + await self.values(keys[index], "hash", fields[len(excerpts) :])
 
 
 def _read_excerpts(reply: Reply) -> list[Excerpt | None]:

@@ -77,8 +77,8 @@ def sanitize_accept_header(header: str) -> str:
 
     The library raises an error for a version that is not a number, and copies the version into the response's headers.
     """
-    usable = len(header) <= _MAX_ACCEPT_CHARS and not _INVALID_VERSION.search(header)
-    return header if usable else ""
+    is_usable = len(header) <= _MAX_ACCEPT_CHARS and not _INVALID_VERSION.search(header)
+    return header if is_usable else ""
 
 
 def registry(ask: Callable[[], Iterable[Metric]]) -> CollectorRegistry:
@@ -92,8 +92,8 @@ def registry(ask: Callable[[], Iterable[Metric]]) -> CollectorRegistry:
 class _CallbackCollector(Collector):
     """A collector that calls a function for the metrics at each scrape."""
 
-    def __init__(self, ask: Callable[[], Iterable[Metric]]) -> None:
-        self._collect = ask
+    def __init__(self, collect: Callable[[], Iterable[Metric]]) -> None:
+        self._collect = collect
 
     def collect(self) -> Iterator[CounterMetricFamily | GaugeMetricFamily]:
         """Yield one family per name, merging the samples of all queues and workers."""

@@ -39,9 +39,9 @@ class Script:
 @functools.cache
 def folder() -> Path:
     """Return the folder of the Lua files: inside an installed package, or at the top of a checkout."""
-    here = Path(__file__).resolve().parent
-    inside = here / "lua"
-    return inside if inside.is_dir() else here.parent / "lua"
+    package_dir = Path(__file__).resolve().parent
+    packaged_dir = package_dir / "lua"
+    return packaged_dir if packaged_dir.is_dir() else package_dir.parent / "lua"
 
 
 @functools.cache

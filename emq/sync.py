@@ -133,9 +133,9 @@ class _BlockingEnqueuer(_Blocking[Side], Generic[Side, Item]):
 class _ConnectingQueue:
     """A queue proxy that connects, if necessary, on each enqueue attempt, so that connecting is retried too."""
 
-    def __init__(self, line: LoopThread, side: Callable[[Connector], Enqueues[Any]]) -> None:
-        self._thread = line
-        self._resolve = side
+    def __init__(self, thread: LoopThread, resolve: Callable[[Connector], Enqueues[Any]]) -> None:
+        self._thread = thread
+        self._resolve = resolve
 
     async def enqueue_many(self, items: Sequence[Any], /) -> list[Verdict]:
         return await self._resolve(await self._thread.conn()).enqueue_many(items)

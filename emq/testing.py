@@ -102,7 +102,7 @@ async def run_until_empty(
     Raises:
         EmqError: ``skip_delays`` is ``True`` and a job keeps postponing itself.
     """
-    left_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
+    remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
     options = options or WorkerOptions(backoff=fixed(0))
     total, idle_skips = WorkerStats(), 0
     # A worker runs only once, so a new one starts after each skipped delay. Enter the lifespan here, so that all of
@@ -114,9 +114,9 @@ async def run_until_empty(
             await worker.run(until_empty=True)
             stats = worker.stats
             total = _sum_stats(total, stats)
-            if not left_ms or (skipped_ms := await _skip_to_next_job(queue, left_ms)) is None:
+            if not remaining_ms or (skipped_ms := await _skip_to_next_job(queue, remaining_ms)) is None:
                 return total
-            left_ms -= skipped_ms
+            remaining_ms -= skipped_ms
             idle_skips = 0 if stats.completed or stats.retried or stats.dead else idle_skips + 1
             if idle_skips > MAX_IDLE_SKIPS and skip_delays is True:
                 raise EmqError(
@@ -133,11 +133,11 @@ async def _skip_to_next_job(queue: Queue, max_ms: float) -> int | None:
     Return ``None`` if no job is scheduled.
     """
     keys = Keyspace(queue.name)
-    due = parse_scores(await queue.conn.command("ZRANGE", keys.schedule, 0, -1, "WITHSCORES"))
-    if not due:
+    due_ms_by_id = parse_scores(await queue.conn.command("ZRANGE", keys.schedule, 0, -1, "WITHSCORES"))
+    if not due_ms_by_id:
         return None
-    step_ms = int(min(max_ms, max(0, min(due.values()) - await queue.conn.clock(keys.base))))
-    zadd_args = [word for id, at_ms in due.items() for word in (at_ms - step_ms, id)]
+    step_ms = int(min(max_ms, max(0, min(due_ms_by_id.values()) - await queue.conn.clock(keys.base))))
+    zadd_args = [word for id, at_ms in due_ms_by_id.items() for word in (at_ms - step_ms, id)]
     await queue.conn.command("ZADD", keys.schedule, "XX", *zadd_args)
     return step_ms
 

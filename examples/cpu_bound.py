@@ -10,7 +10,7 @@ from emq.errors import Died
 
 @emq.task(process=True, timeout=2, attempts=1)
 def count_primes(below: int) -> int:
-    return sum(all(n % d for d in range(2, math.isqrt(n) + 1)) for n in range(2, below))
+    return sum(all(n % divisor for divisor in range(2, math.isqrt(n) + 1)) for n in range(2, below))
 
 
 async def main() -> None:

@@ -6,12 +6,12 @@ from collections import Counter
 
 import emq
 
-sent: list[int] = []
+invoiced_customers: list[int] = []
 
 
 @emq.task
 async def send_invoice(customer: int) -> None:
-    sent.append(customer)
+    invoiced_customers.append(customer)
 
 
 async def main() -> None:
@@ -28,7 +28,7 @@ async def main() -> None:
         print(verdicts[emq.DUPLICATE], "duplicate,", verdicts[emq.ENQUEUED], "enqueued")
 
         await emq.Worker(queue, emq.tasks(send_invoice)).run(until_empty=True)
-        print(len(sent), "invoices for", len(set(sent)), "customers")
+        print(len(invoiced_customers), "invoices for", len(set(invoiced_customers)), "customers")
 
 
 if __name__ == "__main__":

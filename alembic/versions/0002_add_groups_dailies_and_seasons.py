@@ -11,9 +11,9 @@ down_revision = "0001"
 branch_labels = None
 depends_on = None
 
-big = sa.BigInteger()
+bigint = sa.BigInteger()
 row_id = sa.BigInteger().with_variant(sa.Integer(), "sqlite")
-time = sa.DateTime(timezone=True)
+timestamp = sa.DateTime(timezone=True)
 
 
 def _index(name: str, table: str, columns: list[str], where: str | None = None, unique: bool = False) -> None:
@@ -21,7 +21,7 @@ def _index(name: str, table: str, columns: list[str], where: str | None = None, 
     op.create_index(name, table, columns, unique=unique, sqlite_where=condition, postgresql_where=condition)
 
 
-def _player_columns() -> None:
+def _add_player_columns() -> None:
     for column in (
         sa.Column("locale", sa.String(8)),
         sa.Column("mode", sa.String(16)),
@@ -33,25 +33,25 @@ def _player_columns() -> None:
         op.add_column("players", column)
 
 
-def _chats() -> None:
+def _create_chat_tables() -> None:
     op.create_table(
         "chats",
-        sa.Column("id", big, autoincrement=False, nullable=False),
+        sa.Column("id", bigint, autoincrement=False, nullable=False),
         sa.Column("kind", sa.String(16), nullable=False),
         sa.Column("title", sa.Text(), nullable=False),
         sa.Column("locale", sa.String(8)),
         sa.Column("mode", sa.String(16)),
-        sa.Column("created_at", time, nullable=False),
-        sa.Column("unreachable_at", time),
-        sa.Column("moved_to", big),
+        sa.Column("created_at", timestamp, nullable=False),
+        sa.Column("unreachable_at", timestamp),
+        sa.Column("moved_to", bigint),
         sa.PrimaryKeyConstraint("id", name="pk_chats"),
     )
 
 
-def _rooms() -> None:
+def _extend_rooms() -> None:
     # SQLite cannot alter a column, so Alembic recreates the table, even though `games` references it.
     with op.batch_alter_table("rooms") as rooms:
-        rooms.alter_column("chat_id", existing_type=big, nullable=True)
+        rooms.alter_column("chat_id", existing_type=bigint, nullable=True)
         rooms.add_column(sa.Column("code", sa.String(12)))
         rooms.add_column(sa.Column("day", sa.String(10)))
         rooms.create_unique_constraint("uq_rooms_code", ["code"])
@@ -59,9 +59,9 @@ def _rooms() -> None:
     op.create_table(
         "members",
         sa.Column("room_id", row_id, nullable=False),
-        sa.Column("player_id", big, nullable=False),
-        sa.Column("joined_at", time, nullable=False),
-        sa.Column("left_at", time),
+        sa.Column("player_id", bigint, nullable=False),
+        sa.Column("joined_at", timestamp, nullable=False),
+        sa.Column("left_at", timestamp),
         sa.PrimaryKeyConstraint("room_id", "player_id", name="pk_members"),
         sa.ForeignKeyConstraint(["room_id"], ["rooms.id"], name="fk_members_room_id_rooms"),
         sa.ForeignKeyConstraint(["player_id"], ["players.id"], name="fk_members_player_id_players"),
@@ -69,12 +69,12 @@ def _rooms() -> None:
     _index("uq_members_present", "members", ["player_id"], "left_at IS NULL", unique=True)
 
 
-def _of_a_player_in_a_game(table: str, *columns: sa.Column[object], key: tuple[str, ...] = ()) -> None:
+def _create_game_player_table(table: str, *columns: sa.Column[object], key: tuple[str, ...] = ()) -> None:
     """Create a table whose rows belong to one player in one game."""
     op.create_table(
         table,
         sa.Column("game_id", row_id, nullable=False),
-        sa.Column("player_id", big, nullable=False),
+        sa.Column("player_id", bigint, nullable=False),
         *columns,
         sa.PrimaryKeyConstraint("game_id", "player_id", *key, name=f"pk_{table}"),
         sa.ForeignKeyConstraint(["game_id"], ["games.id"], name=f"fk_{table}_game_id_games"),
@@ -82,33 +82,33 @@ def _of_a_player_in_a_game(table: str, *columns: sa.Column[object], key: tuple[s
     )
 
 
-def _moves() -> None:
-    _of_a_player_in_a_game(
+def _create_move_tables() -> None:
+    _create_game_player_table(
         "pins",
         sa.Column("position", sa.Integer(), autoincrement=False, nullable=False),
         sa.Column("symbol", sa.Text(), nullable=False),
-        sa.Column("pinned_at", time, nullable=False),
+        sa.Column("pinned_at", timestamp, nullable=False),
         sa.UniqueConstraint("game_id", "player_id", "symbol", name="uq_pins_game_id_player_id_symbol"),
         key=("position",),
     )
     _index("ix_pins_player_id", "pins", ["player_id"])
-    _of_a_player_in_a_game(
+    _create_game_player_table(
         "hints",
         sa.Column("number", sa.Integer(), autoincrement=False, nullable=False),
         sa.Column("symbol", sa.Text(), nullable=False),
-        sa.Column("asked_at", time, nullable=False),
+        sa.Column("asked_at", timestamp, nullable=False),
         sa.UniqueConstraint("game_id", "player_id", "symbol", name="uq_hints_game_id_player_id_symbol"),
         key=("number",),
     )
-    _of_a_player_in_a_game("votes", sa.Column("voted_at", time, nullable=False))
+    _create_game_player_table("votes", sa.Column("voted_at", timestamp, nullable=False))
     op.create_table(
         "drafts",
         sa.Column("id", row_id, nullable=False),
         sa.Column("game_id", row_id, nullable=False),
-        sa.Column("player_id", big, nullable=False),
+        sa.Column("player_id", bigint, nullable=False),
         sa.Column("symbols", sa.Text(), server_default=sa.text("''"), nullable=False),
         sa.Column("version", sa.Integer(), server_default=sa.text("0"), nullable=False),
-        sa.Column("changed_at", time, nullable=False),
+        sa.Column("changed_at", timestamp, nullable=False),
         sa.PrimaryKeyConstraint("id", name="pk_drafts"),
         sa.UniqueConstraint("game_id", "player_id", name="uq_drafts_game_id_player_id"),
         sa.ForeignKeyConstraint(["game_id"], ["games.id"], name="fk_drafts_game_id_games"),
@@ -116,17 +116,17 @@ def _moves() -> None:
     )
 
 
-def _cards() -> None:
+def _create_cards() -> None:
     op.create_table(
         "cards",
         sa.Column("id", row_id, nullable=False),
         sa.Column("kind", sa.String(16), nullable=False),
-        sa.Column("chat_id", big, nullable=False),
-        sa.Column("thread_id", big, server_default=sa.text("0"), nullable=False),
+        sa.Column("chat_id", bigint, nullable=False),
+        sa.Column("thread_id", bigint, server_default=sa.text("0"), nullable=False),
         sa.Column("game_id", row_id, nullable=False),
-        sa.Column("player_id", big),
-        sa.Column("message_id", big),
-        sa.Column("shown_at", time),
+        sa.Column("player_id", bigint),
+        sa.Column("message_id", bigint),
+        sa.Column("shown_at", timestamp),
         sa.PrimaryKeyConstraint("id", name="pk_cards"),
         sa.UniqueConstraint(
             "kind", "chat_id", "thread_id", "game_id", name="uq_cards_kind_chat_id_thread_id_game_id"
@@ -138,27 +138,27 @@ def _cards() -> None:
     with op.batch_alter_table("notices") as notices:
         notices.add_column(sa.Column("card_id", row_id))
         notices.create_foreign_key("fk_notices_card_id_cards", "cards", ["card_id"], ["id"])
-    waits = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
-    _index("uq_notices_card_waiting", "notices", ["card_id"], waits, unique=True)
+    is_pending_card = "card_id IS NOT NULL AND sent_at IS NULL AND failure IS NULL AND sends = 0"
+    _index("uq_notices_card_waiting", "notices", ["card_id"], is_pending_card, unique=True)
 
 
-def _seasons() -> None:
-    _of_a_player_in_a_game(
+def _create_season_tables() -> None:
+    _create_game_player_table(
         "finishes",
         sa.Column("points", sa.Integer(), nullable=False),
         sa.Column("rank", sa.Integer()),
         sa.Column("guesses", sa.Integer(), nullable=False),
         sa.Column("hints", sa.Integer(), nullable=False),
         sa.Column("won", sa.Boolean(), nullable=False),
-        sa.Column("closed_at", time, nullable=False),
+        sa.Column("closed_at", timestamp, nullable=False),
     )
     _index("ix_finishes_player_id_closed_at", "finishes", ["player_id", "closed_at"])
     op.create_table(
         "seasons",
-        sa.Column("scope", big, autoincrement=False, nullable=False),
+        sa.Column("scope", bigint, autoincrement=False, nullable=False),
         sa.Column("period", sa.String(12), nullable=False),
-        sa.Column("player_id", big, nullable=False),
-        sa.Column("points", big, nullable=False),
+        sa.Column("player_id", bigint, nullable=False),
+        sa.Column("points", bigint, nullable=False),
         sa.Column("wins", sa.Integer(), nullable=False),
         sa.Column("games", sa.Integer(), nullable=False),
         sa.PrimaryKeyConstraint("scope", "period", "player_id", name="pk_seasons"),
@@ -168,7 +168,7 @@ def _seasons() -> None:
     _index("ix_seasons_player_id", "seasons", ["player_id"])
 
 
-_FINISHED = """
+_BACKFILL_FINISHES = """
 INSERT INTO finishes (game_id, player_id, points, rank, guesses, hints, won, closed_at)
 SELECT game_id, player_id, points,
        CASE WHEN points > 0 THEN row_number() OVER (PARTITION BY game_id ORDER BY points DESC, ordinal) END,
@@ -186,16 +186,16 @@ WHERE nth = 1
 """
 
 
-def _remember_games_before() -> None:
+def _backfill_statistics() -> None:
     """Backfill player statistics and the global leaderboards from existing games.
 
     Only private games existed, so there are no group leaderboards to fill. Days are in UTC.
     """
     connection = op.get_bind()
-    connection.execute(sa.text(_FINISHED))
+    connection.execute(sa.text(_BACKFILL_FINISHES))
     sums: dict[tuple[str, int], list[int]] = {}
     query = sa.select(
-        sa.column("player_id"), sa.column("points"), sa.column("won"), sa.column("closed_at", time)
+        sa.column("player_id"), sa.column("points"), sa.column("won"), sa.column("closed_at", timestamp)
     ).select_from(sa.table("finishes"))
     for player_id, points, won, closed_at in connection.execute(query):
         year, week, _ = closed_at.isocalendar()
@@ -220,25 +220,25 @@ def _remember_games_before() -> None:
         connection.execute(seasons.insert(), rows)
 
 
-def _told_once() -> None:
+def _create_told_once() -> None:
     op.create_table(
         "told_once",
-        sa.Column("chat_id", big, autoincrement=False, nullable=False),
+        sa.Column("chat_id", bigint, autoincrement=False, nullable=False),
         sa.Column("subject", sa.String(64), nullable=False),
-        sa.Column("told_at", time, nullable=False),
+        sa.Column("told_at", timestamp, nullable=False),
         sa.PrimaryKeyConstraint("chat_id", "subject", name="pk_told_once"),
     )
 
 
 def upgrade() -> None:
-    _player_columns()
-    _chats()
-    _rooms()
-    _moves()
-    _cards()
-    _seasons()
-    _told_once()
-    _remember_games_before()
+    _add_player_columns()
+    _create_chat_tables()
+    _extend_rooms()
+    _create_move_tables()
+    _create_cards()
+    _create_season_tables()
+    _create_told_once()
+    _backfill_statistics()
 
 
 def downgrade() -> None:

@@ -14,9 +14,9 @@ down_revision = "0003"
 branch_labels = None
 depends_on = None
 
-time = sa.DateTime(timezone=True)
+timestamp = sa.DateTime(timezone=True)
 
-_OF_A_PERSON = (
+_PERSONAL_COLUMNS = (
     ("members", "player_id"),
     ("games", "opened_by"),
     ("guesses", "player_id"),
@@ -27,51 +27,51 @@ _OF_A_PERSON = (
     ("notices", "player_id"),
     ("told_once", "subject"),
 )
-_OF_SOME = (("games", "winner_id"), ("notices", "card_id"))
-_UNTOLD = sa.text("scored_at IS NOT NULL AND told_at IS NULL")
-_TO_BE_TOLD = sa.text("scored_at IS NOT NULL AND told_at IS NULL AND dropped_at IS NULL")
+_SPARSE_COLUMNS = (("games", "winner_id"), ("notices", "card_id"))
+_OLD_UNDELIVERED_CONDITION = sa.text("scored_at IS NOT NULL AND told_at IS NULL")
+_UNDELIVERED_CONDITION = sa.text("scored_at IS NOT NULL AND told_at IS NULL AND dropped_at IS NULL")
 
 # Backfill `dropped_at` for guesses whose notice has already been dropped.
-_MARK = """
+_BACKFILL_DROPPED_AT = """
     UPDATE guesses SET dropped_at = (SELECT failed_at FROM notices WHERE notices.guess_id = guesses.id)
     WHERE scored_at IS NOT NULL AND told_at IS NULL
     AND EXISTS (SELECT 1 FROM notices WHERE notices.guess_id = guesses.id
                 AND sent_at IS NULL AND failure IS NOT NULL AND failed_at IS NOT NULL)
 """
 # Erase the text of sent and dropped replies. It may name any player, and a deletion request could not find it.
-_SILENCE = """
+_ERASE_REPLY_TEXTS = """
     UPDATE notices SET data = '{}'
     WHERE player_id IS NULL AND game_id IS NULL AND (sent_at IS NOT NULL OR failure IS NOT NULL)
 """
 
 
-def _untold(where: sa.TextClause) -> None:
+def _create_undelivered_index(where: sa.TextClause) -> None:
     op.create_index("ix_guesses_untold", "guesses", ["id"], sqlite_where=where, postgresql_where=where)
 
 
-def _board(*columns: str | sa.TextClause) -> None:
+def _recreate_leaderboard_index(*columns: str | sa.TextClause) -> None:
     op.drop_index("ix_seasons_board", "seasons")
     op.create_index("ix_seasons_board", "seasons", list(columns))
 
 
 def upgrade() -> None:
-    op.add_column("guesses", sa.Column("dropped_at", time))
-    op.execute(_MARK)
-    op.execute(_SILENCE)
+    op.add_column("guesses", sa.Column("dropped_at", timestamp))
+    op.execute(_BACKFILL_DROPPED_AT)
+    op.execute(_ERASE_REPLY_TEXTS)
     op.drop_index("ix_guesses_untold", "guesses")
-    _untold(_TO_BE_TOLD)
-    for table, column in _OF_A_PERSON:
+    _create_undelivered_index(_UNDELIVERED_CONDITION)
+    for table, column in _PERSONAL_COLUMNS:
         op.create_index(f"ix_{table}_{column}", table, [column])
-    for table, column in _OF_SOME:
-        there = sa.column(column).is_not(None)
-        op.create_index(f"ix_{table}_{column}", table, [column], sqlite_where=there, postgresql_where=there)
-    _board("scope", "period", sa.text("points DESC"), "player_id")
+    for table, column in _SPARSE_COLUMNS:
+        is_set = sa.column(column).is_not(None)
+        op.create_index(f"ix_{table}_{column}", table, [column], sqlite_where=is_set, postgresql_where=is_set)
+    _recreate_leaderboard_index("scope", "period", sa.text("points DESC"), "player_id")
 
 
 def downgrade() -> None:
-    _board("scope", "period", "points")
-    for table, column in (*_OF_SOME, *_OF_A_PERSON):
+    _recreate_leaderboard_index("scope", "period", "points")
+    for table, column in (*_SPARSE_COLUMNS, *_PERSONAL_COLUMNS):
         op.drop_index(f"ix_{table}_{column}", table)
     op.drop_index("ix_guesses_untold", "guesses")
-    _untold(_UNTOLD)
+    _create_undelivered_index(_OLD_UNDELIVERED_CONDITION)
     op.drop_column("guesses", "dropped_at")

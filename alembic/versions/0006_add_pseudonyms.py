@@ -12,7 +12,7 @@ branch_labels = None
 depends_on = None
 
 # Players who were already forgotten cannot be identified, so they get an empty mark, which matches no player.
-_UNKNOWN = """
+_BACKFILL_PSEUDONYMS = """
     INSERT INTO pseudonyms (game_id, player_id, mark)
     SELECT DISTINCT guesses.game_id, guesses.player_id, '' FROM guesses
     JOIN games ON games.id = guesses.game_id
@@ -32,7 +32,7 @@ def upgrade() -> None:
     )
     op.create_index("ix_pseudonyms_mark", "pseudonyms", ["mark"])
     op.create_index("ix_pseudonyms_player_id", "pseudonyms", ["player_id"])
-    op.execute(_UNKNOWN)
+    op.execute(_BACKFILL_PSEUDONYMS)
 
 
 def downgrade() -> None:

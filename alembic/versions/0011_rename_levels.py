@@ -15,11 +15,11 @@ branch_labels = None
 depends_on = None
 
 # Old and new names of the levels with six-symbol codes and keyboards of 8, 12 and 18 symbols.
-_RENAMED = {"easy": "normal", "normal": "hard", "hard": "expert"}
+_NEW_LEVEL_NAMES = {"easy": "normal", "normal": "hard", "hard": "expert"}
 
 
 def upgrade() -> None:
-    _rename(_RENAMED)
+    _rename_levels(_NEW_LEVEL_NAMES)
     _index("exact = length(symbols)")
 
 
@@ -28,14 +28,14 @@ def downgrade() -> None:
 
     Earlier versions do not recognize a correct guess of a shorter code, so such a guess will not end its game.
     """
-    _rename({"first": "easy"} | {new: old for old, new in _RENAMED.items()})
+    _rename_levels({"first": "easy"} | {new: old for old, new in _NEW_LEVEL_NAMES.items()})
     _index("points = 600")
 
 
-def _rename(names: dict[str, str]) -> None:
+def _rename_levels(names: dict[str, str]) -> None:
     games = sa.table("games", sa.column("level", sa.String(16)))
-    renamed = sa.case(names, value=games.c.level, else_=games.c.level)
-    op.execute(games.update().where(games.c.level.in_(names)).values(level=renamed))
+    new_level = sa.case(names, value=games.c.level, else_=games.c.level)
+    op.execute(games.update().where(games.c.level.in_(names)).values(level=new_level))
 
 
 def _index(condition: str) -> None:

@@ -11,7 +11,7 @@ down_revision = "0011"
 branch_labels = None
 depends_on = None
 
-_WAITING = sa.text("answered_at IS NULL")
+_IS_UNANSWERED = sa.text("answered_at IS NULL")
 
 
 def upgrade() -> None:
@@ -39,8 +39,8 @@ def upgrade() -> None:
         "ix_coachings_waiting",
         "coachings",
         ["job_id"],
-        sqlite_where=_WAITING,
-        postgresql_where=_WAITING,
+        sqlite_where=_IS_UNANSWERED,
+        postgresql_where=_IS_UNANSWERED,
     )
 
 

@@ -12,7 +12,7 @@ branch_labels = None
 depends_on = None
 
 row_id = sa.BigInteger().with_variant(sa.Integer, "sqlite")
-_PASSED_ON = sa.text("challenge_id IS NOT NULL")
+_HAS_CHALLENGE = sa.text("challenge_id IS NOT NULL")
 
 
 def upgrade() -> None:
@@ -38,8 +38,8 @@ def upgrade() -> None:
         "ix_games_challenge_id",
         "games",
         ["challenge_id"],
-        sqlite_where=_PASSED_ON,
-        postgresql_where=_PASSED_ON,
+        sqlite_where=_HAS_CHALLENGE,
+        postgresql_where=_HAS_CHALLENGE,
     )
 
 

@@ -18,20 +18,20 @@ down_revision = "0014"
 branch_labels = None
 depends_on = None
 
-big = sa.BigInteger()
-time = sa.DateTime(timezone=True)
-_AT_ONCE = 1_000
+bigint = sa.BigInteger()
+timestamp = sa.DateTime(timezone=True)
+_BATCH_SIZE = 1_000
 
 _DAYS = sa.table(
     "days",
-    sa.column("player_id", big),
+    sa.column("player_id", bigint),
     sa.column("day", sa.String(10)),
     sa.column("guesses", sa.Integer()),
     sa.column("streak", sa.Integer()),
     sa.column("freeze", sa.String(10)),
-    sa.column("finished_at", time),
+    sa.column("finished_at", timestamp),
 )
-_FINISHED = sa.text("""
+_SELECT_FINISHED_DAILIES = sa.text("""
 SELECT guesses.player_id, rooms.day, MAX(guesses.scored_at) AS finished_at,
        CASE WHEN MAX(guesses.exact) = MAX(LENGTH(guesses.symbols)) THEN COUNT(*) ELSE 0 END AS guesses
 FROM guesses JOIN games ON games.id = guesses.game_id JOIN rooms ON rooms.id = games.room_id
@@ -40,18 +40,18 @@ GROUP BY guesses.player_id, rooms.day, games.guess_limit
 HAVING COUNT(guesses.points) = COUNT(*)
    AND (MAX(guesses.exact) = MAX(LENGTH(guesses.symbols)) OR COUNT(*) >= games.guess_limit)
 ORDER BY guesses.player_id, rooms.day
-""").columns(player_id=big, day=sa.String(10), finished_at=time, guesses=sa.Integer())
+""").columns(player_id=bigint, day=sa.String(10), finished_at=timestamp, guesses=sa.Integer())
 
 
 def upgrade() -> None:
     op.create_table(
         "days",
-        sa.Column("player_id", big, nullable=False),
+        sa.Column("player_id", bigint, nullable=False),
         sa.Column("day", sa.String(10), nullable=False),
         sa.Column("guesses", sa.Integer(), nullable=False),
         sa.Column("streak", sa.Integer(), nullable=False),
         sa.Column("freeze", sa.String(10)),
-        sa.Column("finished_at", time, nullable=False),
+        sa.Column("finished_at", timestamp, nullable=False),
         sa.PrimaryKeyConstraint("player_id", "day", name="pk_days"),
         sa.ForeignKeyConstraint(["player_id"], ["players.id"], name="fk_days_player_id_players"),
     )
@@ -64,57 +64,62 @@ def upgrade() -> None:
     )
     op.create_table(
         "reminders",
-        sa.Column("player_id", big, autoincrement=False, nullable=False),
+        sa.Column("player_id", bigint, autoincrement=False, nullable=False),
         sa.Column("minute", sa.Integer()),
         sa.Column("ahead", sa.Integer()),
-        sa.Column("due_at", time),
+        sa.Column("due_at", timestamp),
         sa.Column("reminded", sa.String(10)),
         sa.Column("unanswered", sa.Integer(), server_default=sa.text("0"), nullable=False),
         sa.PrimaryKeyConstraint("player_id", name="pk_reminders"),
         sa.ForeignKeyConstraint(["player_id"], ["players.id"], name="fk_reminders_player_id_players"),
     )
-    wanted = sa.text("due_at IS NOT NULL")
+    is_scheduled = sa.text("due_at IS NOT NULL")
     op.create_index(
-        "ix_reminders_due_at", "reminders", ["due_at"], sqlite_where=wanted, postgresql_where=wanted
+        "ix_reminders_due_at",
+        "reminders",
+        ["due_at"],
+        sqlite_where=is_scheduled,
+        postgresql_where=is_scheduled,
     )
-    _remember_days()
+    _backfill_days()
     for name in ("streak", "best_streak", "streak_day"):
         op.drop_column("players", name)
 
 
-def _remember_days() -> None:
+def _backfill_days() -> None:
     connection = op.get_bind()
-    finished = connection.execute(_FINISHED).all()
+    finishes = connection.execute(_SELECT_FINISHED_DAILIES).all()
     tallies: dict[tuple[str, int], int] = {}
-    for row in finished:
+    for row in finishes:
         tallies[row.day, row.guesses] = tallies.get((row.day, row.guesses), 0) + 1
     # Forgotten players have negative ids. They count only in the tallies.
-    rows = list(_counted(row for row in finished if row.player_id > 0))
-    for start in range(0, len(rows), _AT_ONCE):
-        connection.execute(sa.insert(_DAYS), rows[start : start + _AT_ONCE])
-    counted = [{"day": day, "guesses": n, "players": players} for (day, n), players in tallies.items()]
-    if counted:
+    rows = list(_rows_with_streaks(row for row in finishes if row.player_id > 0))
+    for start in range(0, len(rows), _BATCH_SIZE):
+        connection.execute(sa.insert(_DAYS), rows[start : start + _BATCH_SIZE])
+    tally_rows = [{"day": day, "guesses": n, "players": players} for (day, n), players in tallies.items()]
+    if tally_rows:
         connection.execute(
-            sa.text("INSERT INTO tallies (day, guesses, players) VALUES (:day, :guesses, :players)"), counted
+            sa.text("INSERT INTO tallies (day, guesses, players) VALUES (:day, :guesses, :players)"),
+            tally_rows,
         )
 
 
-def _counted(finished: Iterable[Any]) -> Iterator[dict[str, Any]]:
+def _rows_with_streaks(finishes: Iterable[Any]) -> Iterator[dict[str, Any]]:
     """Yield rows for `days`, ordered by player and day, with streaks. A freeze covers one missed day in seven."""
-    player, last, streak, freeze = None, date.min, 0, None
-    for row in finished:
+    player, last_day, streak, freeze = None, date.min, 0, None
+    for row in finishes:
         day = date.fromisoformat(row.day)
-        gap = (day - last).days if row.player_id == player else 0
-        missed = day - timedelta(days=1)
+        gap = (day - last_day).days if row.player_id == player else 0
+        missed_day = day - timedelta(days=1)
         if gap == 1:
             streak += 1
         elif gap == 2:
             # A streak survives one missed day in seven. After a second one, it restarts from the first missed day.
-            thawed = freeze is None or (missed - freeze).days >= 7
-            streak, freeze = (streak if thawed else (last - freeze).days) + 1, missed
+            can_freeze = freeze is None or (missed_day - freeze).days >= 7
+            streak, freeze = (streak if can_freeze else (last_day - freeze).days) + 1, missed_day
         else:
             streak, freeze = 1, None
-        player, last = row.player_id, day
+        player, last_day = row.player_id, day
         yield {
             "player_id": player,
             "day": row.day,

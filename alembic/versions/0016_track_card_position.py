@@ -11,7 +11,7 @@ down_revision = "0015"
 branch_labels = None
 depends_on = None
 
-_BESIDE = sa.text("message_id IS NOT NULL AND guess_id IS NULL AND card_id IS NULL")
+_IS_OTHER_MESSAGE = sa.text("message_id IS NOT NULL AND guess_id IS NULL AND card_id IS NULL")
 
 
 def upgrade() -> None:
@@ -22,8 +22,8 @@ def upgrade() -> None:
         "ix_notices_beside",
         "notices",
         ["chat_id", "message_id"],
-        sqlite_where=_BESIDE,
-        postgresql_where=_BESIDE,
+        sqlite_where=_IS_OTHER_MESSAGE,
+        postgresql_where=_IS_OTHER_MESSAGE,
     )
 
 

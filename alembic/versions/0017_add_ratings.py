@@ -21,14 +21,14 @@ down_revision = "0016"
 branch_labels = None
 depends_on = None
 
-_AT_ONCE = 500  # players per batch
+_PLAYERS_PER_BATCH = 500  # players per batch
 
-_CRACKED = """
+_BACKFILL_CRACKED = """
 UPDATE finishes SET cracked = true WHERE (game_id, player_id) IN
 (SELECT game_id, player_id FROM guesses WHERE exact = length(symbols) AND NOT late)
 """
 # Group games are unrated, because every player sees all guesses.
-_PLAYED = """
+_SELECT_RATED_GAMES = """
 SELECT finishes.player_id, finishes.game_id, finishes.guesses, finishes.hints, finishes.cracked,
        finishes.closed_at, games.mode, games.guess_limit, length(games.secret) AS places,
        length(games.keyboard) AS symbols, rooms.kind, rooms.day,
@@ -46,7 +46,7 @@ def upgrade() -> None:
         "finishes", sa.Column("cracked", sa.Boolean, nullable=False, server_default=sa.text("false"))
     )
     op.add_column("finishes", sa.Column("moved", sa.Integer))
-    op.execute(_CRACKED)
+    op.execute(_BACKFILL_CRACKED)
     # Migration 0025 moves this copy into the `points` table. Both migrations run in one transaction.
     op.execute("CREATE TABLE seasons_before_ratings AS SELECT * FROM seasons")
     # Keep the monthly and all-time rows of groups, which count wins.
@@ -55,53 +55,59 @@ def upgrade() -> None:
     op.drop_column("seasons", "points")
     op.add_column("seasons", sa.Column("rating", sa.Integer))
     op.add_column("seasons", sa.Column("ranked", sa.Boolean, nullable=False, server_default=sa.text("false")))
-    _rate()
+    _backfill_ratings()
     board = ("scope", "period", "ranked", sa.text("rating DESC"), "player_id")
     op.create_index("ix_seasons_board", "seasons", list(board))
 
 
-def _rate() -> None:
+def _backfill_ratings() -> None:
     connection = op.get_bind()
     names = ("scope", "period", "player_id", "rating", "ranked", "games", "wins")
-    seasons = sa.table("seasons", *map(sa.column, names)).insert()
-    move = sa.text("UPDATE finishes SET moved = :moved WHERE game_id = :game_id AND player_id = :player_id")
-    played = sa.text(_PLAYED).columns(cracked=sa.Boolean, closed_at=sa.DateTime(timezone=True))
-    for first, last in _players(connection):
+    insert_season = sa.table("seasons", *map(sa.column, names)).insert()
+    update_finish = sa.text(
+        "UPDATE finishes SET moved = :moved WHERE game_id = :game_id AND player_id = :player_id"
+    )
+    select_games = sa.text(_SELECT_RATED_GAMES).columns(
+        cracked=sa.Boolean, closed_at=sa.DateTime(timezone=True)
+    )
+    for first, last in _player_id_ranges(connection):
         moves: list[dict[str, Any]] = []
         sums: list[dict[str, Any]] = []
-        rows = connection.execute(played, {"first": first, "last": last})
+        rows = connection.execute(select_games, {"first": first, "last": last})
         for player_id, games in groupby(rows, key=lambda row: row.player_id):
-            found, months = _history(games)
-            moves += [{"player_id": player_id, **each} for each in found]
-            sums += [{"scope": 0, "player_id": player_id, **each} for each in months]
+            changes, months = _replay_games(games)
+            moves += [{"player_id": player_id, **values} for values in changes]
+            sums += [{"scope": 0, "player_id": player_id, **values} for values in months]
         if moves:
-            connection.execute(move, moves)
-            connection.execute(seasons, sums)
+            connection.execute(update_finish, moves)
+            connection.execute(insert_season, sums)
 
 
-def _players(connection: sa.Connection) -> Iterator[tuple[int, int]]:
+def _player_id_ranges(connection: sa.Connection) -> Iterator[tuple[int, int]]:
     """Yield the first and last id of each batch of players, skipping forgotten ones."""
     query = sa.text("SELECT id FROM players WHERE id > :last ORDER BY id LIMIT :most")
     last = 0
-    while ids := list(connection.execute(query, {"last": last, "most": _AT_ONCE}).scalars()):
+    while ids := list(connection.execute(query, {"last": last, "most": _PLAYERS_PER_BATCH}).scalars()):
         last = ids[-1]
         yield ids[0], last
 
 
-def _history(games: Iterator[Any]) -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
+def _replay_games(games: Iterator[Any]) -> tuple[list[dict[str, Any]], list[dict[str, Any]]]:
     """Replay one player's games in order. Return each game's rating change, and the monthly and all-time rows."""
     rating, moves = INITIAL_RATING, []
     months: dict[str, dict[str, Any]] = {}
     for game in games:
-        stopped = (bool(game.in_company) or game.kind == "daily") and game.guesses < game.guess_limit
+        has_stopped_early = (
+            bool(game.in_company) or game.kind == "daily"
+        ) and game.guesses < game.guess_limit
         puzzle = Puzzle(game.places, game.symbols, game.guess_limit, Mode(game.mode))
-        moved = compute_rating_change(
-            rating, len(moves), puzzle, Attempt(game.guesses + game.hints, game.cracked, stopped)
+        rating_change = compute_rating_change(
+            rating, len(moves), puzzle, Attempt(game.guesses + game.hints, game.cracked, has_stopped_early)
         )
-        if moved is None:
+        if rating_change is None:
             continue
-        rating += moved
-        moves.append({"game_id": game.game_id, "moved": moved})
+        rating += rating_change
+        moves.append({"game_id": game.game_id, "moved": rating_change})
         for period in (game.day[:7] if game.day else f"{game.closed_at:%Y-%m}", "all"):
             row = months.setdefault(period, {"period": period, "games": 0, "wins": 0})
             row |= {"rating": rating, "ranked": len(moves) >= PROVISIONAL_GAMES}

@@ -14,7 +14,7 @@ down_revision = "0019"
 branch_labels = None
 depends_on = None
 
-_FOLDED = ("games_folded", "guesses_folded")
+_FOLDED_COUNT_COLUMNS = ("games_folded", "guesses_folded")
 
 
 def upgrade() -> None:
@@ -36,13 +36,13 @@ def upgrade() -> None:
     op.create_index("ix_sums_player_id", "sums", ["player_id"])
     op.add_column("deployment", sa.Column("notices_since", sa.DateTime(timezone=True)))
     op.add_column("deployment", sa.Column("days_since", sa.String(10)))
-    for name in _FOLDED:
+    for name in _FOLDED_COUNT_COLUMNS:
         op.add_column(
             "deployment", sa.Column(name, sa.BigInteger, nullable=False, server_default=sa.text("0"))
         )
 
 
 def downgrade() -> None:
-    for name in ("notices_since", "days_since", *_FOLDED):
+    for name in ("notices_since", "days_since", *_FOLDED_COUNT_COLUMNS):
         op.drop_column("deployment", name)
     op.drop_table("sums")

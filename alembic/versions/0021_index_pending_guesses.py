@@ -16,7 +16,7 @@ depends_on = None
 
 
 # `codemojex db upgrade` drops these once older processes have stopped; see store/indexes.py.
-_OUTLIVED = {
+_OBSOLETE_INDEXES = {
     "ix_guesses_unqueued": ("id", "enqueued_at IS NULL"),
     "ix_guesses_unscored": ("id", "scored_at IS NULL"),
     "ix_guesses_untold": ("id", "scored_at IS NOT NULL AND told_at IS NULL AND dropped_at IS NULL"),
@@ -37,7 +37,7 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    for name, (column, condition) in _OUTLIVED.items():
+    for name, (column, condition) in _OBSOLETE_INDEXES.items():
         _index(name, column, condition)
     if op.get_bind().dialect.name == "postgresql":
         op.execute("ALTER TABLE guesses RESET (fillfactor)")

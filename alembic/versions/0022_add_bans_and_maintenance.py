@@ -16,9 +16,11 @@ depends_on = None
 
 
 def upgrade() -> None:
-    banned = sa.text("banned_at IS NOT NULL")
+    is_banned = sa.text("banned_at IS NOT NULL")
     op.add_column("players", sa.Column("banned_at", sa.DateTime(timezone=True)))
-    op.create_index("ix_players_banned", "players", ["id"], sqlite_where=banned, postgresql_where=banned)
+    op.create_index(
+        "ix_players_banned", "players", ["id"], sqlite_where=is_banned, postgresql_where=is_banned
+    )
     op.create_table(
         "bans",
         sa.Column("mark", sa.String(64), nullable=False),

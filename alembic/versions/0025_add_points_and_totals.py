@@ -22,7 +22,7 @@ branch_labels = None
 depends_on = None
 
 # One row per result and leaderboard; scope 0 is the global one. Forgotten players have negative ids.
-_RESULTS = """
+_CREATE_RESULTS = """
 CREATE TEMPORARY TABLE results AS
 SELECT CASE WHEN boards.of_group THEN rooms.chat_id ELSE 0 END AS scope, player_id, finishes.closed_at, 1 AS games,
        CASE WHEN won THEN 1 ELSE 0 END AS wins, CASE WHEN cracked THEN 1 ELSE 0 END AS cracks, guesses,
@@ -33,7 +33,7 @@ WHERE player_id > 0 AND (NOT boards.of_group OR rooms.kind IN ('group', 'topic')
 """
 # `sums` has no dates, hints or partial scores, so the points of deleted games are estimated: a cracked code gets its
 # level's full score, and any other game gets 0.
-_DELETED_RESULTS = """
+_INSERT_DELETED_RESULTS = """
 INSERT INTO results (scope, player_id, games, wins, cracks, guesses, points)
 SELECT CASE WHEN boards.of_group THEN scope ELSE 0 END, player_id, games, wins,
        CASE WHEN guesses > 0 THEN games ELSE 0 END, guesses * games,
@@ -41,16 +41,16 @@ SELECT CASE WHEN boards.of_group THEN scope ELSE 0 END, player_id, games, wins,
 FROM sums CROSS JOIN (SELECT false AS of_group UNION ALL SELECT true) AS boards
 WHERE NOT boards.of_group OR scope <> 0
 """
-_TOTALS = """
+_INSERT_TOTALS = """
 INSERT INTO totals (player_id, games, wins, cracks, guesses, points, best)
 SELECT player_id, sum(games), sum(wins), sum(cracks), sum(guesses), sum(points * games), max(points)
 FROM results WHERE scope = 0 GROUP BY player_id
 """
-_KEPT_POINTS = """
+_INSERT_SAVED_POINTS = """
 INSERT INTO points (scope, period, player_id, points, wins, games)
 SELECT scope, period, player_id, points, wins, games FROM seasons_before_ratings
 """
-_UNCOUNTED = sa.text("NOT counted")
+_IS_UNCOUNTED = sa.text("NOT counted")
 
 
 def upgrade() -> None:
@@ -61,13 +61,17 @@ def upgrade() -> None:
     )
     op.execute("UPDATE finishes SET counted = true")
     op.create_index(
-        "ix_finishes_uncounted", "finishes", ["game_id"], sqlite_where=_UNCOUNTED, postgresql_where=_UNCOUNTED
+        "ix_finishes_uncounted",
+        "finishes",
+        ["game_id"],
+        sqlite_where=_IS_UNCOUNTED,
+        postgresql_where=_IS_UNCOUNTED,
     )
     _create_tables()
-    for statement in (_RESULTS, _DELETED_RESULTS, _TOTALS):
+    for statement in (_CREATE_RESULTS, _INSERT_DELETED_RESULTS, _INSERT_TOTALS):
         op.execute(statement)
     if sa.inspect(op.get_bind()).has_table("seasons_before_ratings"):
-        op.execute(_KEPT_POINTS)
+        op.execute(_INSERT_SAVED_POINTS)
         op.drop_table("seasons_before_ratings")
     else:
         _rebuild_points(context.config.attributes["tz"])
@@ -116,8 +120,10 @@ def _rebuild_points(tz: str) -> None:
         columns = (period.label(name) if name == "period" else sa.column(name) for name in names)
         row = sa.select(*columns).select_from(sa.table("results")).subquery().c
         key = row.scope, row.period, row.player_id
-        summed = sa.select(*key, *map(sa.func.sum, (row.points * row.games, row.wins, row.games)))
-        op.execute(points.insert().from_select(names, summed.where(row.period.is_not(None)).group_by(*key)))
+        select_sums = sa.select(*key, *map(sa.func.sum, (row.points * row.games, row.wins, row.games)))
+        op.execute(
+            points.insert().from_select(names, select_sums.where(row.period.is_not(None)).group_by(*key))
+        )
 
 
 def _dated_periods(tz: str) -> list[sa.ColumnElement[str]]:
@@ -126,13 +132,17 @@ def _dated_periods(tz: str) -> list[sa.ColumnElement[str]]:
     if connection.dialect.name == "postgresql":
         # AT TIME ZONE would read a name such as CET as a fixed offset; the setting applies daylight saving time.
         connection.execute(sa.select(sa.func.set_config("TimeZone", tz, True)))
-        return [sa.func.to_char(closed_at, form) for form in ("YYYY-MM-DD", 'IYYY-"W"IW', "YYYY-MM")]
+        return [
+            sa.func.to_char(closed_at, date_format) for date_format in ("YYYY-MM-DD", 'IYYY-"W"IW', "YYYY-MM")
+        ]
 
-    def local_time(utc: str | None, form: str) -> str | None:
-        return utc and datetime.fromisoformat(utc).replace(tzinfo=UTC).astimezone(ZoneInfo(tz)).strftime(form)
+    def local_time(utc: str | None, date_format: str) -> str | None:
+        return utc and datetime.fromisoformat(utc).replace(tzinfo=UTC).astimezone(ZoneInfo(tz)).strftime(
+            date_format
+        )
 
     connection.connection.create_function("local_time", 2, local_time)  # SQLite has no time zones
-    return [sa.func.local_time(closed_at, form) for form in ("%Y-%m-%d", "%G-W%V", "%Y-%m")]
+    return [sa.func.local_time(closed_at, date_format) for date_format in ("%Y-%m-%d", "%G-W%V", "%Y-%m")]
 
 
 def downgrade() -> None:

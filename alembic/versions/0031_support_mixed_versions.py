@@ -11,14 +11,14 @@ down_revision = "0030"
 branch_labels = None
 depends_on = None
 
-_UNREADABLE = sa.text(
+_IS_UNREADABLE = sa.text(
     "sent_at IS NULL AND (failure = 'unreadable' OR (failure IS NULL AND unreadable_by > 0))"
 )
 
 
 def upgrade() -> None:
     # The `db downgrade` of version 0.2.0 does not drop the new columns, so they may already exist.
-    if "unreadable_by" in {each["name"] for each in sa.inspect(op.get_bind()).get_columns("notices")}:
+    if "unreadable_by" in {column["name"] for column in sa.inspect(op.get_bind()).get_columns("notices")}:
         return
     op.add_column("alembic_version", sa.Column("latest_num", sa.String(32)))
     op.add_column(
@@ -28,8 +28,8 @@ def upgrade() -> None:
         "ix_notices_unreadable",
         "notices",
         ["unreadable_by"],
-        sqlite_where=_UNREADABLE,
-        postgresql_where=_UNREADABLE,
+        sqlite_where=_IS_UNREADABLE,
+        postgresql_where=_IS_UNREADABLE,
     )
 
 

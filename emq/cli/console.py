@@ -57,15 +57,15 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
     from ..console.server import serving
 
     host, port = parse_host_and_port(listen, "--listen")
-    stopping, display_url = asyncio.Event(), parse_url(url).shown
+    stop_requested, display_url = asyncio.Event(), parse_url(url).shown
     for signum in (signal.SIGINT, signal.SIGTERM):
-        asyncio.get_running_loop().add_signal_handler(signum, stopping.set)
+        asyncio.get_running_loop().add_signal_handler(signum, stop_requested.set)
     connect = functools.partial(open_connector, url, 4, check_eviction=True)
     async with serving(site, port, host=host, token=token) as address:
         connect_task = asyncio.create_task(
             until_reached(connect, f"the queue server at {display_url}", _console_log, None)
         )
-        stop_task = asyncio.create_task(stopping.wait())
+        stop_task = asyncio.create_task(stop_requested.wait())
         # Wait briefly for the connection before printing the URL, so that the first page does not show a false outage.
         await asyncio.wait(
             (connect_task, stop_task), timeout=_INITIAL_CONNECT_WAIT_S, return_when=asyncio.FIRST_COMPLETED

@@ -71,30 +71,30 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
         admin = Admin(conn, queue)
         counts, ages = await admin.counts(), await admin.ages()
         paused, rate = await admin.steering()
-        found = notes(queue, counts, ages, paused=paused, rated=rate is not None)
+        hints = notes(queue, counts, ages, paused=paused, rated=rate is not None)
         return {
             "queue": queue,
             "paused": paused,
             **asdict(counts),
             "oldest_ms": asdict(ages),
             "rate": None if rate is None else asdict(rate),
-            "notes": found,
+            "notes": hints,
         }
 
-    found = read_from(url, read)
+    report = read_from(url, read)
     if as_json:
-        print_json(found)
+        print_json(report)
         return
-    oldest = dict(found["oldest_ms"])  # type: ignore[call-overload]
+    oldest_ms = dict(report["oldest_ms"])  # type: ignore[call-overload]
     rows = [
-        (name, found[name], format_age(oldest.get(name)))
+        (name, report[name], format_age(oldest_ms.get(name)))
         for name in ("pending", "in_lanes", "active", "scheduled", "dead", "parents")
     ]
-    rows += [(name, found[name], "-") for name in ("completed", "failed", "dropped")]
-    show(f"{queue}{' (paused)' if found['paused'] else ''}", ("state", "jobs", "oldest"), rows)
-    if found["rate"]:
-        echo(f"Rate limit: {format_rate(Rate(**found['rate']))}.")  # type: ignore[arg-type]
-    for note in list(found["notes"]):  # type: ignore[call-overload]
+    rows += [(name, report[name], "-") for name in ("completed", "failed", "dropped")]
+    show(f"{queue}{' (paused)' if report['paused'] else ''}", ("state", "jobs", "oldest"), rows)
+    if report["rate"]:
+        echo(f"Rate limit: {format_rate(Rate(**report['rate']))}.")  # type: ignore[arg-type]
+    for note in list(report["notes"]):  # type: ignore[call-overload]
         echo(note)
 
 
@@ -122,17 +122,17 @@ def peek(
         valid_ids = [id.decode() for id in ids if is_valid(id.decode(errors="replace"))]
         return [_job_summary(row) async for row in Previews(conn.queue(queue)).jobs(dict.fromkeys(valid_ids))]
 
-    found = read_from(url, read)
+    jobs = read_from(url, read)
     if as_json:
-        for job in found:
+        for job in jobs:
             print_json(job)
     else:
         rows = [
             (job["id"], lane_name(job["group"]), job["minted"], job["attempts"], job["payload"])
-            for job in found
+            for job in jobs
         ]
         show(queue, ("id", "lane", "created", "claims", "payload"), rows)
-    if len(found) == number:
+    if len(jobs) == number:
         echo(f"emq: there may be more: raise --number, or page with `emq browse {queue}`", err=True)
 
 
@@ -165,29 +165,29 @@ def job(
         log = await previews.log(id, log_offset, LOG_KEEP, JSON_LOG_BYTES if as_json else PAGE_LOG_BYTES)
         fields = {name: text(value, FIELD_CHARS) for name, value in row.items()}
         # The state is derived from the queue's sorted sets, and overrides the job hash's `state` field.
-        found: dict[str, object] = {
+        details: dict[str, object] = {
             **fields,
             "id": id,
             "state": str(state),
             "log": log.lines if "payload" in row else [],
         }
         if state in (State.COMPLETED, State.CANCELLED):
-            found["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
-        return found, log.total
+            details["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
+        return details, log.total
 
-    found, log_lines = read_from(url, read)
+    details, log_lines = read_from(url, read)
     if as_json:
-        print_json(found)
-    elif found["state"] != State.ABSENT:
-        rows = [(name.removesuffix("_ms"), _format_field(name, value)) for name, value in found.items()]
+        print_json(details)
+    elif details["state"] != State.ABSENT:
+        rows = [(name.removesuffix("_ms"), _format_field(name, value)) for name, value in details.items()]
         show(f"{queue} {id}", ("field", "value"), rows)
-        if "remembered_ms" in found:
+        if "remembered_ms" in details:
             echo(
-                f"The job is {found['state']}. Its payload and log are deleted; its ID is kept for deduplication."
+                f"The job is {details['state']}. Its payload and log are deleted; its ID is kept for deduplication."
             )
     if log_lines > log_offset + LOG_KEEP:
         echo(f"emq: the log has older lines: --log-offset {log_offset + LOG_KEEP}", err=True)
-    if found["state"] == State.ABSENT:
+    if details["state"] == State.ABSENT:
         echo(f"emq: no job {id} in {queue}; it may have finished or been removed", err=True)
         raise typer.Exit(1)
 
@@ -228,9 +228,9 @@ def lanes(
 ) -> None:
     """List the lanes that have jobs, have a limit or are paused, largest backlog first."""
     end = offset + number
-    found = read_from(url, lambda conn: Admin(conn, queue).browse_lanes(end + 1))
+    lane_rows = read_from(url, lambda conn: Admin(conn, queue).browse_lanes(end + 1))
     if as_json:
-        for lane in found[offset:end]:
+        for lane in lane_rows[offset:end]:
             print_json(asdict(lane))
     else:
         rows = [
@@ -243,10 +243,10 @@ def lanes(
                 lane.weight,
                 lane.paused,
             )
-            for lane in found[offset:end]
+            for lane in lane_rows[offset:end]
         ]
         show(f"{queue}: lanes", ("lane", "waiting", "active", "limit", "rate", "weight", "paused"), rows)
-    if len(found) > end:
+    if len(lane_rows) > end:
         echo(f"emq: there are more: --offset {end}", err=True)
 
 
@@ -264,9 +264,9 @@ def repeats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None
         )
 
     async def read(conn: Connector) -> None:
-        found = Previews(conn.queue(queue)).repeats(await conn.queue(queue).repeats.schedule())
+        previews = Previews(conn.queue(queue)).repeats(await conn.queue(queue).repeats.schedule())
         columns = ("name", "lane", "schedule", "next, UTC", "payload")
-        await _print_rows(found, as_json, f"{queue}: repeats", columns, cells)
+        await _print_rows(previews, as_json, f"{queue}: repeats", columns, cells)
 
     read_from(url, read)
 
@@ -318,9 +318,9 @@ class QueueSampler:
         counts, ages = await self._admin.counts(), await self._admin.ages()
         rates = {"completed_per_s": 0.0, "failed_per_s": 0.0}
         if self._previous is not None and now > self._previous[0]:
-            took, old = now - self._previous[0], self._previous[1]
-            rates["completed_per_s"] = round((counts.completed - old.completed) / took, 1)
-            rates["failed_per_s"] = round((counts.failed - old.failed) / took, 1)
+            elapsed_s, old_counts = now - self._previous[0], self._previous[1]
+            rates["completed_per_s"] = round((counts.completed - old_counts.completed) / elapsed_s, 1)
+            rates["failed_per_s"] = round((counts.failed - old_counts.failed) / elapsed_s, 1)
         self._previous = (now, counts)
         depths = sorted((await self._lanes.depths()).items(), key=lambda lane: (-lane[1], lane[0]))
         return {
@@ -343,17 +343,17 @@ def watch(
     """Show a queue's depth, throughput and largest lanes in real time."""
 
     async def follow(conn: Connector) -> None:
-        sampler, taken = QueueSampler(conn, queue), 0
+        sampler, sample_count = QueueSampler(conn, queue), 0
         with contextlib.ExitStack() as screen:
             live = None if as_json else screen.enter_context(Live(console=_console(), auto_refresh=False))
             while True:
                 sample = await sampler.take()
-                taken += 1
+                sample_count += 1
                 if live is None:
                     print_json(sample)
                 else:
                     live.update(_render_sample(sample), refresh=True)
-                if taken == looks:
+                if sample_count == looks:
                     return
                 await asyncio.sleep(every)
 
@@ -368,9 +368,9 @@ def _console() -> Console:
 
 
 def _render_sample(sample: dict[str, object]) -> Group:
-    oldest = dict(sample["oldest_ms"])  # type: ignore[call-overload]
+    oldest_ms = dict(sample["oldest_ms"])  # type: ignore[call-overload]
     states = [
-        (name, sample[name], format_age(oldest.get(name)))
+        (name, sample[name], format_age(oldest_ms.get(name)))
         for name in ("pending", "in_lanes", "active", "scheduled", "dead", "parents")
     ]
     title = f"{sample['queue']}{' (paused)' if sample['paused'] else ''}"
@@ -378,7 +378,7 @@ def _render_sample(sample: dict[str, object]) -> Group:
         (
             f"{sample['completed_per_s']:,.1f}",
             f"{sample['failed_per_s']:,.1f}",
-            format_age(oldest.get("overdue")),
+            format_age(oldest_ms.get("overdue")),
         )
     ]
     lanes = [(lane_name(group), depth) for group, depth in dict(sample["lanes"]).items()]  # type: ignore[call-overload]
@@ -408,37 +408,37 @@ def queues(
     seconds: Annotated[float, typer.Option(min=0.01, help="Time limit for scanning keys, in seconds.")] = 10,
 ) -> None:
     """List the queues on a server or cluster, largest backlog first."""
-    complete = True
+    is_complete = True
 
     async def read(conn: Connector) -> list[dict[str, object]]:
-        nonlocal complete
+        nonlocal is_complete
         names: list[str] = []
         try:
             async with asyncio.timeout(seconds):
                 async for name in conn.queues():
                     names.append(name)
         except TimeoutError:
-            complete = False
-        found: list[dict[str, object]] = []
+            is_complete = False
+        rows: list[dict[str, object]] = []
         for start in range(0, len(names), _COUNT_BATCH_SIZE):
-            found += await asyncio.gather(
+            rows += await asyncio.gather(
                 *(_count_jobs(conn, name) for name in names[start : start + _COUNT_BATCH_SIZE])
             )
-        return sorted(found, key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
+        return sorted(rows, key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
 
-    found = read_from(url, read)
+    rows = read_from(url, read)
     if as_json:
-        for row in found:
+        for row in rows:
             print_json(row)
-    elif found:
+    elif rows:
         columns = ("queue", "waiting", "active", "scheduled", "dead", "completed", "paused")
-        show("queues", columns, [[row.get(name, "-") for name in columns] for row in found])
-        for row in found:
+        show("queues", columns, [[row.get(name, "-") for name in columns] for row in rows])
+        for row in rows:
             if "trouble" in row:
                 echo(f"Cannot count the jobs in {row['queue']}: {row['trouble']}")
     else:
         echo("No queues found.")
-    if not complete:
+    if not is_complete:
         echo(
             f"emq: the scan stopped after {seconds:g} s, so the list may be incomplete; raise --seconds",
             err=True,
@@ -471,17 +471,19 @@ def browse(
     detail_column = {"active": "lease until", "scheduled": "due", "dead": "reason"}.get(state, "claims")
 
     def cells(job: JobRow) -> Sequence[object]:
-        due = "-" if job.due_ms is None else format_timestamp(job.due_ms)
-        detail = {"claims": job.claims, "reason": text(job.reason, _MAX_REASON_CHARS)}.get(detail_column, due)
+        due_text = "-" if job.due_ms is None else format_timestamp(job.due_ms)
+        detail = {"claims": job.claims, "reason": text(job.reason, _MAX_REASON_CHARS)}.get(
+            detail_column, due_text
+        )
         return job.id, lane_name(job.group), format_timestamp(job.minted_ms), detail, text(job.payload)
 
     async def read(conn: Connector) -> list[str]:
-        found = await Admin(conn, queue).browse_ids(state.value, number, before=before)
+        due_ms_by_id = await Admin(conn, queue).browse_ids(state.value, number, before=before)
         columns = ("id", "lane", "created", detail_column, "payload")
         await _print_rows(
-            Previews(conn.queue(queue)).jobs(found), as_json, f"{queue}: {state}", columns, cells
+            Previews(conn.queue(queue)).jobs(due_ms_by_id), as_json, f"{queue}: {state}", columns, cells
         )
-        return list(found)
+        return list(due_ms_by_id)
 
     ids = read_from(url, read)
     if len(ids) == number:

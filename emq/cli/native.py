@@ -45,9 +45,9 @@ The file must be on the server's machine, readable by the server's user and exec
 
 def module_source() -> Path:
     """Return the path of the C source, in an installed package or a checkout."""
-    here = Path(__file__).resolve().parents[1]
-    packaged = here / "emq.c"
-    return packaged if packaged.is_file() else here.parent / "native" / "emq.c"
+    package_dir = Path(__file__).resolve().parents[1]
+    packaged_source = package_dir / "emq.c"
+    return packaged_source if packaged_source.is_file() else package_dir.parent / "native" / "emq.c"
 
 
 def built_path() -> Path:
@@ -100,9 +100,9 @@ def compile_module(target: Path, flags: Sequence[str] = COMPILER_FLAGS) -> None:
         ) from error
     try:
         command = [*compiler, *flags, "-o", name, str(module_source())]
-        done = subprocess.run(command, capture_output=True, text=True, check=False)
-        if done.returncode:
-            raise NoNative(f"the compiler failed: {shlex.join(command)}\n{done.stderr.strip()}")
+        process = subprocess.run(command, capture_output=True, text=True, check=False)
+        if process.returncode:
+            raise NoNative(f"the compiler failed: {shlex.join(command)}\n{process.stderr.strip()}")
         os.chmod(name, 0o755)  # noqa: S103 - the server loads only executable files
         os.replace(name, target)
     finally:
@@ -126,12 +126,12 @@ class PrimaryStatus:
     """Whether the native module is loaded on one primary server.
 
     Attributes:
-        shown: the server's address, without credentials.
+        address: the server's address, without credentials.
         loaded: whether the server has the native commands.
         error: why the module is not loaded, and how to fix that.
     """
 
-    shown: str
+    address: str
     loaded: bool
     error: str = ""
 
@@ -144,11 +144,11 @@ async def native_status(conn: Connector) -> list[PrimaryStatus]:
     """
     return [
         PrimaryStatus(
-            shown,
+            address,
             has_native_commands(reply),
             f"status unknown ({reply.code})" if isinstance(reply, ServerError) else "",
         )
-        for shown, reply in await conn.on_each_primary("COMMAND", "INFO", *NATIVE_COMMANDS.values())
+        for address, reply in await conn.on_each_primary("COMMAND", "INFO", *NATIVE_COMMANDS.values())
     ]
 
 
@@ -158,19 +158,19 @@ async def load_module(conn: Connector, path: Path) -> list[PrimaryStatus]:
     Raises:
         NotSent, Uncertain: a primary did not respond.
     """
-    before = await native_status(conn)
-    if all(primary.loaded for primary in before):
-        return before
+    primaries = await native_status(conn)
+    if all(primary.loaded for primary in primaries):
+        return primaries
     replies = dict(await conn.on_each_primary("MODULE", "LOAD", str(path)))
     return [
-        primary if primary.loaded else _status_after_load(primary.shown, replies[primary.shown], path)
-        for primary in before
+        primary if primary.loaded else _status_after_load(primary.address, replies[primary.address], path)
+        for primary in primaries
     ]
 
 
-def _status_after_load(shown: str, reply: object, path: Path) -> PrimaryStatus:
+def _status_after_load(address: str, reply: object, path: Path) -> PrimaryStatus:
     if not isinstance(reply, ServerError):
-        return PrimaryStatus(shown, loaded=True)
+        return PrimaryStatus(address, loaded=True)
     message = reply.message.lower()
     if "not allowed" in message:
         fix = (
@@ -180,7 +180,7 @@ def _status_after_load(shown: str, reply: object, path: Path) -> PrimaryStatus:
         fix = "this server or user cannot load modules; emq will use its Lua scripts"
     else:
         fix = f"the server must be Redis 7.0, Valkey 8 or later and able to read {path}; see its log"
-    return PrimaryStatus(shown, loaded=False, error=f"{reply.code} {reply.message.rstrip('.')}: {fix}")
+    return PrimaryStatus(address, loaded=False, error=f"{reply.code} {reply.message.rstrip('.')}: {fix}")
 
 
 app: typer.Typer = typer.Typer(
@@ -210,11 +210,13 @@ def path(as_json: Json = False) -> None:
 @app.command()
 def load(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Load the native module into every primary. It stays loaded until the server restarts."""
-    built = build_module()
-    primaries = asyncio.run(_run_connected(url, lambda conn: load_module(conn, built)))
+    module_path = build_module()
+    primaries = asyncio.run(_run_connected(url, lambda conn: load_module(conn, module_path)))
     _print_status(primaries, as_json)
     if not as_json:
-        echo(f"To keep it after a restart, add this to each server's configuration:\n    loadmodule {built}")
+        echo(
+            f"To keep it after a restart, add this to each server's configuration:\n    loadmodule {module_path}"
+        )
     _exit_if_missing(primaries)
 
 
@@ -246,10 +248,12 @@ def _print_path(path: Path, as_json: bool) -> None:
 def _print_status(primaries: list[PrimaryStatus], as_json: bool) -> None:
     for primary in primaries:
         if as_json:
-            print_json({"server": primary.shown, "loaded": primary.loaded, "trouble": primary.error or None})
+            print_json(
+                {"server": primary.address, "loaded": primary.loaded, "trouble": primary.error or None}
+            )
             continue
-        found = "has the native commands" if primary.loaded else "does not have the native commands"
-        echo(f"{primary.shown}: {found}{': ' if primary.error else ''}{primary.error}")
+        status = "has the native commands" if primary.loaded else "does not have the native commands"
+        echo(f"{primary.address}: {status}{': ' if primary.error else ''}{primary.error}")
 
 
 def _exit_if_missing(primaries: list[PrimaryStatus]) -> None:

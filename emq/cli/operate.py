@@ -58,19 +58,19 @@ def requeue(
         return
 
     async def requeue_all(conn: Connector) -> list[str]:
-        letters, failed, examined = DeadLetters(conn, queue), [], 0
+        letters, failures, examined_count = DeadLetters(conn, queue), [], 0
         total, after = await letters.count(), ""
         with show_progress("dead letters requeued", quiet=as_json) as progress:
-            while examined < total and (
-                page := await letters.ids(min(_REQUEUE_BATCH_SIZE, total - examined), after=after)
+            while examined_count < total and (
+                page := await letters.ids(min(_REQUEUE_BATCH_SIZE, total - examined_count), after=after)
             ):
                 outcomes = await letters.requeue_many(page)
-                failed += _report_requeued(page, outcomes, as_json, every=False)
-                examined, after = examined + len(page), page[-1]
-                progress(examined - len(failed))
+                failures += _report_requeued(page, outcomes, as_json, verbose=False)
+                examined_count, after = examined_count + len(page), page[-1]
+                progress(examined_count - len(failures))
         if not as_json:
-            echo(f"Requeued {format_count(examined - len(failed), 'dead letter')} in {queue}.")
-        return failed
+            echo(f"Requeued {format_count(examined_count - len(failures), 'dead letter')} in {queue}.")
+        return failures
 
     _raise_if_failed(on(url, requeue_all))
 
@@ -116,19 +116,19 @@ def purge(
     """Delete old dead letters permanently."""
     min_age_s = _parse_duration_s(older, "--older")
     confirm(f"Permanently delete the dead letters in {queue} older than {older}?", yes)
-    before = datetime.fromtimestamp(max(0, time.time() - min_age_s), UTC)
+    cutoff = datetime.fromtimestamp(max(0, time.time() - min_age_s), UTC)
 
     async def purge_dead_letters(conn: Connector) -> int:
         with show_progress("dead letters deleted", quiet=as_json) as progress:
-            return await DeadLetters(conn, queue).purge(before=before, progress=progress)
+            return await DeadLetters(conn, queue).purge(before=cutoff, progress=progress)
 
-    removed = on(url, purge_dead_letters)
+    removed_count = on(url, purge_dead_letters)
     print_result(
         as_json,
-        f"Deleted {format_count(removed, 'dead letter')} from {queue}.",
+        f"Deleted {format_count(removed_count, 'dead letter')} from {queue}.",
         _target_fields(queue),
         "removed",
-        jobs=removed,
+        jobs=removed_count,
     )
 
 
@@ -203,8 +203,8 @@ def rate(
             await Admin(conn, queue).rate(jobs, per_ms=per_ms)
 
     on(url, apply)
-    allowed, outcome = (f"{format_count(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
-    message = f"Rate limit of {_target_name(queue, lane)}: {allowed}."
+    limit_text, outcome = (f"{format_count(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
+    message = f"Rate limit of {_target_name(queue, lane)}: {limit_text}."
     print_result(
         as_json,
         message,
@@ -216,9 +216,9 @@ def rate(
 
 def recount(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Recount each lane's active jobs and put stuck lanes back in rotation."""
-    repaired = on(url, lambda conn: Lanes(conn, queue).recount())
-    message = f"Repaired {format_count(repaired, 'lane problem')} in {queue}."
-    print_result(as_json, message, _target_fields(queue), "recounted", righted=repaired)
+    repair_count = on(url, lambda conn: Lanes(conn, queue).recount())
+    message = f"Repaired {format_count(repair_count, 'lane problem')} in {queue}."
+    print_result(as_json, message, _target_fields(queue), "recounted", righted=repair_count)
 
 
 def drain(
@@ -241,13 +241,13 @@ def drain(
                 return await Lanes(conn, queue).drain(lane, progress=progress)
             return await Admin(conn, queue).drain(scheduled=scheduled, lanes=lanes, progress=progress)
 
-    removed = on(url, delete_waiting)
+    removed_count = on(url, delete_waiting)
     print_result(
         as_json,
-        f"Deleted {format_count(removed, 'job')} from {_target_name(queue, lane)}.",
+        f"Deleted {format_count(removed_count, 'job')} from {_target_name(queue, lane)}.",
         _target_fields(queue, lane),
         "removed",
-        jobs=removed,
+        jobs=removed_count,
     )
 
 
@@ -291,36 +291,36 @@ def _target_fields(queue: str, lane: str = "") -> dict[str, str | None]:
 
 
 def _report_requeued(
-    ids: list[str], outcomes: Sequence[Requeued | Refused], as_json: bool, *, every: bool = True
+    ids: list[str], outcomes: Sequence[Requeued | Refused], as_json: bool, *, verbose: bool = True
 ) -> list[str]:
     """Print each requeued job, and return a message for each failure.
 
-    In text mode, requeued jobs are printed only if ``every`` is set.
+    In text mode, requeued jobs are printed only if ``verbose`` is set.
     """
-    failed = []
+    failures = []
     for id, outcome in zip(ids, outcomes, strict=True):
         line = f"{id} {outcome}"
         if outcome is Requeued.REQUEUED:
-            if every or as_json:
+            if verbose or as_json:
                 print_result(as_json, line, {"id": id}, str(outcome))
         else:
-            failed.append(_report_failure(as_json, line, id, str(outcome)))
-    return failed
+            failures.append(_report_failure(as_json, line, id, str(outcome)))
+    return failures
 
 
 async def _apply_to_jobs(
-    ids: Sequence[str], end: Callable[[str], Awaitable[None]], outcome: str, as_json: bool
+    ids: Sequence[str], action: Callable[[str], Awaitable[None]], outcome: str, as_json: bool
 ) -> list[str]:
-    """Remove or cancel each job by calling ``end``. Print each success, and return a message for each failure."""
-    failed = []
+    """Remove or cancel each job by calling ``action``. Print each success, and return a message for each failure."""
+    failures = []
     for id in ids:
         try:
-            await end(id)
+            await action(id)
             print_result(as_json, f"{id} {outcome}", {"id": id}, outcome)
         except (Gone, WrongState) as error:
             failure_outcome = "gone" if isinstance(error, Gone) else "dead"
-            failed.append(_report_failure(as_json, str(error), id, failure_outcome))
-    return failed
+            failures.append(_report_failure(as_json, str(error), id, failure_outcome))
+    return failures
 
 
 def _report_failure(as_json: bool, message: str, id: str, outcome: str) -> str:
@@ -330,9 +330,11 @@ def _report_failure(as_json: bool, message: str, id: str, outcome: str) -> str:
     return message
 
 
-def _raise_if_failed(failed: list[str]) -> None:
-    if failed:
-        more = (
-            f"; and {len(failed) - _MAX_LISTED_FAILURES:,} more" if len(failed) > _MAX_LISTED_FAILURES else ""
+def _raise_if_failed(failures: list[str]) -> None:
+    if failures:
+        suffix = (
+            f"; and {len(failures) - _MAX_LISTED_FAILURES:,} more"
+            if len(failures) > _MAX_LISTED_FAILURES
+            else ""
         )
-        raise EmqError("; ".join(failed[:_MAX_LISTED_FAILURES]) + more)
+        raise EmqError("; ".join(failures[:_MAX_LISTED_FAILURES]) + suffix)

@@ -33,20 +33,20 @@ def server(
 
 
 async def _serve(port: int, folder: Path, as_json: bool) -> None:
-    embedded = await EmbeddedServer.start(folder, port=port)
+    embedded_server = await EmbeddedServer.start(folder, port=port)
     try:
-        if not embedded.owned:
-            raise NoServer(f"process {embedded.pid} is already serving {folder}; choose another --dir")
-        stopping = asyncio.Event()
+        if not embedded_server.owned:
+            raise NoServer(f"process {embedded_server.pid} is already serving {folder}; choose another --dir")
+        stop_requested = asyncio.Event()
         for signum in (signal.SIGINT, signal.SIGTERM):
-            asyncio.get_running_loop().add_signal_handler(signum, stopping.set)
+            asyncio.get_running_loop().add_signal_handler(signum, stop_requested.set)
         url = f"redis://127.0.0.1:{port}"
         message = f"serving {url} with data in {folder}; press Ctrl-C to stop"
         print_result(as_json, message, {"url": url, "folder": str(folder)}, "serving")
-        while not stopping.is_set():
-            await embedded.ensure()  # restart it if it was killed
+        while not stop_requested.is_set():
+            await embedded_server.ensure()  # restart it if it was killed
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(HEALTH_CHECK_INTERVAL_S):
-                    await stopping.wait()
+                    await stop_requested.wait()
     finally:
-        await embedded.stop()
+        await embedded_server.stop()

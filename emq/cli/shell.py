@@ -96,16 +96,16 @@ def print_json(value: Mapping[str, object]) -> None:
 
 
 def print_result(
-    as_json: bool, message: str, about: Mapping[str, object], outcome: str, **more: object
+    as_json: bool, message: str, target: Mapping[str, object], outcome: str, **extra_fields: object
 ) -> None:
     """Print the result of a command as a sentence or a JSON object.
 
     Args:
-        about: the JSON fields that identify the target: an ``id``, or a ``queue`` and a ``lane``.
+        target: the JSON fields that identify the target: an ``id``, or a ``queue`` and a ``lane``.
         outcome: a one-word result, stored under this key in the JSON object.
     """
     if as_json:
-        print_json({**about, "outcome": outcome, **more})
+        print_json({**target, "outcome": outcome, **extra_fields})
     else:
         echo(message)
 
@@ -118,13 +118,13 @@ def show_progress(label: str, *, quiet: bool = False) -> Iterator[Progress]:
         label: the label shown after the count, such as ``jobs deleted``.
         quiet: hide the progress line. It is also hidden if stderr is not a terminal.
     """
-    done, shown_at, width = 0, time.monotonic(), 0
+    done_count, shown_at, width = 0, time.monotonic(), 0
 
     def record_progress(count: int) -> None:
-        nonlocal done, shown_at, width
-        done = count
+        nonlocal done_count, shown_at, width
+        done_count = count
         if not quiet and sys.stderr.isatty() and time.monotonic() > shown_at + 0.2:
-            line = f"{done:,} {label}"
+            line = f"{done_count:,} {label}"
             sys.stderr.write("\r" + line)
             sys.stderr.flush()
             shown_at, width = time.monotonic(), len(line)
@@ -139,10 +139,10 @@ def show_progress(label: str, *, quiet: bool = False) -> Iterator[Progress]:
     try:
         yield record_progress
     except EmqError as error:
-        raise EmqError(partial_message.format(error, done, label)) if done else error from None
+        raise EmqError(partial_message.format(error, done_count, label)) if done_count else error from None
     except asyncio.CancelledError:  # by Ctrl-C
         clear()
-        echo("emq: " + partial_message.format("interrupted", done, label), err=True)
+        echo("emq: " + partial_message.format("interrupted", done_count, label), err=True)
         raise
     finally:
         clear()
@@ -152,8 +152,8 @@ def table(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) 
     """Build a table with right-aligned numeric columns."""
     result = Table(title=printable(title), title_justify="left", header_style="bold")
     for index, column in enumerate(columns):
-        numeric = bool(rows) and all(type(row[index]) in (int, float) or row[index] == "-" for row in rows)
-        result.add_column(column, justify="right" if numeric else "left", overflow="fold")
+        is_numeric = bool(rows) and all(type(row[index]) in (int, float) or row[index] == "-" for row in rows)
+        result.add_column(column, justify="right" if is_numeric else "left", overflow="fold")
     for row in rows:
         result.add_row(*map(_format_cell, row))
     return result

@@ -35,9 +35,9 @@ class LogLevel(StrEnum):
 
 def _reject_overflow(value: float | None) -> float | None:
     """Reject an option value that is too large. Typer's ``max`` is not used, because it shows the limit in the help."""
-    largest = MAX_DELAY_MS // 1_000
-    if value is not None and (value > largest or math.isnan(value)):
-        raise typer.BadParameter(f"must be at most {largest:,}, not {value}")
+    max_seconds = MAX_DELAY_MS // 1_000
+    if value is not None and (value > max_seconds or math.isnan(value)):
+        raise typer.BadParameter(f"must be at most {max_seconds:,}, not {value}")
     return value
 
 
@@ -184,14 +184,16 @@ def work(
         rerun_interrupted=rerun_interrupted,
     )
     try:
-        totals, failed = (run_process(config), False) if processes is None else _supervise(config, processes)
+        totals, has_failed = (
+            (run_process(config), False) if processes is None else _supervise(config, processes)
+        )
     except LoadError as error:
         raise typer.BadParameter(str(error)) from error
     if as_json:
         for queue, counts in (totals or {}).items():
             outcomes = {name: counts[name] for name in ("completed", "retried", "dead")}
             print_json({"queue": queue, "lane": None, "outcome": "ended", **outcomes})
-    if failed:
+    if has_failed:
         raise typer.Exit(1)
 
 

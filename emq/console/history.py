@@ -72,10 +72,10 @@ class History:
     async def run(self) -> None:
         """Take samples until cancelled."""
         while True:
-            began = time.monotonic()
+            started_at = time.monotonic()
             await self.sample_all()
             # Wait longer if sampling was slow, to limit the load on the server.
-            await asyncio.sleep(max(SAMPLE_INTERVAL_S, 5 * (time.monotonic() - began)))
+            await asyncio.sleep(max(SAMPLE_INTERVAL_S, 5 * (time.monotonic() - started_at)))
 
     async def sample_all(self) -> None:
         """Sample every queue once."""
@@ -104,25 +104,27 @@ class History:
             with migration_wait(INSPECTION_WAIT_S):
                 counts, ages = await admin.counts(), await admin.ages()
                 controls, lanes = await admin.steering(), self.conn.queue(name).lanes
-                held = sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
+                paused_jobs = (
+                    sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
+                )
         except ServerRefused as error:  # a migrating slot, a key of the wrong type, or a missing permission
             self.broken[name] = str(error)
             return None
         self.broken.pop(name, None)
-        return Snapshot(time.time(), counts, ages, *controls, held)
+        return Snapshot(time.time(), counts, ages, *controls, paused_jobs)
 
     # Backward-compatible aliases, kept because applications can access this object as `Site.known`.
     look, look_at_all = sample, sample_all
     looks, trouble = property(attrgetter("samples")), property(attrgetter("error"))
 
     async def _discover(self, conn: Connector) -> None:
-        began = time.monotonic()
-        found = [name async for name in conn.queues()]
-        self._next_discovery_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - began)
-        kept = sorted(found)[:MAX_QUEUES]
-        self.more = len(found) - len(kept)
-        self.samples = {name: self.samples.get(name) or deque(maxlen=MAX_SAMPLES) for name in kept}
-        for name in self.broken.keys() - set(kept):
+        started_at = time.monotonic()
+        all_names = [name async for name in conn.queues()]
+        self._next_discovery_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - started_at)
+        sampled_names = sorted(all_names)[:MAX_QUEUES]
+        self.more = len(all_names) - len(sampled_names)
+        self.samples = {name: self.samples.get(name) or deque(maxlen=MAX_SAMPLES) for name in sampled_names}
+        for name in self.broken.keys() - set(sampled_names):
             del self.broken[name]
 
 
@@ -154,18 +156,21 @@ def latencies(samples: Sequence[Snapshot]) -> Points:
         backlog = sum(sample.counts.waiting - sample.held + sample.counts.active for sample in window) / len(
             window
         )
-        done = window[-1].counts.completed - window[0].counts.completed
+        completed_count = window[-1].counts.completed - window[0].counts.completed
         elapsed_s = window[-1].at - window[0].at
         points.append(
-            (samples[index].at, backlog * elapsed_s / done if done > 0 else None if backlog else 0.0)
+            (
+                samples[index].at,
+                backlog * elapsed_s / completed_count if completed_count > 0 else None if backlog else 0.0,
+            )
         )
     return _with_gaps(points)
 
 
 def _with_gaps(points: Sequence[tuple[float, float | None]]) -> Points:
-    found: list[tuple[float, float | None]] = []
+    result: list[tuple[float, float | None]] = []
     for at, value in points:
-        if found and at - found[-1][0] > _GAP_THRESHOLD_S:
-            found.append((at, None))
-        found.append((at, value))
-    return found
+        if result and at - result[-1][0] > _GAP_THRESHOLD_S:
+            result.append((at, None))
+        result.append((at, value))
+    return result

@@ -23,7 +23,7 @@ _VOID_ELEMENTS = frozenset(("input", "link", "meta"))
 """Elements that have no content and no closing tag."""
 
 
-def tag(element: str, /, *inner: Content, **attributes: str | int | bool | None) -> Html:
+def tag(element: str, /, *children: Content, **attributes: str | int | bool | None) -> Html:
     """Build an element. Text is escaped, and control characters are made visible.
 
     Args:
@@ -36,16 +36,16 @@ def tag(element: str, /, *inner: Content, **attributes: str | int | bool | None)
             assignment = "" if value is True else f'="{html.escape(printable(str(value)))}"'
             words.append(key.rstrip("_").replace("_", "-") + assignment)
     start = f"<{' '.join(words)}>"
-    return Html(start if element in _VOID_ELEMENTS else f"{start}{join(inner)}</{element}>")
+    return Html(start if element in _VOID_ELEMENTS else f"{start}{join(children)}</{element}>")
 
 
-def join(inner: Content) -> Html:
+def join(content: Content) -> Html:
     """Concatenate markup and text, escaping the text."""
-    if inner is None or isinstance(inner, Html):
-        return inner or Html()
-    if isinstance(inner, str | int):
-        return Html(html.escape(printable(f"{inner:,}" if isinstance(inner, int) else inner)))
-    return Html("".join(map(join, inner)))
+    if content is None or isinstance(content, Html):
+        return content or Html()
+    if isinstance(content, str | int):
+        return Html(html.escape(printable(f"{content:,}" if isinstance(content, int) else content)))
+    return Html("".join(map(join, content)))
 
 
 def table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empty_message: str = "") -> Html:
@@ -84,18 +84,18 @@ def ago(ms: int | None) -> Html | None:
     )
 
 
-def button(label: str, do: str, *, confirm: str = "", **attributes: str) -> Html:
-    """Build a submit button for the action ``do``. If ``confirm`` is given, the user is asked that question first."""
+def button(label: str, action: str, *, confirm: str = "", **attributes: str) -> Html:
+    """Build a submit button for ``action``. If ``confirm`` is given, the user is asked that question first."""
     if not confirm:
-        return tag("button", label, name="do", value=do, **attributes)
-    name = f"sure-{do}"
+        return tag("button", label, name="do", value=action, **attributes)
+    name = f"sure-{action}"
     return join(
         [
             tag("button", f"{label} …", type="button", popovertarget=name, **attributes),
             tag(
                 "div",
                 tag("p", confirm),
-                tag("button", label, name="do", value=do, **attributes),
+                tag("button", label, name="do", value=action, **attributes),
                 tag("button", "No", type="button", popovertarget=name, popovertargetaction="hide"),
                 id=name,
                 popover=True,
@@ -115,10 +115,10 @@ _MAX_POINTS = 200
 
 def chart(
     title: str,
-    now: str,
+    current_value: str,
     lines: Sequence[Points],
     format_value: Callable[[float], str] = "{:,.10g}".format,
-    about: str = "",
+    tooltip: str = "",
 ) -> Html:
     """Build a card with a metric's current value and a chart of its history.
 
@@ -127,27 +127,27 @@ def chart(
         format_value: formats a value.
     """
     points = [point for line in lines for point in line]
-    last = points[-1][0] if points else 0.0
-    span = max(_MIN_SPAN_S, last - points[0][0]) if points else _MIN_SPAN_S
+    end_s = points[-1][0] if points else 0.0
+    span = max(_MIN_SPAN_S, end_s - points[0][0]) if points else _MIN_SPAN_S
     top = _round_up(max((value for _, value in points if value is not None), default=0.0))
-    drawn = [
-        tag("path", d=path, class_=f"{kind}{at}", vector_effect="non-scaling-stroke")
-        for at, line in enumerate(lines)
-        for kind, path in _svg_paths(line, last - span, span, top).items()
-        if path and (kind == "line" or at == 0)
+    paths = [
+        tag("path", d=path, class_=f"{kind}{index}", vector_effect="non-scaling-stroke")
+        for index, line in enumerate(lines)
+        for kind, path in _svg_paths(line, end_s - span, span, top).items()
+        if path and (kind == "line" or index == 0)
     ]
     scale = format_value(top)
     return tag(
         "figure",
-        tag("figcaption", tag("span", title), tag("strong", now)),
+        tag("figcaption", tag("span", title), tag("strong", current_value)),
         tag(
             "div",
             tag("span", scale),
-            _svg(drawn, f"{title}: {now} now, the scale ends at {scale}"),
+            _svg(paths, f"{title}: {current_value} now, the scale ends at {scale}"),
             class_="plot",
         ),
         tag("p", tag("span", f"{format_age(round(span * 1_000))} ago"), tag("span", "now"), class_="scale"),
-        title=about or None,
+        title=tooltip or None,
         class_="chart",
     )
 
@@ -168,38 +168,40 @@ def sparkline(line: Points) -> Html:
     )
 
 
-def _svg(inner: Content, label: str) -> Html:
+def _svg(content: Content, label: str) -> Html:
     aria_attributes = {"role": "img", "aria_label": label} if label else {"aria_hidden": "true"}
-    return tag("svg", inner, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", preserveAspectRatio="none", **aria_attributes)
+    return tag(
+        "svg", content, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", preserveAspectRatio="none", **aria_attributes
+    )
 
 
 def _downsample(line: Points) -> Points:
     """Downsample a line to the chart's resolution, keeping its peaks."""
     step = len(line) // _MAX_POINTS + 1
-    buckets = [line[at : at + step] for at in range(0, len(line), step)]
+    buckets = [line[start : start + step] for start in range(0, len(line), step)]
     return [
         (part[-1][0], max((value for _, value in part if value is not None), default=None))
         for part in buckets
     ]
 
 
-def _svg_paths(line: Points, first: float, span: float, top: float) -> dict[str, str]:
+def _svg_paths(line: Points, start_s: float, span: float, top: float) -> dict[str, str]:
     """Return the SVG paths of a line and the area below it, with gaps for missing values."""
     pieces: list[list[str]] = [[]]
     for at, value in _downsample(line):
         if value is None:
             pieces.append([])
         else:
-            x, y = (at - first) / span * _WIDTH, _HEIGHT - min(value / top, 1.0) * (_HEIGHT - 2) - 1
+            x, y = (at - start_s) / span * _WIDTH, _HEIGHT - min(value / top, 1.0) * (_HEIGHT - 2) - 1
             pieces[-1].append(f"{x:.1f} {y:.1f}")
-    drawn = [piece for piece in pieces if piece]
+    segments = [piece for piece in pieces if piece]
     areas = [
         f"M{piece[0].split()[0]} {_HEIGHT}L{'L'.join(piece)}L{piece[-1].split()[0]} {_HEIGHT}Z"
-        for piece in drawn
+        for piece in segments
     ]
     return {
         "area": "".join(areas),
-        "line": "".join(f"M{'L'.join(piece * 2 if len(piece) == 1 else piece)}" for piece in drawn),
+        "line": "".join(f"M{'L'.join(piece * 2 if len(piece) == 1 else piece)}" for piece in segments),
     }
 
 

@@ -41,18 +41,20 @@ _EMPTY_MESSAGES = {
 }
 
 
-def live(part: str, /, *inner: Content, element: str = "div", **attributes: str | None) -> Html:
+def live(part: str, /, *content: Content, element: str = "div", **attributes: str | None) -> Html:
     """Build a live-updating part of a page. Its name must be unique, and it must contain no input fields."""
-    return tag(element, *inner, id=f"live-{part}", data_live=True, **attributes)
+    return tag(element, *content, id=f"live-{part}", data_live=True, **attributes)
 
 
-def queues(known: History) -> Html:
+def queues(history: History) -> Html:
     """Render all queues, stalled ones first."""
     latest = {
-        name: samples[-1] for name, samples in known.samples.items() if samples and name not in known.broken
+        name: samples[-1]
+        for name, samples in history.samples.items()
+        if samples and name not in history.broken
     }
     cards = [
-        tag("li", _card(name, latest[name], known.samples[name]))
+        tag("li", _card(name, latest[name], history.samples[name]))
         for name in sorted(
             latest,
             key=lambda name: (not _no_worker_hints(name, latest[name]), -latest[name].counts.waiting, name),
@@ -68,14 +70,16 @@ def queues(known: History) -> Html:
                 class_="card",
             ),
         )
-        for name, reason in sorted(known.broken.items())
+        for name, reason in sorted(history.broken.items())
     ]
-    more = f"{known.more:,} more queues are not shown. To see them, start the console with their names."
+    overflow_note = (
+        f"{history.more:,} more queues are not shown. To see them, start the console with their names."
+    )
     empty_message = "No queues yet. A queue appears here when it gets its first job."
     return live(
         "queues",
         tag("ul", cards, class_="cards") if cards else tag("p", empty_message, class_="empty"),
-        tag("p", more, class_="note") if known.more else None,
+        tag("p", overflow_note, class_="note") if history.more else None,
     )
 
 
@@ -116,10 +120,10 @@ _CLI_COMMAND_PATTERN = re.compile(r"`emq (\w+) [\w.-]+`")
 
 
 def _link_commands(name: str, note: str) -> list[Content]:
-    before, *found = _CLI_COMMAND_PATTERN.split(note)
-    if not found:
+    before, *rest = _CLI_COMMAND_PATTERN.split(note)
+    if not rest:
         return [before]
-    tab, after = found
+    tab, after = rest
     link = tag("a", TABS[tab], href=f"/queue/{name}/{tab}") if tab in TABS else "the Resume button"
     return [before, link, after]
 
@@ -170,7 +174,7 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
     """Render a queue's hints, charts and job counts."""
     sample = samples[-1]
     counts, ages = sample.counts, sample.ages
-    done, failed = (
+    completion_rates, failure_rates = (
         rates(samples, lambda counts: counts.completed),
         rates(samples, lambda counts: counts.failed),
     )
@@ -186,9 +190,9 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
         ),
         chart(
             "Completed per second",
-            _format_latest(done, "{:,.3g}".format),
-            [done, failed],
-            about="Red: permanent failures.",
+            _format_latest(completion_rates, "{:,.3g}".format),
+            [completion_rates, failure_rates],
+            tooltip="Red: permanent failures.",
         ),
         chart(
             "Latency",
@@ -208,7 +212,7 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
         ("Total completed", counts.completed, None),
         ("Total failed", counts.failed, None),
     ]
-    deepest = [(_lane_label(lane), lane.depth, lane.in_flight) for lane in lanes]
+    lane_rows = [(_lane_label(lane), lane.depth, lane.in_flight) for lane in lanes]
     return live(
         "overview",
         [tag("p", _link_commands(name, note), class_="note") for note in _hints(name, sample)],
@@ -219,8 +223,8 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
             for label, jobs, oldest_ms in facts
         ),
         tag("p", f"Waiting in paused lanes: {sample.held:,}.", class_="empty") if sample.held else None,
-        tag("section", tag("h2", "Deepest lanes"), table(("Lane", "Waiting", "Active"), deepest))
-        if deepest
+        tag("section", tag("h2", "Deepest lanes"), table(("Lane", "Waiting", "Active"), lane_rows))
+        if lane_rows
         else None,
     )
 
@@ -243,7 +247,7 @@ def _format_latest(line: Points, format_value: Callable[[float], str]) -> str:
     return "-" if value is None else format_value(value)
 
 
-def jobs(name: str, state: str, found: Sequence[JobRow]) -> Html:
+def jobs(name: str, state: str, job_rows: Sequence[JobRow]) -> Html:
     """Render one page of the jobs in a state."""
     time_column = {"active": "Lease expires", "scheduled": "Due"}.get(state)
     columns = ("Job", "Lane", "Enqueued", *([time_column] if time_column else []), "Claims", "Payload")
@@ -256,9 +260,9 @@ def jobs(name: str, state: str, found: Sequence[JobRow]) -> Html:
             job.claims,
             tag("code", text(job.payload, _PREVIEW_CHARS)),
         )
-        for job in found
+        for job in job_rows
     ]
-    return join([table(columns, rows, _EMPTY_MESSAGES[state]), _next_page_link(found, "before")])
+    return join([table(columns, rows, _EMPTY_MESSAGES[state]), _next_page_link(job_rows, "before")])
 
 
 def job_link(queue: str, id: str, label: str = "") -> Html:
@@ -266,11 +270,11 @@ def job_link(queue: str, id: str, label: str = "") -> Html:
     return tag("a", label or id, href=f"/queue/{queue}/job?id={id}", class_="id")
 
 
-def _next_page_link(found: Sequence[JobRow | DeadLetter], name: str) -> Html | None:
+def _next_page_link(rows: Sequence[JobRow | DeadLetter], name: str) -> Html | None:
     """Link to the next page, if there may be one."""
-    if len(found) < JOBS_PER_PAGE:
+    if len(rows) < JOBS_PER_PAGE:
         return None
-    return tag("p", tag("a", "Older jobs", href="?" + urlencode({name: found[-1].id}), class_="button"))
+    return tag("p", tag("a", "Older jobs", href="?" + urlencode({name: rows[-1].id}), class_="button"))
 
 
 def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
@@ -323,7 +327,7 @@ def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
 
 def failures(attempts: Sequence[Failure], traceback: str) -> Html:
     """Render a job's traceback and failure history, collapsed."""
-    rows = [(ago(each.at_ms), each.token, each.reason) for each in attempts]
+    rows = [(ago(failure.at_ms), failure.token, failure.reason) for failure in attempts]
     return join(
         [
             tag("details", tag("summary", "Traceback"), tag("pre", traceback)) if traceback else None,
@@ -342,7 +346,7 @@ def _lane_label(lane: LaneRow) -> Html:
     return tag("span", lane_name(lane.group), tag("em", "paused") if lane.paused else None, title=lane.group)
 
 
-def lanes(found: Sequence[LaneRow]) -> Html:
+def lanes(lane_rows: Sequence[LaneRow]) -> Html:
     """Render the lanes that have jobs or restrictions, with pause and resume buttons."""
     rows = [
         (
@@ -359,34 +363,34 @@ def lanes(found: Sequence[LaneRow]) -> Html:
                 method="post",
             ),
         )
-        for lane in found
+        for lane in lane_rows
     ]
     columns = ("Lane", "Waiting", "Active", "Limit", "Rate", "Weight", "")
     return table(columns, rows, "No lane has jobs, a limit or a pause.")
 
 
-def repeats(found: Sequence[Repeat]) -> Html:
+def repeats(repeat_rows: Sequence[Repeat]) -> Html:
     """Return a table of repeats, each with a button to cancel it."""
     rows = [
         (
-            text(each.name, _PREVIEW_CHARS),
-            text(each.cron, _PREVIEW_CHARS) or f"every {format_age(each.every_ms)}",
-            ago(each.next_ms),
-            each.group and lane_name(each.group),
-            tag("code", text(each.payload, _PREVIEW_CHARS)),
+            text(repeat.name, _PREVIEW_CHARS),
+            text(repeat.cron, _PREVIEW_CHARS) or f"every {format_age(repeat.every_ms)}",
+            ago(repeat.next_ms),
+            repeat.group and lane_name(repeat.group),
+            tag("code", text(repeat.payload, _PREVIEW_CHARS)),
             tag(
                 "form",
                 # Percent-encode the name, so that control characters survive the round trip through the form.
-                tag("input", type="hidden", name="quoted_name", value=quote(each.name)),
+                tag("input", type="hidden", name="quoted_name", value=quote(repeat.name)),
                 tag(
                     "details", tag("summary", "Cancel"), button("Cancel this repeat", "cancel", class_="bad")
                 ),
                 method="post",
             )
-            if len(each.name) <= REPEAT_CHARS
+            if len(repeat.name) <= REPEAT_CHARS
             else None,
         )
-        for each in found
+        for repeat in repeat_rows
     ]
     return table(("Name", "Schedule", "Next", "Lane", "Payload", ""), rows, "No repeats.")
 
@@ -396,23 +400,23 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
     if state is State.ABSENT:
         message = f"No job {id} in {name}. It may have finished or been removed."
         return tag("p", message, class_="empty")
-    shown = {field: text(value, _PREVIEW_CHARS) for field, value in row.items()}
+    previews = {field: text(value, _PREVIEW_CHARS) for field, value in row.items()}
     payload = row.get("payload")
     facts: list[tuple[str, Content]] = [
         ("State", str(state).replace("_", " ")),
         ("Lane", lane_name(row["group"].decode(errors="replace")) if "group" in row else None),
         ("Enqueued", ago(parse(id).unix_ms)),
-        ("Claims", shown.get("attempts", "0")),
-        ("Deduplication key", shown.get("dedup")),
-        ("Parent", _parent_link(name, shown)),
-        ("Checkpoint", shown.get("checkpoint")),
-        ("Progress", shown.get("progress")),
-        ("Result", shown.get("result")),
+        ("Claims", previews.get("attempts", "0")),
+        ("Deduplication key", previews.get("dedup")),
+        ("Parent", _parent_link(name, previews)),
+        ("Checkpoint", previews.get("checkpoint")),
+        ("Progress", previews.get("progress")),
+        ("Result", previews.get("result")),
     ]
     return join(
         [
             tag("h2", id, class_="id"),
-            tag("p", shown["last_error"], class_="bad") if shown.get("last_error") else None,
+            tag("p", previews["last_error"], class_="bad") if previews.get("last_error") else None,
             tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
             definition_list(facts),
             failures(history(row.get("history", b"")), text(row.get("traceback"), _DETAIL_CHARS)),
@@ -446,17 +450,17 @@ def _payload(payload: Excerpt) -> Html:
     """Render a payload, truncated, with JSON indented and binary data escaped."""
     size = f"{payload.size:,} bytes"
     try:
-        shown = payload.decode()
+        payload_text = payload.decode()
     except UnicodeDecodeError:
-        shown, size = text(payload, _DETAIL_CHARS), f"{size}, binary"
-    if shown[:1] in ("{", "[") and len(shown) <= _DETAIL_CHARS and len(payload) == payload.size:
+        payload_text, size = text(payload, _DETAIL_CHARS), f"{size}, binary"
+    if payload_text[:1] in ("{", "[") and len(payload_text) <= _DETAIL_CHARS and len(payload) == payload.size:
         try:
-            shown = json.dumps(json.loads(shown), indent=2, ensure_ascii=False)
+            payload_text = json.dumps(json.loads(payload_text), indent=2, ensure_ascii=False)
         except (ValueError, RecursionError):
             size = f"{size}, invalid JSON"
-    if len(shown) > _DETAIL_CHARS:
-        shown, size = shown[:_DETAIL_CHARS] + "…", f"{size}, truncated"
-    return tag("section", tag("h2", "Payload ", tag("small", size)), tag("pre", shown))
+    if len(payload_text) > _DETAIL_CHARS:
+        payload_text, size = payload_text[:_DETAIL_CHARS] + "…", f"{size}, truncated"
+    return tag("section", tag("h2", "Payload ", tag("small", size)), tag("pre", payload_text))
 
 
 def log(lines: Sequence[str]) -> Html | None:
@@ -464,17 +468,17 @@ def log(lines: Sequence[str]) -> Html | None:
     return tag("section", tag("h2", "Log"), tag("pre", "\n".join(lines))) if lines else None
 
 
-def children(name: str, finished: Children) -> Html | None:
+def children(name: str, outcomes: Children) -> Html | None:
     """Render a job's finished children, or return None if there are none."""
-    if not finished.results and not finished.failures:
+    if not outcomes.results and not outcomes.failures:
         return None
     rows = [
         (job_link(name, id), "done", tag("code", text(result, _PREVIEW_CHARS)))
-        for id, result in finished.results.items()
+        for id, result in outcomes.results.items()
     ]
     rows += [
         (job_link(name, id), "dead", tag("code", text(reason, _PREVIEW_CHARS)))
-        for id, reason in finished.failures.items()
+        for id, reason in outcomes.failures.items()
     ]
     return tag(
         "section",

@@ -52,19 +52,24 @@ class Pager:
         """
         if not self.offset and count <= ROWS_PER_PAGE:
             return None
-        first, last, back, forward = self.offset + 1, min(self.end, count), "Previous", "Next"
+        first, last, back_label, forward_label = self.offset + 1, min(self.end, count), "Previous", "Next"
         if from_end:
-            first, last, back, forward = count - last + 1, count - self.offset, "Newer lines", "Older lines"
+            first, last, back_label, forward_label = (
+                count - last + 1,
+                count - self.offset,
+                "Newer lines",
+                "Older lines",
+            )
         position = f"{first:,} to {last:,}" + (f" of {count:,}" if exact else "")
         return tag(
             "nav",
-            self._link(back, max(0, min(self.offset, count) - ROWS_PER_PAGE)) if self.offset else None,
+            self._link(back_label, max(0, min(self.offset, count) - ROWS_PER_PAGE)) if self.offset else None,
             tag("span", position if self.offset < count else "This page is past the end of the list."),
-            self._link(forward, self.end) if self.end < count else None,
+            self._link(forward_label, self.end) if self.end < count else None,
             class_="pager",
             aria_label="Pagination",
         )
 
     def _link(self, label: str, offset: int) -> Html:
-        kept = {name: value for name, value in self.query.items() if name != "said"}
-        return tag("a", label, href="?" + urlencode({**kept, self.parameter: offset}), class_="button")
+        query = {name: value for name, value in self.query.items() if name != "said"}
+        return tag("a", label, href="?" + urlencode({**query, self.parameter: offset}), class_="button")

@@ -77,22 +77,22 @@ async def serving(
         raise MalformedArgument(
             f"the token must be at least {_MIN_TOKEN_CHARS} characters long, not {len(token)}"
         )
-    generated = ""
+    generated_token = ""
     if not token and not is_loopback(host):
-        token = generated = secrets.token_urlsafe(24)
+        token = generated_token = secrets.token_urlsafe(24)
     budget = Budget(MAX_CONNECTIONS, BODY_BYTES)
     async with server.serving(
         _Console(site, token).handle, host, port, budget, _SECURITY_HEADERS
     ) as bound_port:
-        sampling = asyncio.create_task(site.known.run())
+        sampling_task = asyncio.create_task(site.known.run())
         try:
             url_host = f"[{host}]" if ":" in host else host
             yield f"http://{url_host}:{bound_port}/" + (
-                f"?{urlencode({'token': generated})}" if generated else ""
+                f"?{urlencode({'token': generated_token})}" if generated_token else ""
             )
         finally:
-            sampling.cancel()
-            await asyncio.gather(sampling, return_exceptions=True)
+            sampling_task.cancel()
+            await asyncio.gather(sampling_task, return_exceptions=True)
 
 
 class _Console:
@@ -181,9 +181,9 @@ class _Console:
             raise Refusal(
                 HTTPStatus.FORBIDDEN, "This console accepts only local requests. Open it at 127.0.0.1."
             )
-        cross_origin = origin is not None and origin_host != host
-        cross_site = headers.get("sec-fetch-site", "same-origin") != "same-origin"
-        if exchange.method == "POST" and (cross_origin or cross_site):
+        is_cross_origin = origin is not None and origin_host != host
+        is_cross_site = headers.get("sec-fetch-site", "same-origin") != "same-origin"
+        if exchange.method == "POST" and (is_cross_origin or is_cross_site):
             raise Refusal(HTTPStatus.FORBIDDEN, "Forms can be submitted only from the console's own pages.")
 
     def _cookie_name(self, headers: Mapping[str, str]) -> str:
@@ -196,16 +196,18 @@ class _Console:
         Browsers also send the cookies of other applications on this host. ``http.cookies`` discards the whole header
         if one of those is malformed, so the pairs are compared without being parsed.
         """
-        expected = f"{self._cookie_name(headers)}={self._cookie_value}".encode()
-        cookies = [each for each in headers.get("cookie", "").split(";") if "emq-console-" in each]
-        return any(hmac.compare_digest(cookie.strip().encode(), expected) for cookie in cookies)
+        expected_cookie = f"{self._cookie_name(headers)}={self._cookie_value}".encode()
+        cookies = [cookie for cookie in headers.get("cookie", "").split(";") if "emq-console-" in cookie]
+        return any(hmac.compare_digest(cookie.strip().encode(), expected_cookie) for cookie in cookies)
 
     async def _log_in(self, exchange: Exchange, submitted_token: str) -> None:
         """Set the login cookie and redirect if the token is correct; otherwise show the login form."""
         headers = exchange.headers
         if hmac.compare_digest(submitted_token.encode(), self._token.encode()):
-            secure = "; Secure" if headers.get("x-forwarded-proto", "").partition(",")[0] == "https" else ""
-            attributes = f"Path=/; HttpOnly; SameSite=Lax; Max-Age={_COOKIE_MAX_AGE_S}{secure}"
+            secure_flag = (
+                "; Secure" if headers.get("x-forwarded-proto", "").partition(",")[0] == "https" else ""
+            )
+            attributes = f"Path=/; HttpOnly; SameSite=Lax; Max-Age={_COOKIE_MAX_AGE_S}{secure_flag}"
             cookie = f"{self._cookie_name(headers)}={self._cookie_value}; {attributes}"
             await exchange.send(303, b"", {"Location": "/", "Set-Cookie": cookie})
             return

@@ -125,11 +125,11 @@ class Site:
         menu = [
             tag(
                 "a",
-                each.title,
-                href=f"/{each.path}",
-                aria_current="true" if each.path == current_path else None,
+                section.title,
+                href=f"/{section.path}",
+                aria_current="true" if section.path == current_path else None,
             )
-            for each in self._sections.values()
+            for section in self._sections.values()
         ]
         message = self._messages.get(request.query.get("said", ""))
         return frame(
@@ -194,10 +194,10 @@ class Site:
                 lanes = await queue.admin.browse_lanes(10) if sample.counts.in_lanes else []
                 return pages.overview(name, [*self.known.samples.get(name, ()), sample], lanes)
             case "pending" | "active" | "scheduled" | "parents":
-                found = await queue.admin.browse_ids(
+                due_ms_by_id = await queue.admin.browse_ids(
                     tab, pages.JOBS_PER_PAGE, before=request.query.get("before", "")
                 )
-                return pages.jobs(name, tab, [job async for job in previews.jobs(found)])
+                return pages.jobs(name, tab, [job async for job in previews.jobs(due_ms_by_id)])
             case "dead":
                 ids = await queue.dead_letters.ids(
                     pages.JOBS_PER_PAGE, after=request.query.get("after", ""), newest=True
@@ -235,10 +235,10 @@ class Site:
                 return f"Resumed lane {lane_name(request.one('group'))}."
             case "repeats", "cancel":
                 name = unquote(request.one("quoted_name").encode()) or request.one("name")
-                cancelled = await queue.repeats.cancel(name)
+                was_cancelled = await queue.repeats.cancel(name)
                 return (
                     f"Cancelled the repeat {text(name)}."
-                    if cancelled
+                    if was_cancelled
                     else f"There is no repeat {text(name)}."
                 )
             case "dead", "requeue-all":
@@ -298,26 +298,30 @@ async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
 
 def _requeue_summary(outcomes: Iterable[object]) -> str:
     results = [*map(str, outcomes)]
-    requeued = results.count(str(Requeued.REQUEUED))
-    others = sorted({word for word in results if word != str(Requeued.REQUEUED)})
-    message = f"Requeued {format_count(requeued, 'job')}."
-    return f"{message} Skipped {len(results) - requeued:,}: {', '.join(others)}." if others else message
+    requeued_count = results.count(str(Requeued.REQUEUED))
+    other_results = sorted({word for word in results if word != str(Requeued.REQUEUED)})
+    message = f"Requeued {format_count(requeued_count, 'job')}."
+    return (
+        f"{message} Skipped {len(results) - requeued_count:,}: {', '.join(other_results)}."
+        if other_results
+        else message
+    )
 
 
 async def _remove_dead_letters(queue: Queue, ids: Sequence[str]) -> str:
-    removed = 0
+    removed_count = 0
     for id in ids:
         try:
             await queue.dead_letters.remove(id)
-            removed += 1
+            removed_count += 1
         except (Gone, WrongState):  # already removed or requeued
             continue
     skipped_note = (
-        f" Skipped {format_count(len(ids) - removed, 'job')} no longer in the dead letters."
-        if removed < len(ids)
+        f" Skipped {format_count(len(ids) - removed_count, 'job')} no longer in the dead letters."
+        if removed_count < len(ids)
         else ""
     )
-    return f"Removed {format_count(removed, 'job')}.{skipped_note}"
+    return f"Removed {format_count(removed_count, 'job')}.{skipped_note}"
 
 
 def _error_page(error: EmqError) -> Page:

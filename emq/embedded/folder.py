@@ -74,7 +74,7 @@ class ServerFolder:
         _held_locks.add(file)
         return file
 
-    def has(self, name: str, lock: int) -> bool:
+    def is_lock_current(self, name: str, lock: int) -> bool:
         """Return whether ``lock`` still refers to the file ``name``. It does not if the folder was deleted."""
         try:
             return os.path.samestat(os.fstat(lock), (self.path / name).stat())
@@ -119,16 +119,16 @@ class ServerFolder:
 
     def quarantine_data(self) -> Path | None:
         """Rename the data folder so that the server starts empty. Return its new path, or None if it is missing."""
-        moved = self.data.with_name(f"{self.data.name}.unreadable-{time.strftime('%Y%m%dT%H%M%S')}")
+        quarantine_path = self.data.with_name(f"{self.data.name}.unreadable-{time.strftime('%Y%m%dT%H%M%S')}")
         try:
-            return self.data.rename(moved)
+            return self.data.rename(quarantine_path)
         except FileNotFoundError:
             return None
 
-    def restore_data(self, moved: Path) -> None:
+    def restore_data(self, quarantine_path: Path) -> None:
         """Undo `quarantine_data`. Call this if the data turns out not to have caused the startup failure."""
         shutil.rmtree(self.data, ignore_errors=True)
-        moved.rename(self.data)
+        quarantine_path.rename(self.data)
 
     def open_log(self) -> int:
         """Open the log for appending. A large log is rotated first, keeping one old file."""
@@ -141,8 +141,8 @@ class ServerFolder:
         with self.log_path.open("rb") as log:
             log.seek(since)
             lines = log.read()[-8192:].decode(errors="replace").splitlines()
-        nonempty = [line.strip() for line in lines if line.strip()]
-        return nonempty[-1] if nonempty else "no output"
+        nonempty_lines = [line.strip() for line in lines if line.strip()]
+        return nonempty_lines[-1] if nonempty_lines else "no output"
 
     def _choose_socket_path(self) -> Path:
         default_path = self.path / "emq.sock"
@@ -150,9 +150,9 @@ class ServerFolder:
             return default_path
         name = hashlib.sha256(os.fsencode(self.path.resolve())).hexdigest()[:16] + ".sock"
         for folder in filter(None, (os.environ.get("XDG_RUNTIME_DIR"), tempfile.gettempdir(), "/tmp")):  # noqa: S108
-            private = Path(folder) / f"emq-{os.getuid()}"
-            if len(os.fsencode(private / name)) <= MAX_SOCKET_PATH_BYTES and _make_private(private):
-                return private / name
+            private_dir = Path(folder) / f"emq-{os.getuid()}"
+            if len(os.fsencode(private_dir / name)) <= MAX_SOCKET_PATH_BYTES and _make_private(private_dir):
+                return private_dir / name
         raise NoServer(
             f"{self.path} is too long for a socket path, and no shorter folder was found: "
             "set TMPDIR to a short path, or choose a shorter folder"
@@ -185,12 +185,12 @@ if hasattr(os, "register_at_fork"):
 def _truncate_zeros(path: Path) -> int:
     with path.open("r+b") as file:
         size = end = file.seek(0, os.SEEK_END)
-        written = b""
-        while end and not written:
+        content = b""
+        while end and not content:
             start = max(0, end - _READ_CHUNK_BYTES)
             file.seek(start)
-            written = file.read(end - start).rstrip(b"\0")
-            end = start + len(written)
+            content = file.read(end - start).rstrip(b"\0")
+            end = start + len(content)
         if end < size:
             file.truncate(end)
     return size - end

@@ -67,9 +67,9 @@ async def start_first_usable(
         try:
             return RunningServer(child, await attempt.wait_until_ready(child))
         except BaseException:
-            unusable = child.poll() in _EXEC_FAILURE_EXIT_CODES and program is not programs[-1]
+            should_try_next = child.poll() in _EXEC_FAILURE_EXIT_CODES and program is not programs[-1]
             await terminate(child)
-            if not unusable:
+            if not should_try_next:
                 raise
             log.warning(
                 "%s (%s) cannot run on this machine; trying the next server",
@@ -127,7 +127,7 @@ class _StartAttempt:
         log_file = self._folder.open_log()
         self._log_offset = os.fstat(log_file).st_size
         try:
-            return spawn(self._argv(persist, port), folder=self._folder.path, log=log_file, inherited=(lock,))
+            return spawn(self._argv(persist, port), folder=self._folder.path, log=log_file, pass_fds=(lock,))
         finally:
             os.close(log_file)
 
@@ -156,8 +156,8 @@ class _StartAttempt:
         elif "append only" in last_line.lower() or "aof" in last_line.lower():
             data = self._folder.data
             fix = f"move {data} away to start empty"
-            if damaged := _CORRUPT_AOF_PATTERN.search(last_line):
-                command = repair_command(self._program, data / damaged[1])
+            if corruption := _CORRUPT_AOF_PATTERN.search(last_line):
+                command = repair_command(self._program, data / corruption[1])
                 fix += f", or keep the data before the damage: {command}"
         return (
             f"{self._description} exited with code {child.returncode} during startup: {last_line}; "
@@ -213,7 +213,7 @@ class EmbeddedServer:
         self._port = port
         self._mutex = asyncio.Lock()
         self._owner_lock: int | None = None
-        self._running: RunningServer | None = None
+        self._server: RunningServer | None = None
         self.url: str = ""
         self.pid: int = 0
 
@@ -260,7 +260,7 @@ class EmbeddedServer:
     @property
     def owned(self) -> bool:
         """Whether this process started the server, rather than connecting to one that was already running."""
-        return self._running is not None
+        return self._server is not None
 
     @property
     def log_path(self) -> Path:
@@ -277,13 +277,13 @@ class EmbeddedServer:
             await self._stop_if_folder_deleted()
             if self.url and await ping(self.url) is ServerStatus.READY:
                 return
-            if self._running is not None and self._running.alive and self._socket_deleted:
-                await terminate(self._running.child)
-            if self._running is not None and self._running.alive:
-                await wait_until_responsive(self._running.child, self.url, "the queue server")
-            if self._running is not None and self._running.alive:
+            if self._server is not None and self._server.alive and self._socket_deleted:
+                await terminate(self._server.child)
+            if self._server is not None and self._server.alive:
+                await wait_until_responsive(self._server.child, self.url, "the queue server")
+            if self._server is not None and self._server.alive:
                 return
-            self._running = None
+            self._server = None
             self._folder.make()
             try:
                 await self._own_or_join(time.monotonic() + START_WITHIN_S)
@@ -299,26 +299,26 @@ class EmbeddedServer:
         The data is kept. This method is idempotent.
         """
         async with self._mutex:
-            if self._running is not None:
-                await terminate(self._running.child)
-                self._running = None
+            if self._server is not None:
+                await terminate(self._server.child)
+                self._server = None
                 self._folder.withdraw()
             self._release_ownership()
 
     async def _stop_if_folder_deleted(self) -> None:
         """Stop a server whose folder was deleted: other processes cannot find it, and its writes are lost."""
-        if self._owner_lock is None or self._folder.has(OWNER_LOCK, self._owner_lock):
+        if self._owner_lock is None or self._folder.is_lock_current(OWNER_LOCK, self._owner_lock):
             return
         log.warning(
             "%s was deleted while its queue server was running; recreating it",
             self._folder.path,
             extra={"event_key": "emq.embedded.folder_deleted"},
         )
-        if self._running is not None:
+        if self._server is not None:
             # Use SIGKILL, because on SIGTERM the server deletes its socket path, which a new server may be using.
-            self._running.child.kill()
-            await terminate(self._running.child)
-            self._running = None
+            self._server.child.kill()
+            await terminate(self._server.child)
+            self._server = None
         self._release_ownership()
 
     async def _own_or_join(self, deadline: float) -> None:
@@ -340,23 +340,23 @@ class EmbeddedServer:
             await asyncio.sleep(POLL_INTERVAL_S)
 
     async def _join(self) -> bool:
-        published = self._folder.published()
-        if published is None or await ping(published[0]) is not ServerStatus.READY:
+        address = self._folder.published()
+        if address is None or await ping(address[0]) is not ServerStatus.READY:
             return False
-        self.url, self.pid = published
+        self.url, self.pid = address
         return True
 
     async def _launch(self, deadline: float) -> None:
         try:
             lock = await self._acquire_server_lock(deadline)
             try:
-                running = await self._start(lock)
+                server = await self._start(lock)
             finally:
                 release_lock(lock)  # the server inherited a copy, so the lock is held until it exits
         except BaseException:
             self._release_ownership()
             raise
-        self.url, self.pid, self._running = running.url, running.child.pid, running
+        self.url, self.pid, self._server = server.url, server.child.pid, server
         self._folder.publish(self.url, self.pid)
 
     async def _start(self, lock: int) -> RunningServer:
@@ -377,21 +377,21 @@ class EmbeddedServer:
         try:
             return await start()
         except ServerExited:
-            quarantined = self._folder.quarantine_data() if self._may_start_empty else None
-            if quarantined is None:
+            quarantine_path = self._folder.quarantine_data() if self._may_start_empty else None
+            if quarantine_path is None:
                 raise
             try:
-                running = await start()
+                server = await start()
             except BaseException:
-                self._folder.restore_data(quarantined)
+                self._folder.restore_data(quarantine_path)
                 raise
             log.warning(
                 "starting with an empty queue because its data is unreadable; the data is kept in %s, see %s",
-                quarantined,
+                quarantine_path,
                 self.log_path,
                 extra={"event_key": "emq.embedded.data_unreadable"},
             )
-            return running
+            return server
 
     async def _acquire_server_lock(self, deadline: float) -> int:
         """Wait for the previous server to exit. After its owner is killed, it may still be writing its data."""

@@ -82,7 +82,7 @@ class Connection(asyncio.Protocol):
         self._buffer = bytearray()  # the start of the next request
         self._body_bytes_left = 0
         self._chunk_lines_left: int | None = None  # None unless the body is chunked
-        self._reusable = True
+        self._is_reusable = True
 
     @property
     def awaits_body(self) -> bool:
@@ -93,15 +93,15 @@ class Connection(asyncio.Protocol):
         """End the current request. Return False if the server must close the connection after the response."""
         if self._state is _State.CLOSING or self._transport.is_closing():
             return False
-        reusable = (
-            keep_alive and self._reusable and not self._body_bytes_left and self._state is _State.REQUEST
+        is_reusable = (
+            keep_alive and self._is_reusable and not self._body_bytes_left and self._state is _State.REQUEST
         )
-        self._state = _State.IDLE if reusable else _State.CLOSING
+        self._state = _State.IDLE if is_reusable else _State.CLOSING
         self._wait_for_client(IDLE_TIMEOUT_S)
-        if reusable and self._buffer:
+        if is_reusable and self._buffer:
             # Process the buffered next request later, once this response has been written.
             self._loop.call_soon(self.data_received, b"")
-        return reusable
+        return is_reusable
 
     def evict(self, refusal: Refusal) -> None:
         """Close a connection that is waiting for client data. Send ``refusal`` if the client expects a response."""
@@ -144,7 +144,7 @@ class Connection(asyncio.Protocol):
         self._parser.resume_writing()
 
     def _receive_head(self, data: bytes) -> None:
-        searched = len(self._buffer) if self._state is _State.HEAD else 0
+        searched_bytes = len(self._buffer) if self._state is _State.HEAD else 0
         self._buffer += data
         if self._buffer.startswith((b"\r", b"\n")):  # HTTP allows blank lines before a request
             self._buffer = self._buffer.lstrip(b"\r\n")
@@ -152,7 +152,7 @@ class Connection(asyncio.Protocol):
             return
         if not self._buffer[:1].isalpha():
             raise Refusal(HTTPStatus.BAD_REQUEST, "the request must be plain HTTP")
-        end = _END_OF_HEAD.search(self._buffer, max(0, searched - 2), HEAD_BYTES)
+        end = _END_OF_HEAD.search(self._buffer, max(0, searched_bytes - 2), HEAD_BYTES)
         self._check_head_size(end.end() if end else len(self._buffer))
         if end:
             head, rest = bytes(self._buffer[: end.end()]), bytes(self._buffer[end.end() :])
@@ -169,13 +169,13 @@ class Connection(asyncio.Protocol):
                 HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
                 f"the headers must total at most {HEAD_BYTES // KIB} KiB; clear this host's cookies",
             )
-        large = self._connections.large
-        if head_bytes > LARGE_HEAD_BYTES and self not in large:
-            if len(large) >= MAX_LARGE_HEADS:
+        large_connections = self._connections.large
+        if head_bytes > LARGE_HEAD_BYTES and self not in large_connections:
+            if len(large_connections) >= MAX_LARGE_HEADS:
                 raise connection_limit_error()
-            large.add(self)
+            large_connections.add(self)
             # Close after the response, or the parser would keep these large headers in memory while idle.
-            self._reusable = False
+            self._is_reusable = False
 
     def _begin_request(self, head: bytes) -> None:
         _check_headers(head)
@@ -192,7 +192,7 @@ class Connection(asyncio.Protocol):
                 self._body_bytes_left = min(int(framing[1]), limit + 1)
             if framing[1] is None or self._body_bytes_left > limit:
                 # The end of a chunked or oversized body is not tracked, so the next request could not be found.
-                self._reusable = False
+                self._is_reusable = False
 
     def _take_body(self, data: bytes) -> bytes:
         """Return the part of ``data`` that belongs to the current request, and keep the rest for later."""
@@ -210,8 +210,8 @@ class Connection(asyncio.Protocol):
             self._connections.waiting.pop(self, None)
         if len(self._buffer) + len(rest) > LARGE_HEAD_BYTES:
             # Too much pipelined data to buffer. Close after this response; the client must resend the other requests.
-            self._reusable = False
-        if self._reusable:
+            self._is_reusable = False
+        if self._is_reusable:
             self._buffer += rest
         return body
 

@@ -48,8 +48,8 @@ async def bind(host: str, port: int) -> list[socket.socket]:
     else:
         if sockets:
             return sockets
-    for each in sockets:
-        each.close()
+    for server_socket in sockets:
+        server_socket.close()
     raise OSError(error_code, os.strerror(error_code))
 
 
@@ -81,20 +81,22 @@ class Listener:
         self._loop = asyncio.get_running_loop()
         self._opening_tasks: set[asyncio.Task[None]] = set()
         self._times_full = 0
-        self._polling = False
-        for each in sockets:
-            each.setblocking(False)
-            self._watch(each)
+        self._is_polling = False
+        for server_socket in sockets:
+            server_socket.setblocking(False)
+            self._watch(server_socket)
 
     async def stop(self) -> None:
         """Close the listening sockets, and reject requests whose bodies are incomplete. Other connections stay open."""
         sockets, self._sockets = self._sockets, []
-        for each in sockets:
-            if not self._polling:
-                self._loop.remove_reader(each.fileno())
-            each.close()
+        for server_socket in sockets:
+            if not self._is_polling:
+                self._loop.remove_reader(server_socket.fileno())
+            server_socket.close()
         await asyncio.gather(*self._opening_tasks)
-        for connection in [each for each in self.connections.waiting if each.awaits_body]:
+        for connection in [
+            server_socket for server_socket in self.connections.waiting if server_socket.awaits_body
+        ]:
             connection.evict(Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the server is shutting down"))
 
     async def close(self) -> None:
@@ -110,7 +112,7 @@ class Listener:
         try:
             self._loop.add_reader(server_socket.fileno(), self._accept, server_socket)
         except NotImplementedError:  # the default event loop on Windows can only poll
-            self._polling = True
+            self._is_polling = True
             self._accept(server_socket)
             self._loop.call_later(_POLL_INTERVAL_S, self._watch, server_socket)
 
@@ -128,7 +130,7 @@ class Listener:
             except (BlockingIOError, ConnectionError):
                 return
             except OSError:  # such as running out of file descriptors; the client waits in the backlog
-                if not self._polling:
+                if not self._is_polling:
                     self._loop.remove_reader(server_socket.fileno())
                     self._loop.call_later(_POLL_INTERVAL_S, self._watch, server_socket)
                 return

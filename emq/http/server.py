@@ -40,15 +40,15 @@ class Exchange:
         Raises:
             Refusal: the length is invalid or unknown, or exceeds the limit.
         """
-        declared, limit = self.headers.get("content-length", "0"), self._server.budget.body_bytes
-        if not (declared.isascii() and declared.isdigit()):
+        declared_length, limit = self.headers.get("content-length", "0"), self._server.budget.body_bytes
+        if not (declared_length.isascii() and declared_length.isdigit()):
             raise Refusal(HTTPStatus.BAD_REQUEST, "Content-Length must be a number")
-        if len(declared) > 19 or int(declared) > limit or "transfer-encoding" in self.headers:
+        if len(declared_length) > 19 or int(declared_length) > limit or "transfer-encoding" in self.headers:
             raise Refusal(
                 HTTPStatus.REQUEST_ENTITY_TOO_LARGE,
                 f"the body must have a Content-Length of at most {limit:,} bytes",
             )
-        return int(declared)
+        return int(declared_length)
 
     async def body(self) -> bytes:
         """Read the body.

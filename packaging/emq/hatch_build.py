@@ -22,16 +22,16 @@ class Parts(BuildHookInterface[Any]):
         """Called by hatchling before it builds ``version`` of a wheel or a source distribution."""
         if version == "editable":
             return
-        top = Path(self.root)
-        if not (top / "emq").is_dir():
-            top = top.parents[1]
+        root = Path(self.root)
+        if not (root / "emq").is_dir():
+            root = root.parents[1]
         targets = (
             WHEEL_PATH_BY_SOURCE
             if self.target_name == "wheel"
-            else {part: part for part in (*SOURCES, *_pages(top))}
+            else {part: part for part in (*SOURCES, *_doc_pages(root))}
         )
-        build_data["force_include"].update({str(top / part): target for part, target in targets.items()})
+        build_data["force_include"].update({str(root / part): target for part, target in targets.items()})
 
 
-def _pages(top: Path) -> list[str]:
-    return [str(page.relative_to(top)) for page in sorted((top / "docs").rglob("*.md"))]
+def _doc_pages(root: Path) -> list[str]:
+    return [str(page.relative_to(root)) for page in sorted((root / "docs").rglob("*.md"))]

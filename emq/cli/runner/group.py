@@ -34,7 +34,7 @@ class WorkerGroup:
         self._queues = queues
         self._make_worker = make_worker
         self._workers: dict[str, Worker] = {}
-        self._busy: set[str] = set()
+        self._busy_queues: set[str] = set()
         self._stopping = False
 
     async def run(self, *, until_empty: bool) -> None:
@@ -44,9 +44,9 @@ class WorkerGroup:
             return
         # A job can add work to a queue that has been drained, so repeat until a pass claims no jobs.
         while True:
-            before = self._total_claimed()
+            claimed_before = self._total_claimed()
             await self._for_each_queue(self._drain)
-            if self._total_claimed() == before:
+            if self._total_claimed() == claimed_before:
                 return
 
     def stop(self) -> None:
@@ -57,11 +57,13 @@ class WorkerGroup:
 
     async def metrics(self) -> list[Metric]:
         """Return the metrics of the workers, and of their queues if the server is reachable."""
-        found = [metric for name, worker in self._workers.items() for metric in of_worker(name, worker.stats)]
+        metrics = [
+            metric for name, worker in self._workers.items() for metric in of_worker(name, worker.stats)
+        ]
         with contextlib.suppress(EmqError):
             for queue in self._queues:
-                found += await of_queue(queue)
-        return found
+                metrics += await of_queue(queue)
+        return metrics
 
     def _total_claimed(self) -> int:
         return sum(counts["claimed"] for counts in self.totals.values())
@@ -80,20 +82,20 @@ class WorkerGroup:
         A job that is running in another queue may enqueue a job in this one and wait for it.
         """
         await self._run_worker(queue, until_empty=True)
-        while self._busy:
+        while self._busy_queues:
             await asyncio.sleep(RECHECK_INTERVAL_S)
-            if self._busy and not self._stopping and await _has_jobs(queue):
+            if self._busy_queues and not self._stopping and await _has_jobs(queue):
                 await self._run_worker(queue, until_empty=True)
 
     async def _run_worker(self, queue: Queue, *, until_empty: bool) -> None:
         if self._stopping:
             return
         worker = self._workers[queue.name] = self._make_worker(queue)
-        self._busy.add(queue.name)
+        self._busy_queues.add(queue.name)
         try:
             await worker.run(until_empty=until_empty)
         finally:
-            self._busy.discard(queue.name)
+            self._busy_queues.discard(queue.name)
             self.totals[queue.name].update({name: getattr(worker.stats, name) for name in COUNTED_STATS})
 
 

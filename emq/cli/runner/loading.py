@@ -56,7 +56,7 @@ def _load(path: str, role: str) -> Any:
     if sys.path[:1] != [os.getcwd()]:
         sys.path.insert(0, os.getcwd())
     try:
-        found = importlib.import_module(module)
+        target = importlib.import_module(module)
     except Exception as error:
         if isinstance(error, ModuleNotFoundError) and f"{module}.".startswith(f"{error.name}."):
             if module.endswith(".py"):
@@ -65,9 +65,9 @@ def _load(path: str, role: str) -> Any:
         echo(_module_traceback(error), err=True)
         raise LoadError(f"cannot import {module}: {described(error)}") from error
     try:
-        return attrgetter(name)(found)
+        return attrgetter(name)(target)
     except AttributeError as error:
-        raise LoadError(f"{getattr(found, '__file__', None) or module} does not define {name}") from error
+        raise LoadError(f"{getattr(target, '__file__', None) or module} does not define {name}") from error
 
 
 def _module_traceback(error: Exception) -> str:

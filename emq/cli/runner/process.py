@@ -67,24 +67,24 @@ async def _serve(
     config: Config, handler: Any, options: WorkerOptions, shutdown: Shutdown, on_ready: Callable[[], object]
 ) -> Totals:
     def make_worker(queue: Queue) -> Worker:
-        shared = replace(options, lifespan=lambda: contextlib.nullcontext(state))
+        worker_options = replace(options, lifespan=lambda: contextlib.nullcontext(state))
         if config.batch:
-            return Worker(queue, batch=handler, options=shared)
-        return Worker(queue, handler, options=shared)
+            return Worker(queue, batch=handler, options=worker_options)
+        return Worker(queue, handler, options=worker_options)
 
     def stop() -> None:
         if group is not None:
             group.stop()
-        if not started and startup is not None and not startup.cancelling():
+        if not has_started and startup is not None and not startup.cancelling():
             startup.cancel()
 
-    startup, started = asyncio.current_task(), False
+    startup, has_started = asyncio.current_task(), False
     group: WorkerGroup | None = None
     shutdown.on_signal(stop)
     async with connect(config.url, within_s=None) as conn:
         group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)
         async with _metrics_server(config.metrics, group), _enter_lifespan(options.lifespan) as state:
-            started = True
+            has_started = True
             on_ready()
             queues, server = ", ".join(config.queues), parse_url(config.url).shown
             log.info("working on %s at %s", queues, server, extra={"event_key": "emq.work.started"})

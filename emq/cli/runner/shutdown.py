@@ -42,10 +42,10 @@ class Shutdown:
 
         def handle(signum: int, frame: FrameType | None) -> None:
             # A child process forked by a job handler holds no jobs, so the signal can simply kill it.
-            forked = os.getpid() != self._pid
-            if forked or self._escalate:
+            is_forked_child = os.getpid() != self._pid
+            if is_forked_child or self._escalate:
                 restore_default_signals()
-            if forked:
+            if is_forked_child:
                 os.kill(os.getpid(), signum)
                 return
             self.start_deadline()

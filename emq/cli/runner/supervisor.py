@@ -128,8 +128,8 @@ class Supervisor:
             if until_empty and run.totals is not None:
                 return
             has_started, self.failed = True, self.failed or until_empty
-            stable = run.ready_at is not None and time.monotonic() - run.ready_at >= STABLE_UPTIME_S
-            crashes = 1 if stable else crashes + 1
+            was_stable = run.ready_at is not None and time.monotonic() - run.ready_at >= STABLE_UPTIME_S
+            crashes = 1 if was_stable else crashes + 1
             await self._wait_to_restart(run, RESTART_DELAY_MS(crashes) / 1_000)
 
     def _record_shutdown(self, run: _ProcessRun) -> None:
@@ -166,12 +166,12 @@ class Supervisor:
             self._processes.add(process)
             if self._stopping.is_set():
                 self._signal_all(signal.SIGTERM)
-            listening = asyncio.create_task(self._listen(channel, self._config_for_process(index), run))
+            listen_task = asyncio.create_task(self._listen(channel, self._config_for_process(index), run))
             run.code = await process.wait()
             self._processes.discard(process)
             # Use a timeout, because a subprocess forked by a job handler can keep the channel open.
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(listening, 1)
+                await asyncio.wait_for(listen_task, 1)
         return run
 
     async def _listen(self, channel: socket.socket, config: Config, run: _ProcessRun) -> None:
