@@ -97,8 +97,8 @@ def load_address(path: Path | None) -> Address:
                     file=str(path),
                 )
                 return Address.generate()
-            saved = json.load(file)
-        port, key = int(saved["port"]), str(saved["key"])
+            saved_address = json.load(file)
+        port, key = int(saved_address["port"]), str(saved_address["key"])
     except (OSError, ValueError, KeyError, TypeError):
         return Address.generate()
     return Address(port, key) if 0 < port < 65_536 and _KEY_PATTERN.fullmatch(key) else Address.generate()
@@ -108,14 +108,14 @@ def save_address(path: Path | None, address: Address) -> None:
     """Save the address in a file that only its owner can read. If that fails, the next run gets a new address."""
     if path is None:
         return
-    temporary = path.with_suffix(".new")
+    temporary_path = path.with_suffix(".new")
     try:
-        temporary.unlink(missing_ok=True)
+        temporary_path.unlink(missing_ok=True)
         with os.fdopen(
-            os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8"
+            os.open(temporary_path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8"
         ) as file:
             json.dump(asdict(address), file)
-        temporary.replace(path)
+        temporary_path.replace(path)
     except OSError as error:
         log.warning(
             "cannot save the page address",

@@ -221,8 +221,8 @@ class _Backoff:
 async def _parse_events(content: aiohttp.StreamReader) -> AsyncGenerator[StreamEvent]:
     """Parse a ``text/event-stream``, skipping comments. An event cut off by the end of the stream is dropped."""
     name, data = "message", list[bytes]()
-    async for raw in content:
-        line = raw.rstrip(b"\r\n")
+    async for raw_line in content:
+        line = raw_line.rstrip(b"\r\n")
         field, _, value = line.partition(b":")
         if field == b"event":
             name = value.strip().decode()

@@ -71,9 +71,11 @@ class CurrentGame:
     async def load(cls, app: App, person: Person, defaults: RequestedOptions) -> CurrentGame:
         """Load the person's saved state. ``defaults`` select the keyboard to show while no game is running."""
         player_level = await app.store.read(lambda tx: game_options.last_level_of_player(tx, person.id))
-        current = cls(app, person, keyboard(defaults.theme or DEFAULT_THEME, defaults.level or player_level))
-        await current.refresh()
-        return current
+        current_game = cls(
+            app, person, keyboard(defaults.theme or DEFAULT_THEME, defaults.level or player_level)
+        )
+        await current_game.refresh()
+        return current_game
 
     def keys(self) -> list[Key]:
         """Return (letter, emoji, name) for each symbol on the current game's keyboard, or on the default keyboard."""
@@ -115,10 +117,10 @@ class CurrentGame:
         if game is None:
             return ""
         view, texts = boards.board(tx, game.id, self._id), texts_in(self._language)
-        past = self.words().past_guesses(boards.delivered_guesses(tx, game, self._id))
+        past_guesses = self.words().past_guesses(boards.delivered_guesses(tx, game, self._id))
         slots = drafts.load_pins(tx, game, self._id)
         status = [*texts.board(view, datetime.now(UTC)), *([texts.pinned(slots)] if any(slots) else [])]
-        return "\n\n".join(filter(None, [past, *map(to_plain_text, status)]))
+        return "\n\n".join(filter(None, [past_guesses, *map(to_plain_text, status)]))
 
     def _running_game(self, tx: Connection) -> GameView | None:
         now = datetime.now(UTC)
@@ -195,8 +197,8 @@ async def _play(
     loop, web = asyncio.get_running_loop(), options.web
     # Create the player before the bot starts, because it may send them messages left over from the previous run.
     person = None if web else _create_terminal_player(telegram)
-    started: asyncio.Future[tuple[wiring.App, Supervisor]] = loop.create_future()
-    system = asyncio.create_task(
+    app_started: asyncio.Future[tuple[wiring.App, Supervisor]] = loop.create_future()
+    system_task = asyncio.create_task(
         run.run(
             settings,
             run.ALL_ROLES,
@@ -208,43 +210,46 @@ async def _play(
                 miniapp_host=None if listener is None else listener.origin,
             ),
             upgrade=True,
-            started=lambda app, supervisor: started.set_result((app, supervisor)),
+            started=lambda app, supervisor: app_started.set_result((app, supervisor)),
         )
     )
-    startup: list[asyncio.Future[Any]] = [system, started]
-    await asyncio.wait(startup, return_when=asyncio.FIRST_COMPLETED, timeout=_START_TIMEOUT_S)
-    if system.done():
-        await system  # re-raises the startup error, if any
+    startup_futures: list[asyncio.Future[Any]] = [system_task, app_started]
+    await asyncio.wait(startup_futures, return_when=asyncio.FIRST_COMPLETED, timeout=_START_TIMEOUT_S)
+    if system_task.done():
+        await system_task  # re-raises the startup error, if any
         return int(not web)  # no error: the system was stopped during startup
-    if not started.done():
-        system.cancel()
-        await asyncio.gather(system, return_exceptions=True)
+    if not app_started.done():
+        system_task.cancel()
+        await asyncio.gather(system_task, return_exceptions=True)
         raise CommandError("the game did not start in time; see play/play.log in CODEMOJEX_HOME")
-    app, supervisor = started.result()
+    app, supervisor = app_started.result()
     if person is None:
-        client = asyncio.create_task(_run_web_client(telegram, settings, setup, listener))
+        client_task = asyncio.create_task(_run_web_client(telegram, settings, setup, listener))
     else:
-        client = asyncio.create_task(_run_terminal(telegram, person, app, setup, options.ephemeral))
+        client_task = asyncio.create_task(_run_terminal(telegram, person, app, setup, options.ephemeral))
     try:
-        await asyncio.wait([client, system], return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait([client_task, system_task], return_when=asyncio.FIRST_COMPLETED)
         # Ctrl-C stops the system, which is the normal exit for the web client. The terminal handles Ctrl-C itself.
-        return client.result() if client.done() else int(not web)
+        return client_task.result() if client_task.done() else int(not web)
     except TimeoutError:
         raise CommandError(
             f"no answer within {_ANSWER_TIMEOUT_S:g} s; see play/play.log in CODEMOJEX_HOME"
         ) from None
     finally:
-        client.cancel()
+        client_task.cancel()
         supervisor.stop()
-        await asyncio.gather(client, return_exceptions=True)
-        await system
+        await asyncio.gather(client_task, return_exceptions=True)
+        await system_task
 
 
 def _create_terminal_player(telegram: LocalTelegram) -> Person:
     """Create the simulated Telegram user who plays at the terminal. Their language comes from the system locale."""
-    code = locale_language(os.environ)
+    language_code = locale_language(os.environ)
     return telegram.person(
-        console(code).you(), id=saved_games.TERMINAL_PLAYER_ID, language_code=code, known=True
+        console(language_code).you(),
+        id=saved_games.TERMINAL_PLAYER_ID,
+        language_code=language_code,
+        known=True,
     )
 
 
@@ -252,16 +257,20 @@ async def _run_terminal(
     telegram: LocalTelegram, person: Person, app: wiring.App, setup: GameSetup, ephemeral: bool
 ) -> int:
     """Run the terminal client for one person, interactively or on a pipe."""
-    current = await CurrentGame.load(app, person, setup.defaults)
-    follow_task = asyncio.create_task(current.follow(person.events()))
+    current_game = await CurrentGame.load(app, person, setup.defaults)
+    follow_task = asyncio.create_task(current_game.follow(person.events()))
     try:
         with _downloads_folder(app.settings.home, ephemeral) as folder:
             return await chat(
                 person,
-                settled=lambda: _wait_until_idle(telegram, app, current),
-                keyboard=current.keys,
+                settled=lambda: _wait_until_idle(telegram, app, current_game),
+                keyboard=current_game.keys,
                 context=ChatContext(
-                    current.pins, vocabulary().names, current.words, await current.greeting(), folder
+                    current_game.pins,
+                    vocabulary().names,
+                    current_game.words,
+                    await current_game.greeting(),
+                    folder,
                 ),
                 choices=command_table().completions(),
                 stdin=sys.stdin,
@@ -294,7 +303,7 @@ async def _run_web_client(
     return 0
 
 
-async def _wait_until_idle(telegram: LocalTelegram, app: wiring.App, current: CurrentGame) -> None:
+async def _wait_until_idle(telegram: LocalTelegram, app: wiring.App, current_game: CurrentGame) -> None:
     """Wait until every update is confirmed, every guess is scored and every reply is delivered.
 
     Raises:
@@ -304,7 +313,9 @@ async def _wait_until_idle(telegram: LocalTelegram, app: wiring.App, current: Cu
         # Poll, because no single signal covers Telegram, the queue and the database.
         while await _is_busy(telegram, app):  # noqa: ASYNC110
             await asyncio.sleep(0.01)
-        await current.refresh()  # if this input started a game, the next input must use that game's letters
+        await (
+            current_game.refresh()
+        )  # if this input started a game, the next input must use that game's letters
 
 
 async def _is_busy(telegram: LocalTelegram, app: wiring.App) -> bool:

@@ -86,8 +86,8 @@ def _parse_current_or_legacy_secret(
         return _parse_secret(options, given_level)
     except BadSettings:
         if given_level in _LEGACY_LEVELS:
-            only_letters = " ".join(options.secret)
-            for secret in (options.secret, _split_non_names_into_letters(options.secret), only_letters):
+            spaced_letters = " ".join(options.secret)
+            for secret in (options.secret, _split_non_names_into_letters(options.secret), spaced_letters):
                 with contextlib.suppress(BadSettings):
                     return _parse_secret(replace(options, secret=secret), _LEGACY_LEVELS[given_level])
         raise
@@ -101,8 +101,8 @@ def _split_non_names_into_letters(secret: str) -> str:
 
 def _parse_secret(options: PlayOptions, given_level: Level | None) -> tuple[Keyboard, tuple[str, ...]]:
     """Return the keyboard and the parsed secret. Without a level, use the smallest keyboard that fits the secret."""
-    largest = keyboard(options.theme, given_level or Level.EXPERT)
-    letters = Letters(assign_letters(largest.chars, console()), names=vocabulary().names)
+    largest_keyboard = keyboard(options.theme, given_level or Level.EXPERT)
+    letters = Letters(assign_letters(largest_keyboard.chars, console()), names=vocabulary().names)
     text = "".join(letters.symbols(options.secret) or [options.secret])
     symbols = split_graphemes(text)
     if given_level is None and len(symbols) not in CODE_LENGTHS:
@@ -120,6 +120,6 @@ def _largest_level(places: int) -> Level:
     return max((level for level in Level if level.places == places), key=lambda level: level.size)
 
 
-def _check_choice(option: str, value: str, allowed: Sequence[str]) -> None:
-    if value not in allowed:
-        raise BadSettings(f"{option} {value!r} is not known; it can be {', '.join(allowed)}")
+def _check_choice(option: str, value: str, choices: Sequence[str]) -> None:
+    if value not in choices:
+        raise BadSettings(f"{option} {value!r} is not known; it can be {', '.join(choices)}")

@@ -100,12 +100,12 @@ def _is_used_by_real_bot(database: Path) -> bool:
 def _copy(source: Path, target: Path) -> None:
     """Copy saved games atomically. The queue is not copied, because it is rebuilt from the database."""
     target.parent.mkdir(mode=0o700, exist_ok=True)
-    with tempfile.TemporaryDirectory(dir=target.parent) as scratch:
-        staged = Path(scratch, SAVED_GAMES_FOLDER)
-        staged.mkdir(mode=0o700)
+    with tempfile.TemporaryDirectory(dir=target.parent) as scratch_folder:
+        staging_folder = Path(scratch_folder, SAVED_GAMES_FOLDER)
+        staging_folder.mkdir(mode=0o700)
         if (source / _DATABASE_FILE).exists():  # there is no SQLite file if DATABASE_URL was set
-            sqlite.copy(str(source / _DATABASE_FILE), str(staged / _DATABASE_FILE))
+            sqlite.copy(str(source / _DATABASE_FILE), str(staging_folder / _DATABASE_FILE))
         for name in (_COUNTERS_FILE, "page.json", "page.key"):
             if (source / name).exists():
-                shutil.copy(source / name, staged)
-        staged.rename(target)
+                shutil.copy(source / name, staging_folder)
+        staging_folder.rename(target)

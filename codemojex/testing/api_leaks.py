@@ -44,58 +44,66 @@ class ApiLeakScan:
 
     def check(self, received: Received) -> Iterator[Leak]:
         """Yield the leaks in one response or event."""
-        player, where = received.player_id, f"{received.request} to {received.player_id}"
+        player, location = received.player_id, f"{received.request} to {received.player_id}"
         self._sent_sequences[player].update(_symbol_sequences(received.sent))
-        hidden = [game for game in self._games.values() if self._is_hidden(game, received)]
-        if not hidden:
+        hidden_games = [game for game in self._games.values() if self._is_hidden(game, received)]
+        if not hidden_games:
             return
         body = received.response.body.decode(errors="replace")
         text = unescaped("\n".join([body, *received.response.headers.values()]))
-        for known in sorted(self._known_sequences(received), key=len, reverse=True):
-            text = pattern_of(known).sub("(known)", text)
+        for sequence in sorted(self._known_sequences(received), key=len, reverse=True):
+            text = pattern_of(sequence).sub("(known)", text)
         try:
             objects = list(_json_objects(json.loads(body)))
         except ValueError:
             objects = []
-        for game in hidden:
-            found = pattern_of(game.secret).findall(text) + re.findall(game.nonce, text, re.IGNORECASE)
-            found += self._find_leaked_guesses(game, player, text)
+        for game in hidden_games:
+            findings = pattern_of(game.secret).findall(text) + re.findall(game.nonce, text, re.IGNORECASE)
+            findings += self._find_leaked_guesses(game, player, text)
             for each in objects:
                 if each.get("id") == game.id and "fingerprint" in each:
-                    found += _hidden_fields(game, each)
-            yield from (Leak(game.id, where, what) for what in found)
+                    findings += _hidden_fields(game, each)
+            yield from (Leak(game.id, location, finding) for finding in findings)
 
     def _is_hidden(self, game: StoredGame, received: Received) -> bool:
         """Return whether the game was open, and the recipient had not finished it, when the response arrived."""
-        ends = (game.closed_at, self._finish_times.get((received.player_id, game.id)))
-        return game.opened_at <= received.at and all(end is None or received.at < end for end in ends)
+        end_times = (game.closed_at, self._finish_times.get((received.player_id, game.id)))
+        return game.opened_at <= received.at and all(end is None or received.at < end for end in end_times)
 
     def _known_sequences(self, received: Received) -> set[str]:
         player = received.player_id
-        known = set(self._sent_sequences[player])
+        sequences = set(self._sent_sequences[player])
         for game in self._games.values():
-            known.add(game.keyboard)
+            sequences.add(game.keyboard)
             # A challenge repeats the code of a finished solo game, which only its own player has seen.
             is_visible_to_player = game.kind != "private" or game.chat_id == player
             if is_visible_to_player and game.opened_at <= received.at and not self._is_hidden(game, received):
-                known.add(game.secret)
-        for (game_id, author, symbols), at in self._guesses.items():
-            if at <= received.at and (author == player or self._games[game_id].kind in _GROUP_ROOM_KINDS):
-                known.add(symbols)
-        return known
+                sequences.add(game.secret)
+        for (game_id, author, symbols), admitted_at in self._guesses.items():
+            if admitted_at <= received.at and (
+                author == player or self._games[game_id].kind in _GROUP_ROOM_KINDS
+            ):
+                sequences.add(symbols)
+        return sequences
 
     def _find_leaked_guesses(self, game: StoredGame, player: int, text: str) -> list[str]:
-        others = {symbols for id, author, symbols in self._guesses if id == game.id and author != player}
-        return [f"another player's guess {each}" for each in sorted(others) if pattern_of(each).search(text)]
+        other_guesses = {
+            symbols for id, author, symbols in self._guesses if id == game.id and author != player
+        }
+        return [
+            f"another player's guess {each}"
+            for each in sorted(other_guesses)
+            if pattern_of(each).search(text)
+        ]
 
 
 def _hidden_fields(game: StoredGame, snapshot: dict[str, Any]) -> Iterator[str]:
     """Yield a description of each field in an open game's snapshot that has a value but should be hidden."""
     spec = Mode(game.mode).spec
-    hidden = [name for name in _SCORE_FIELDS if name not in spec.reveals]
-    hidden += ["ending"] if spec.live_ranking else ["ending", "rank"]
+    hidden_names = [name for name in _SCORE_FIELDS if name not in spec.reveals]
+    hidden_names += ["ending"] if spec.live_ranking else ["ending", "rank"]
     for each in _json_objects(snapshot):
-        for name in hidden:
+        for name in hidden_names:
             if each.get(name) is not None:
                 yield f"{name} = {each[name]} in an open {game.mode} game"
 
@@ -110,9 +118,11 @@ def _json_objects(value: Any) -> Iterator[dict[str, Any]]:
             yield from _json_objects(each)
 
 
-def _symbol_sequences(sent: Any) -> Iterator[str]:
+def _symbol_sequences(request_body: Any) -> Iterator[str]:
     """Yield each list in a request's body that could be a code or a keyboard, as a string."""
-    lists = (value for each in _json_objects(sent) for value in each.values() if isinstance(value, list))
+    lists = (
+        value for each in _json_objects(request_body) for value in each.values() if isinstance(value, list)
+    )
     for items in lists:
         if len(items) in _CODE_LENGTHS and all(isinstance(item, str) and len(item) == 1 for item in items):
             yield "".join(items)

@@ -62,8 +62,8 @@ class RecordingClient(MiniAppClient):
             except ApiError as error:
                 self._record("GET api/events", None, error.response)
                 raise
-            recorded = (self._record_event(event) async for event in events)
-            yield await stack.enter_async_context(contextlib.aclosing(recorded))
+            recorded_events = (self._record_event(event) async for event in events)
+            yield await stack.enter_async_context(contextlib.aclosing(recorded_events))
 
     def _record_event(self, event: StreamEvent) -> StreamEvent:
         self._record(f"event {event.name}", None, Response(200, {}, event.body))

@@ -43,15 +43,15 @@ class Chat:
     def messages(self) -> list[Message]:
         """The bot's messages in their current form, oldest first."""
         chat = self._game.telegram.world.chats.get(self.id)
-        found = [] if chat is None else list(chat.messages.values())
-        return [each for each in found if self._is_bot_message_here(each)]
+        all_messages = [] if chat is None else list(chat.messages.values())
+        return [each for each in all_messages if self._is_bot_message_here(each)]
 
     @property
     def pinned(self) -> list[Message]:
         """The pinned messages in their current form, oldest first."""
         chat = self._game.telegram.world.chats.get(self.id)
-        found = [] if chat is None else [chat.messages[number] for number in chat.pinned]
-        return [each for each in found if (each.thread_id or 0) == self.thread]
+        pinned_messages = [] if chat is None else [chat.messages[number] for number in chat.pinned]
+        return [each for each in pinned_messages if (each.thread_id or 0) == self.thread]
 
     @property
     def texts(self) -> list[str]:
@@ -79,10 +79,10 @@ class Chat:
         links = [
             str(each.get("url")) for message in self.messages for row in message.keyboard for each in row
         ]
-        found = [link for link in links if "?startapp" in link]
-        if not found:
+        app_links = [link for link in links if "?startapp" in link]
+        if not app_links:
             raise CannotDo(f"no message in {self.title} links to the Mini App; there are {self.buttons}")
-        return found[-1]
+        return app_links[-1]
 
     def saw(self, words: str) -> bool:
         """Return whether any message has contained ``words``, even if it was edited later."""
@@ -107,14 +107,14 @@ class Chat:
         Raises:
             AssertionError: none occurred within ``within_s`` seconds.
         """
-        seen = 0
+        seen_count = 0
         try:
             async with asyncio.timeout(within_s):
                 while True:
-                    for event in self.events[seen:]:
+                    for event in self.events[seen_count:]:
                         if wanted(event):
                             return event
-                    seen = len(self.events)
+                    seen_count = len(self.events)
                     self._changed.clear()
                     await self._changed.wait()
         except TimeoutError:
@@ -159,8 +159,10 @@ class Chat:
         self._changed.set()
 
     def _is_bot_message_here(self, message: Message) -> bool:
-        ours = message.sender_id == self._game.telegram.world.bot.id and not is_service_message(message)
-        return ours and (message.thread_id or 0) == self.thread
+        is_from_bot = message.sender_id == self._game.telegram.world.bot.id and not is_service_message(
+            message
+        )
+        return is_from_bot and (message.thread_id or 0) == self.thread
 
 
 def _event_contains(event: Event, words: str) -> bool:

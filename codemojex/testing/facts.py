@@ -155,12 +155,12 @@ def guess_times(tx: Connection) -> dict[tuple[int, int, str], datetime]:
 
 def daily_finish_times(tx: Connection) -> dict[tuple[int, int], datetime]:
     """Map (player id, game id) to when the player finished a daily puzzle, by cracking it or using the last guess."""
-    final = or_(guesses.c.symbols == games.c.secret, guesses.c.number >= games.c.guess_limit)
+    is_final_guess = or_(guesses.c.symbols == games.c.secret, guesses.c.number >= games.c.guess_limit)
     query = (
         select(guesses.c.player_id, guesses.c.game_id, guesses.c.admitted_at)
         .join(games, games.c.id == guesses.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
-        .where(rooms.c.day.is_not(None), final)
+        .where(rooms.c.day.is_not(None), is_final_guess)
         .order_by(guesses.c.number.desc())  # the last row wins in the dict, so the earliest guess is kept
     )
     return {(row.player_id, row.game_id): row.admitted_at for row in tx.execute(query)}
@@ -177,7 +177,7 @@ def board_of(tx: Connection, game_id: int) -> int | None:
 def mentions_of(tx: Connection, telegram_id: int) -> list[str]:
     """Return each ``table.column`` that contains this Telegram id, as a value or inside text."""
     columns = [column for table in metadata.sorted_tables for column in table.columns]
-    found = []
+    column_names = []
     for column in columns:
         if isinstance(column.type, BigInteger):
             condition = column == telegram_id
@@ -186,5 +186,5 @@ def mentions_of(tx: Connection, telegram_id: int) -> list[str]:
         else:
             continue
         if tx.execute(select(exists().where(condition))).scalar_one():
-            found.append(f"{column.table.name}.{column.name}")
-    return found
+            column_names.append(f"{column.table.name}.{column.name}")
+    return column_names

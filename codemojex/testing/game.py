@@ -112,9 +112,9 @@ class Game:
 
     def name_of(self, id: int) -> str:
         """Return the name of the person with this id, or the id itself if it is unknown."""
-        known = next((each.name for each in self._participants.values() if each.id == id), None)
+        name = next((each.name for each in self._participants.values() if each.id == id), None)
         user = self.telegram.world.users.get(id)
-        return known or (str(id) if user is None else user.first_name)
+        return name or (str(id) if user is None else user.first_name)
 
     # -- time ------------------------------------------------------------------------------------
 
@@ -231,16 +231,16 @@ class Game:
         thread = 0 if event.message is None else event.message.thread_id or 0
         chat = self._chats.get((event.chat_id, thread))
         title = self._title_of(event) if chat is None else chat.title
-        who = "bot" if event.by is None else self.name_of(event.by)
-        to = "" if event.to is None else f" to {self.name_of(event.to)}"
-        self.transcript.heard(title, who + to, event)
+        sender_name = "bot" if event.by is None else self.name_of(event.by)
+        recipient_suffix = "" if event.to is None else f" to {self.name_of(event.to)}"
+        self.transcript.heard(title, sender_name + recipient_suffix, event)
         if chat is not None and event.by is None and event.to is None:
             chat.hear(event)
 
     def _title_of(self, event: Event) -> str:
         """Return the title of a chat that is not recorded yet, such as a group being created."""
-        known = {} if event.message is None else event.message.raw["chat"]
-        return str(known.get("title", f"chat {event.chat_id}"))
+        raw_chat = {} if event.message is None else event.message.raw["chat"]
+        return str(raw_chat.get("title", f"chat {event.chat_id}"))
 
     async def _unfinished_work(self) -> str | None:
         """Describe the unfinished work, or return None."""
@@ -250,8 +250,8 @@ class Game:
             self._collect_answers()
             if self._unanswered_presses:
                 return "a button press is unanswered"
-        if unfinished := await self.app.store.read(self._check_database):
-            return unfinished
+        if description := await self.app.store.read(self._check_database):
+            return description
         # The database is not enough: after marking a message as sent, the notifier still updates metrics, writes logs,
         # and sets reactions and pins.
         notifier = self.app.notifier
@@ -265,10 +265,10 @@ class Game:
 
     def _collect_answers(self) -> None:
         for request in self.telegram.requests:
-            who = self._unanswered_presses.pop(str(request.params.get("callback_query_id")), None)
-            if who is not None:
-                who.toast = str(request.params.get("text", ""))
-                who.link = str(request.params.get("url", ""))
+            participant = self._unanswered_presses.pop(str(request.params.get("callback_query_id")), None)
+            if participant is not None:
+                participant.toast = str(request.params.get("text", ""))
+                participant.link = str(request.params.get("url", ""))
 
     def _check_database(self, tx: Connection) -> str | None:
         if backlog.has_pending_work(tx):

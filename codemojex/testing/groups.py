@@ -73,10 +73,10 @@ class SharedChat(Chat):
             AssertionError: the chat has no board message for that game.
         """
         await self._game.rest()
-        shown = await self._game.app.store.read(lambda tx: facts.board_of(tx, self.played.id))
-        found = next((each for each in self.messages if each.message_id == shown), None)
-        assert found is not None, f"no board is shown in {self.title}"
-        return found.text
+        board_message_id = await self._game.app.store.read(lambda tx: facts.board_of(tx, self.played.id))
+        board_message = next((each for each in self.messages if each.message_id == board_message_id), None)
+        assert board_message is not None, f"no board is shown in {self.title}"
+        return board_message.text
 
     async def until_reacted(self, emoji: str, within_s: float = 30.0) -> None:
         """Wait for a reaction from the bot. Reactions are best-effort, so `Game.rest` does not wait for them.
@@ -91,8 +91,8 @@ class SharedChat(Chat):
     def reactions(self) -> dict[str, list[str]]:
         """Return the bot's reaction emojis, keyed by the text of the message that it reacted to."""
         bot = self._game.telegram.world.bot.id
-        found = {each.text: self.group.reactions(each).get(bot, []) for each in self.group.messages}
-        return {text: emojis for text, emojis in found.items() if emojis}
+        emojis_by_text = {each.text: self.group.reactions(each).get(bot, []) for each in self.group.messages}
+        return {text: emojis for text, emojis in emojis_by_text.items() if emojis}
 
 
 class Group(SharedChat):
@@ -109,10 +109,10 @@ class Group(SharedChat):
 
     async def joins(self, name: str, language: str = "en") -> Participant:
         """Add a new member to the group and return them."""
-        alone = await self._game.person(name, language=language)
-        self.group.join(alone.person)
+        participant = await self._game.person(name, language=language)
+        self.group.join(participant.person)
         await self._game.rest()
-        return self.add(alone)
+        return self.add(participant)
 
     async def upgrades(self, *, new_first: bool = False, told: bool = True) -> Group:
         """Convert the group to a supergroup, which is a new chat with the same members.

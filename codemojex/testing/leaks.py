@@ -20,7 +20,7 @@ from codemojex.testing.secret_search import Leak, pattern_of, unescaped
 __all__ = ["Leak", "LeakScan", "Log", "kept_log"]
 
 
-_TIMESTAMP = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)Z")
+_TIMESTAMP_PATTERN = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?)Z")
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,53 +54,59 @@ class LeakScan:
         async for key, text in queues.contents(self._game.app.settings):
             outputs.append(_Output(datetime.now(UTC), f"queue key {key}", None, text))
         self.searched += len(outputs)
-        played = await self._game.played()
+        games = await self._game.played()
         finishers = await self._game.app.store.read(finishers_of)
-        known = _code_reveal_times(played)
+        reveal_times = _code_reveal_times(games)
         apps = self._game.miniapps
         await apps.scan()
-        found, self._api_leaks_reported = apps.leaks[self._api_leaks_reported :], len(apps.leaks)
-        found += [leak for each in outputs for leak in apps.init_data_in(each.where, each.text)]
-        for game in played:
+        leaks, self._api_leaks_reported = apps.leaks[self._api_leaks_reported :], len(apps.leaks)
+        leaks += [leak for each in outputs for leak in apps.init_data_in(each.where, each.text)]
+        for game in games:
             patterns = _secret_patterns(game)
             for each in outputs:
-                revealed_at = known.get((each.chat_id, game.commitment))
+                revealed_at = reveal_times.get((each.chat_id, game.commitment))
                 if revealed_at is not None and revealed_at <= self._game.clock.shown_at(each.at):
                     continue
                 if self._was_open(game, each.at) and (each.chat_id, game.id) not in finishers:
-                    found += [Leak(game.id, each.where, what) for what in _find_matches(patterns, each.text)]
-        return found
+                    leaks += [
+                        Leak(game.id, each.where, secret_text)
+                        for secret_text in _find_matches(patterns, each.text)
+                    ]
+        return leaks
 
     def _was_open(self, game: StoredGame, system_time: datetime) -> bool:
-        at = self._game.clock.shown_at(system_time)
-        return game.opened_at <= at and (game.closed_at is None or at < game.closed_at)
+        game_time = self._game.clock.shown_at(system_time)
+        return game.opened_at <= game_time and (game.closed_at is None or game_time < game.closed_at)
 
     def _new_requests(self) -> Iterator[_Output]:
         telegram = self._game.telegram
-        new, self._requests_scanned = telegram.requests_seen - self._requests_scanned, telegram.requests_seen
-        for request in telegram.requests[-new:] if new else []:
+        new_count, self._requests_scanned = (
+            telegram.requests_seen - self._requests_scanned,
+            telegram.requests_seen,
+        )
+        for request in telegram.requests[-new_count:] if new_count else []:
             for text in _extract_texts(dict(request.params)):
                 yield _Output(request.at, _destination(request), request.chat_id, text)
 
     def _new_lines(self) -> Iterator[_Output]:
         lines = self._game.log.lines
-        at = datetime.now(UTC)
+        now = datetime.now(UTC)
         for line in lines[self._lines_scanned :]:
-            stamp = _TIMESTAMP.match(line)
-            at = at if stamp is None else datetime.fromisoformat(f"{stamp[1]}+00:00")
-            yield _Output(at, "log", None, line)
+            stamp = _TIMESTAMP_PATTERN.match(line)
+            now = now if stamp is None else datetime.fromisoformat(f"{stamp[1]}+00:00")
+            yield _Output(now, "log", None, line)
         self._lines_scanned = len(lines)
 
 
-def _code_reveal_times(played: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
+def _code_reveal_times(games: Sequence[StoredGame]) -> dict[tuple[int | None, str], datetime]:
     """Map (chat id, commitment) to the time at which a solo game in that chat ended and revealed its code.
 
     Another player may still be playing the same code as a challenge.
     """
     finished_solo_games = [
-        (game, game.closed_at) for game in played if game.closed_at is not None and game.kind == "private"
+        (game, game.closed_at) for game in games if game.closed_at is not None and game.kind == "private"
     ]
-    return {(game.chat_id, game.commitment): at for game, at in finished_solo_games}
+    return {(game.chat_id, game.commitment): closed_at for game, closed_at in finished_solo_games}
 
 
 def _destination(request: Request) -> str:
@@ -118,8 +124,8 @@ def _secret_patterns(game: StoredGame) -> list[re.Pattern[str]]:
 
 
 def _find_matches(patterns: list[re.Pattern[str]], text: str) -> list[str]:
-    plain = unescaped(text)
-    return [hit[0] for pattern in patterns if (hit := pattern.search(plain))]
+    plain_text = unescaped(text)
+    return [hit[0] for pattern in patterns if (hit := pattern.search(plain_text))]
 
 
 def _extract_texts(value: Any) -> Iterator[str]:

@@ -35,7 +35,7 @@ class Log:
 def kept_log(settings: Settings) -> Iterator[Log]:
     """Capture the log in memory alongside pytest's handlers, and restore the configuration afterwards."""
     root, log = logging.getLogger(), Log()
-    handlers, level, configured = list(root.handlers), root.level, structlog.get_config()
+    handlers, level, structlog_config = list(root.handlers), root.level, structlog.get_config()
     start_logs(settings, log.stream)
     root.handlers += handlers
     try:
@@ -43,4 +43,4 @@ def kept_log(settings: Settings) -> Iterator[Log]:
     finally:
         root.handlers[:] = handlers
         root.setLevel(level)
-        structlog.configure(**configured)
+        structlog.configure(**structlog_config)

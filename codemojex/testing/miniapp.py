@@ -161,11 +161,11 @@ class MiniApp:
 
     async def reload(self) -> None:
         """Load the page: read the session, follow the link that opened the app, and open the event stream."""
-        first_load = not self.session
+        is_first_load = not self.session
         with self._record_action("loads"):
             self.session = await self.client.call("GET", "api/session")
         game = self.session["game"]
-        should_join = first_load and game and game["playing"] and not self.session["registered_at"]
+        should_join = is_first_load and game and game["playing"] and not self.session["registered_at"]
         await self._switch_to_game(game and game["id"])
         match self.session["launch"]:
             case {"kind": "challenge", "code": code}:
@@ -196,19 +196,19 @@ class MiniApp:
         `Game.rest` polls this method until it returns None.
         """
         while self._listener is not None and not self._listener.done():
-            stored = await self._read_stored(self._game_id)
-            if stored is None:
+            stored_state = await self._read_stored(self._game_id)
+            if stored_state is None:
                 return f"{self} has lost access, but its stream is still open"
-            if (self._board, self.room) != stored:
-                return f"{self} shows {self._board, self.room}, not {stored}"
-            board, room = stored
+            if (self._board, self.room) != stored_state:
+                return f"{self} shows {self._board, self.room}, not {stored_state}"
+            board, room = stored_state
             if room is None or room.game_id in (None, self._game_id) or (board and not board.ending):
                 return None
             await self._switch_to_game(room.game_id)
         return None
 
-    def _path(self, rest: str) -> str:
-        return f"api/games/{self.board.id}/{rest}"
+    def _path(self, suffix: str) -> str:
+        return f"api/games/{self.board.id}/{suffix}"
 
     async def _act(self, method: str, path: str, body: Any = None) -> Any:
         with self._record_action(f"{method} {path}" + (f" {body}" if body else "")):
@@ -259,16 +259,18 @@ class MiniApp:
             self._log(f"is refused: {error}")
             raise
 
-    def _log(self, what: str) -> None:
-        self._game.transcript.did("Mini App", self._name, what)
+    def _log(self, description: str) -> None:
+        self._game.transcript.did("Mini App", self._name, description)
 
 
 def _summarize_board(board: Board) -> str:
     parts = [f"{board.kind} game {board.id} ({board.level}, {board.mode})"]
     if board.guesses:
-        last = board.guesses[-1]
-        score = last.model_dump(include={"exact", "misplaced", "points"}, exclude_none=True)
-        parts.append(f"guess {last.number} {last.symbols} {'pending' if last.pending else score}")
+        last_guess = board.guesses[-1]
+        score = last_guess.model_dump(include={"exact", "misplaced", "points"}, exclude_none=True)
+        parts.append(
+            f"guess {last_guess.number} {last_guess.symbols} {'pending' if last_guess.pending else score}"
+        )
     parts += [f"{each.name} has {each.guesses}" for each in board.players if not each.you]
     if board.ending:
         parts.append(f"ended: {board.ending.reason}")

@@ -71,8 +71,8 @@ class MiniApps:
         self._http = self._http or open_http()
         self._init_data_hashes.update(each for each in parse_qs(init_data).get("hash", ()) if len(each) == 64)
 
-        def record(request: str, sent: Any, response: Response) -> None:
-            self.received.append(Received(self._game.app.clock(), player_id, request, sent, response))
+        def record(request: str, request_body: Any, response: Response) -> None:
+            self.received.append(Received(self._game.app.clock(), player_id, request, request_body, response))
 
         return RecordingClient(self._http, url, init_data, record)
 
@@ -97,10 +97,10 @@ class MiniApps:
 
     async def scan(self) -> None:
         """Add the leaks in new responses and events to `leaks`."""
-        new, self._scanned_count = self.received[self._scanned_count :], len(self.received)
-        if new:
+        new_responses, self._scanned_count = self.received[self._scanned_count :], len(self.received)
+        if new_responses:
             await self._game.app.store.read(self._scan.refresh)
-            self.leaks += [leak for each in new for leak in self._scan.check(each)]
+            self.leaks += [leak for each in new_responses for leak in self._scan.check(each)]
 
     def init_data_in(self, where: str, text: str) -> Iterator[Leak]:
         """Yield a leak for each initData whose hash appears in ``text``. The hash is what authenticates a player."""
@@ -115,8 +115,10 @@ class MiniApps:
         await self.scan()
         leaks = [*self.leaks, *self.init_data_in("log", log)]
         assert not leaks, f"the Mini App leaked: {leaks}"
-        failed = [each for each in self.received if each.response.status == HTTPStatus.INTERNAL_SERVER_ERROR]
-        assert not failed, f"the Mini App's API failed on {[each.request for each in failed]}"
+        server_errors = [
+            each for each in self.received if each.response.status == HTTPStatus.INTERNAL_SERVER_ERROR
+        ]
+        assert not server_errors, f"the Mini App's API failed on {[each.request for each in server_errors]}"
 
     async def aclose(self) -> None:
         """Close every app and connection."""
@@ -127,10 +129,10 @@ class MiniApps:
             if self._http is not None:
                 await self._http.close()
 
-    async def _describe_lag(self, since: float) -> str | None:
+    async def _describe_lag(self, started_at: float) -> str | None:
         for app in self._apps:
             if lag := await app.lag():
-                if time.monotonic() - since > _PUSH_TIMEOUT_S:
+                if time.monotonic() - started_at > _PUSH_TIMEOUT_S:
                     self._server().services.hub.wake_all()
                 return lag
         return None
@@ -155,13 +157,13 @@ class MiniApps:
             watch = reads.Watch(await services.groups.actor(launch), game_id)
         except (ApiError, GameRefused):
             return None
-        [found] = await services.runner.read(lambda session: reads.snapshots(session, [watch]))
-        if isinstance(found, GameRefused):
+        [snapshot] = await services.runner.read(lambda session: reads.snapshots(session, [watch]))
+        if isinstance(snapshot, GameRefused):
             return None
         player_language, game, room = (
             language(language_for(launch.person.language)),
-            found.game,
-            found.outline.room,
+            snapshot.game,
+            snapshot.outline.room,
         )
         return (
             None

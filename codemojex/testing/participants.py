@@ -131,21 +131,21 @@ class Participant:
             CannotDo: no message has this button.
         """
         self._game.transcript.did(self.chat.title, self.name, f"presses [{button}]")
-        press = await self.person.press(
+        query_id = await self.person.press(
             on or self._message_with(button),
             button,
             where=self._group,
             inaccessible=inaccessible,
             expired=expired,
         )
-        return await self._await_answer(press)
+        return await self._await_answer(query_id)
 
     async def forges(self, data: str) -> str:
         """Send arbitrary callback data on the bot's last message, and return the bot's answer."""
         self._game.transcript.did(self.chat.title, self.name, f"forges a button with {data!r}")
         keyboard = {"inline_keyboard": [[{"text": "forged", "callback_data": data}]]}
-        forged = Message(self.chat.messages[-1].raw | {"reply_markup": keyboard})
-        return await self._await_answer(await self.person.press(forged, "forged", where=self._group))
+        forged_message = Message(self.chat.messages[-1].raw | {"reply_markup": keyboard})
+        return await self._await_answer(await self.person.press(forged_message, "forged", where=self._group))
 
     async def composes(self, symbols: Iterable[str], submit: str = "✅") -> str:
         """Enter a guess with the buttons, submit it, and return the bot's answer."""
@@ -231,9 +231,9 @@ class Participant:
     def _topic(self) -> Topic | None:
         return self.chat.topic
 
-    async def _await_answer(self, press: str) -> str:
+    async def _await_answer(self, query_id: str) -> str:
         self.toast = self.link = ""
-        self._game.waits_for(press, self)
+        self._game.waits_for(query_id, self)
         await self._game.rest()
         return self.toast
 

@@ -28,8 +28,8 @@ if TYPE_CHECKING:
     from codemojex.testing.servers import Databases
     from codemojex.testing.setup import Setup
 
-_GAME: pytest.StashKey[Game] = pytest.StashKey()
-_FAILED: pytest.StashKey[bool] = pytest.StashKey()
+_GAME_KEY: pytest.StashKey[Game] = pytest.StashKey()
+_HAS_FAILED_KEY: pytest.StashKey[bool] = pytest.StashKey()
 _LOG_TAIL_LINES = 30
 
 
@@ -102,11 +102,11 @@ async def game(
         queue = f"flow.{uuid.uuid4().hex[:16]}"
         async with running_game(
             game_setup, Servers(codemojex_queue, queue, database_url, tmp_path)
-        ) as running:
-            request.node.stash[_GAME] = running
-            yield running
-            if not request.node.stash.get(_FAILED, False):
-                await running.ends_well()
+        ) as started_game:
+            request.node.stash[_GAME_KEY] = started_game
+            yield started_game
+            if not request.node.stash.get(_HAS_FAILED_KEY, False):
+                await started_game.ends_well()
 
 
 @pytest.hookimpl(wrapper=True)
@@ -116,9 +116,9 @@ def pytest_runtest_makereport(
     """Add the transcript and the end of the log to the report of a failed test."""
     report = yield
     if report.failed:
-        item.stash[_FAILED] = True
-        if _GAME in item.stash:
-            game = item.stash[_GAME]
+        item.stash[_HAS_FAILED_KEY] = True
+        if _GAME_KEY in item.stash:
+            game = item.stash[_GAME_KEY]
             report.sections.append(("what was said", str(game.transcript)))
             report.sections.append(("the end of the log", "\n".join(game.log.lines[-_LOG_TAIL_LINES:])))
     return report

@@ -92,17 +92,21 @@ def postgres_database(server: URL, template: str = "template0") -> Iterator[str]
         its DATABASE_URL.
     """
     name = f"codemojex_test_{uuid.uuid4().hex}"
-    create = sql.SQL("CREATE DATABASE {} TEMPLATE {}").format(sql.Identifier(name), sql.Identifier(template))
-    drop = sql.SQL("DROP DATABASE IF EXISTS {} WITH (FORCE)").format(sql.Identifier(name))
+    create_statement = sql.SQL("CREATE DATABASE {} TEMPLATE {}").format(
+        sql.Identifier(name), sql.Identifier(template)
+    )
+    drop_statement = sql.SQL("DROP DATABASE IF EXISTS {} WITH (FORCE)").format(sql.Identifier(name))
     with psycopg.connect(conninfo(server), autocommit=True) as connection:
-        connection.execute(create)
+        connection.execute(create_statement)
         try:
             # These tests never crash the server, so commits can safely skip waiting for the disk.
-            no_fsync = {"options": "-csynchronous_commit=off"}
-            url = server.set(drivername="postgresql+psycopg", database=name).update_query_dict(no_fsync)
+            no_fsync_options = {"options": "-csynchronous_commit=off"}
+            url = server.set(drivername="postgresql+psycopg", database=name).update_query_dict(
+                no_fsync_options
+            )
             yield url.render_as_string(hide_password=False)
         finally:
-            connection.execute(drop)
+            connection.execute(drop_statement)
 
 
 def empty(database: str) -> None:

@@ -66,12 +66,14 @@ class Setup:
         Raises:
             ValueError: a keyword is neither an option nor a setting.
         """
-        own = {name: value for name, value in chosen.items() if name in cls.__dataclass_fields__}
-        rest = {name: value for name, value in chosen.items() if name not in own}
-        unknown = sorted(set(rest) - set(Settings.model_fields))
-        if unknown:
-            raise ValueError(f"@pytest.mark.game got unknown keywords: {', '.join(unknown)}")
-        return cls(**{**own, "settings": {**own.get("settings", {}), **rest}})
+        setup_options = {name: value for name, value in chosen.items() if name in cls.__dataclass_fields__}
+        setting_overrides = {name: value for name, value in chosen.items() if name not in setup_options}
+        unknown_names = sorted(set(setting_overrides) - set(Settings.model_fields))
+        if unknown_names:
+            raise ValueError(f"@pytest.mark.game got unknown keywords: {', '.join(unknown_names)}")
+        return cls(
+            **{**setup_options, "settings": {**setup_options.get("settings", {}), **setting_overrides}}
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +97,7 @@ async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
         log = stack.enter_context(kept_log(settings))
         app, parts = await open_parts(stack, settings, ALL_ROLES, _overrides(setup, clock))
         supervisor = Supervisor(parts, fatal=FATAL_ERRORS)
-        system = asyncio.create_task(supervisor.run(), name="the system under test")
+        system_task = asyncio.create_task(supervisor.run(), name="the system under test")
         try:
             game = Game(telegram, app, clock, log)
             async with contextlib.aclosing(game.miniapps):
@@ -103,7 +105,7 @@ async def running_game(setup: Setup, servers: Servers) -> AsyncIterator[Game]:
                 yield game
         finally:
             supervisor.stop()
-            await system
+            await system_task
 
 
 def _overrides(setup: Setup, clock: MovableClock) -> Overrides:

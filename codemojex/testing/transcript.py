@@ -45,9 +45,15 @@ def _describe_service_message(event: Event) -> str:
     raw = {} if event.message is None else event.message.raw
     if "pinned_message" in raw:
         return f"(pinned #{raw['pinned_message']['message_id']})"
-    joined = ", ".join(each["first_name"] for each in raw.get("new_chat_members", ()))
-    left = raw.get("left_chat_member")
-    return f"({joined} joined)" if joined else f"({left['first_name']} left)" if left else ""
+    new_member_names = ", ".join(each["first_name"] for each in raw.get("new_chat_members", ()))
+    departed_member = raw.get("left_chat_member")
+    return (
+        f"({new_member_names} joined)"
+        if new_member_names
+        else f"({departed_member['first_name']} left)"
+        if departed_member
+        else ""
+    )
 
 
 def _format_buttons(event: Event) -> str:

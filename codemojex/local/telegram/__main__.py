@@ -76,8 +76,8 @@ async def _serve(arguments: argparse.Namespace) -> int:
         sys.stdout.write(json.dumps(announcement) + "\n")
         sys.stdout.flush()
         stop = asyncio.Event()
-        for name in (signal.SIGINT, signal.SIGTERM):
-            asyncio.get_running_loop().add_signal_handler(name, stop.set)
+        for signal_number in (signal.SIGINT, signal.SIGTERM):
+            asyncio.get_running_loop().add_signal_handler(signal_number, stop.set)
         await stop.wait()
     finally:
         await telegram.stop()

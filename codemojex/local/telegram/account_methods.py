@@ -62,9 +62,9 @@ def answer_callback(world: World, values: Values) -> bool:
     if not callback.answered:
         # A Telegram client shows only the first answer to a button press and ignores later ones.
         callback.answered = True
-        alert = bool(values.get("show_alert"))
+        show_alert = bool(values.get("show_alert"))
         chat = world.chat(callback.chat_id)
-        world.emit(EventKind.ANSWER, chat, detail=text, flag=alert, to=callback.person_id, link=link)
+        world.emit(EventKind.ANSWER, chat, detail=text, flag=show_alert, to=callback.person_id, link=link)
     return True
 
 
@@ -104,9 +104,9 @@ def get_chat_member(world: World, values: Values) -> Raw:
     user = world.users.get(user_id)
     if user is None:
         raise bad_request("user not found")
-    own_chat = chat.kind == "private" and user_id == chat.id
+    is_own_chat = chat.kind == "private" and user_id == chat.id
     return chat_member(
-        chat, user.raw(), Status.MEMBER if own_chat else chat.members.get(user_id, Status.LEFT)
+        chat, user.raw(), Status.MEMBER if is_own_chat else chat.members.get(user_id, Status.LEFT)
     )
 
 
@@ -154,12 +154,12 @@ def set_webhook(world: World, values: Values) -> bool:
     secret = values.get("secret_token", "")
     if secret and not _SECRET_TOKEN_PATTERN.fullmatch(secret):
         raise bad_request("secret token contains unallowed characters")
-    connections = values.get("max_connections", 40)
-    if not 1 <= connections <= 100:
+    max_connections = values.get("max_connections", 40)
+    if not 1 <= max_connections <= 100:
         raise bad_request("max_connections must be between 1 and 100")
     _apply_update_options(world, values)
     world.updates.end_poll(WEBHOOK_SET_DESCRIPTION)
-    world.webhook_pusher.set_webhook(Webhook(url, secret, connections, values.get("ip_address", "")))
+    world.webhook_pusher.set_webhook(Webhook(url, secret, max_connections, values.get("ip_address", "")))
     return True
 
 

@@ -194,8 +194,8 @@ class BotApi:
         fault = self.faults.next(method.name, params.get("chat_id"))
         serve_coroutine = self._serve(request, method, params, fault)
         options = self.world.options
-        delayed = options.latency_s or options.hold_floods or (fault and fault.kind is FaultKind.HOLD)
-        if method.run is None or not delayed:
+        is_delayed = options.latency_s or options.hold_floods or (fault and fault.kind is FaultKind.HOLD)
+        if method.run is None or not is_delayed:
             return await serve_coroutine
         # Shield the task: as in Telegram, a delayed request takes effect even if the client disconnects meanwhile.
         task = asyncio.create_task(serve_coroutine)
@@ -285,12 +285,12 @@ class BotApi:
 
     async def _wait_unless_closing(self, awaitable: Any) -> None:
         """Await ``awaitable``, but return early if the server is stopping."""
-        waits = [asyncio.ensure_future(awaitable), asyncio.ensure_future(self.closing.wait())]
+        waiters = [asyncio.ensure_future(awaitable), asyncio.ensure_future(self.closing.wait())]
         try:
-            await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait(waiters, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            for wait in waits:
-                wait.cancel()
+            for waiter in waiters:
+                waiter.cancel()
 
     def _respond(
         self, name: str, params: Raw, answer: tuple[int, Raw], fault: Fault | None = None
@@ -348,9 +348,9 @@ async def _read_parameters(request: BaseRequest) -> Raw:
     params: Raw = dict(request.query) if request.query_string else {}
     if not request.body_exists:
         return params
-    kind = media_type(request)
+    content_type = media_type(request)
     try:
-        if kind == "multipart/form-data":
+        if content_type == "multipart/form-data":
             if len(request.headers["Content-Type"]) > _MAX_CONTENT_TYPE_LENGTH:  # slow to parse if long
                 raise bad_request("can't parse the form")
             for name, value in (await request.post()).items():
@@ -359,7 +359,7 @@ async def _read_parameters(request: BaseRequest) -> Raw:
         body = await request.read()
     except web.HTTPRequestEntityTooLarge:
         raise Refusal(413, "Request Entity Too Large") from None
-    if kind == _JSON_CONTENT_TYPE:
+    if content_type == _JSON_CONTENT_TYPE:
         params.update(_parse_json_object(body))
     elif body:
         try:
@@ -377,9 +377,9 @@ def _parse_upload(value: web.FileField | bytearray | bytes) -> Upload:
 
 def _parse_json_object(body: bytes) -> Raw:
     try:
-        parsed = orjson.loads(body or b"{}")
+        payload = orjson.loads(body or b"{}")
     except ValueError:
-        parsed = None
-    if not isinstance(parsed, dict):
+        payload = None
+    if not isinstance(payload, dict):
         raise Refusal(400, "Bad Request: can't parse JSON object")
-    return parsed
+    return payload

@@ -54,12 +54,14 @@ def _require_modification(is_modified: bool) -> None:
 
 def _post_pin_message(world: World, chat: Chat, message: Message, *, quiet: bool) -> None:
     content: Raw = {"pinned_message": message.flat()}
-    channel = chat.kind == "channel"
+    is_channel = chat.kind == "channel"
     service_message = world.post(
-        chat, None if channel else world.bot_raw, content | ({"sender_chat": chat.raw} if channel else {})
+        chat,
+        None if is_channel else world.bot_raw,
+        content | ({"sender_chat": chat.raw} if is_channel else {}),
     )
-    world.emit(EventKind.MESSAGE, chat, service_message, flag=quiet or channel or chat.kind == "private")
-    world.update("channel_post" if channel else "message", service_message.raw)
+    world.emit(EventKind.MESSAGE, chat, service_message, flag=quiet or is_channel or chat.kind == "private")
+    world.update("channel_post" if is_channel else "message", service_message.raw)
 
 
 _DAY_S = 86_400
@@ -105,13 +107,13 @@ def _reachable_chat(world: World, values: Values) -> Chat:
 
 def _check_deletable(world: World, chat: Chat, message: Message) -> None:
     """Raise `Refusal` if the bot may not delete this message."""
-    private, age_s = chat.kind == "private", world.now() - int(message.raw["date"])
-    from_another_user = message.sender_id != world.bot.id
-    if not private and from_another_user and not chat.bot.admin:
+    is_private, age_s = chat.kind == "private", world.now() - int(message.raw["date"])
+    is_from_another_user = message.sender_id != world.bot.id
+    if not is_private and is_from_another_user and not chat.bot.admin:
         raise bad_request("message can't be deleted")
-    if not private and any(name in message.raw for name in _UNDELETABLE_FIELDS):
+    if not is_private and any(name in message.raw for name in _UNDELETABLE_FIELDS):
         raise bad_request("message can't be deleted")
-    if age_s > 2 * _DAY_S or (private and "dice" in message.raw and age_s < _DAY_S):
+    if age_s > 2 * _DAY_S or (is_private and "dice" in message.raw and age_s < _DAY_S):
         raise bad_request("message can't be deleted for everyone")
 
 

@@ -92,8 +92,8 @@ class ChatView:
                         return event
         except TimeoutError:
             pass
-        received = [f"{event.kind}: {event.text[:60]}" for event in self.inbox[since:]]
-        raise TimeoutError(f"{self.name} did not hear it within {timeout_s:g} s; heard {received}")
+        event_summaries = [f"{event.kind}: {event.text[:60]}" for event in self.inbox[since:]]
+        raise TimeoutError(f"{self.name} did not hear it within {timeout_s:g} s; heard {event_summaries}")
 
     async def wait_for(self, wanted: Callable[[Message], bool] | str, *, timeout_s: float = 30.0) -> Message:
         """Return the bot's newest matching message, waiting until there is one.

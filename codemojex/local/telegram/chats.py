@@ -91,10 +91,10 @@ class Chat:
         if len(history) > _MAX_VERSIONS:
             del history[1]
         if len(self.versions) > most:
-            oldest = next(iter(self.versions))
-            del self.versions[oldest]
-            self.remove(oldest)
-            self.reactions.pop(oldest, None)
+            oldest_id = next(iter(self.versions))
+            del self.versions[oldest_id]
+            self.remove(oldest_id)
+            self.reactions.pop(oldest_id, None)
 
     def remove(self, message_id: int) -> None:
         """Delete and unpin a message, but keep its edit history."""

@@ -153,8 +153,8 @@ async def _delete(person: Person, request: ControlRequest) -> Raw:
 
 
 async def _forward(person: Person, request: ControlRequest) -> Raw:
-    message, hidden = request.message("from"), bool(request.body.get("hidden"))
-    return (await person.forward(message, request.room(), hidden=hidden, topic=request.topic())).raw
+    message, hide_sender = request.message("from"), bool(request.body.get("hidden"))
+    return (await person.forward(message, request.room(), hidden=hide_sender, topic=request.topic())).raw
 
 
 async def _block(person: Person, request: ControlRequest) -> Raw:
@@ -314,8 +314,8 @@ class Control:
         self.access.check(request, token)
         match request.method:
             case "GET" if parts == ["events"]:
-                since, wait = int(request.query.get("since", 0)), float(request.query.get("wait", 0))
-                number, events = await self._telegram.chronicle.after(since, wait)
+                since, wait_s = int(request.query.get("since", 0)), float(request.query.get("wait", 0))
+                number, events = await self._telegram.chronicle.after(since, wait_s)
                 return {"next": number, "events": [event_json(event) for event in events]}
             case "GET":
                 return self._get(parts, dict(request.query))
@@ -399,20 +399,20 @@ class Control:
         raise _ControlError(404, f"unknown chat resource: {subpath[0]}")
 
     def _channel(self, body: Raw) -> Raw:
-        linked = body.pop("group", None)
+        group_id = body.pop("group", None)
         channel = self._telegram.channel(**self._resolve_people(body, "admins"))
-        if linked is not None:
-            channel.link(self._group(str(linked)))
+        if group_id is not None:
+            channel.link(self._group(str(group_id)))
         return room_json(channel)
 
     def _resolve_people(self, body: Raw, *list_fields: str) -> Raw:
         """Return a copy of the body with the ids in ``owner`` and in the given list fields replaced by people."""
-        resolved = dict(body)
+        arguments = dict(body)
         for name in list_fields:
-            resolved[name] = [self._person(str(each)) for each in body.get(name, ())]
+            arguments[name] = [self._person(str(each)) for each in body.get(name, ())]
         if body.get("owner") is not None:
-            resolved["owner"] = self._person(str(body["owner"]))
-        return resolved
+            arguments["owner"] = self._person(str(body["owner"]))
+        return arguments
 
     def _person(self, person_id: str) -> Person:
         person = self._telegram.people.get(int(person_id))
@@ -428,10 +428,11 @@ class Control:
 
 
 def _parse_fault(body: Raw) -> Fault:
-    known = {each.name for each in dataclass_fields(Fault) if each.init}
-    unknown = sorted(set(body) - known)
-    if unknown:
+    known_fields = {each.name for each in dataclass_fields(Fault) if each.init}
+    unknown_fields = sorted(set(body) - known_fields)
+    if unknown_fields:
         raise _ControlError(
-            400, f"unknown fault field {unknown[0]!r}; valid fields are {', '.join(sorted(known))}"
+            400,
+            f"unknown fault field {unknown_fields[0]!r}; valid fields are {', '.join(sorted(known_fields))}",
         )
     return Fault(**{**body, "kind": FaultKind(body["kind"])})

@@ -28,7 +28,9 @@ _REMOVED_OR_CONTROL_CHARS = re.compile("[\x00-\x09\x0b-\x1f\u2028-\u202e]")
 _INVISIBLE_TEXT = re.compile(
     "[\\s\u00ad\u034f\u115f\u1160\u180e\u200b-\u200f\u2060-\u2069\u2800\u3164\ufeff\ufffc]*"
 )
-_COMMAND = re.compile(r"/(?<![\w/<>@]/)[A-Za-z0-9_]{1,64}(?:@[A-Za-z0-9_]{3,32})?(?![\w/<>])", re.ASCII)
+_COMMAND_PATTERN = re.compile(
+    r"/(?<![\w/<>@]/)[A-Za-z0-9_]{1,64}(?:@[A-Za-z0-9_]{3,32})?(?![\w/<>])", re.ASCII
+)
 _CODE_TYPES = frozenset({"code", "pre"})
 # The order in which Telegram lists entities that cover the same range.
 _TYPE_ORDER = (
@@ -80,20 +82,20 @@ def clean(text: str, entities: list[Raw]) -> tuple[str, list[Raw]]:
         if entities
         else _CONTROL_CHARS.sub(" ", _REMOVED_CHARS.sub("", text))
     )
-    trimmed = text.lstrip()
-    shift = utf16_length(text[: len(text) - len(trimmed)])
-    trimmed = trimmed.rstrip()
-    return trimmed, _shift_and_clip(entities, shift, utf16_length(trimmed)) if entities else []
+    trimmed_text = text.lstrip()
+    shift = utf16_length(text[: len(text) - len(trimmed_text)])
+    trimmed_text = trimmed_text.rstrip()
+    return trimmed_text, _shift_and_clip(entities, shift, utf16_length(trimmed_text)) if entities else []
 
 
 def _shift_and_clip(entities: list[Raw], shift: int, length: int) -> list[Raw]:
-    clipped = []
+    clipped_entities = []
     for entity in entities:
-        begin = max(0, entity["offset"] - shift)
+        start = max(0, entity["offset"] - shift)
         end = min(length, entity["offset"] + entity["length"] - shift)
-        if end > begin:
-            clipped.append({**entity, "offset": begin, "length": end - begin})
-    return _normalize(clipped)
+        if end > start:
+            clipped_entities.append({**entity, "offset": start, "length": end - start})
+    return _normalize(clipped_entities)
 
 
 def _normalize(entities: list[Raw]) -> list[Raw]:
@@ -114,8 +116,8 @@ def _normalize(entities: list[Raw]) -> list[Raw]:
 
 def _supersedes(outer: Raw, inner: Raw) -> bool:
     """Return whether ``inner`` is dropped because it is nested in code or in an entity of the same type."""
-    inside = outer["offset"] + outer["length"] >= inner["offset"] + inner["length"]
-    return inside and (outer["type"] in _CODE_TYPES or outer["type"] == inner["type"])
+    is_nested = outer["offset"] + outer["length"] >= inner["offset"] + inner["length"]
+    return is_nested and (outer["type"] in _CODE_TYPES or outer["type"] == inner["type"])
 
 
 def is_blank(text: str) -> bool:
@@ -145,7 +147,7 @@ def add_command_entities(text: str, entities: list[Raw]) -> list[Raw]:
         return entities
     commands = [
         {"type": "bot_command", "offset": utf16_length(text[: match.start()]), "length": len(match.group())}
-        for match in _COMMAND.finditer(text)
+        for match in _COMMAND_PATTERN.finditer(text)
     ]
     return _normalize([*entities, *commands]) if commands else entities
 
@@ -202,7 +204,7 @@ _START_TAG = re.compile(r"<([^\s>]*)")
 _ATTRIBUTE_NAME = re.compile(r"[^\s=>/\"']*")
 _UNQUOTED_VALUE = re.compile(r"[A-Za-z0-9.-]*")
 _END_TAG = re.compile(r"</([^\s>]*)\s*")
-_SPACE = re.compile(r"\s*")
+_WHITESPACE_PATTERN = re.compile(r"\s*")
 _TIME_ARGUMENT = re.compile(r"(\d+)\|(r|w?[dD]?[tT]?)")
 _USER_LINK = re.compile(r"tg://user\?id=(\d+)")
 
@@ -236,14 +238,14 @@ def unescape(text: str) -> str:
 
 
 def _resolve_reference(match: re.Match[str]) -> str:
-    hexadecimal, decimal, name = match.groups()
+    hex_digits, decimal_digits, name = match.groups()
     if name is not None:
         return _NAMED_REFERENCES.get(name, match.group())
-    code = int(hexadecimal, 16) if hexadecimal is not None else int(decimal)
-    too_long = len(match.group().rstrip(";")) >= 10
-    if code == 0 or code >= 0x10FFFF or too_long or 0xD800 <= code <= 0xDFFF:
+    code_point = int(hex_digits, 16) if hex_digits is not None else int(decimal_digits)
+    is_too_long = len(match.group().rstrip(";")) >= 10
+    if code_point == 0 or code_point >= 0x10FFFF or is_too_long or 0xD800 <= code_point <= 0xDFFF:
         return match.group()
-    return chr(code)
+    return chr(code_point)
 
 
 class _HtmlParser:
@@ -256,13 +258,17 @@ class _HtmlParser:
         self._entities: list[Raw] = []
 
     def read(self) -> tuple[str, list[Raw]]:
-        html, at = self._html, 0
+        html, position = self._html, 0
         while True:
-            tag = html.find("<", at)
-            self._add_text(unescape(html[at:] if tag < 0 else html[at:tag]))
-            if tag < 0:
+            tag_start = html.find("<", position)
+            self._add_text(unescape(html[position:] if tag_start < 0 else html[position:tag_start]))
+            if tag_start < 0:
                 break
-            at = self._parse_end_tag(tag) if html.startswith("</", tag) else self._parse_start_tag(tag)
+            position = (
+                self._parse_end_tag(tag_start)
+                if html.startswith("</", tag_start)
+                else self._parse_start_tag(tag_start)
+            )
         if self._stack:
             raise self._error(f'Can\'t find end tag corresponding to start tag "{self._stack[-1].tag}"')
         return "".join(self._pieces), self._entities
@@ -272,151 +278,151 @@ class _HtmlParser:
             self._pieces.append(text)
             self._length += utf16_length(text)
 
-    def _parse_start_tag(self, begin: int) -> int:
-        match = _START_TAG.match(self._html, begin)
+    def _parse_start_tag(self, tag_start: int) -> int:
+        match = _START_TAG.match(self._html, tag_start)
         tag = match.group(1).lower() if match else ""
-        at = begin + 1 + len(tag)
-        if at >= len(self._html):
-            raise self._error(f"Unclosed start tag at byte offset {self._byte_offset(begin)}")
+        position = tag_start + 1 + len(tag)
+        if position >= len(self._html):
+            raise self._error(f"Unclosed start tag at byte offset {self._byte_offset(tag_start)}")
         if tag not in _TAGS:
-            raise self._error(f'Unsupported start tag "{tag}" at byte offset {self._byte_offset(begin)}')
+            raise self._error(f'Unsupported start tag "{tag}" at byte offset {self._byte_offset(tag_start)}')
         argument = ""
         while True:
-            at = self._skip_space(at)
-            if self._html.startswith(">", at):
+            position = self._skip_space(position)
+            if self._html.startswith(">", position):
                 break
-            name, value, at = self._parse_attribute(tag, begin, at)
+            name, value, position = self._parse_attribute(tag, tag_start, position)
             argument = _apply_attribute(tag, name, value, argument)
         if tag == "span" and argument != "spoiler":
-            where = self._byte_offset(begin)
-            raise self._error(f'Tag "span" must have class "tg-spoiler" at byte offset {where}')
+            byte_offset = self._byte_offset(tag_start)
+            raise self._error(f'Tag "span" must have class "tg-spoiler" at byte offset {byte_offset}')
         self._stack.append(_OpenTag(tag, argument, self._length, len(self._pieces)))
-        return at + 1
+        return position + 1
 
-    def _parse_attribute(self, tag: str, begin: int, at: int) -> tuple[str, str | None, int]:
+    def _parse_attribute(self, tag: str, tag_start: int, position: int) -> tuple[str, str | None, int]:
         html = self._html
-        name_match = _ATTRIBUTE_NAME.match(html, at)
+        name_match = _ATTRIBUTE_NAME.match(html, position)
         name = name_match.group() if name_match else ""
         if not name:
-            if at >= len(html):
-                raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(begin)}')
+            if position >= len(html):
+                raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(tag_start)}')
             raise self._error(
-                f'Empty attribute name in the tag "{tag}" at byte offset {self._byte_offset(begin)}'
+                f'Empty attribute name in the tag "{tag}" at byte offset {self._byte_offset(tag_start)}'
             )
-        at = self._skip_space(at + len(name))
-        if not html.startswith("=", at):
-            if at >= len(html):
-                raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(begin)}')
-            return name, None, at
-        at = self._skip_space(at + 1)
-        if at >= len(html):
-            raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(begin)}')
-        value, at = self._parse_value(at)
-        if at >= len(html):
-            raise self._error(f"Unclosed start tag at byte offset {self._byte_offset(begin)}")
-        return name, value, at
+        position = self._skip_space(position + len(name))
+        if not html.startswith("=", position):
+            if position >= len(html):
+                raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(tag_start)}')
+            return name, None, position
+        position = self._skip_space(position + 1)
+        if position >= len(html):
+            raise self._error(f'Unclosed start tag "{tag}" at byte offset {self._byte_offset(tag_start)}')
+        value, position = self._parse_value(position)
+        if position >= len(html):
+            raise self._error(f"Unclosed start tag at byte offset {self._byte_offset(tag_start)}")
+        return name, value, position
 
-    def _parse_value(self, at: int) -> tuple[str, int]:
+    def _parse_value(self, position: int) -> tuple[str, int]:
         html = self._html
-        if html[at] in "'\"":
-            end = html.find(html[at], at + 1)
+        if html[position] in "'\"":
+            end = html.find(html[position], position + 1)
             if end < 0:
                 return "", len(html)
-            return unescape(html[at + 1 : end]), end + 1
-        token = _UNQUOTED_VALUE.match(html, at)
-        end = token.end() if token else at
+            return unescape(html[position + 1 : end]), end + 1
+        token = _UNQUOTED_VALUE.match(html, position)
+        end = token.end() if token else position
         if end < len(html) and not html[end].isspace() and html[end] != ">":
-            raise self._error(f"Unexpected end of name token at byte offset {self._byte_offset(at)}")
-        return html[at:end].lower(), end
+            raise self._error(f"Unexpected end of name token at byte offset {self._byte_offset(position)}")
+        return html[position:end].lower(), end
 
-    def _parse_end_tag(self, begin: int) -> int:
+    def _parse_end_tag(self, tag_start: int) -> int:
         if not self._stack:
-            raise self._error(f"Unexpected end tag at byte offset {self._byte_offset(begin)}")
-        match = _END_TAG.match(self._html, begin)
-        at = match.end() if match else begin
-        if not self._html.startswith(">", at):
-            raise self._error(f"Unclosed end tag at byte offset {self._byte_offset(begin)}")
+            raise self._error(f"Unexpected end tag at byte offset {self._byte_offset(tag_start)}")
+        match = _END_TAG.match(self._html, tag_start)
+        position = match.end() if match else tag_start
+        if not self._html.startswith(">", position):
+            raise self._error(f"Unclosed end tag at byte offset {self._byte_offset(tag_start)}")
         tag = match.group(1).lower() if match else ""
-        top = self._stack.pop()
-        if tag and tag != top.tag:
+        open_tag = self._stack.pop()
+        if tag and tag != open_tag.tag:
             raise self._error(
-                f"Unmatched end tag at byte offset {self._byte_offset(begin)},"
-                f' expected "</{top.tag}>", found "</{tag}>"'
+                f"Unmatched end tag at byte offset {self._byte_offset(tag_start)},"
+                f' expected "</{open_tag.tag}>", found "</{tag}>"'
             )
-        self._add_entity(top)
-        return at + 1
+        self._add_entity(open_tag)
+        return position + 1
 
-    def _add_entity(self, top: _OpenTag) -> None:
-        length = self._length - top.offset
-        entity = self._entity(top, "".join(self._pieces[top.begin :])) if length else None
+    def _add_entity(self, open_tag: _OpenTag) -> None:
+        length = self._length - open_tag.offset
+        entity = self._entity(open_tag, "".join(self._pieces[open_tag.begin :])) if length else None
         if entity is not None:
-            self._entities.append({**entity, "offset": top.offset, "length": length})
+            self._entities.append({**entity, "offset": open_tag.offset, "length": length})
 
-    def _entity(self, top: _OpenTag, content: str) -> Raw | None:
-        if top.tag in _SIMPLE_TAGS:
-            return {"type": _SIMPLE_TAGS[top.tag]}
-        if top.tag == "a":
-            return self._link_entity(top.argument or content)
-        if top.tag == "blockquote":
-            return {"type": "expandable_blockquote" if top.argument else "blockquote"}
-        if top.tag == "tg-emoji":
-            if not top.argument.isdigit():
+    def _entity(self, open_tag: _OpenTag, content: str) -> Raw | None:
+        if open_tag.tag in _SIMPLE_TAGS:
+            return {"type": _SIMPLE_TAGS[open_tag.tag]}
+        if open_tag.tag == "a":
+            return self._link_entity(open_tag.argument or content)
+        if open_tag.tag == "blockquote":
+            return {"type": "expandable_blockquote" if open_tag.argument else "blockquote"}
+        if open_tag.tag == "tg-emoji":
+            if not open_tag.argument.isdigit():
                 raise self._error("Invalid custom emoji identifier specified")
-            return {"type": "custom_emoji", "custom_emoji_id": top.argument}
-        if top.tag == "tg-time":
-            return self._time_entity(top.argument)
-        inner = self._stack[-1] if self._stack else None
-        if top.tag == "code" and inner is not None and inner.tag == "pre":
+            return {"type": "custom_emoji", "custom_emoji_id": open_tag.argument}
+        if open_tag.tag == "tg-time":
+            return self._time_entity(open_tag.argument)
+        parent_tag = self._stack[-1] if self._stack else None
+        if open_tag.tag == "code" and parent_tag is not None and parent_tag.tag == "pre":
             # <pre><code class="language-x"> becomes one entity if both tags enclose the same text.
-            if inner.offset == top.offset:
-                inner.argument, inner.code_end = top.argument, self._length
+            if parent_tag.offset == open_tag.offset:
+                parent_tag.argument, parent_tag.code_end = open_tag.argument, self._length
             return None
-        if top.argument and top.code_end == self._length:
-            return {"type": "pre", "language": top.argument}
-        return {"type": top.tag}
+        if open_tag.argument and open_tag.code_end == self._length:
+            return {"type": "pre", "language": open_tag.argument}
+        return {"type": open_tag.tag}
 
     def _time_entity(self, argument: str) -> Raw:
-        time = _TIME_ARGUMENT.fullmatch(argument)
-        if time is None:
+        match = _TIME_ARGUMENT.fullmatch(argument)
+        if match is None:
             raise self._error("Invalid date-time specified")
-        return {"type": "date_time", "unix_time": int(time[1]), "date_time_format": time[2]}
+        return {"type": "date_time", "unix_time": int(match[1]), "date_time_format": match[2]}
 
     def _link_entity(self, address: str) -> Raw | None:
-        user = _USER_LINK.fullmatch(address)
-        if user is not None:
-            mentioned = self._mention(int(user.group(1)))
-            return None if mentioned is None else {"type": "text_mention", "user": mentioned}
+        user_match = _USER_LINK.fullmatch(address)
+        if user_match is not None:
+            mentioned_user = self._mention(int(user_match.group(1)))
+            return None if mentioned_user is None else {"type": "text_mention", "user": mentioned_user}
         url = normalize_url(address)
         return None if url is None else {"type": "text_link", "url": url}
 
-    def _skip_space(self, at: int) -> int:
-        match = _SPACE.match(self._html, at)
-        return match.end() if match else at
+    def _skip_space(self, position: int) -> int:
+        match = _WHITESPACE_PATTERN.match(self._html, position)
+        return match.end() if match else position
 
-    def _byte_offset(self, at: int) -> int:
-        return len(self._html[:at].encode())
+    def _byte_offset(self, position: int) -> int:
+        return len(self._html[:position].encode())
 
     @staticmethod
     def _error(text: str) -> Refusal:
         return Refusal(400, f"Bad Request: can't parse entities: {text}")
 
 
-def _apply_attribute(tag: str, name: str, value: str | None, current: str) -> str:
+def _apply_attribute(tag: str, name: str, value: str | None, argument: str) -> str:
     """Return the tag's argument (such as a link's URL or a code block's language) after reading one attribute.
 
-    For an attribute that Telegram ignores, return ``current`` unchanged.
+    For an attribute that Telegram ignores, return ``argument`` unchanged.
     """
     if tag == "blockquote" and name == "expandable":
         return "1"
     if value is None:
-        return current
+        return argument
     if tag == "tg-time" and name in ("unix", "format"):
-        unix, _, date_format = current.partition("|")
-        return f"{value}|{date_format}" if name == "unix" else f"{unix}|{value}"
+        unix_time, _, date_format = argument.partition("|")
+        return f"{value}|{date_format}" if name == "unix" else f"{unix_time}|{value}"
     if (tag, name) in (("a", "href"), ("tg-emoji", "emoji-id")):
         return value
     if tag == "code" and name == "class" and value.startswith("language-"):
         return value.removeprefix("language-")
     if tag == "span" and name == "class" and value.startswith("tg-"):
         return value.removeprefix("tg-")
-    return current
+    return argument

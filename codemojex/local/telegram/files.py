@@ -36,7 +36,7 @@ class Files:
     """Uploaded files, by file id."""
 
     def __init__(self) -> None:
-        self._stored: dict[str, tuple[Upload, Raw]] = {}
+        self._files_by_id: dict[str, tuple[Upload, Raw]] = {}
 
     def document(self, source: Upload | str) -> Raw:
         """Return the Document object for a new upload, or for the file id of an earlier one."""
@@ -61,10 +61,10 @@ class Files:
         return [self._store(source, "AgAC", {"width": width, "height": height})]
 
     def __contains__(self, file_id: object) -> bool:
-        return file_id in self._stored
+        return file_id in self._files_by_id
 
     def __getitem__(self, file_id: str) -> Upload:
-        return self._stored[file_id][0]
+        return self._files_by_id[file_id][0]
 
     def _store(self, upload: Upload, id_prefix: str, attributes: Raw) -> Raw:
         if not upload.content:
@@ -75,15 +75,15 @@ class Files:
             "file_unique_id": f"AgAD{secrets.token_urlsafe(8)}",
             "file_size": len(upload.content),
         }
-        self._stored[file_object["file_id"]] = upload, file_object
+        self._files_by_id[file_object["file_id"]] = upload, file_object
         return file_object
 
     def _lookup(self, file_id: str, required_field: str) -> Raw:
         if "://" in file_id:
             raise not_modelled("files by URL")
-        if file_id not in self._stored:
+        if file_id not in self._files_by_id:
             raise bad_request("wrong file identifier/HTTP URL specified")
-        file_object = self._stored[file_id][1]
+        file_object = self._files_by_id[file_id][1]
         if required_field not in file_object:
             raise bad_request("type of file mismatch")
         return file_object
@@ -101,8 +101,8 @@ def _png_size(upload: Upload) -> tuple[int, int]:
 
 def make_upload(name: str, mime: str | None, content: bytes) -> Upload:
     """Create an `Upload`. As in Telegram, the MIME type is guessed from the name if the client gives none."""
-    guessed = mimetypes.guess_type(name)[0]
-    mime_type = mime if mime and mime != "application/octet-stream" else guessed
+    guessed_type = mimetypes.guess_type(name)[0]
+    mime_type = mime if mime and mime != "application/octet-stream" else guessed_type
     return Upload(name, mime_type or "application/octet-stream", content)
 
 
@@ -111,25 +111,28 @@ def resolve_attachments(params: Raw) -> Raw:
 
     The ``media`` parameter is a JSON object, and its ``attach://`` reference is in the nested ``media`` field.
     """
-    resolved = dict(params)
+    resolved_params = dict(params)
     for name, value in params.items():
         if not isinstance(value, str):
             continue
         if value.startswith("attach://"):
-            resolved[name] = _pop_attachment(resolved, params, value)
+            resolved_params[name] = _pop_attachment(resolved_params, params, value)
         elif name == "media" and "attach://" in value:
             media = json_value(name, value)
             if isinstance(media, dict) and str(media.get("media")).startswith("attach://"):
-                resolved[name] = {**media, "media": _pop_attachment(resolved, params, media["media"])}
-    return resolved
+                resolved_params[name] = {
+                    **media,
+                    "media": _pop_attachment(resolved_params, params, media["media"]),
+                }
+    return resolved_params
 
 
-def _pop_attachment(remaining: Raw, params: Raw, address: str) -> Upload:
-    file = address.removeprefix("attach://")
-    upload = params.get(file)
+def _pop_attachment(resolved_params: Raw, params: Raw, address: str) -> Upload:
+    attachment_name = address.removeprefix("attach://")
+    upload = params.get(attachment_name)
     if not isinstance(upload, Upload):
-        raise bad_request(f'there is no file "{file}" in the request')
-    remaining.pop(file, None)
+        raise bad_request(f'there is no file "{attachment_name}" in the request')
+    resolved_params.pop(attachment_name, None)
     return upload
 
 

@@ -61,32 +61,37 @@ class SharedChat(SharedChatView):
 
     def _set_status(self, person: Person, status: Status, by: Person | None) -> None:
         chat, actor = self.chat, by or self.owner
-        before = self.status(person)
-        if before is Status.CREATOR:
+        old_status = self.status(person)
+        if old_status is Status.CREATOR:
             raise CannotDo(f"{person.name} owns {self.name}")
-        if status.admin and not before.present:
+        if status.admin and not old_status.present:
             raise CannotDo(f"{person.name} is not in {self.name}")
         chat.members[person.id] = status
-        if chat.bot.admin and before is not status:
+        if chat.bot.admin and old_status is not status:
             user = person.user.raw()
-            old, new = (chat_member(chat, user, each) for each in (before, status))
+            old_member, new_member = (chat_member(chat, user, each) for each in (old_status, status))
             self._world.update(
-                "chat_member", chat_member_updated(chat, actor.user.raw(), self._world.now(), old, new)
+                "chat_member",
+                chat_member_updated(chat, actor.user.raw(), self._world.now(), old_member, new_member),
             )
 
     def _set_bot_status(
         self, status: Status, by: Person | None, reported_status: Status | None = None
     ) -> None:
         chat, actor = self.chat, by or self.owner
-        before, bot = chat.bot, self._world.bot_raw
-        if status is before:
+        old_status, bot = chat.bot, self._world.bot_raw
+        if status is old_status:
             raise CannotDo(f"the bot's status in {self.name} is already {status}")
         chat.bot = status
         if status.present:
             chat.known = True
-        old, new = chat_member(chat, bot, before), chat_member(chat, bot, reported_status or status)
+        old_member, new_member = (
+            chat_member(chat, bot, old_status),
+            chat_member(chat, bot, reported_status or status),
+        )
         self._world.update(
-            "my_chat_member", chat_member_updated(chat, actor.user.raw(), self._world.now(), old, new)
+            "my_chat_member",
+            chat_member_updated(chat, actor.user.raw(), self._world.now(), old_member, new_member),
         )
 
     def _post_service_message(self, content: Raw, by: Person) -> Message:
@@ -176,17 +181,21 @@ class Group(SharedChat):
         """
         if self.chat.kind != "group" or self.successor is not None:
             raise CannotDo(f"{self.name} is a supergroup already")
-        old, actor = self.chat, by or self.owner
+        old_chat, actor = self.chat, by or self.owner
         new_id = supergroup_id(self._world)
-        new = Chat({"id": new_id, "title": self.name, "type": "supergroup"}, bot=old.bot)
-        new.members, new.sees_all, new.known = dict(old.members), old.sees_all, old.known
-        self.successor = Group(self._world, new, self.owner)
+        new_chat = Chat({"id": new_id, "title": self.name, "type": "supergroup"}, bot=old_chat.bot)
+        new_chat.members, new_chat.sees_all, new_chat.known = (
+            dict(old_chat.members),
+            old_chat.sees_all,
+            old_chat.known,
+        )
+        self.successor = Group(self._world, new_chat, self.owner)
         if new_first:
-            self.successor._announce_migration(old.id, actor)
+            self.successor._announce_migration(old_chat.id, actor)
         self._post_service_message({"migrate_to_chat_id": new_id}, actor)
-        old.migrated_to = new_id
+        old_chat.migrated_to = new_id
         if not new_first:
-            self.successor._announce_migration(old.id, actor)
+            self.successor._announce_migration(old_chat.id, actor)
         return self.successor
 
     def _announce_migration(self, old_id: int, actor: Person) -> None:

@@ -20,14 +20,14 @@ class History:
 
     def __init__(self) -> None:
         self._events: deque[Event] = deque(maxlen=_MAX_EVENTS)
-        self._next = 0
+        self._next_number = 0
         self._new_event = asyncio.Event()
 
     def note(self, event: Event) -> None:
         """Record an event if the bot caused it."""
         if event.by is None:
             self._events.append(event)
-            self._next += 1
+            self._next_number += 1
             self._new_event.set()
 
     async def after(self, since: int, wait_s: float) -> tuple[int, list[Event]]:
@@ -38,17 +38,17 @@ class History:
             wait_s: how long to wait if there are no such events yet.
         """
         if since < 0:
-            return self._next, []
-        if since >= self._next:
+            return self._next_number, []
+        if since >= self._next_number:
             self._new_event.clear()
             try:
                 async with asyncio.timeout(min(wait_s, _MAX_WAIT_S)):
                     await self._new_event.wait()
             except TimeoutError:
-                return self._next, []
-        first = self._next - len(self._events)
-        start = max(since, first)
-        events = list(islice(self._events, start - first, start - first + _PAGE_SIZE))
+                return self._next_number, []
+        first_number = self._next_number - len(self._events)
+        start = max(since, first_number)
+        events = list(islice(self._events, start - first_number, start - first_number + _PAGE_SIZE))
         return start + len(events), events
 
 

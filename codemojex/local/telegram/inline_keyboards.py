@@ -31,9 +31,9 @@ def inline_keyboard(markup: Any, *, private: bool) -> Raw | None:
     """
     if not isinstance(markup, dict):
         raise bad_request("object expected as reply markup")
-    for other in _UNSUPPORTED_MARKUP_FIELDS:
-        if other in markup:
-            raise not_modelled(f'reply markup with "{other}"')
+    for field_name in _UNSUPPORTED_MARKUP_FIELDS:
+        if field_name in markup:
+            raise not_modelled(f'reply markup with "{field_name}"')
     rows = markup.get("inline_keyboard")
     if not isinstance(rows, list) or set(markup) != {"inline_keyboard"}:
         raise bad_request("can't parse inline keyboard markup JSON object")

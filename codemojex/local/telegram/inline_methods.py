@@ -31,10 +31,10 @@ from codemojex.local.telegram.world import World
 _MAX_RESULTS = 50
 _MAX_ID_BYTES = 64
 _MAX_OFFSET_BYTES = 64
-_DEFAULT_CACHE_S = 300
+_DEFAULT_CACHE_TTL_S = 300
 _PREPARED_TTL_S = 86_400
 _CHAT_TYPES = ("user", "bot", "group", "channel")
-_START_PARAMETER = re.compile(r"[A-Za-z0-9_-]{1,64}")
+_START_PARAMETER_PATTERN = re.compile(r"[A-Za-z0-9_-]{1,64}")
 
 ANSWER_FIELDS = {
     "inline_query_id": string,
@@ -83,7 +83,7 @@ def answer_inline(world: World, values: Values) -> bool:
     world.inline.answer(
         required(values, "inline_query_id"),
         results,
-        cache_s=values.get("cache_time", _DEFAULT_CACHE_S),
+        cache_s=values.get("cache_time", _DEFAULT_CACHE_TTL_S),
         personal=values.get("is_personal", False),
         next_offset=values.get("next_offset", ""),
         button=_parse_button(values["button"]) if "button" in values else None,
@@ -108,12 +108,12 @@ def _parse_button(button: Values) -> tuple[str, str]:
     if "web_app" in button:
         raise not_modelled('inline results buttons with "web_app"')
     values = check_fields("InlineQueryResultsButton", button, frozenset({"text", "start_parameter"}))
-    text, start = values.get("text"), values.get("start_parameter")
+    text, start_parameter = values.get("text"), values.get("start_parameter")
     if not isinstance(text, str) or not text.strip():
         raise bad_request("can't parse inline query results button: text must be non-empty")
-    if not isinstance(start, str) or not _START_PARAMETER.fullmatch(start):
+    if not isinstance(start_parameter, str) or not _START_PARAMETER_PATTERN.fullmatch(start_parameter):
         raise bad_request("START_PARAM_INVALID")
-    return text, start
+    return text, start_parameter
 
 
 def _parse_result(world: World, raw: Any) -> InlineResult:
@@ -143,8 +143,10 @@ def _parse_result_content(world: World, values: Values) -> Raw:
         raw_content = check_fields(
             "InputTextMessageContent", values["input_message_content"], frozenset(_TEXT_CONTENT_FIELDS)
         )
-        parsed = {name: _TEXT_CONTENT_FIELDS[name](name, value) for name, value in raw_content.items()}
-        return message_text(world, {**parsed, "text": parsed.get("message_text", "")})
+        content_values = {
+            name: _TEXT_CONTENT_FIELDS[name](name, value) for name, value in raw_content.items()
+        }
+        return message_text(world, {**content_values, "text": content_values.get("message_text", "")})
     if values["type"] == "article":
         raise bad_request("input message content is not specified")
     return {"photo": world.files.photo(required(values, "photo_file_id")), **message_caption(world, values)}

@@ -60,8 +60,8 @@ def message_caption(world: World, values: Values) -> Raw:
         raise bad_request("message caption is too long")
     text_rules.check_limits(caption, entities)
     entities = text_rules.add_command_entities(caption, entities)
-    above = {"show_caption_above_media": True} if values.get("show_caption_above_media") else {}
-    return {"caption": caption, **({"caption_entities": entities} if entities else {}), **above}
+    position_fields = {"show_caption_above_media": True} if values.get("show_caption_above_media") else {}
+    return {"caption": caption, **({"caption_entities": entities} if entities else {}), **position_fields}
 
 
 def send_document(world: World, values: Values) -> Raw:
@@ -106,12 +106,16 @@ def edit_media(world: World, values: Values) -> Raw | bool:
         raise not_modelled(f'media of type "{kind}"')
     readers: dict[str, Any] = {**CAPTION_FIELDS, **_INPUT_MEDIA_FIELDS[kind]}
     check_fields(f"InputMedia of type {kind}", media, frozenset({"type", "media", *readers}))
-    parsed: Values = {name: readers[name](name, value) for name, value in media.items() if name in readers}
-    parsed[kind] = file("media", media.get("media"))
-    content = message_caption(world, parsed)
+    media_values: Values = {
+        name: readers[name](name, value) for name, value in media.items() if name in readers
+    }
+    media_values[kind] = file("media", media.get("media"))
+    content = message_caption(world, media_values)
     chat, message = editable_message(world, values)
     _check_allowed(chat, kind)
-    return apply_edit(world, chat, message, {**_build_media_fields(world, kind, parsed), **content}, values)
+    return apply_edit(
+        world, chat, message, {**_build_media_fields(world, kind, media_values), **content}, values
+    )
 
 
 _MEDIA_FIELDS = ("photo", "document", "has_media_spoiler")
@@ -125,5 +129,5 @@ def _build_media_fields(world: World, kind: str, values: Values) -> Raw:
     source: Upload | str = values[kind]
     if kind == "document":
         return {"document": world.files.document(source)}
-    spoiler = {"has_media_spoiler": True} if values.get("has_spoiler") else {}
-    return {"photo": world.files.photo(source), **spoiler}
+    spoiler_fields = {"has_media_spoiler": True} if values.get("has_spoiler") else {}
+    return {"photo": world.files.photo(source), **spoiler_fields}

@@ -53,6 +53,12 @@ def chat_member(chat: Chat, user: Raw, status: Status) -> Raw:
     return member
 
 
-def chat_member_updated(chat: Chat, by: Raw, at: int, old: Raw, new: Raw) -> Raw:
-    """Build the ChatMemberUpdated object for a change of membership made by the user ``by``."""
-    return {"chat": chat.raw, "from": by, "date": at, "old_chat_member": old, "new_chat_member": new}
+def chat_member_updated(chat: Chat, actor: Raw, date: int, old_member: Raw, new_member: Raw) -> Raw:
+    """Build the ChatMemberUpdated object for a change of membership made by the user ``actor``."""
+    return {
+        "chat": chat.raw,
+        "from": actor,
+        "date": date,
+        "old_chat_member": old_member,
+        "new_chat_member": new_member,
+    }

@@ -57,17 +57,19 @@ def is_allowed_reaction(emoji: str) -> bool:
 
 
 def build_reaction_update(
-    chat: Chat, message_id: int, user: Raw, at: int, emojis: tuple[list[str], list[str]]
+    chat: Chat, message_id: int, user: Raw, date: int, emojis: tuple[list[str], list[str]]
 ) -> Raw:
     """Build the MessageReactionUpdated object. ``emojis`` holds the user's old and new reactions."""
-    old, new = ([{"type": "emoji", "emoji": each} for each in reactions] for reactions in emojis)
+    old_reactions, new_reactions = (
+        [{"type": "emoji", "emoji": each} for each in reactions] for reactions in emojis
+    )
     return {
         "chat": chat.raw,
         "message_id": message_id,
         "user": user,
-        "date": at,
-        "old_reaction": old,
-        "new_reaction": new,
+        "date": date,
+        "old_reaction": old_reactions,
+        "new_reaction": new_reactions,
     }
 
 
@@ -86,27 +88,27 @@ def _parse_reaction_emoji(reaction: Any) -> str:
     return emoji.replace("\ufe0f", "")
 
 
-def thread_fields(chat: Chat, thread_id: int | None, replied: Message | None) -> Raw:
+def thread_fields(chat: Chat, thread_id: int | None, reply_target: Message | None) -> Raw:
     """Return the fields that put a message in a topic, make it a reply, or both.
 
     A message in a topic that is not a reply appears as a reply to the topic's opening message. In a supergroup, a reply
     outside any topic also has a ``message_thread_id``, which identifies its reply thread. Such a reply has no
     ``is_topic_message`` field, and the bot cannot send messages to that thread id.
     """
-    if thread_id is None and replied is not None:
-        thread_id = replied.thread_id
+    if thread_id is None and reply_target is not None:
+        thread_id = reply_target.thread_id
     if thread_id is not None:
-        parent = replied or chat.topics[thread_id].opening
+        parent = reply_target or chat.topics[thread_id].opening
         return {
             "message_thread_id": thread_id,
             "is_topic_message": True,
             "reply_to_message": parent.flat(),
         }
-    if replied is None:
+    if reply_target is None:
         return {}
-    fields: Raw = {"reply_to_message": replied.flat()}
+    fields: Raw = {"reply_to_message": reply_target.flat()}
     if chat.kind == "supergroup":
-        fields["message_thread_id"] = replied.raw.get("message_thread_id", replied.message_id)
+        fields["message_thread_id"] = reply_target.raw.get("message_thread_id", reply_target.message_id)
     return fields
 
 
@@ -169,8 +171,8 @@ def reply_markup(chat: Chat, values: Values) -> Raw | None:
     """Return the request's validated inline keyboard, or None if it has none."""
     if "reply_markup" not in values:
         return None
-    private = chat.kind == "private" and "inline_message_id" not in values
-    return inline_keyboard(values["reply_markup"], private=private)
+    is_private = chat.kind == "private" and "inline_message_id" not in values
+    return inline_keyboard(values["reply_markup"], private=is_private)
 
 
 def reachable_chat(world: World, values: Values) -> Chat:
@@ -195,8 +197,8 @@ def build_envelope_fields(chat: Chat, values: Values) -> Raw:
         fields["reply_markup"] = keyboard
     if values.get("protect_content"):
         fields["has_protected_content"] = True
-    replied = _reply_target(chat, values.get("reply_parameters"))
-    return fields | thread_fields(chat, values.get("message_thread_id") or None, replied)
+    reply_target = _reply_target(chat, values.get("reply_parameters"))
+    return fields | thread_fields(chat, values.get("message_thread_id") or None, reply_target)
 
 
 def parse_formatted(world: World, values: Values, name: str, entities_field: str) -> tuple[str, list[Raw]]:
@@ -338,7 +340,7 @@ def editable_message(world: World, values: Values) -> tuple[Chat, Message]:
     return chat, message
 
 
-_INLINE_ID = re.compile(r"inline_(-?\d+)_(\d+)")
+_INLINE_ID_PATTERN = re.compile(r"inline_(-?\d+)_(\d+)")
 
 
 def inline_id(message: Message) -> str:
@@ -347,7 +349,7 @@ def inline_id(message: Message) -> str:
 
 
 def _inline_message(world: World, inline_message_id: str) -> tuple[Chat, Message]:
-    match = _INLINE_ID.fullmatch(inline_message_id)
+    match = _INLINE_ID_PATTERN.fullmatch(inline_message_id)
     chat = None if match is None else world.chats.get(int(match[1]))
     message = None if match is None or chat is None else chat.messages.get(int(match[2]))
     if chat is None or message is None or "via_bot" not in message.raw:
@@ -362,16 +364,16 @@ def apply_edit(world: World, chat: Chat, message: Message, content: Raw, values:
         Refusal: 400: neither the content nor the keyboard would change.
     """
     markup = reply_markup(chat, values)
-    after = content if markup is None else {**content, "reply_markup": markup}
+    new_fields = content if markup is None else {**content, "reply_markup": markup}
     names = (*CONTENT_FIELDS, "reply_markup")
-    if all(message.raw.get(name) == after.get(name) for name in names):
+    if all(message.raw.get(name) == new_fields.get(name) for name in names):
         raise bad_request(_NOT_MODIFIED_ERROR)
-    unchanged = {
+    unchanged_fields = {
         name: value for name, value in message.raw.items() if name not in (*names, "link_preview_options")
     }
-    edited = world.keep(chat, Message({**unchanged, **after, "edit_date": world.now()}))
-    world.emit(EventKind.EDITED, chat, edited)
-    return True if "inline_message_id" in values else edited.raw
+    edited_message = world.keep(chat, Message({**unchanged_fields, **new_fields, "edit_date": world.now()}))
+    world.emit(EventKind.EDITED, chat, edited_message)
+    return True if "inline_message_id" in values else edited_message.raw
 
 
 CONTENT_FIELDS = (

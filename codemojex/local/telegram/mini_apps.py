@@ -15,7 +15,7 @@ from codemojex.local.telegram.people import Person
 from codemojex.local.telegram.refusals import CannotDo
 from codemojex.local.telegram.world import World
 
-_START_PARAM = re.compile(r"[A-Za-z0-9_-]{0,512}")
+_START_PARAM_PATTERN = re.compile(r"[A-Za-z0-9_-]{0,512}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +66,7 @@ class MiniApps:
         if options.main_web_app is None:
             raise CannotDo("the bot has no main Mini App")
         start_param = query["startapp"][0]
-        if not _START_PARAM.fullmatch(start_param):
+        if not _START_PARAM_PATTERN.fullmatch(start_param):
             raise CannotDo("a startapp parameter must be at most 512 characters from A-Z a-z 0-9 _ -")
         chat = Chat(person.user.private_chat()) if where is None else where.chat
         return self._launch(

@@ -61,17 +61,17 @@ def json_value(name: str, value: Any) -> Any:
 
 
 def array(name: str, value: Any) -> list[Any]:
-    parsed = json_value(name, value)
-    if not isinstance(parsed, list):
-        raise _type_error(name, parsed, "Array")
-    return parsed
+    parsed_value = json_value(name, value)
+    if not isinstance(parsed_value, list):
+        raise _type_error(name, parsed_value, "Array")
+    return parsed_value
 
 
 def mapping(name: str, value: Any) -> Values:
-    parsed = json_value(name, value)
-    if not isinstance(parsed, dict):
-        raise _type_error(name, parsed, "Object")
-    return parsed
+    parsed_value = json_value(name, value)
+    if not isinstance(parsed_value, dict):
+        raise _type_error(name, parsed_value, "Object")
+    return parsed_value
 
 
 def parse_parameters(method: str, fields: Mapping[str, Reader], params: Mapping[str, Any]) -> Values:
@@ -99,10 +99,12 @@ def required(values: Values, name: str) -> Any:
     return values[name]
 
 
-def check_fields(name: str, value: Values, allowed: frozenset[str]) -> Values:
-    """Return an object parameter unchanged, or raise `Refusal` if it has a field that is not in ``allowed``."""
-    if not value.keys() <= allowed:
-        raise bad_request(f'the local Telegram knows no field "{min(value.keys() - allowed)}" of {name}')
+def check_fields(name: str, value: Values, allowed_fields: frozenset[str]) -> Values:
+    """Return an object parameter unchanged, or raise `Refusal` if it has a field that is not in ``allowed_fields``."""
+    if not value.keys() <= allowed_fields:
+        raise bad_request(
+            f'the local Telegram knows no field "{min(value.keys() - allowed_fields)}" of {name}'
+        )
     return value
 
 

@@ -39,15 +39,15 @@ def typed_content(text: str) -> Raw:
     Raises:
         CannotDo: the text is empty or too long.
     """
-    cleaned, _ = text_rules.clean(text, [])
-    if text_rules.is_blank(cleaned):
+    cleaned_text, _ = text_rules.clean(text, [])
+    if text_rules.is_blank(cleaned_text):
         raise CannotDo("an empty message cannot be sent")
-    if len(cleaned) > text_rules.MAX_TEXT_LENGTH:
+    if len(cleaned_text) > text_rules.MAX_TEXT_LENGTH:
         raise CannotDo(f"a message must be at most {text_rules.MAX_TEXT_LENGTH} code points long")
-    if cleaned.removesuffix("\ufe0f") in _DICE_MAX_VALUES:
-        return dice_content(cleaned.removesuffix("\ufe0f"))
-    content: Raw = {"text": cleaned}
-    commands = text_rules.add_command_entities(cleaned, [])
+    if cleaned_text.removesuffix("\ufe0f") in _DICE_MAX_VALUES:
+        return dice_content(cleaned_text.removesuffix("\ufe0f"))
+    content: Raw = {"text": cleaned_text}
+    commands = text_rules.add_command_entities(cleaned_text, [])
     if commands:
         content["entities"] = commands
     return content
@@ -61,17 +61,17 @@ def dice_content(emoji: str, value: int | None = None) -> Raw:
     return {"dice": {"emoji": emoji, "value": secrets.randbelow(max_value) + 1 if value is None else value}}
 
 
-def edited_content(before: Message, text: str, at: int) -> Message:
+def edited_content(message: Message, text: str, edit_date: int) -> Message:
     """Return a copy of the message with new text.
 
     Raises:
         CannotDo: the new text is invalid, or the old or new content is not text.
     """
     content = typed_content(text)
-    if "text" not in before.raw or "text" not in content:
+    if "text" not in message.raw or "text" not in content:
         raise CannotDo("only a text message can be edited, and it must remain text")
-    raw = {name: value for name, value in before.raw.items() if name != "entities"}
-    return Message({**raw, **content, "edit_date": at})
+    raw = {name: value for name, value in message.raw.items() if name != "entities"}
+    return Message({**raw, **content, "edit_date": edit_date})
 
 
 def resolve_sender(chat: Chat, user: User, send_as: Chat | None) -> tuple[Raw | None, Raw]:
@@ -97,7 +97,7 @@ def resolve_sender(chat: Chat, user: User, send_as: Chat | None) -> tuple[Raw | 
     return placeholder, {"sender_chat": send_as.raw}
 
 
-_START_PAYLOAD = re.compile(r"[A-Za-z0-9_-]{0,64}")
+_START_PAYLOAD_PATTERN = re.compile(r"[A-Za-z0-9_-]{0,64}")
 
 
 class Person(ChatView):
@@ -143,9 +143,9 @@ class Person(ChatView):
         Raises:
             CannotDo: the text is empty or too long, the person has blocked the bot, or they may not write in this chat.
         """
-        replied = None if reply_to is None else self._reply_target(reply_to, where)
+        reply_target = None if reply_to is None else self._reply_target(reply_to, where)
         return self._post(
-            where, {**typed_content(text), **self._thread_fields(where, topic, replied)}, send_as, at
+            where, {**typed_content(text), **self._thread_fields(where, topic, reply_target)}, send_as, at
         )
 
     def topic(self, name: str) -> Topic:
@@ -160,7 +160,7 @@ class Person(ChatView):
 
     async def start(self, payload: str = "") -> Message:
         """Press Start, with a deep-link payload (up to 64 of ``A-Za-z0-9_-``)."""
-        if not _START_PAYLOAD.fullmatch(payload):
+        if not _START_PAYLOAD_PATTERN.fullmatch(payload):
             raise CannotDo("a start payload must be at most 64 characters from A-Z a-z 0-9 _ -")
         return await self.send(f"/start {payload}")
 
@@ -191,12 +191,12 @@ class Person(ChatView):
         self, message: Message | int, text: str, *, where: SharedChatView | None = None
     ) -> Message:
         """Edit the text of one of this person's messages. If ``message`` is an id, ``where`` is its chat."""
-        before, chat = self._message(message, where), self._chat_containing(message, where)
-        channel = chat.kind == "channel" and chat.members.get(self.id, Status.LEFT).admin
-        if before.sender_id != self.id and not channel:
+        old_message, chat = self._message(message, where), self._chat_containing(message, where)
+        is_channel_admin = chat.kind == "channel" and chat.members.get(self.id, Status.LEFT).admin
+        if old_message.sender_id != self.id and not is_channel_admin:
             raise CannotDo("a person can edit only their own messages")
-        edited = self._world.keep(chat, edited_content(before, text, self._world.now()))
-        return self._world.publish(chat, edited, self.id, edited=True)
+        edited_message = self._world.keep(chat, edited_content(old_message, text, self._world.now()))
+        return self._world.publish(chat, edited_message, self.id, edited=True)
 
     async def press(
         self,
@@ -223,9 +223,9 @@ class Person(ChatView):
         data = pressed_message.callback_data(button)
         if data is None:
             raise CannotDo(f"message {pressed_message.message_id} has no button {button!r}")
-        current = self._message(message, where).raw
+        raw_message = self._message(message, where).raw
         if inaccessible:
-            current = {"chat": chat.raw, "message_id": pressed_message.message_id, "date": 0}
+            raw_message = {"chat": chat.raw, "message_id": pressed_message.message_id, "date": 0}
         query_id = str(self._world.counters.next("callback"))
         self._world.callbacks[query_id] = Callback(chat.id, self.id, expired=expired)
         query = {"id": query_id, "from": self.user.raw(), "chat_instance": chat.instance, "data": data}
@@ -233,7 +233,7 @@ class Person(ChatView):
         query |= (
             {"inline_message_id": inline_id(pressed_message)}
             if "via_bot" in pressed_message.raw
-            else {"message": current}
+            else {"message": raw_message}
         )
         self._world.update("callback_query", query)
         return query_id
@@ -254,9 +254,9 @@ class Person(ChatView):
         """
         if not self._world.options.inline:
             raise CannotDo("the bot has no inline mode")
-        cached = self._world.inline.cached_answer(self.id, text, offset)
-        if cached is not None:
-            return cached
+        cached_answer = self._world.inline.cached_answer(self.id, text, offset)
+        if cached_answer is not None:
+            return cached_answer
         query_id = str(self._world.counters.next("inline"))
         kind = "sender" if where is None else self._require_member(where.chat).kind
         query = {"id": query_id, "from": self.user.raw(), "query": text, "offset": offset, "chat_type": kind}
@@ -274,13 +274,13 @@ class Person(ChatView):
         result = None if answer is None else answer.result(result_id)
         if answer is None or result is None:
             raise CannotDo("there is no such inline result")
-        sent = self._post(where, {**result.content, "via_bot": self._world.bot_raw}, None, None)
+        message = self._post(where, {**result.content, "via_bot": self._world.bot_raw}, None, None)
         if self._world.options.feedback:
-            chosen: Raw = {"result_id": result.id, "from": self.user.raw(), "query": answer.text}
-            if sent.keyboard:
-                chosen["inline_message_id"] = inline_id(sent)
-            self._world.update("chosen_inline_result", chosen)
-        return sent
+            chosen_result: Raw = {"result_id": result.id, "from": self.user.raw(), "query": answer.text}
+            if message.keyboard:
+                chosen_result["inline_message_id"] = inline_id(message)
+            self._world.update("chosen_inline_result", chosen_result)
+        return message
 
     def prepared(self, prepared_id: str) -> PreparedMessage:
         """Return a message that the bot has prepared for this person.
@@ -288,10 +288,14 @@ class Person(ChatView):
         Raises:
             CannotDo: it does not exist, has expired or is for another user.
         """
-        prepared = self._world.prepared.get(prepared_id)
-        if prepared is None or prepared.user_id != self.id or prepared.expires_at <= self._world.now():
+        prepared_message = self._world.prepared.get(prepared_id)
+        if (
+            prepared_message is None
+            or prepared_message.user_id != self.id
+            or prepared_message.expires_at <= self._world.now()
+        ):
             raise CannotDo("this prepared message has expired or is for another user")
-        return prepared
+        return prepared_message
 
     async def send_prepared(self, prepared_id: str, where: SharedChatView | None = None) -> Message:
         """Send a prepared message to a chat, as a Mini App's `shareMessage` does.
@@ -299,11 +303,13 @@ class Person(ChatView):
         Raises:
             CannotDo: the message is unavailable, or the bot did not allow this type of chat.
         """
-        prepared = self.prepared(prepared_id)
+        prepared_message = self.prepared(prepared_id)
         chat_type = "bot" if where is None else where.chat.kind.removeprefix("super")
-        if chat_type not in prepared.chat_types:
+        if chat_type not in prepared_message.chat_types:
             raise CannotDo(f"this prepared message cannot be sent to {chat_type} chats")
-        return self._post(where, {**prepared.result.content, "via_bot": self._world.bot_raw}, None, None)
+        return self._post(
+            where, {**prepared_message.result.content, "via_bot": self._world.bot_raw}, None, None
+        )
 
     async def allow_messages(self) -> None:
         """Accept a Mini App's `requestWriteAccess`. The bot gets a service message and may then send messages."""
@@ -315,16 +321,16 @@ class Person(ChatView):
 
     async def react(self, message: Message | int, *emojis: str, where: SharedChatView | None = None) -> None:
         """Replace this person's reactions to a message. Passing no emojis removes them."""
-        unknown = [emoji for emoji in emojis if not is_allowed_reaction(emoji)]
-        if unknown:
-            raise CannotDo(f"{unknown[0]} is not a valid reaction")
+        invalid_emojis = [emoji for emoji in emojis if not is_allowed_reaction(emoji)]
+        if invalid_emojis:
+            raise CannotDo(f"{invalid_emojis[0]} is not a valid reaction")
         chat, message_id = self._chat_containing(message, where), self._message(message, where).message_id
         reactions = chat.reactions.setdefault(message_id, {})
-        before, reactions[self.id] = reactions.get(self.id, []), list(emojis)
+        old_emojis, reactions[self.id] = reactions.get(self.id, []), list(emojis)
         self._world.emit(EventKind.REACTION, chat, chat.messages[message_id], " ".join(emojis), by=self.id)
         if chat.kind == "private" or chat.bot.admin:
-            actor, at = self.user.raw(), self._world.now()
-            update = build_reaction_update(chat, message_id, actor, at, (before, list(emojis)))
+            actor, date = self.user.raw(), self._world.now()
+            update = build_reaction_update(chat, message_id, actor, date, (old_emojis, list(emojis)))
             self._world.update("message_reaction", update)
 
     async def delete(self, message: Message | int, *, where: SharedChatView | None = None) -> None:
@@ -332,12 +338,12 @@ class Person(ChatView):
 
         In a group or channel, only admins can delete other people's messages.
         """
-        chat, stored = self._chat_containing(message, where), self._message(message, where)
+        chat, stored_message = self._chat_containing(message, where), self._message(message, where)
         status = chat.members.get(self.id, Status.LEFT)
-        if chat.kind != "private" and stored.sender_id != self.id and not status.admin:
+        if chat.kind != "private" and stored_message.sender_id != self.id and not status.admin:
             raise CannotDo("only admins can delete other people's messages")
-        chat.remove(stored.message_id)
-        self._world.emit(EventKind.DELETED, chat, stored, by=self.id)
+        chat.remove(stored_message.message_id)
+        self._world.emit(EventKind.DELETED, chat, stored_message, by=self.id)
 
     async def block(self) -> None:
         """Block the bot. It receives an update, and later sends are refused with 403."""
@@ -377,12 +383,12 @@ class Person(ChatView):
 
     def _message(self, message: Message | int, where: SharedChatView | None) -> Message:
         message_id = message if isinstance(message, int) else message.message_id
-        stored = self._chat_containing(message, where).messages.get(message_id)
-        if stored is None and isinstance(message, Message):
+        stored_message = self._chat_containing(message, where).messages.get(message_id)
+        if stored_message is None and isinstance(message, Message):
             return message
-        if stored is None:
+        if stored_message is None:
             raise CannotDo(f"there is no message {message_id} in this chat")
-        return stored
+        return stored_message
 
     def _reply_target(self, message: Message | int, where: SharedChatView | None) -> Message | None:
         """Return the message to reply to. If it was deleted, return the root of its topic or comment thread, if any."""
@@ -398,12 +404,12 @@ class Person(ChatView):
         return self._require_member(self._chat() if where is None else where.chat)
 
     def _thread_fields(
-        self, where: SharedChatView | None, topic: Topic | None, replied: Message | None
+        self, where: SharedChatView | None, topic: Topic | None, reply_target: Message | None
     ) -> Raw:
         chat = self._joined_chat(where)
         if topic is not None and topic.id not in chat.topics:
             raise CannotDo(f"the topic {topic.name} was deleted")
-        fields = thread_fields(chat, None if topic is None else topic.id, replied)
+        fields = thread_fields(chat, None if topic is None else topic.id, reply_target)
         state = chat.topics.get(fields.get("message_thread_id", 0))
         if state is not None and state.closed and not chat.members[self.id].admin:
             raise CannotDo("the topic is closed")
@@ -422,18 +428,19 @@ class Person(ChatView):
             raise CannotDo("the bot is blocked; unblock it before writing")
         if chat.migrated_to is not None:
             raise CannotDo(f"{chat.raw['title']} became a supergroup; write there")
-        sender, extra = resolve_sender(chat, self.user, None if send_as is None else send_as.chat)
+        sender, sender_fields = resolve_sender(chat, self.user, None if send_as is None else send_as.chat)
         date = None if at is None else int(at.timestamp())
-        message = self._world.post(chat, sender, {**extra, **content}, date)
+        message = self._world.post(chat, sender, {**sender_fields, **content}, date)
         self._world.publish(chat, message, self.id)
         if where is not None:
             where.forward(message, self.id)
         return message
 
-    def _set_bot_status(self, before: Status, after: Status) -> None:
+    def _set_bot_status(self, old_status: Status, new_status: Status) -> None:
         chat, bot = self._chat(), self._world.bot_raw
-        chat.bot = after
-        old, new = chat_member(chat, bot, before), chat_member(chat, bot, after)
+        chat.bot = new_status
+        old_member, new_member = chat_member(chat, bot, old_status), chat_member(chat, bot, new_status)
         self._world.update(
-            "my_chat_member", chat_member_updated(chat, self.user.raw(), self._world.now(), old, new)
+            "my_chat_member",
+            chat_member_updated(chat, self.user.raw(), self._world.now(), old_member, new_member),
         )

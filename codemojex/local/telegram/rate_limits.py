@@ -11,8 +11,8 @@ from codemojex.local.telegram.refusals import Refusal, too_many_requests
 MAX_HOLD_S = 8
 """The longest total flood wait, in seconds, for which the Bot API server holds a request instead of returning 429."""
 
-_PRIVATE_BURST = 3
-_GROUP_LIMIT, _GROUP_WINDOW_S = 20, 60.0
+_PRIVATE_BURST_SIZE = 3
+_GROUP_MESSAGE_LIMIT, _GROUP_WINDOW_S = 20, 60.0
 # Requests are counted on arrival, so network jitter can make a correctly paced one look early. A request may therefore
 # be early by this much: in tokens for a token bucket, and in seconds for a sliding window.
 _JITTER_TOLERANCE = 0.5
@@ -38,14 +38,14 @@ class _TokenBucket:
 class _SlidingWindow:
     """A sliding window: at most ``limit`` requests in any ``seconds``."""
 
-    def __init__(self, limit: int, seconds: float) -> None:
-        self._seconds = seconds
+    def __init__(self, limit: int, window_s: float) -> None:
+        self._window_s = window_s
         self._times: deque[float] = deque(maxlen=limit)
 
     def wait_s(self, now: float) -> float:
         """Return the seconds until the next request is allowed, or 0 if it is allowed now."""
-        full = len(self._times) == self._times.maxlen
-        return max(0.0, self._times[0] + self._seconds - _JITTER_TOLERANCE - now) if full else 0.0
+        is_full = len(self._times) == self._times.maxlen
+        return max(0.0, self._times[0] + self._window_s - _JITTER_TOLERANCE - now) if is_full else 0.0
 
     def take(self, now: float) -> None:
         self._times.append(now)
@@ -65,8 +65,8 @@ class Budgets:
     def __init__(self, clock: Callable[[], float], *, per_chat: bool = True, global_limit: int = 0) -> None:
         self._clock = clock
         self._per_chat = per_chat
-        self._global = _TokenBucket(global_limit, global_limit, clock()) if global_limit else None
-        self._chats: dict[int, _TokenBucket | _SlidingWindow] = {}
+        self._global_limiter = _TokenBucket(global_limit, global_limit, clock()) if global_limit else None
+        self._chat_limiters: dict[int, _TokenBucket | _SlidingWindow] = {}
         self.chat_violations = 0
 
     def spend(self, chat_id: int) -> None:
@@ -76,27 +76,27 @@ class Budgets:
             Refusal: 429 with ``retry_after`` in whole seconds.
         """
         now = self._clock()
-        chat = self._chat_limiter(chat_id, now) if self._per_chat else None
-        if chat is not None and (wait_s := chat.wait_s(now)):
+        chat_limiter = self._chat_limiter(chat_id, now) if self._per_chat else None
+        if chat_limiter is not None and (wait_s := chat_limiter.wait_s(now)):
             self.chat_violations += 1
             raise _flood_wait(wait_s)
-        if self._global is not None:
-            if wait_s := self._global.wait_s(now):
+        if self._global_limiter is not None:
+            if wait_s := self._global_limiter.wait_s(now):
                 raise _flood_wait(wait_s)
-            self._global.take(now)
-        if chat is not None:
-            chat.take(now)
+            self._global_limiter.take(now)
+        if chat_limiter is not None:
+            chat_limiter.take(now)
 
     def _chat_limiter(self, chat_id: int, now: float) -> _TokenBucket | _SlidingWindow:
-        limiter = self._chats.get(chat_id)
+        limiter = self._chat_limiters.get(chat_id)
         if limiter is None:
             is_group = chat_id < 0
             limiter = (
-                _SlidingWindow(_GROUP_LIMIT, _GROUP_WINDOW_S)
+                _SlidingWindow(_GROUP_MESSAGE_LIMIT, _GROUP_WINDOW_S)
                 if is_group
-                else _TokenBucket(1.0, _PRIVATE_BURST, now)
+                else _TokenBucket(1.0, _PRIVATE_BURST_SIZE, now)
             )
-            self._chats[chat_id] = limiter
+            self._chat_limiters[chat_id] = limiter
         return limiter
 
 

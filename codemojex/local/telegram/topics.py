@@ -24,8 +24,8 @@ class Topic:
     @property
     def messages(self) -> list[Message]:
         """The topic's messages, oldest first, without the one that opened it."""
-        in_topic = [message for message in self.group.messages if message.thread_id == self.id]
-        return [message for message in in_topic if message.message_id != self.id]
+        topic_messages = [message for message in self.group.messages if message.thread_id == self.id]
+        return [message for message in topic_messages if message.message_id != self.id]
 
     async def wait_for(self, wanted: Callable[[Message], bool] | str, *, timeout_s: float = 30.0) -> Message:
         """Like `Group.wait_for`, but only for messages in this topic."""
@@ -51,9 +51,9 @@ class Topic:
 
 def open_topic(world: World, where: ChatView, name: str, by: User) -> Topic:
     """Create a topic and post the service message that opens it."""
-    created: Raw = {"forum_topic_created": {"name": name, "icon_color": _ICON_COLOUR}}
-    opening = world.post(where.chat, by.raw(), created)
-    opening.raw.update(message_thread_id=opening.message_id, is_topic_message=True)
-    where.chat.topics[opening.message_id] = TopicState(opening)
-    world.publish(where.chat, opening, by.id)
-    return Topic(where, opening.message_id, name)
+    content: Raw = {"forum_topic_created": {"name": name, "icon_color": _ICON_COLOUR}}
+    opening_message = world.post(where.chat, by.raw(), content)
+    opening_message.raw.update(message_thread_id=opening_message.message_id, is_topic_message=True)
+    where.chat.topics[opening_message.message_id] = TopicState(opening_message)
+    world.publish(where.chat, opening_message, by.id)
+    return Topic(where, opening_message.message_id, name)

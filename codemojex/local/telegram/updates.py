@@ -158,32 +158,36 @@ class UpdateQueue:
             if any(
                 self._is_confirmed(entry, offset) for entry in islice(self._pending.values(), _MAX_BATCH_SIZE)
             ):
-                remaining = ((p, e) for p, e in self._pending.items() if not self._is_confirmed(e, offset))
-                self._pending = OrderedDict(remaining)
+                unconfirmed_entries = (
+                    (position, e)
+                    for position, e in self._pending.items()
+                    if not self._is_confirmed(e, offset)
+                )
+                self._pending = OrderedDict(unconfirmed_entries)
 
     @staticmethod
     def _is_confirmed(entry: _PendingUpdate, offset: int) -> bool:
         return not entry.sticky and int(entry.update["update_id"]) < offset
 
     async def _wait_for_update(self, timeout_s: float) -> None:
-        held: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
-        self._held_poll = held
-        timer = held.get_loop().call_later(timeout_s, self._expire, held)
+        poll: asyncio.Future[bool] = asyncio.get_running_loop().create_future()
+        self._held_poll = poll
+        timer = poll.get_loop().call_later(timeout_s, self._expire, poll)
         try:
-            await held
+            await poll
         finally:
             timer.cancel()
-            if self._held_poll is held:
+            if self._held_poll is poll:
                 self._held_poll = None
 
     @staticmethod
-    def _expire(held: asyncio.Future[bool]) -> None:
-        if not held.done():
-            held.set_result(False)
+    def _expire(poll: asyncio.Future[bool]) -> None:
+        if not poll.done():
+            poll.set_result(False)
 
-    def _wake_poll(self, arrived: bool) -> None:
+    def _wake_poll(self, has_update: bool) -> None:
         if self._held_poll is not None and not self._held_poll.done():
-            self._held_poll.set_result(arrived)
+            self._held_poll.set_result(has_update)
 
     def end_poll(self, description: str) -> None:
         """End a waiting long poll with a 409 error."""
@@ -290,26 +294,26 @@ class WebhookPusher:
         self._lanes.clear()
 
     def _enqueue(self, position: int, update: Raw) -> None:
-        webhook, chat = self.webhook, _ordering_key(update, position)
+        webhook, lane_key = self.webhook, _ordering_key(update, position)
         if webhook is None or self._loop is None:
             return
-        lane = self._lanes.get(chat)
+        lane = self._lanes.get(lane_key)
         if lane is not None:
             lane.append((position, update))
             return
-        self._lanes[chat] = deque([(position, update)])
-        task = self._loop.create_task(self._drain_lane(chat, webhook))
+        self._lanes[lane_key] = deque([(position, update)])
+        task = self._loop.create_task(self._drain_lane(lane_key, webhook))
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
 
-    async def _drain_lane(self, chat: int, webhook: Webhook) -> None:
-        lane = self._lanes[chat]
+    async def _drain_lane(self, lane_key: int, webhook: Webhook) -> None:
+        lane = self._lanes[lane_key]
         while lane:
             position, update = lane[0]
             await self._deliver(webhook, update)
             lane.popleft()
             self._updates.confirm_delivered(position)
-        del self._lanes[chat]
+        del self._lanes[lane_key]
 
     async def _deliver(self, webhook: Webhook, update: Raw) -> None:
         """Post the update, retrying with backoff until the webhook accepts it."""

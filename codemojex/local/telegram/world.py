@@ -42,44 +42,44 @@ class Counters:
 
     def __init__(self, path: Path | None = None) -> None:
         self._path = path
-        self._next: dict[str, int] = {}
-        self._ceiling: dict[str, int] = {}
-        self._start = 1
+        self._next_values: dict[str, int] = {}
+        self._ceilings: dict[str, int] = {}
+        self._start_value = 1
         if path is not None:
-            self._start = max(1, int(time.time()) - _EPOCH_S)
-            self._ceiling = _read_ceilings(path)
-            self._next = dict(self._ceiling)
+            self._start_value = max(1, int(time.time()) - _EPOCH_S)
+            self._ceilings = _read_ceilings(path)
+            self._next_values = dict(self._ceilings)
 
     def next(self, name: str) -> int:
-        number = self._next.get(name, self._start)
+        number = self._next_values.get(name, self._start_value)
         self._mark_used(name, number)
         return number
 
     def begin(self, name: str) -> None:
         """Start an unused counter at 1 instead of at the default start value."""
-        self._next.setdefault(name, 1)
+        self._next_values.setdefault(name, 1)
 
     def advance_past(self, name: str, number: int) -> None:
         """Advance a counter so that it returns only numbers above ``number``."""
-        if self._next.get(name, self._start) <= number:
+        if self._next_values.get(name, self._start_value) <= number:
             self._mark_used(name, number)
 
     def _mark_used(self, name: str, number: int) -> None:
-        if self._path is not None and number >= self._ceiling.get(name, 0):
-            self._reserve(self._path, {**self._ceiling, name: number + _RESERVE_BATCH_SIZE})
-        self._next[name] = number + 1
+        if self._path is not None and number >= self._ceilings.get(name, 0):
+            self._reserve(self._path, {**self._ceilings, name: number + _RESERVE_BATCH_SIZE})
+        self._next_values[name] = number + 1
 
-    def _reserve(self, path: Path, ceiling: dict[str, int]) -> None:
-        temporary = path.with_name(f"{path.name}.{os.getpid()}.new")
+    def _reserve(self, path: Path, ceilings: dict[str, int]) -> None:
+        temporary_path = path.with_name(f"{path.name}.{os.getpid()}.new")
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            temporary.write_text(json.dumps(ceiling), "utf-8")
-            temporary.replace(path)
+            temporary_path.write_text(json.dumps(ceilings), "utf-8")
+            temporary_path.replace(path)
         except OSError as error:
             with contextlib.suppress(OSError):
-                temporary.unlink(missing_ok=True)
+                temporary_path.unlink(missing_ok=True)
             raise CannotDo(f"{path} cannot be written: {error.strerror or error}") from error
-        self._ceiling = ceiling
+        self._ceilings = ceilings
 
 
 def _read_ceilings(path: Path) -> dict[str, int]:
@@ -109,19 +109,19 @@ def is_delivered_to_bot(chat: Chat, message: Message, bot_id: int, username: str
         return False
     if chat.kind in ("private", "channel") or chat.bot.admin or chat.sees_all or is_service_message(message):
         return True
-    replied = message.raw.get("reply_to_message") or {}
+    reply_target = message.raw.get("reply_to_message") or {}
     if "via_bot" in message.raw:
         return True
-    return (replied.get("from") or {}).get("id") == bot_id or _is_command_for_bot(message, username)
+    return (reply_target.get("from") or {}).get("id") == bot_id or _is_command_for_bot(message, username)
 
 
 def _is_command_for_bot(message: Message, username: str) -> bool:
-    first = next(iter(message.entities), None)
-    if first is None or first["type"] != "bot_command" or first["offset"]:
+    first_entity = next(iter(message.entities), None)
+    if first_entity is None or first_entity["type"] != "bot_command" or first_entity["offset"]:
         return False
     # The command is ASCII and starts the text, so its UTF-16 length equals its length in characters.
-    _, at, name = message.text[: first["length"]].partition("@")
-    return not at or name.lower() == username.lower()
+    _, at_sign, name = message.text[: first_entity["length"]].partition("@")
+    return not at_sign or name.lower() == username.lower()
 
 
 Listener = Callable[[Event], None]

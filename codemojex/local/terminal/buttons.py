@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from codemojex.local.telegram import CannotDo, Event, EventKind, Message, Person
 from codemojex.local.terminal.letters import Letters
 
-_PRESS_COMMAND = re.compile(r"/press(?:@\w+)?(?:\s+(\S.*?))?\s*", re.IGNORECASE)
-_BUTTON_NUMBER = re.compile(r"\s*([1-9][0-9]?)\s*")
+_PRESS_COMMAND_PATTERN = re.compile(r"/press(?:@\w+)?(?:\s+(\S.*?))?\s*", re.IGNORECASE)
+_BUTTON_NUMBER_PATTERN = re.compile(r"\s*([1-9][0-9]?)\s*")
 
 # Buttons with this link are hidden: it opens Telegram's chat picker, and the terminal has only one chat.
 _SHARE_URL = "https://t.me/share/url"
@@ -48,14 +48,14 @@ class Buttons:
         message = event.message
         if message is None or event.kind not in (EventKind.MESSAGE, EventKind.EDITED, EventKind.DELETED):
             return
-        deleted = event.kind is EventKind.DELETED
+        is_deleted = event.kind is EventKind.DELETED
         if event.kind is EventKind.MESSAGE:
             self._last_message_id = message.message_id
         self._newest_with_buttons = _latest_with_buttons(
-            self._newest_with_buttons, message, bool(_callback_buttons(message)) and not deleted
+            self._newest_with_buttons, message, bool(_callback_buttons(message)) and not is_deleted
         )
         self._numbered_message = _latest_with_buttons(
-            self._numbered_message, message, bool(self.labels(message)) and not deleted
+            self._numbered_message, message, bool(self.labels(message)) and not is_deleted
         )
 
     def is_composer(self, message: Message) -> bool:
@@ -87,27 +87,27 @@ class Buttons:
 
         A number without ``/press`` counts as a press only if the numbered buttons are on the bot's latest message.
         """
-        bare_number, command = _BUTTON_NUMBER.fullmatch(line), _PRESS_COMMAND.fullmatch(line)
-        numbered = self._numbered_message
+        bare_number, command = _BUTTON_NUMBER_PATTERN.fullmatch(line), _PRESS_COMMAND_PATTERN.fullmatch(line)
+        numbered_message = self._numbered_message
         if bare_number is not None:
-            if numbered is None or numbered.message_id != self._last_message_id:
+            if numbered_message is None or numbered_message.message_id != self._last_message_id:
                 return None
             return self._find(bare_number[1])
         return None if command is None else self._find(command[1] or "")
 
     def _find(self, query: str) -> Press | str:
-        numbered = self._numbered_message
-        if numbered is not None:
-            for number, (label, data) in enumerate(_callback_buttons(numbered), 1):
+        numbered_message = self._numbered_message
+        if numbered_message is not None:
+            for number, (label, data) in enumerate(_callback_buttons(numbered_message), 1):
                 if query.casefold() in (str(number), label.casefold()):
-                    return self._press(numbered, data, label)
+                    return self._press(numbered_message, data, label)
         symbols = self._letters.symbols(query) or [query]
         for label, data in (
             [] if self._newest_with_buttons is None else _callback_buttons(self._newest_with_buttons)
         ):
             if self._newest_with_buttons is not None and label in (query, symbols[0]):
                 return self._press(self._newest_with_buttons, data, label)
-        labels = [] if numbered is None else self.labels(numbered)
+        labels = [] if numbered_message is None else self.labels(numbered_message)
         choices = [f"{number} {label}" for number, label in enumerate(labels, 1)]
         return self._letters.words().no_button(query, choices)
 
@@ -125,15 +125,17 @@ def _callback_buttons(message: Message) -> list[tuple[str, str]]:
     ]
 
 
-def _latest_with_buttons(before: Message | None, message: Message, has_buttons: bool) -> Message | None:
+def _latest_with_buttons(previous: Message | None, message: Message, has_buttons: bool) -> Message | None:
     """Return the latest message that has buttons, after ``message`` was sent, edited or deleted.
 
-    ``before`` is the previous result. Return None if that same message has now lost its buttons.
+    ``previous`` is the previous result. Return None if that same message has now lost its buttons.
     """
-    if has_buttons and (before is None or message.message_id >= before.message_id):
+    if has_buttons and (previous is None or message.message_id >= previous.message_id):
         return message
     return (
-        None if before is not None and before.message_id == message.message_id and not has_buttons else before
+        None
+        if previous is not None and previous.message_id == message.message_id and not has_buttons
+        else previous
     )
 
 
@@ -142,7 +144,7 @@ MAX_MESSAGE_LENGTH = 4096
 
 # A pasted deep link is sent as /start with its payload, as if it had been opened. This also applies after /join,
 # which expects a room code, because people paste the whole link there.
-_DEEP_LINK = re.compile(
+_DEEP_LINK_PATTERN = re.compile(
     r"(?:/join(?:@\w+)?\s+)?(?:https?://)?(?:t|telegram)\.me/\w+\?start(?:app)?=([A-Za-z0-9_-]{1,64})"
 )
 
@@ -165,7 +167,7 @@ def prepare(line: str, letters: Letters) -> tuple[str, str | None]:
     text = line.strip()
     if len(text) > MAX_MESSAGE_LENGTH:
         return text[:MAX_MESSAGE_LENGTH], letters.words().truncated(MAX_MESSAGE_LENGTH)
-    link = _DEEP_LINK.fullmatch(text)
+    link = _DEEP_LINK_PATTERN.fullmatch(text)
     return (letters.translate(text) if link is None else f"/start {link[1]}"), None
 
 

@@ -27,16 +27,16 @@ def save_file(folder: Path, name: str, content: bytes) -> Path:
     for number in count(1):
         path = folder / (safe_name.name if number == 1 else f"{safe_name.stem}-{number}{safe_name.suffix}")
         try:
-            file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+            descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
         except FileExistsError:
             continue
-        with os.fdopen(file, "wb") as stream:
+        with os.fdopen(descriptor, "wb") as stream:
             stream.write(content)
         return path
     raise AssertionError("unreachable: count() is infinite")
 
 
-_DEEP_LINK = re.compile(r"t\.me/\w+\?start=")
+_DEEP_LINK_PATTERN = re.compile(r"t\.me/\w+\?start=")
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,10 +88,10 @@ class InboxReader:
         events = self._person.inbox[self._read_count :]
         self._read_count += len(events)
         for event in _without_superseded_edits(events):
-            shown = self._prepare_for_display(event)
+            shown_message = self._prepare_for_display(event)
             self.buttons.track(event)
-            if shown is not None:
-                yield shown
+            if shown_message is not None:
+                yield shown_message
 
     def _prepare_for_display(self, event: Event) -> ShownMessage | None:
         message = event.message
@@ -103,18 +103,21 @@ class InboxReader:
             return None
         if "pinned_message" in message.raw:
             return None  # skip pin notifications, because the pinned message has already been printed
-        before, self._last_versions[message.message_id] = self._last_versions.get(message.message_id), message
+        old_message, self._last_versions[message.message_id] = (
+            self._last_versions.get(message.message_id),
+            message,
+        )
         if event.kind is EventKind.MESSAGE:
             card, self._deleted_card = self._deleted_card, None
             new_lines = frozenset() if card is None else self._new_card_lines(card.text, message.text)
             if new_lines:
                 return ShownMessage(event, new_lines, self.buttons.rows(message), self._remarks(message))
-        if event.kind is EventKind.MESSAGE or before is None:
+        if event.kind is EventKind.MESSAGE or old_message is None:
             lines = self._visible_lines(message)
             if lines is not None and not lines:
                 return None
             return ShownMessage(event, lines, self.buttons.rows(message), self._remarks(message))
-        return self._show_edit(event, before, message)
+        return self._show_edit(event, old_message, message)
 
     def _visible_lines(self, message: Message) -> frozenset[int] | None:
         """Return the indexes of the lines to show, or None for all.
@@ -124,17 +127,17 @@ class InboxReader:
         lines = message.text.split("\n")
         if not self.buttons.is_composer(message) or not any(map(is_empty_draft, lines)):
             return None
-        visible = [index for index, line in enumerate(lines) if not is_empty_draft(line)]
-        while visible and not lines[visible[-1]]:
-            visible.pop()
-        return frozenset(visible)
+        visible_indexes = [index for index, line in enumerate(lines) if not is_empty_draft(line)]
+        while visible_indexes and not lines[visible_indexes[-1]]:
+            visible_indexes.pop()
+        return frozenset(visible_indexes)
 
-    def _show_edit(self, event: Event, before: Message, message: Message) -> ShownMessage | None:
-        card = self.buttons.is_composer(before) or self.buttons.is_composer(message)
-        is_typed_guess = card and self.buttons.last_pressed_id != message.message_id
-        lines = (self._new_card_lines if is_typed_guess else changed_lines)(before.text, message.text)
+    def _show_edit(self, event: Event, old_message: Message, message: Message) -> ShownMessage | None:
+        is_card = self.buttons.is_composer(old_message) or self.buttons.is_composer(message)
+        is_typed_guess = is_card and self.buttons.last_pressed_id != message.message_id
+        lines = (self._new_card_lines if is_typed_guess else changed_lines)(old_message.text, message.text)
         rows = self.buttons.rows(message)
-        rows = rows if rows != self.buttons.rows(before) else []
+        rows = rows if rows != self.buttons.rows(old_message) else []
         return ShownMessage(event, lines, rows, follows=is_typed_guess) if lines or rows else None
 
     def _remarks(self, message: Message) -> list[str]:
@@ -147,38 +150,42 @@ class InboxReader:
                 remarks.append(words.save_failed(error.strerror or type(error).__name__))
         if self._show_hints and self.buttons.labels(message):
             remarks.append(words.press())
-        if self._show_hints and not self._link_hint_shown and _DEEP_LINK.search(message.text):
+        if self._show_hints and not self._link_hint_shown and _DEEP_LINK_PATTERN.search(message.text):
             self._link_hint_shown = True
             remarks.append(words.link())
         return remarks
 
-    def _new_card_lines(self, before: str, after: str) -> frozenset[int]:
+    def _new_card_lines(self, old_text: str, new_text: str) -> frozenset[int]:
         """Return the indexes of a game card's new lines above the draft. The draft is shown at the prompt instead.
 
         The lines below a new guess explain its result, so they are included even if the edit did not change them.
         """
-        lines = after.split("\n")
+        lines = new_text.split("\n")
         end = next((index for index, line in enumerate(lines) if line.startswith(DRAFT_PREFIX)), len(lines))
-        new_lines = {index for index in changed_lines(before, after) if index < end}
-        newest = max((index for index in new_lines if self._letters.is_symbol(lines[index][0])), default=end)
-        return frozenset(new_lines | {index for index in range(newest, end) if lines[index]})
+        new_lines = {index for index in changed_lines(old_text, new_text) if index < end}
+        last_guess_index = max(
+            (index for index in new_lines if self._letters.is_symbol(lines[index][0])), default=end
+        )
+        return frozenset(new_lines | {index for index in range(last_guess_index, end) if lines[index]})
 
 
-def changed_lines(before: str, after: str) -> frozenset[int]:
-    """Return the indexes of the non-blank lines in ``after`` that are new or changed."""
-    old, new = before.split("\n"), after.split("\n")
-    opcodes = SequenceMatcher(None, old, new, autojunk=False).get_opcodes()
-    new_lines = [index for tag, _, _, begin, end in opcodes if tag != "equal" for index in range(begin, end)]
-    return frozenset(index for index in new_lines if new[index].strip())
+def changed_lines(old_text: str, new_text: str) -> frozenset[int]:
+    """Return the indexes of the non-blank lines in ``new_text`` that are new or changed."""
+    old_lines, new_lines = old_text.split("\n"), new_text.split("\n")
+    opcodes = SequenceMatcher(None, old_lines, new_lines, autojunk=False).get_opcodes()
+    changed_indexes = [
+        index for tag, _, _, begin, end in opcodes if tag != "equal" for index in range(begin, end)
+    ]
+    return frozenset(index for index in changed_indexes if new_lines[index].strip())
 
 
 def _without_superseded_edits(events: Iterable[Event]) -> list[Event]:
-    kept: list[Event] = []
-    edited_later: set[int | None] = set()
+    kept_events: list[Event] = []
+    later_edit_ids: set[int | None] = set()
     for event in reversed(list(events)):
         if event.kind is EventKind.EDITED:
-            if event.message_id in edited_later:
+            if event.message_id in later_edit_ids:
                 continue
-            edited_later.add(event.message_id)
-        kept.append(event)
-    return kept[::-1]
+            later_edit_ids.add(event.message_id)
+        kept_events.append(event)
+    return kept_events[::-1]

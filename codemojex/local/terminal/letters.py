@@ -16,7 +16,7 @@ Keyboard = Sequence[Key] | Callable[[], Sequence[Key]]
 Slots = Sequence[str | None]
 """The symbol pinned to each place of a guess, or None for an unpinned place."""
 
-_WORD = re.compile("[A-Za-z]{3,8}")
+_WORD_PATTERN = re.compile("[A-Za-z]{3,8}")
 _COMMAND_WITH_SYMBOLS = re.compile(
     r"(/(?:guess|pin)(?:@\w+)?(?:\s+\d(?=\s))?\s+)(\S.*)", re.IGNORECASE | re.DOTALL
 )
@@ -82,8 +82,8 @@ class Letters:
         """
         if any(char.isdigit() for char in text):
             return None
-        parsed = symbols(text, self._current_emojis(), self._guess_lengths(), self._vocabulary())
-        return None if parsed is None else list(parsed)
+        parsed_symbols = symbols(text, self._current_emojis(), self._guess_lengths(), self._vocabulary())
+        return None if parsed_symbols is None else list(parsed_symbols)
 
     def translate(self, text: str) -> str:
         """Return the text to send for a typed line.
@@ -92,10 +92,14 @@ class Letters:
         """
         command = _COMMAND_WITH_SYMBOLS.fullmatch(text)
         if command is not None:
-            parsed = self.symbols(command[2])
-            return command[1] + "".join(parsed) if parsed else text
-        parsed = None if text.startswith("/") else self.symbols(text)
-        return "".join(parsed) if parsed and self._is_near_guess_length(len(parsed)) else text
+            parsed_symbols = self.symbols(command[2])
+            return command[1] + "".join(parsed_symbols) if parsed_symbols else text
+        parsed_symbols = None if text.startswith("/") else self.symbols(text)
+        return (
+            "".join(parsed_symbols)
+            if parsed_symbols and self._is_near_guess_length(len(parsed_symbols))
+            else text
+        )
 
     def explain_typo(self, text: str) -> str | None:
         """Return an error text if the line looks like a mistyped guess, or else None.
@@ -107,21 +111,24 @@ class Letters:
         parts = text.split()
         word = "".join(parts) if all(len(part) == 1 for part in parts) else text.strip()
         valid_letters = {letter for letter, _, _ in self.current_keys()}
-        unknown = [letter for letter in word.lower() if letter not in valid_letters]
-        if not _WORD.fullmatch(word):
+        unknown_letters = [letter for letter in word.lower() if letter not in valid_letters]
+        if not _WORD_PATTERN.fullmatch(word):
             return self._explain_unknown_name(text)
-        if 2 * len(unknown) >= len(word):
+        if 2 * len(unknown_letters) >= len(word):
             return None
-        free, places = self.unpinned_count(), self.places()
-        if not unknown:
+        unpinned_count, places = self.unpinned_count(), self.places()
+        if not unknown_letters:
             return (
                 None
                 if self._is_near_guess_length(len(word))
-                else self.words().wrong_length(word, free, places)
+                else self.words().wrong_length(word, unpinned_count, places)
             )
-        has_valid_length = len(word) in (places, free)
+        has_valid_length = len(word) in (places, unpinned_count)
         return self.words().unknown_letters(
-            list(dict.fromkeys(unknown)), self.letter_range(), None if has_valid_length else free, places
+            list(dict.fromkeys(unknown_letters)),
+            self.letter_range(),
+            None if has_valid_length else unpinned_count,
+            places,
         )
 
     def letter_range(self) -> str:
@@ -153,12 +160,12 @@ class Letters:
             else None
         )
 
-    def _is_near_guess_length(self, symbols: int) -> bool:
-        """Return whether ``symbols`` is within 1 of a guess's length, counted with or without the pinned places.
+    def _is_near_guess_length(self, symbol_count: int) -> bool:
+        """Return whether ``symbol_count`` is within 1 of a guess's length, counted with or without the pinned places.
 
         Typed text of any other length is treated as ordinary words and not as a guess.
         """
         return (
-            symbols > 0
-            and min(abs(symbols - wanted) for wanted in (self.places(), self.unpinned_count())) <= 1
+            symbol_count > 0
+            and min(abs(symbol_count - length) for length in (self.places(), self.unpinned_count())) <= 1
         )

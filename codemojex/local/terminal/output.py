@@ -40,7 +40,7 @@ _STYLES = {
 
 # Matches a score bar, like ▰▰▱▱. The bar is coloured according to how full it is.
 _SCORE_BAR = re.compile("(▰*)(▱*)")
-_LOW_SCORE, _HIGH_SCORE = 0.4, 0.75
+_LOW_SCORE_THRESHOLD, _HIGH_SCORE_THRESHOLD = 0.4, 0.75
 _BUTTON_GAP = "  "
 
 # Terminals interpret these characters, so they must not reach the terminal from a message.
@@ -52,37 +52,37 @@ def sanitize(text: str) -> str:
     return text.translate(_CONTROL_TO_SPACE)
 
 
-def render_plain(shown: ShownMessage, edited: str) -> str:
-    """Render an event as plain text for a pipe. ``edited`` is the label for a change to an earlier message."""
-    event, message = shown.event, shown.event.message
+def render_plain(shown_message: ShownMessage, edit_label: str) -> str:
+    """Render an event as plain text for a pipe. ``edit_label`` marks a change to an earlier message."""
+    event, message = shown_message.event, shown_message.event.message
     if message is None:
         parts = [f"({sanitize(event.detail)})"]
     else:
-        lines = _select_lines(sanitize(_with_link_targets(message)).split("\n"), shown.lines)
-        if event.kind is EventKind.EDITED and not shown.follows:
-            lines = [f"({edited}) {lines[0]}", *lines[1:]] if lines else [f"({edited})"]
+        lines = _select_lines(sanitize(_with_link_targets(message)).split("\n"), shown_message.lines)
+        if event.kind is EventKind.EDITED and not shown_message.follows:
+            lines = [f"({edit_label}) {lines[0]}", *lines[1:]] if lines else [f"({edit_label})"]
         parts = [
             *lines,
             *filter(None, [file_line(message)]),
-            *(sanitize(_BUTTON_GAP.join(row)) for row in shown.buttons),
+            *(sanitize(_BUTTON_GAP.join(row)) for row in shown_message.buttons),
         ]
-    return "\n".join([*parts, *(f"({sanitize(remark)})" for remark in shown.remarks)])
+    return "\n".join([*parts, *(f"({sanitize(remark)})" for remark in shown_message.remarks)])
 
 
-def render_lines(shown: ShownMessage) -> list[Text]:
+def render_lines(shown_message: ShownMessage) -> list[Text]:
     """Render an event's message as styled lines."""
-    message = shown.event.message
+    message = shown_message.event.message
     if message is None:
         return []
-    lines = _select_lines(list(styled_text(message).split("\n", allow_blank=True)), shown.lines)
-    rows = [_button_row(row) for row in shown.buttons]
+    lines = _select_lines(list(styled_text(message).split("\n", allow_blank=True)), shown_message.lines)
+    rows = [_button_row(row) for row in shown_message.buttons]
     return [*lines, *(Text(line, "dim") for line in [file_line(message)] if line), *rows]
 
 
-def _select_lines(lines: list[T], wanted: frozenset[int] | None) -> list[T]:
+def _select_lines(lines: list[T], indexes: frozenset[int] | None) -> list[T]:
     """Return the lines at the wanted indexes, or all lines for None. A message without text has no lines."""
-    if wanted is not None:
-        return [line for at, line in enumerate(lines) if at in wanted]
+    if indexes is not None:
+        return [line for index, line in enumerate(lines) if index in indexes]
     return lines if any(map(str, lines)) else []
 
 
@@ -102,17 +102,23 @@ def styled_text(message: Message) -> Text:
         if style:
             text.stylize(style, begin, end)
     _colour_bars(text)
-    for at, address in _link_targets(message):
-        text = text[:at] + Text(sanitize(address), style="dim") + text[at:]
+    for position, address in _link_targets(message):
+        text = text[:position] + Text(sanitize(address), style="dim") + text[position:]
     return text
 
 
 def _colour_bars(text: Text) -> None:
     for bar in _SCORE_BAR.finditer(text.plain):
-        full, empty = map(len, bar.groups())
-        if full + empty > 1:
-            share = full / (full + empty)
-            colour = "red" if share < _LOW_SCORE else "yellow" if share < _HIGH_SCORE else "green"
+        filled_cells, empty_cells = map(len, bar.groups())
+        if filled_cells + empty_cells > 1:
+            share = filled_cells / (filled_cells + empty_cells)
+            colour = (
+                "red"
+                if share < _LOW_SCORE_THRESHOLD
+                else "yellow"
+                if share < _HIGH_SCORE_THRESHOLD
+                else "green"
+            )
             text.stylize(colour, bar.start(), bar.end(1))
             text.stylize("dim", bar.start(2), bar.end())
 
@@ -127,8 +133,8 @@ def file_line(message: Message) -> str:
 
 def _with_link_targets(message: Message) -> str:
     text = message.text
-    for at, address in _link_targets(message):
-        text = f"{text[:at]}{address}{text[at:]}"
+    for position, address in _link_targets(message):
+        text = f"{text[:position]}{address}{text[position:]}"
     return text
 
 
@@ -204,21 +210,23 @@ class Output:
 
     def echo(self, text: str) -> None:
         """Echo a line that the user sent, after a blank line that separates turns."""
-        shown = sanitize(text)
-        if len(shown) > _MAX_ECHO_LENGTH:
-            shown = self._letters.words().long_line(shown[:_MAX_ECHO_LENGTH], len(shown))
+        echo_text = sanitize(text)
+        if len(echo_text) > _MAX_ECHO_LENGTH:
+            echo_text = self._letters.words().long_line(echo_text[:_MAX_ECHO_LENGTH], len(echo_text))
         self._write("\n")
-        self._print_block(Text(shown, "bold"), datetime.now().astimezone(), _USER_GUTTER)
+        self._print_block(Text(echo_text, "bold"), datetime.now().astimezone(), _USER_GUTTER)
 
-    def print_event(self, shown: ShownMessage) -> None:
+    def print_event(self, shown_message: ShownMessage) -> None:
         """Print one of the bot's actions."""
-        event = shown.event
+        event = shown_message.event
         if event.kind is EventKind.ANSWER:
             self.note(sanitize(event.detail))
         else:
-            gutter = _EDIT_GUTTER if event.kind is EventKind.EDITED and not shown.follows else _BOT_GUTTER
-            self._print_block(Text("\n").join(render_lines(shown)), event.at.astimezone(), gutter)
-        for remark in shown.remarks:
+            gutter = (
+                _EDIT_GUTTER if event.kind is EventKind.EDITED and not shown_message.follows else _BOT_GUTTER
+            )
+            self._print_block(Text("\n").join(render_lines(shown_message)), event.at.astimezone(), gutter)
+        for remark in shown_message.remarks:
             self.note(remark)
 
     def note(self, text: str) -> None:
@@ -227,16 +235,16 @@ class Output:
 
     def letters(self) -> None:
         """Print instructions for typing guesses as letters. They are shown after the bot's reply to /help."""
-        row, words = self._letters.current_keys(), self._letters.words()
-        cells = [f"{letter} {char} {name}" for letter, char, name in row]
+        keys, words = self._letters.current_keys(), self._letters.words()
+        cells = [f"{letter} {char} {name}" for letter, char, name in keys]
         cell_width = max(map(cell_len, cells), default=0) + 2
         cells_per_line = max(1, self._width() // cell_width)
-        instructions = Text(words.help_letters(self._letters.example(), row[0][2] if row else ""))
+        instructions = Text(words.help_letters(self._letters.example(), keys[0][2] if keys else ""))
         self._highlight(instructions)
         text = Text("\n").join([Text(words.help_title(), "bold"), instructions, Text()])
         for number, cell in enumerate(cells, 1):
-            padded = cell if number % cells_per_line == 0 else cell + " " * (cell_width - cell_len(cell))
-            text.append(padded[0], "bold yellow").append(padded[1:])
+            padded_cell = cell if number % cells_per_line == 0 else cell + " " * (cell_width - cell_len(cell))
+            text.append(padded_cell[0], "bold yellow").append(padded_cell[1:])
             if number % cells_per_line == 0 or number == len(cells):
                 text.append("\n")
         text.append(words.help_keys())

@@ -54,9 +54,9 @@ async def run_pipe(
 
 async def submit_line(person: Person, line: str, letters: Letters, reader: InboxReader) -> list[str]:
     """Send a line or press the button that it names. Return any warnings for the user."""
-    pressed = await press(person, reader.buttons, line)
-    if pressed is not None:
-        return [pressed] if isinstance(pressed, str) else []
+    press_result = await press(person, reader.buttons, line)
+    if press_result is not None:
+        return [press_result] if isinstance(press_result, str) else []
     text, note = prepare(line, letters)
     send_error = await send(person, text, letters)
     return [remark for remark in (note, send_error) if remark]
@@ -69,20 +69,20 @@ class Printer:
         self._reader = reader
         self._letters = letters
         self._stdout = stdout
-        self._first = True
+        self._is_first_write = True
 
     def print_new(self) -> None:
         """Print the events that have not been printed yet."""
-        for shown in self._reader.read_new():
-            self.write(render_plain(shown, self._letters.words().edited()))
+        for shown_message in self._reader.read_new():
+            self.write(render_plain(shown_message, self._letters.words().edited()))
 
     def write(self, text: str) -> None:
         """Print one message, separated from the previous one by a blank line."""
-        before = "" if self._first else "\n"
-        self._first = False
+        separator = "" if self._is_first_write else "\n"
+        self._is_first_write = False
         encoding = self._stdout.encoding or "utf-8"
-        shown = text.encode(encoding, "replace").decode(encoding)
-        self._stdout.write(f"{before}{shown}\n")
+        encodable_text = text.encode(encoding, "replace").decode(encoding)
+        self._stdout.write(f"{separator}{encodable_text}\n")
         self._stdout.flush()
 
     def print_prompt(self, prompt: str) -> None:
@@ -100,7 +100,7 @@ async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
     """
     loop = asyncio.get_running_loop()
     queue: asyncio.Queue[str | None] = asyncio.Queue()
-    read_ahead, stopped = threading.Semaphore(_MAX_LINES_AHEAD), threading.Event()
+    read_ahead_slots, stop_event = threading.Semaphore(_MAX_LINES_AHEAD), threading.Event()
 
     def enqueue(line: str | None) -> None:
         # If the chat was cancelled, the event loop is closed and raises RuntimeError. The line is then discarded.
@@ -110,8 +110,8 @@ async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
     def pump() -> None:
         with contextlib.suppress(OSError, ValueError):
             for line in _split_lines(_read_chunks(stdin)):
-                read_ahead.acquire()
-                if stopped.is_set() or loop.is_closed():
+                read_ahead_slots.acquire()
+                if stop_event.is_set() or loop.is_closed():
                     return
                 enqueue(line)
         enqueue(None)
@@ -119,11 +119,11 @@ async def read_lines(stdin: TextIO) -> AsyncIterator[str]:
     threading.Thread(target=pump, name="stdin", daemon=True).start()
     try:
         while (line := await queue.get()) is not None:
-            read_ahead.release()
+            read_ahead_slots.release()
             yield line
     finally:
-        stopped.set()
-        read_ahead.release()
+        stop_event.set()
+        read_ahead_slots.release()
 
 
 def _read_chunks(stdin: TextIO) -> Iterator[str]:
@@ -147,8 +147,8 @@ def _split_lines(chunks: Iterator[str]) -> Iterator[str]:
         for piece in rest:
             yield line.removesuffix("\r")
             line = piece[:_CHUNK_SIZE]
-    if last := line.removesuffix("\r"):
-        yield last
+    if last_line := line.removesuffix("\r"):
+        yield last_line
 
 
 def _redirect_to_devnull(stdout: TextIO) -> None:
@@ -210,14 +210,14 @@ class _Legend:
 
     def __init__(self, letters: Letters) -> None:
         self._letters = letters
-        self._shown: list[str] = []
+        self._shown_cells: list[str] = []
 
     def changed(self) -> bool:
-        return self._cells() != self._shown
+        return self._cells() != self._shown_cells
 
     def render(self) -> str:
-        self._shown = self._cells()
-        return self._letters.words().letters(" ".join(self._shown))
+        self._shown_cells = self._cells()
+        return self._letters.words().letters(" ".join(self._shown_cells))
 
     def _cells(self) -> list[str]:
         return [f"{letter}{char}" for letter, char, _ in self._letters.current_keys()]

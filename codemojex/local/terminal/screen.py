@@ -43,9 +43,9 @@ STYLE = Style.from_dict(
 )
 
 
-def render_footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndTextTuples:
+def render_footer(letters: Letters, input_text: str, quit_pending: bool) -> StyleAndTextTuples:
     """Render the keyboard, wrapped to the terminal's width. Symbols that are already typed are dimmed."""
-    used = set(letters.symbols(typed) or ())
+    typed_symbols = set(letters.symbols(input_text) or ())
     columns = get_app().output.get_size().columns
     fragments: StyleAndTextTuples = []
     columns_left = 0
@@ -55,8 +55,8 @@ def render_footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndT
             fragments.append(("", "\n " if fragments else " "))
             columns_left = columns - 1
         columns_left -= width
-        fragments.append(("class:used", f"{letter}  ") if char in used else ("class:letter", letter))
-        if char not in used:
+        fragments.append(("class:used", f"{letter}  ") if char in typed_symbols else ("class:letter", letter))
+        if char not in typed_symbols:
             fragments.append(("", char))
         fragments.append(("", " "))
     words = letters.words()
@@ -66,19 +66,19 @@ def render_footer(letters: Letters, typed: str, quit_pending: bool) -> StyleAndT
     return fragments
 
 
-def render_guess_preview(letters: Letters, typed: str) -> StyleAndTextTuples:
+def render_guess_preview(letters: Letters, input_text: str) -> StyleAndTextTuples:
     """Render the typed guess as emojis, with the pinned symbols filled in. Return nothing if it is not a guess."""
-    symbols = letters.symbols(typed)
+    symbols = letters.symbols(input_text)
     if not symbols or len(symbols) > letters.places() + 1:
         return []
-    pins, rest = letters.pins(), iter(symbols)
+    pins, remaining_symbols = letters.pins(), iter(symbols)
     if len(symbols) > pins.count(None):  # too many for the unpinned places, so ignore the pins
         places: list[str | None] = [*symbols]
     else:
-        places = [pin or next(rest, None) for pin in pins]
+        places = [pin or next(remaining_symbols, None) for pin in pins]
     fragments: StyleAndTextTuples = [("", "  ")]
-    for at, place in enumerate(places):
-        gap = " " if at == 0 or places[at - 1] is None else ""
+    for index, place in enumerate(places):
+        gap = " " if index == 0 or places[index - 1] is None else ""
         fragments.append(("class:slot", " ·") if place is None else ("", f"{gap}{place}"))
     return fragments
 
@@ -103,15 +103,15 @@ class ChatCompleter(Completer):
         self._choices = choices
 
     def get_completions(self, document: Document, complete_event: CompleteEvent) -> Iterable[Completion]:
-        before = document.text_before_cursor
-        if before.startswith("/"):
-            command, space, words = before.partition(" ")
+        text_before_cursor = document.text_before_cursor
+        if text_before_cursor.startswith("/"):
+            command, space, words = text_before_cursor.partition(" ")
             if space:
                 yield from self._matching_choices(command[1:].lower(), words.lower().split(" "))
             else:
-                yield from self._matching_commands(before)
+                yield from self._matching_commands(text_before_cursor)
             return
-        word = _TRAILING_WORD.search(before)
+        word = _TRAILING_WORD.search(text_before_cursor)
         if word is not None:
             yield from self._matching_symbols(word.group())
 
@@ -121,10 +121,10 @@ class ChatCompleter(Completer):
                 yield Completion(f"/{name}", -len(prefix), display_meta=description)
 
     def _matching_choices(self, command: str, words: Sequence[str]) -> Iterable[Completion]:
-        *earlier, prefix = words
-        typed = " ".join([command, *earlier])
-        for group in self._choices.get(typed, self._choices.get(command, ())):
-            if not set(earlier) & set(group):
+        *earlier_words, prefix = words
+        typed_command = " ".join([command, *earlier_words])
+        for group in self._choices.get(typed_command, self._choices.get(command, ())):
+            if not set(earlier_words) & set(group):
                 yield from (Completion(word, -len(prefix)) for word in group if word.startswith(prefix))
 
     def _matching_symbols(self, prefix: str) -> Iterable[Completion]:
@@ -161,13 +161,13 @@ class Screen:
             self._output = Output(self._letters, output.write_raw, lambda: output.get_size().columns)
             self._output.header(greeting)
             output.flush()
-            follower = asyncio.create_task(self._follow())
+            follow_task = asyncio.create_task(self._follow())
             try:
                 with patch_stdout(raw=True):
                     await self._prompt_loop(self._session())
             finally:
-                follower.cancel()
-                await asyncio.gather(follower, return_exceptions=True)
+                follow_task.cancel()
+                await asyncio.gather(follow_task, return_exceptions=True)
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(settled(), _EXIT_TIMEOUT_S)
             self._print_new_events()
@@ -178,11 +178,11 @@ class Screen:
     async def _prompt_loop(self, session: PromptSession[str]) -> None:
         while True:
             try:
-                typed = await session.prompt_async()
+                input_text = await session.prompt_async()
             except EOFError:
                 return
             self._cancel_quit()
-            for line in typed.splitlines():
+            for line in input_text.splitlines():
                 await self._submit_line(line)
 
     async def _submit_line(self, line: str) -> None:
@@ -192,12 +192,14 @@ class Screen:
                 self._output.echo(line.strip())
                 self._output.note(typo)
             return
-        pressed = await press(self._person, self._reader.buttons, line)
-        if pressed is not None:
+        press_result = await press(self._person, self._reader.buttons, line)
+        if press_result is not None:
             async with in_terminal():
-                self._output.echo(f"[{pressed.label}]" if isinstance(pressed, Press) else line.strip())
-                if isinstance(pressed, str):
-                    self._output.note(pressed)
+                self._output.echo(
+                    f"[{press_result.label}]" if isinstance(press_result, Press) else line.strip()
+                )
+                if isinstance(press_result, str):
+                    self._output.note(press_result)
             return
         text, note = prepare(line, self._letters)
         if not text:
@@ -222,9 +224,9 @@ class Screen:
             await anext(stream)
 
     def _print_new_events(self) -> None:
-        for shown in self._reader.read_new():
-            self._output.print_event(shown)
-            if self._help_pending and shown.event.kind is EventKind.MESSAGE:
+        for shown_message in self._reader.read_new():
+            self._output.print_event(shown_message)
+            if self._help_pending and shown_message.event.kind is EventKind.MESSAGE:
                 self._help_pending = False
                 self._output.letters()
 
@@ -265,8 +267,8 @@ class Screen:
 
         @keys.add("c-c")
         def _(event: KeyPressEvent) -> None:
-            empty = not event.current_buffer.text
-            if empty and self._quit_timer is not None:
+            is_empty = not event.current_buffer.text
+            if is_empty and self._quit_timer is not None:
                 event.app.exit(exception=EOFError())
                 return
             event.current_buffer.reset()

@@ -173,9 +173,9 @@ class Actions:
     async def _press(self, request: Press) -> Raw:
         person, room = self._person_and_group(request.person, request.chat)
         message = self._version_with_button(room or person, request.message, request.data)
-        press = await person.press(message, request.data, where=room)
-        self._feed.record_press(press, person.id)
-        return {"press": press}
+        query_id = await person.press(message, request.data, where=room)
+        self._feed.record_press(query_id, person.id)
+        return {"press": query_id}
 
     async def _ask(self, request: InlineRequest) -> Raw:
         """Send an inline query and return the bot's results."""
@@ -227,11 +227,11 @@ class Actions:
     async def _preview(self, request: Prepared) -> Raw:
         """Return the text of a prepared message, and the ids of the chats that it can be sent to."""
         person = self._person(request.person)
-        prepared = person.prepared(request.id)
-        chats = [person.id] if "bot" in prepared.chat_types else []
-        if "group" in prepared.chat_types:
+        prepared_message = person.prepared(request.id)
+        chats = [person.id] if "bot" in prepared_message.chat_types else []
+        if "group" in prepared_message.chat_types:
             chats += [group.id for group in self._roster.groups.values() if group.status(person).present]
-        return {"text": Message(prepared.result.content).text, "chats": chats}
+        return {"text": Message(prepared_message.result.content).text, "chats": chats}
 
     async def _share(self, request: PreparedSend) -> Raw:
         person, room = self._person_and_group(request.person, request.chat)

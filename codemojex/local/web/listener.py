@@ -20,8 +20,8 @@ class Listener:
         key: the secret first segment of the page's path.
     """
 
-    def __init__(self, saved: Path | None = None) -> None:
-        address = load_address(saved)
+    def __init__(self, address_file: Path | None = None) -> None:
+        address = load_address(address_file)
         try:
             self.socket = socket.create_server((HOST, address.port))
         except OSError:
@@ -31,7 +31,7 @@ class Listener:
             self.socket = socket.create_server((HOST, address.port))
         self.port: int = self.socket.getsockname()[1]
         self.key = address.key
-        save_address(saved, Address(self.port, self.key))
+        save_address(address_file, Address(self.port, self.key))
 
     @property
     def origin(self) -> str:

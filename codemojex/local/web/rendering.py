@@ -37,10 +37,12 @@ def service_text(raw: Raw) -> str | None:
         is_self_join = [member["id"] for member in raw["new_chat_members"]] == [raw.get("from", {}).get("id")]
         return f"{sender} joined the group" if is_self_join else f"{sender} added {names}"
     if "left_chat_member" in raw:
-        left = raw["left_chat_member"]
-        is_self_leave = left["id"] == raw.get("from", {}).get("id")
+        departed_member = raw["left_chat_member"]
+        is_self_leave = departed_member["id"] == raw.get("from", {}).get("id")
         return (
-            f"{sender} left the group" if is_self_leave else f"{sender} removed {sender_name({'from': left})}"
+            f"{sender} left the group"
+            if is_self_leave
+            else f"{sender} removed {sender_name({'from': departed_member})}"
         )
     if "forum_topic_created" in raw:
         return f"{sender} opened the topic {raw['forum_topic_created'].get('name', '')}"
@@ -56,8 +58,8 @@ def service_text(raw: Raw) -> str | None:
 def _excerpt(raw: Raw) -> str:
     """Return a message's first line, shortened and in quotes, or "" if it has no text."""
     line = Message(raw).text.partition("\n")[0]
-    short = line if len(line) <= _MAX_EXCERPT_LENGTH else f"{line[:_MAX_EXCERPT_LENGTH].rstrip()}…"
-    return f"“{short}”" if short else ""
+    excerpt = line if len(line) <= _MAX_EXCERPT_LENGTH else f"{line[:_MAX_EXCERPT_LENGTH].rstrip()}…"
+    return f"“{excerpt}”" if excerpt else ""
 
 
 def forward_source(raw: Raw) -> str | None:
@@ -156,7 +158,7 @@ def render_recent(telegram: LocalTelegram, messages: Sequence[Message]) -> list[
 def render_message(telegram: LocalTelegram, message: Message) -> Raw:
     """Render one message."""
     raw = message.raw
-    rendered: Raw = {
+    message_json: Raw = {
         "id": message.message_id,
         "date": int(raw["date"]),
         "from": message.sender_id,
@@ -177,42 +179,46 @@ def render_message(telegram: LocalTelegram, message: Message) -> Raw:
         "effect": EFFECTS.get(raw.get("effect_id", "")),
         "dice": raw.get("dice"),
     }
-    return rendered | {name: value for name, value in extras.items() if value is not None}
+    return message_json | {name: value for name, value in extras.items() if value is not None}
 
 
 def render_reactions(telegram: LocalTelegram, message: Message) -> list[Raw]:
     """Render a message's reactions: each emoji with the ids of the users who chose it."""
     chat = telegram.world.chats.get(message.chat_id)
-    by_user = {} if chat is None else chat.reactions.get(message.message_id, {})
-    by_emoji: dict[str, list[int]] = {}
-    for user, emojis in by_user.items():
+    emojis_by_user = {} if chat is None else chat.reactions.get(message.message_id, {})
+    users_by_emoji: dict[str, list[int]] = {}
+    for user, emojis in emojis_by_user.items():
         for emoji in emojis:
-            by_emoji.setdefault(emoji, []).append(user)
-    return [{"emoji": emoji, "by": users} for emoji, users in by_emoji.items()]
+            users_by_emoji.setdefault(emoji, []).append(user)
+    return [{"emoji": emoji, "by": users} for emoji, users in users_by_emoji.items()]
 
 
 def _render_button(button: Raw) -> Raw:
-    rendered = {"label": button["text"]} | ({"style": button["style"]} if "style" in button else {})
+    button_json = {"label": button["text"]} | ({"style": button["style"]} if "style" in button else {})
     if "callback_data" in button:
-        return rendered | {"data": button["callback_data"]}
+        return button_json | {"data": button["callback_data"]}
     if "web_app" in button:
-        return rendered | {"app": True}
+        return button_json | {"app": True}
     if "copy_text" in button:
-        return rendered | {"copy": button["copy_text"]["text"]}
+        return button_json | {"copy": button["copy_text"]["text"]}
     if "switch_inline_query_current_chat" in button:
-        return rendered | {"ask": button["switch_inline_query_current_chat"], "here": True}
+        return button_json | {"ask": button["switch_inline_query_current_chat"], "here": True}
     if "switch_inline_query" in button:
-        return rendered | {"ask": button["switch_inline_query"]}
-    return rendered | {"url": button["url"]}
+        return button_json | {"ask": button["switch_inline_query"]}
+    return button_json | {"url": button["url"]}
 
 
 def _render_reply_quote(raw: Raw) -> Raw | None:
-    replied = raw.get("reply_to_message")
-    if replied is None or "forum_topic_created" in replied:
+    reply_target = raw.get("reply_to_message")
+    if reply_target is None or "forum_topic_created" in reply_target:
         return None
-    text = Message(replied).text or replied.get("document", {}).get("file_name", "")
-    text = text or ("Picture" if "photo" in replied else "")
-    return {"id": replied["message_id"], "name": sender_name(replied), "text": text[:_MAX_QUOTE_LENGTH]}
+    text = Message(reply_target).text or reply_target.get("document", {}).get("file_name", "")
+    text = text or ("Picture" if "photo" in reply_target else "")
+    return {
+        "id": reply_target["message_id"],
+        "name": sender_name(reply_target),
+        "text": text[:_MAX_QUOTE_LENGTH],
+    }
 
 
 def _render_photo(telegram: LocalTelegram, raw: Raw) -> Raw | None:

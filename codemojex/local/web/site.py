@@ -25,7 +25,7 @@ _STATIC_DIR = Path(__file__).parent / "static"
 # The path of the replacement for Telegram's Mini App script. It is served without the secret key, because the Mini App
 # loads it from another origin and must not learn the key.
 _APP_SCRIPT_PATH = "/js/telegram-web-app.js"
-_HEARTBEAT_S = 20.0
+_HEARTBEAT_INTERVAL_S = 20.0
 _SHUTDOWN_TIMEOUT_S = 2.0
 MAX_BODY_BYTES = 100_000
 _INLINE_TYPES = frozenset({"image/png"})  # served inline, because no browser renders this type as HTML
@@ -136,7 +136,7 @@ class Site:
 
     async def _state(self, request: web.Request) -> web.Response:
         state = rendering.render_state(self.roster.telegram, self._symbols)
-        return web.json_response({"n": self.feed.last, "life": self.feed.run_id, **state})
+        return web.json_response({"n": self.feed.last_number, "life": self.feed.run_id, **state})
 
     async def _run_action(self, request: web.Request) -> web.Response:
         if media_type(request) != "application/json":
@@ -163,16 +163,16 @@ class Site:
 
     async def _events(self, request: web.Request) -> web.StreamResponse:
         try:
-            after = int(request.query.get("after", "0"))
+            last_seen_number = int(request.query.get("after", "0"))
         except ValueError:
             raise web.HTTPBadRequest(text="`after` must be a number\n") from None
         if request.query.get("life") != self.feed.run_id:
             # The page's sequence number is from before a server restart, so make it reload.
-            after = INVALID_SEQUENCE_NUMBER
-        socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_S, max_msg_size=MAX_BODY_BYTES)
+            last_seen_number = INVALID_SEQUENCE_NUMBER
+        socket = web.WebSocketResponse(heartbeat=_HEARTBEAT_INTERVAL_S, max_msg_size=MAX_BODY_BYTES)
         await socket.prepare(request)
         self._sockets[socket] = request
-        sender = asyncio.create_task(self._stream_entries(socket, after))
+        sender = asyncio.create_task(self._stream_entries(socket, last_seen_number))
         try:
             async for _ in socket:
                 pass  # the page sends nothing; reading only detects the disconnect
@@ -182,18 +182,18 @@ class Site:
             await asyncio.gather(sender, return_exceptions=True)
         return socket
 
-    async def _stream_entries(self, socket: web.WebSocketResponse, after: int) -> None:
-        """Stream the entries after ``after``, or send ``reset`` if some of them have been dropped."""
+    async def _stream_entries(self, socket: web.WebSocketResponse, last_seen_number: int) -> None:
+        """Stream the entries after ``last_seen_number``, or send ``reset`` if some of them have been dropped."""
         with contextlib.suppress(ConnectionError):
             while not socket.closed:
-                entries = self.feed.since(after)
+                entries = self.feed.since(last_seen_number)
                 if entries is None:
                     await socket.send_json({"kind": "reset"})
                     return
                 if entries:
                     await socket.send_json({"kind": "entries", "entries": entries})
-                    after = int(entries[-1]["n"])
-                await self.feed.wait(after)
+                    last_seen_number = int(entries[-1]["n"])
+                await self.feed.wait(last_seen_number)
 
 
 def _as_sentence(text: str) -> str:

@@ -62,8 +62,10 @@ class People:
         """
         if len(self.people) >= _MAX_PEOPLE:
             raise CannotDo(f"the page supports at most {_MAX_PEOPLE} players")
-        taken = {person.name for person in self.people.values()}
-        unused_name = next((each for each in _SPARE_NAMES if each not in taken), f"Person {len(taken) + 1}")
+        taken_names = {person.name for person in self.people.values()}
+        unused_name = next(
+            (each for each in _SPARE_NAMES if each not in taken_names), f"Person {len(taken_names) + 1}"
+        )
         user_id = max([FIRST_PERSON_ID - 1, *self.people]) + 1
         return self.telegram.person(clip_name(name) or unused_name, user_id, language)
 
@@ -96,7 +98,7 @@ class Storage:
         self, roster: People, path: Path | None, group_link: Callable[[int], str] | None = None
     ) -> None:
         self._roster, self._path, self._group_link = roster, path, group_link
-        self._changed = False
+        self._has_unsaved_changes = False
         roster.telegram.world.listen(None, self._on_event)
 
     def restore(self) -> None:
@@ -104,10 +106,10 @@ class Storage:
         if self._path is None or not self._path.exists():
             return
         try:
-            saved = json.loads(self._path.read_text("utf-8"))
-            for raw in saved["people"]:
+            saved_state = json.loads(self._path.read_text("utf-8"))
+            for raw in saved_state["people"]:
                 self._restore_person(raw)
-            for raw in saved["groups"]:
+            for raw in saved_state["groups"]:
                 self._restore_group(raw)
         except (OSError, ValueError, LookupError, TypeError, AttributeError) as error:
             log.warning(
@@ -123,13 +125,13 @@ class Storage:
             return
         people = [self._dump_person(each) for each in self._roster.people.values()]
         groups = [_dump_group(each) for each in self._roster.groups.values()]
-        temporary = self._path.with_suffix(".new")
+        temporary_path = self._path.with_suffix(".new")
         try:
-            temporary.write_text(
+            temporary_path.write_text(
                 json.dumps({"people": people, "groups": groups}, ensure_ascii=False), "utf-8"
             )
-            temporary.replace(self._path)
-            self._changed = False
+            temporary_path.replace(self._path)
+            self._has_unsaved_changes = False
         except OSError as error:
             log.warning(
                 "cannot save the chat history",
@@ -143,17 +145,17 @@ class Storage:
         with contextlib.suppress(asyncio.CancelledError):
             while True:
                 await asyncio.sleep(_SAVE_INTERVAL_S)
-                if self._changed:
+                if self._has_unsaved_changes:
                     self.save()
         self.save()
 
     def _on_event(self, event: Event) -> None:
-        self._changed = True
+        self._has_unsaved_changes = True
 
     def _restore_person(self, raw: Raw) -> None:
-        known = bool(raw["chat"]["messages"])
-        person = self._roster.telegram.person(raw["name"], raw["id"], raw["language"], known=known)
-        if known:
+        is_known = bool(raw["chat"]["messages"])
+        person = self._roster.telegram.person(raw["name"], raw["id"], raw["language"], known=is_known)
+        if is_known:
             self._restore_chat(self._roster.telegram.world.chats[person.id], raw["chat"])
 
     def _restore_group(self, raw: Raw) -> None:
@@ -163,20 +165,20 @@ class Storage:
         group = telegram.group(raw["title"], members, owner=people[raw["owner"]], known=True, id=raw["id"])
         self._restore_chat(group.chat, raw["chat"])
 
-    def _restore_chat(self, chat: Chat, saved: Raw) -> None:
+    def _restore_chat(self, chat: Chat, saved_chat: Raw) -> None:
         """Restore a chat's messages and reactions.
 
         The bot's id changes in each run, so its messages are reassigned to the new id. Otherwise it could not edit
         them.
         """
         bot = self._roster.telegram.world.bot
-        for raw in saved["messages"]:
+        for raw in saved_chat["messages"]:
             message = Message(_replace_bot(bot.raw(), raw))
             for button in chain.from_iterable(message.keyboard):
                 self._update_app_button_url(button, chat)
             chat.keep(message, MAX_SHOWN_MESSAGES)
-        for message_id, by_user in saved["reactions"].items():
-            users = {int(user): emojis for user, emojis in by_user.items()}
+        for message_id, emojis_by_user in saved_chat["reactions"].items():
+            users = {int(user): emojis for user, emojis in emojis_by_user.items()}
             chat.reactions[int(message_id)] = {
                 user if user in self._roster.people else bot.id: emojis for user, emojis in users.items()
             }
@@ -211,16 +213,18 @@ def _dump_group(group: Group) -> Raw:
 
 
 def _dump_chat(chat: Chat) -> Raw:
-    newest = list(chat.messages.values())[-MAX_SHOWN_MESSAGES:]
-    reactions = {each.message_id: chat.reactions.get(each.message_id) for each in newest}
+    recent_messages = list(chat.messages.values())[-MAX_SHOWN_MESSAGES:]
+    reactions = {each.message_id: chat.reactions.get(each.message_id) for each in recent_messages}
     return {
-        "messages": [each.raw for each in newest],
-        "reactions": {message_id: by_user for message_id, by_user in reactions.items() if by_user},
+        "messages": [each.raw for each in recent_messages],
+        "reactions": {
+            message_id: emojis_by_user for message_id, emojis_by_user in reactions.items() if emojis_by_user
+        },
     }
 
 
-def _replace_bot(bot: Raw, saved: Any) -> Any:
+def _replace_bot(bot: Raw, value: Any) -> Any:
     """Return a copy with every bot user replaced by ``bot``. There is only one bot, but its id changes in each run."""
-    if isinstance(saved, dict):
-        return bot if saved.get("is_bot") else {name: _replace_bot(bot, each) for name, each in saved.items()}
-    return [_replace_bot(bot, each) for each in saved] if isinstance(saved, list) else saved
+    if isinstance(value, dict):
+        return bot if value.get("is_bot") else {name: _replace_bot(bot, each) for name, each in value.items()}
+    return [_replace_bot(bot, each) for each in value] if isinstance(value, list) else value
