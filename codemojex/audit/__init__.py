@@ -114,11 +114,11 @@ def audit(
     _configure_transaction(tx)
     violations = []
     changes = None if since is None else find_changes(tx, since)
-    bound = {**parameters(now, paused), **(changes or {})}
-    for check, query, count in _checks_with_queries(full=changes is None):
-        total = tx.execute(count, bound).scalar_one()
+    params = {**parameters(now, paused), **(changes or {})}
+    for check, query, count in _checks_with_queries(is_full_audit=changes is None):
+        total = tx.execute(count, params).scalar_one()
         if total:
-            ids = sorted(tx.execute(query.limit(MAX_SAMPLES), bound).scalars())
+            ids = sorted(tx.execute(query.limit(MAX_SAMPLES), params).scalars())
             violations.append(Violation(check.name, check.promise, total, [str(id) for id in ids]))
     violations += [violation(*finding) for finding in check_rules(tx, changes)]
     counts = _count_rows(tx, changes)
@@ -156,13 +156,14 @@ def checks() -> Sequence[Check]:
 
 
 @cache
-def _checks_with_queries(*, full: bool) -> Sequence[tuple[Check, AnySelect, AnySelect]]:
+def _checks_with_queries(*, is_full_audit: bool) -> Sequence[tuple[Check, AnySelect, AnySelect]]:
     """Return each check with its id query and its count query.
 
     The result is cached, because building the queries takes longer than running them on a small database.
     """
     queries = [
-        (check, check.query if full else only_changed(check.query, _id_column(check))) for check in checks()
+        (check, check.query if is_full_audit else only_changed(check.query, _id_column(check)))
+        for check in checks()
     ]
     return [(check, query, select(func.count()).select_from(query.subquery())) for check, query in queries]
 
@@ -190,17 +191,19 @@ def _id_column(check: Check) -> ColumnElement[Any]:
 
 
 def _count_rows(tx: Connection, changes: Mapping[str, Any] | None) -> dict[str, int]:
-    found = [tx.execute(query, changes).one()._mapping for query in _count_queries(full=changes is None)]
-    return {name: count for row in found for name, count in row.items()}
+    rows = [
+        tx.execute(query, changes).one()._mapping for query in _count_queries(is_full_audit=changes is None)
+    ]
+    return {name: count for row in rows for name, count in row.items()}
 
 
 @cache
-def _count_queries(*, full: bool) -> Sequence[AnySelect]:
+def _count_queries(*, is_full_audit: bool) -> Sequence[AnySelect]:
     """Return the queries that count rows, with one pass over each table."""
 
     def scoped(table: Table, *columns: Any) -> AnySelect:
         query = select(*columns).select_from(table)
-        return query if full else only_changed(query, table.c.id)
+        return query if is_full_audit else only_changed(query, table.c.id)
 
     def filtered_counts(**conditions: ColumnElement[bool]) -> list[Any]:
         return [func.count().filter(condition).label(name) for name, condition in conditions.items()]

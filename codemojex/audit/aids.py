@@ -71,7 +71,7 @@ def aid_checks() -> Iterator[Check]:
         ),
     )
     # Earlier releases left coached games unrated. Their rating change (`moved`) is null, so they pass this check.
-    helped = exists().where(
+    was_coached = exists().where(
         coachings.c.game_id == finishes.c.game_id,
         coachings.c.player_id == finishes.c.player_id,
         coachings.c.helped,
@@ -79,7 +79,7 @@ def aid_checks() -> Iterator[Check]:
     yield Check(
         "coached_gain",
         "A game in which the coach helped does not raise the player's rating.",
-        select(finishes.c.game_id).where(finishes.c.moved > 0, helped).distinct(),
+        select(finishes.c.game_id).where(finishes.c.moved > 0, was_coached).distinct(),
     )
 
 

@@ -193,15 +193,15 @@ def find_changes(tx: Connection, since: datetime) -> dict[str, Any]:
     A closed game normally stops changing once all its notices are delivered. It is checked again if it gets a new guess
     or notice, or if one of its players is forgotten.
     """
-    bound: dict[str, Any] = {"since": since}
-    bound["since_guess"] = tx.execute(_SELECT_LAST_GUESS_ID, bound).scalar() or ""
-    bound["since_notice"] = tx.execute(_SELECT_LAST_NOTICE_ID, bound).scalar() or ""
-    changed_notices = tx.execute(_SELECT_CHANGED_NOTICES, bound).all()
-    bound["notices"] = [row.id for row in changed_notices]
+    params: dict[str, Any] = {"since": since}
+    params["since_guess"] = tx.execute(_SELECT_LAST_GUESS_ID, params).scalar() or ""
+    params["since_notice"] = tx.execute(_SELECT_LAST_NOTICE_ID, params).scalar() or ""
+    changed_notices = tx.execute(_SELECT_CHANGED_NOTICES, params).all()
+    params["notices"] = [row.id for row in changed_notices]
     notice_games = {row.game_id for row in changed_notices if row.game_id is not None}
-    bound["games"] = sorted(notice_games.union(tx.execute(_SELECT_CHANGED_GAMES, bound).scalars()))
-    bound["since_day"] = tx.execute(_SELECT_FIRST_CHANGED_DAY, bound).scalar_one()
-    return bound
+    params["games"] = sorted(notice_games.union(tx.execute(_SELECT_CHANGED_GAMES, params).scalars()))
+    params["since_day"] = tx.execute(_SELECT_FIRST_CHANGED_DAY, params).scalar_one()
+    return params
 
 
 _since_notice: BindParameter[str] = bindparam("since_notice")

@@ -24,19 +24,19 @@ from codemojex.store.schema import (
     tallies,
 )
 
-_cracked = func.count().filter(is_crack()) > 0
+_has_cracked = func.count().filter(is_crack()) > 0
 # Select the puzzles in a subquery, or SQLite would start by scanning all guesses.
 _puzzles = select(games.c.id).join(rooms, rooms.c.id == games.c.room_id).where(rooms.c.day >= SINCE_DAY)
 # The players who finished each daily, derived from their guesses.
 _finishers = (
     select(guesses.c.player_id, rooms.c.day, func.min(guesses.c.admitted_at).label("began_at"))
-    .add_columns(case((_cracked, func.count()), else_=0).label("guesses"))
+    .add_columns(case((_has_cracked, func.count()), else_=0).label("guesses"))
     .join(games, games.c.id == guesses.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(guesses.c.game_id.in_(_puzzles), rooms.c.kind == RoomKind.DAILY)
     .group_by(guesses.c.player_id, rooms.c.day, games.c.guess_limit)
     .having(func.count(guesses.c.points) == func.count())
-    .having(or_(_cracked, func.count() >= games.c.guess_limit))
+    .having(or_(_has_cracked, func.count() >= games.c.guess_limit))
     .subquery()
 )
 
@@ -58,7 +58,7 @@ def daily_checks() -> Iterator[Check]:
         .where(players.c.id > 0, players.c.created_at <= _finishers.c.began_at)
         .where(~exists().where(same_player_and_day, days.c.guesses == _finishers.c.guesses)),
     )
-    being_forgotten = exists().where(
+    has_forget_request = exists().where(
         requests.c.player_id == days.c.player_id, requests.c.kind == RequestKind.FORGET
     )
     yield Check(
@@ -67,7 +67,7 @@ def daily_checks() -> Iterator[Check]:
         select(days.c.player_id).where(
             days.c.day >= SINCE_DAY,
             ~exists().where(same_player_and_day),
-            ~being_forgotten,
+            ~has_forget_request,
             is_day_retained(days.c.day),
         ),
     )

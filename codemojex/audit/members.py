@@ -83,14 +83,14 @@ def room_checks() -> Iterator[Check]:
         .join(games, games.c.id == pseudonyms.c.game_id)
         .where(games.c.state != IS_OPEN),
     )
-    day_is_over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("overdue_day"))
+    is_day_over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("overdue_day"))
     yield Check(
         "day_not_closed_in_time",
         "A daily puzzle is closed after its day ends.",
-        games_where(games.c.state == IS_OPEN, day_is_over),
+        games_where(games.c.state == IS_OPEN, is_day_over),
     )
     crack = guesses.alias("crack")
-    solved = exists().where(
+    has_solved_earlier = exists().where(
         crack.c.game_id == guesses.c.game_id,
         crack.c.player_id == guesses.c.player_id,
         is_crack(crack),
@@ -99,12 +99,18 @@ def room_checks() -> Iterator[Check]:
     yield Check(
         "guessed_on_after_solving",
         "A player makes no more guesses after cracking a daily puzzle.",
-        guesses_with_games_where(solved, is_daily()),
+        guesses_with_games_where(has_solved_earlier, is_daily()),
     )
 
 
 def _valid_identifier_conditions() -> Iterator[ColumnElement[bool]]:
-    chat, code, day = rooms.c.chat_id.is_not(None), rooms.c.code.is_not(None), rooms.c.day.is_not(None)
-    yield rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.GROUP, RoomKind.TOPIC]) & chat & ~code & ~day
-    yield (rooms.c.kind == RoomKind.LINK) & ~chat & code & ~day
-    yield (rooms.c.kind == RoomKind.DAILY) & ~chat & ~code & day
+    has_chat, has_code, has_day = (
+        rooms.c.chat_id.is_not(None),
+        rooms.c.code.is_not(None),
+        rooms.c.day.is_not(None),
+    )
+    yield (
+        rooms.c.kind.in_([RoomKind.PRIVATE, RoomKind.GROUP, RoomKind.TOPIC]) & has_chat & ~has_code & ~has_day
+    )
+    yield (rooms.c.kind == RoomKind.LINK) & ~has_chat & has_code & ~has_day
+    yield (rooms.c.kind == RoomKind.DAILY) & ~has_chat & ~has_code & has_day

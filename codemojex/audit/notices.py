@@ -107,13 +107,13 @@ def _premature_notices() -> AnySelect:
 
     A correct guess in a daily puzzle is exempt, because it is reported immediately, and only to its player.
     """
-    reveals = notices.c.kind.in_(kinds.names_with_trait(Trait.REVEALS_SECRET))
-    crack = exists().where(guesses.c.id == notices.c.guess_id, is_crack())
+    reveals_secret = notices.c.kind.in_(kinds.names_with_trait(Trait.REVEALS_SECRET))
+    is_for_crack = exists().where(guesses.c.id == notices.c.guess_id, is_crack())
     return (
         select(notices.c.id)
         .join(games, games.c.id == notices.c.game_id)
         .where(
             games.c.state == IS_OPEN,
-            or_(reveals, notices.c.data.contains(games.c.nonce), crack & ~is_daily()),
+            or_(reveals_secret, notices.c.data.contains(games.c.nonce), is_for_crack & ~is_daily()),
         )
     )

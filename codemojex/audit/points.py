@@ -39,22 +39,22 @@ def points_checks() -> Iterator[Check]:
         "A player's totals match their games and their all-time points.",
         _players_where(totals, ~matches_global_board | _differs_from_results(totals, _TOTALS_AGGREGATES)),
     )
-    in_scope = or_(points.c.scope == GLOBAL_SCOPE, rooms.c.chat_id == points.c.scope)
+    is_in_scope = or_(points.c.scope == GLOBAL_SCOPE, rooms.c.chat_id == points.c.scope)
     yield Check(
         "points_wrong",
         "A player's all-time points on each leaderboard match their games.",
         _players_where(
-            points, points.c.period == ALL_TIME, _differs_from_results(points, _BOARD_AGGREGATES, in_scope)
+            points, points.c.period == ALL_TIME, _differs_from_results(points, _BOARD_AGGREGATES, is_in_scope)
         ),
     )
-    no_totals = ~exists().where(totals.c.player_id == finishes.c.player_id)
-    no_group_row = rooms.c.kind.in_(GROUP_ROOM_KINDS) & ~_has_all_time_row(
+    lacks_totals = ~exists().where(totals.c.player_id == finishes.c.player_id)
+    lacks_group_row = rooms.c.kind.in_(GROUP_ROOM_KINDS) & ~_has_all_time_row(
         finishes.c.player_id, rooms.c.chat_id
     )
     yield Check(
         "points_missing",
         "Every counted result is in its player's totals and on its group's points leaderboard.",
-        _players_where(finishes, finishes.c.counted, no_totals | no_group_row).select_from(_RESULTS),
+        _players_where(finishes, finishes.c.counted, lacks_totals | lacks_group_row).select_from(_RESULTS),
     )
     signed_points = case((points.c.period == ALL_TIME, points.c.points), else_=-points.c.points)
     yield Check(

@@ -36,29 +36,35 @@ RULES = {
 Finding = tuple[str, str, list[str]]
 
 
-def check_rules(tx: Connection, since: Mapping[str, Any] | None = None) -> list[Finding]:
+def check_rules(tx: Connection, changes: Mapping[str, Any] | None = None) -> list[Finding]:
     """Run the checks in `RULES` and return (name, promise, ids) for each one that fails.
 
     Args:
-        since: the result of `find_changes`, or None to check everything.
+        changes: the result of `find_changes`, or None to check everything.
     """
-    found = [_invalid_games(tx, since), *_invalid_guesses(tx, since), _invalid_streaks(tx, since)]
-    return [(name, promise, ids) for (name, promise), ids in zip(RULES.items(), found, strict=True) if ids]
+    ids_per_rule = [
+        _invalid_games(tx, changes),
+        *_invalid_guesses(tx, changes),
+        _invalid_streaks(tx, changes),
+    ]
+    return [
+        (name, promise, ids) for (name, promise), ids in zip(RULES.items(), ids_per_rule, strict=True) if ids
+    ]
 
 
-def _invalid_games(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
+def _invalid_games(tx: Connection, changes: Mapping[str, Any] | None) -> list[str]:
     query = select(
         games.c.id, games.c.secret, games.c.nonce, games.c.commitment, games.c.keyboard, games.c.level
     )
-    if since is not None:
+    if changes is not None:
         query = query.where(in_list(games.c.id, "games"))
-    invalid: list[str] = []
+    invalid_ids: list[str] = []
     page = query = query.order_by(games.c.id).limit(_BATCH_SIZE)
     while True:
-        rows = tx.execute(page, since).all()
-        invalid += [str(row.id) for row in rows if not _is_intact(row)]
+        rows = tx.execute(page, changes).all()
+        invalid_ids += [str(row.id) for row in rows if not _is_intact(row)]
         if len(rows) < _BATCH_SIZE:
-            return invalid
+            return invalid_ids
         page = query.where(games.c.id > rows[-1].id)
 
 
@@ -66,25 +72,25 @@ def _is_intact(row: AnyRow) -> bool:
     return _is_well_formed(row.secret, row) and verify(row.secret, row.nonce, row.commitment)
 
 
-def _invalid_guesses(tx: Connection, since: Mapping[str, Any] | None) -> tuple[list[str], list[str]]:
+def _invalid_guesses(tx: Connection, changes: Mapping[str, Any] | None) -> tuple[list[str], list[str]]:
     """Return the sorted ids of malformed guesses, and those of valid guesses with a wrong score."""
-    malformed: list[str] = []
-    wrong: list[str] = []
-    for row in _all_guesses(tx) if since is None else _guesses_in_games(tx, since["games"]):
+    malformed_ids: list[str] = []
+    misscored_ids: list[str] = []
+    for row in _all_guesses(tx) if changes is None else _guesses_in_games(tx, changes["games"]):
         if not _is_well_formed(row.symbols, row):
-            malformed.append(row.id)
+            malformed_ids.append(row.id)
         elif row.points is not None and not _is_scored_correctly(row):
-            wrong.append(row.id)
-    return sorted(malformed), sorted(wrong)
+            misscored_ids.append(row.id)
+    return sorted(malformed_ids), sorted(misscored_ids)
 
 
 def _all_guesses(tx: Connection) -> Iterator[AnyRow]:
-    after = ""
+    last_id = ""
     while rows := tx.execute(
-        _SELECT_GUESSES.where(guesses.c.id > after).order_by(guesses.c.id).limit(_BATCH_SIZE)
+        _SELECT_GUESSES.where(guesses.c.id > last_id).order_by(guesses.c.id).limit(_BATCH_SIZE)
     ).all():
         yield from rows
-        after = rows[-1].id
+        last_id = rows[-1].id
 
 
 def _guesses_in_games(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRow]:
@@ -92,30 +98,32 @@ def _guesses_in_games(tx: Connection, game_ids: Sequence[int]) -> Iterator[AnyRo
         yield from tx.execute(_SELECT_GUESSES.where(in_list(guesses.c.game_id, "games")), {"games": batch})
 
 
-def _invalid_streaks(tx: Connection, since: Mapping[str, Any] | None) -> list[str]:
+def _invalid_streaks(tx: Connection, changes: Mapping[str, Any] | None) -> list[str]:
     """Return the ids of players whose streak on some day is inconsistent with their previous finished day."""
-    wrong: dict[int, None] = {}
+    invalid_player_ids: dict[int, None] = {}
     previous: AnyRow | None = None
-    after = (0, "")
+    last_key = (0, "")
     query = select(days)
-    if since is not None:
-        recent = days.alias("theirs")
+    if changes is not None:
+        recent_days = days.alias("theirs")
         query = query.where(
-            exists().where(recent.c.player_id == days.c.player_id, recent.c.day >= since["since_day"])
+            exists().where(
+                recent_days.c.player_id == days.c.player_id, recent_days.c.day >= changes["since_day"]
+            )
         )
     while True:
-        page = query.where(tuple_(days.c.player_id, days.c.day) > tuple_(*after))
+        page = query.where(tuple_(days.c.player_id, days.c.day) > tuple_(*last_key))
         rows = tx.execute(page.order_by(days.c.player_id, days.c.day).limit(_BATCH_SIZE)).all()
         for row in rows:
-            same_player = previous is not None and previous.player_id == row.player_id
+            is_same_player = previous is not None and previous.player_id == row.player_id
             if as_run(row) != extend_run(
-                as_run(previous) if same_player and previous is not None else None, as_run(row).day
+                as_run(previous) if is_same_player and previous is not None else None, as_run(row).day
             ):
-                wrong[row.player_id] = None
+                invalid_player_ids[row.player_id] = None
             previous = row
         if len(rows) < _BATCH_SIZE:
-            return [str(id) for id in wrong]
-        after = rows[-1].player_id, rows[-1].day
+            return [str(id) for id in invalid_player_ids]
+        last_key = rows[-1].player_id, rows[-1].day
 
 
 _SELECT_GUESSES = (
@@ -126,10 +134,10 @@ _SELECT_GUESSES = (
 
 
 def _is_well_formed(symbols: str, game: AnyRow) -> bool:
-    distinct = frozenset(symbols)
-    return len(symbols) == Level(game.level).places == len(distinct) and distinct <= _symbol_set(
-        game.keyboard
-    )
+    distinct_symbols = frozenset(symbols)
+    return len(symbols) == Level(game.level).places == len(
+        distinct_symbols
+    ) and distinct_symbols <= _symbol_set(game.keyboard)
 
 
 # Worth caching, because a deployment has few distinct keyboards.

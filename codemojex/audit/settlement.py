@@ -79,8 +79,8 @@ def scoring_checks() -> Iterator[Check]:
 
 def settlement_checks() -> Iterator[Check]:
     crack, winning_guess = guesses.alias("crack"), guesses.alias("won")
-    cracked = exists().where(crack.c.game_id == games.c.id, is_crack(crack))
-    closed = games.c.state == IS_CLOSED
+    has_crack = exists().where(crack.c.game_id == games.c.id, is_crack(crack))
+    is_closed = games.c.state == IS_CLOSED
     yield Check(
         "two_games_in_a_room",
         "A room has at most one open game.",
@@ -90,7 +90,7 @@ def settlement_checks() -> Iterator[Check]:
         "crack_without_a_winner",
         "A closed game with a correct guess has a winner.",
         games_where(
-            closed, cracked, or_(games.c.winner_id.is_(None), games.c.closed_reason != EndReason.CRACKED)
+            is_closed, has_crack, or_(games.c.winner_id.is_(None), games.c.closed_reason != EndReason.CRACKED)
         ),
     )
     yield Check(
@@ -106,7 +106,7 @@ def settlement_checks() -> Iterator[Check]:
             ),
         ),
     )
-    earlier = (
+    earlier_crack_conditions = (
         crack.c.game_id == winning_guess.c.game_id,
         is_crack(crack),
         crack.c.ordinal < winning_guess.c.ordinal,
@@ -116,23 +116,23 @@ def settlement_checks() -> Iterator[Check]:
         "The earliest admitted correct guess wins.",
         select(games.c.id)
         .join(winning_guess, winning_guess.c.id == games.c.winning_guess_id)
-        .where(exists().where(*earlier)),
+        .where(exists().where(*earlier_crack_conditions)),
     )
-    after_the_winner = exists().where(
+    is_after_winner = exists().where(
         winning_guess.c.id == games.c.winning_guess_id, winning_guess.c.ordinal < guesses.c.ordinal
     )
     yield Check(
         "late_flag_wrong",
         "A guess is marked late if and only if it was admitted after the winning guess, except in daily puzzles.",
-        guesses_with_games_where(closed, guesses.c.late != and_(~is_daily(), after_the_winner)),
+        guesses_with_games_where(is_closed, guesses.c.late != and_(~is_daily(), is_after_winner)),
     )
     yield Check(
         "half_closed",
         "A closed game has a closing time and reason; an open game has no closing time, reason or winner.",
         games_where(
             or_(
-                closed & or_(games.c.closed_at.is_(None), games.c.closed_reason.is_(None)),
-                ~closed & or_(games.c.closed_at.is_not(None), games.c.winner_id.is_not(None)),
+                is_closed & or_(games.c.closed_at.is_(None), games.c.closed_reason.is_(None)),
+                ~is_closed & or_(games.c.closed_at.is_not(None), games.c.winner_id.is_not(None)),
             )
         ),
     )

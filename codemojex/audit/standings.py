@@ -83,29 +83,29 @@ def standings_checks() -> Iterator[Check]:
 
 
 def _games_missing_results() -> AnySelect:
-    finished = exists().where(
+    has_result = exists().where(
         finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id
     )
-    unrecorded = exists().where(
-        guesses.c.game_id == games.c.id, guesses.c.player_id > 0, guesses.c.late.is_(False), ~finished
+    has_unrecorded_player = exists().where(
+        guesses.c.game_id == games.c.id, guesses.c.player_id > 0, guesses.c.late.is_(False), ~has_result
     )
-    return games_where(games.c.state == IS_CLOSED, unrecorded)
+    return games_where(games.c.state == IS_CLOSED, has_unrecorded_player)
 
 
 def _finish_differs() -> ColumnElement[bool]:
-    number = select(func.count()).select_from(guesses).where(_is_counted_guess).scalar_subquery()
+    guess_count = select(func.count()).select_from(guesses).where(_is_counted_guess).scalar_subquery()
     # Also accept results that older rules produced: 0 points for a game that was given up, and, in a pegs game, the
     # points that are stored with the guesses but not shown to players.
-    given_up = (games.c.closed_reason == EndReason.GAVE_UP) & (finishes.c.points == 0)
-    hidden = finishes.c.points == _net_points(guesses.c.points)
+    is_given_up = (games.c.closed_reason == EndReason.GAVE_UP) & (finishes.c.points == 0)
+    matches_hidden_points = finishes.c.points == _net_points(guesses.c.points)
     own_hints = hints.c.game_id == finishes.c.game_id, hints.c.player_id == finishes.c.player_id
-    won = func.coalesce(games.c.winner_id == finishes.c.player_id, False)
+    is_winner = func.coalesce(games.c.winner_id == finishes.c.player_id, False)
     return or_(
         games.c.state != IS_CLOSED,
-        (finishes.c.points != _net_points(GUESS_VALUE)) & ~given_up & ~hidden,
-        finishes.c.guesses != number,
+        (finishes.c.points != _net_points(GUESS_VALUE)) & ~is_given_up & ~matches_hidden_points,
+        finishes.c.guesses != guess_count,
         finishes.c.hints != select(func.count()).select_from(hints).where(*own_hints).scalar_subquery(),
-        finishes.c.won != won,
+        finishes.c.won != is_winner,
         finishes.c.cracked != exists().where(_is_counted_guess, is_crack()),
         (finishes.c.points > 0) != finishes.c.rank.is_not(None),
     )
@@ -113,9 +113,9 @@ def _finish_differs() -> ColumnElement[bool]:
 
 def _net_points(value: ColumnElement[int]) -> ColumnElement[int]:
     """Return SQL for the value of a player's best guess minus the cost of their hints, but at least 0."""
-    best = select(func.coalesce(func.max(value), 0)).where(_is_counted_guess).scalar_subquery()
-    net = best - HINT_COST * finishes.c.hints
-    return case((net > 0, net), else_=0)
+    best_value = select(func.coalesce(func.max(value), 0)).where(_is_counted_guess).scalar_subquery()
+    net_points = best_value - HINT_COST * finishes.c.hints
+    return case((net_points > 0, net_points), else_=0)
 
 
 def _all_time_players(condition: ColumnElement[bool]) -> AnySelect:
@@ -172,7 +172,7 @@ def _group_scope() -> ColumnElement[Any]:
 def _players_missing_season_rows() -> AnySelect:
     """Select the ids of players who have a game result but no row on the leaderboard that should count it."""
 
-    def on_board(scope: Any) -> ColumnElement[bool]:
+    def is_on_board(scope: Any) -> ColumnElement[bool]:
         return exists().where(
             seasons.c.scope == scope,
             seasons.c.period == ALL_TIME,
@@ -186,8 +186,8 @@ def _players_missing_season_rows() -> AnySelect:
         .where(finishes.c.player_id > 0, ~is_being_forgotten(finishes.c.player_id))
         .where(
             or_(
-                finishes.c.moved.is_not(None) & ~on_board(GLOBAL_SCOPE),
-                _group_scope().is_not(None) & ~on_board(_group_scope()),
+                finishes.c.moved.is_not(None) & ~is_on_board(GLOBAL_SCOPE),
+                _group_scope().is_not(None) & ~is_on_board(_group_scope()),
             )
         )
     )

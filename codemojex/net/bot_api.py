@@ -161,8 +161,8 @@ class AiohttpRequest(BaseRequest):
         except (ValueError, RecursionError):
             result.parsed = {}
         if not _is_bot_api_response(status, result.parsed):
-            kind = GatewayError if status >= 500 else NotTelegram
-            raise kind(f"HTTP {status} from {self._describe_route(url)} is not a Bot API response")
+            error_class = GatewayError if status >= 500 else NotTelegram
+            raise error_class(f"HTTP {status} from {self._describe_route(url)} is not a Bot API response")
         return status, result
 
     def _describe_route(self, url: str) -> str:
@@ -182,28 +182,28 @@ def _parse_json(payload: bytes) -> Any:
         return json.loads(payload.decode(errors="replace"))
 
 
-def _is_bot_api_response(status: int, parsed: object) -> bool:
+def _is_bot_api_response(status: int, body: object) -> bool:
     """Return whether a response has the Bot API's format."""
-    if not isinstance(parsed, dict):
+    if not isinstance(body, dict):
         return False
     if 200 <= status <= 299:
-        return parsed.get("ok") is True and "result" in parsed
-    return parsed.get("ok") is False and "error_code" in parsed and isinstance(parsed.get("description"), str)
+        return body.get("ok") is True and "result" in body
+    return body.get("ok") is False and "error_code" in body and isinstance(body.get("description"), str)
 
 
 def describe_error(error: Exception) -> str:
     """Describe a failed request for the log: the error type, cause and host, but never the URL."""
-    kind = type(error).__name__
+    error_name = type(error).__name__
     if isinstance(error, RetryAfter):
         return f"Telegram asks to wait {wait_s(error):.0f} s"
     # The library's message for an invalid token quotes the token.
     message = "" if isinstance(error, InvalidToken) or not isinstance(error, TelegramError) else error.message
     return (
         message[:_MAX_ERROR_LENGTH]
-        if message.startswith(kind)
-        else f"{kind}: {message[:_MAX_ERROR_LENGTH]}"
+        if message.startswith(error_name)
+        else f"{error_name}: {message[:_MAX_ERROR_LENGTH]}"
         if message
-        else kind
+        else error_name
     )
 
 
@@ -216,8 +216,8 @@ def _is_proxy_unreachable(error: Exception) -> bool:
 
     Only the proxy's name is resolved locally. A refusal that a SOCKS proxy itself reports has no errno.
     """
-    connecting = aiohttp.ClientProxyConnectionError, aiohttp.ClientConnectorDNSError
-    return isinstance(error, connecting) and error.errno is not None
+    connect_errors = aiohttp.ClientProxyConnectionError, aiohttp.ClientConnectorDNSError
+    return isinstance(error, connect_errors) and error.errno is not None
 
 
 def _describe_cause(error: Exception) -> str:
@@ -273,8 +273,8 @@ def _encode_body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | N
     form = aiohttp.FormData(default_to_multipart=True)
     for name, value in data.json_parameters.items():
         form.add_field(name, value)
-    for name, (filename, content, kind) in data.multipart_data.items():
-        form.add_field(name, content, filename=filename, content_type=kind)
+    for name, (filename, content, content_type) in data.multipart_data.items():
+        form.add_field(name, content, filename=filename, content_type=content_type)
     return form, {}
 
 

@@ -27,8 +27,8 @@ Refuse = Callable[[Refusal], web.Response]
 
 def _plain_refusal(refusal: Refusal) -> web.Response:
     # The webhook and metrics endpoints are documented to answer oversized headers with status 400 rather than 431.
-    oversized = refusal.status == HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
-    return web.Response(status=400 if oversized else refusal.status, text=f"{refusal}\n")
+    is_oversized = refusal.status == HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
+    return web.Response(status=400 if is_oversized else refusal.status, text=f"{refusal}\n")
 
 
 class HttpListener:
@@ -141,10 +141,10 @@ async def read_body(request: web.BaseRequest, budget: Budget) -> bytes:
     if not request.body_exists:
         return b""
     body, limit = bytearray(), budget.body_bytes
-    declared = request.content_length or 0
+    declared_length = request.content_length or 0
     try:
         async with asyncio.timeout(budget.body_s):
-            while max(declared, len(body)) <= limit and (chunk := await request.content.readany()):
+            while max(declared_length, len(body)) <= limit and (chunk := await request.content.readany()):
                 body += chunk
     except TimeoutError:
         raise Refusal(
@@ -152,6 +152,6 @@ async def read_body(request: web.BaseRequest, budget: Budget) -> bytes:
         ) from None
     except (HttpProcessingError, web.RequestPayloadError, OSError):
         raise Refusal(HTTPStatus.BAD_REQUEST, "the body is incomplete or wrongly framed") from None
-    if max(declared, len(body)) > limit:
+    if max(declared_length, len(body)) > limit:
         raise Refusal(HTTPStatus.REQUEST_ENTITY_TOO_LARGE, f"the body must be at most {limit:,} bytes")
     return bytes(body)

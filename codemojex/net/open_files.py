@@ -29,8 +29,8 @@ class FileShares:
         maximum = cls()
         reserved, telegram = min(maximum.reserved, files // 4), min(maximum.telegram, files // 4)
         webhook, ops = min(maximum.webhook, files // 8), min(maximum.ops, files // 16)
-        rest = files - reserved - telegram - webhook - ops
-        return cls(reserved, telegram, webhook, ops, min(maximum.miniapp, rest))
+        remaining_files = files - reserved - telegram - webhook - ops
+        return cls(reserved, telegram, webhook, ops, min(maximum.miniapp, remaining_files))
 
 
 def file_shares() -> FileShares:
@@ -39,9 +39,11 @@ def file_shares() -> FileShares:
         return FileShares()
     import resource
 
-    needed = sum(astuple(FileShares()))
+    needed_files = sum(astuple(FileShares()))
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
-    files, ceiling = (needed if limit == resource.RLIM_INFINITY else min(limit, needed) for limit in limits)
+    files, ceiling = (
+        needed_files if limit == resource.RLIM_INFINITY else min(limit, needed_files) for limit in limits
+    )
     while files < ceiling:
         with contextlib.suppress(ValueError, OSError):
             resource.setrlimit(resource.RLIMIT_NOFILE, (ceiling, limits[1]))

@@ -42,19 +42,19 @@ class CallbackAnswers:
     ) -> None:
         self.sent = self.dropped = self.failed = 0
         self._bot = bot
-        self._waiting: deque[Answer] = deque()
+        self._pending_answers: deque[Answer] = deque()
         self._max_waiting = max_waiting
-        self._parallel = parallel
+        self._max_concurrency = parallel
         self._timeout_s = timeout_s
         self._wakeup, self._stopping = asyncio.Event(), asyncio.Event()
-        self._running: set[asyncio.Task[None]] = set()
+        self._tasks: set[asyncio.Task[None]] = set()
 
     def answer(self, answers: Iterable[Answer]) -> None:
         """Queue answers for sending. Never blocks or raises."""
-        self._waiting.extend(answers)
-        excess = len(self._waiting) - self._max_waiting
+        self._pending_answers.extend(answers)
+        excess = len(self._pending_answers) - self._max_waiting
         for _ in range(excess):
-            self._waiting.popleft()
+            self._pending_answers.popleft()
         if excess > 0:
             self.dropped += excess
             log.warning(
@@ -70,11 +70,11 @@ class CallbackAnswers:
                 self._start_sends()
                 await self._wakeup.wait()
         finally:
-            if self._running:
-                await asyncio.wait(set(self._running), timeout=self._timeout_s)
-            for task in self._running:
+            if self._tasks:
+                await asyncio.wait(set(self._tasks), timeout=self._timeout_s)
+            for task in self._tasks:
                 task.cancel()
-            await asyncio.gather(*self._running, return_exceptions=True)
+            await asyncio.gather(*self._tasks, return_exceptions=True)
 
     def stop(self) -> None:
         """Stop sending. Answers that have not been started are discarded."""
@@ -82,13 +82,13 @@ class CallbackAnswers:
         self._wakeup.set()
 
     def _start_sends(self) -> None:
-        while self._waiting and len(self._running) < self._parallel:
-            task = asyncio.create_task(self._send(self._waiting.popleft()), name="answer to a tap")
-            self._running.add(task)
+        while self._pending_answers and len(self._tasks) < self._max_concurrency:
+            task = asyncio.create_task(self._send(self._pending_answers.popleft()), name="answer to a tap")
+            self._tasks.add(task)
             task.add_done_callback(self._on_done)
 
     def _on_done(self, task: asyncio.Task[None]) -> None:
-        self._running.discard(task)
+        self._tasks.discard(task)
         self._wakeup.set()
 
     async def _send(self, answer: Answer) -> None:
@@ -114,11 +114,11 @@ def _build_request(answer: Answer) -> tuple[str, dict[str, str]]:
         return "deleteMessage", {"chat_id": str(answer.chat_id), "message_id": str(answer.message_id)}
     if isinstance(answer, InlineAnswer):
         # The results are specific to the user and can change with their next guess.
-        caching = {"is_personal": "true", "cache_time": "1"}
+        cache_options = {"is_personal": "true", "cache_time": "1"}
         return "answerInlineQuery", {
             "inline_query_id": answer.id,
             "results": json.dumps(answer.results),
-            **caching,
+            **cache_options,
         }
     form = {"callback_query_id": answer.id}
     if answer.text is not None:

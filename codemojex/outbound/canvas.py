@@ -24,7 +24,7 @@ class Canvas:
 
     def box(self, left: float, top: float, width: float, height: float, radius: float, colour: str) -> None:
         """Draw a rounded rectangle."""
-        corners = [round(each * _SCALE) for each in (left, top, left + width, top + height)]
+        corners = [round(coordinate * _SCALE) for coordinate in (left, top, left + width, top + height)]
         self._pen.rounded_rectangle(corners, radius * _SCALE, colour)
 
     def disc(self, x: float, y: float, radius: float, colour: str) -> None:

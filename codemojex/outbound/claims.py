@@ -94,7 +94,7 @@ class Outbox:
         self._app_links = options.app_links
         self._timeouts = Timeouts(timedelta(seconds=options.claim_timeout_s), options.budgets)
         self._send_window_s = options.claim_timeout_s - options.send_timeout_s
-        self._unsettled: dict[int, tuple[Outgoing, SendOutcome]] = {}  # by chat; see `settle_later`
+        self._unsettled_by_chat: dict[int, tuple[Outgoing, SendOutcome]] = {}  # by chat; see `settle_later`
         self._claim_batcher: Batcher[tuple[int, Priority], ClaimedMessage] = Batcher(
             self._claim_all, _BATCH_SIZE, is_general_outage
         )
@@ -111,9 +111,9 @@ class Outbox:
         Raises:
             StoreDown: the claim may have been committed. The chat's next claim, or `close`, undoes it.
         """
-        claimed = await self._claim_batcher.submit((chat_id, priority))
-        self._unsettled.pop(chat_id, None)  # the outcome is now the caller's responsibility
-        return claimed
+        claimed_message = await self._claim_batcher.submit((chat_id, priority))
+        self._unsettled_by_chat.pop(chat_id, None)  # the outcome is now the caller's responsibility
+        return claimed_message
 
     async def settle(self, message: Outgoing, outcome: SendOutcome) -> None:
         """Record the outcome of sending a message. Safe to repeat.
@@ -125,7 +125,7 @@ class Outbox:
 
     def settle_later(self, message: Outgoing, outcome: SendOutcome) -> None:
         """Keep an outcome in memory, to be recorded before the chat's next claim or by `close`. Never blocks."""
-        self._unsettled[message.chat_id] = message, outcome
+        self._unsettled_by_chat[message.chat_id] = message, outcome
 
     async def pending_chats(
         self, limit: int, after: int | None, min_age_s: float | None = None
@@ -173,7 +173,7 @@ class Outbox:
         await self._refresh_batcher.close()
         with suppress(StoreDown, TimeoutError):  # on failure, the claims expire as they do after a crash
             async with asyncio.timeout(_CLOSE_TIMEOUT_S):
-                await self._settle_remaining(self._unsettled)
+                await self._settle_remaining(self._unsettled_by_chat)
 
     async def _claim_all(self, requests: Sequence[tuple[int, Priority]]) -> list[ClaimedMessage]:
         chat_ids, lowest_priority = [chat_id for chat_id, _ in requests], dict(requests)
@@ -181,35 +181,39 @@ class Outbox:
         def claim(tx: Connection) -> list[ClaimedMessage]:
             send_by, now = self._send_deadline(), self._clock.now()
             chats = addressees.for_chats(tx, chat_ids)
-            unreachable = sorted(id for id, chat in chats.items() if not chat.reachable)
-            for chat_id in unreachable:
+            unreachable_ids = sorted(id for id, chat in chats.items() if not chat.reachable)
+            for chat_id in unreachable_ids:
                 outbox.drop_chat(tx, chat_id, UNREACHABLE, now)
             # Every notifier locks chats in the same order, to avoid deadlocks.
-            reachable = sorted(set(chats) - set(unreachable))
+            reachable_ids = sorted(set(chats) - set(unreachable_ids))
             selections: dict[int, ChatSelection] = {}
-            deferred: dict[int, Priority | None] = {}
-            for chat_id, groups in message_groups(tx, reachable).items():
+            deferred_priorities: dict[int, Priority | None] = {}
+            for chat_id, groups in message_groups(tx, reachable_ids).items():
                 chat = chats[chat_id]
                 texts = self._texts_for(chat.language)
                 selections[chat_id] = selection = ChatSelection(
                     tx, texts, now, self._timeouts, chat, self._app_links
                 )
-                due = [group for group in groups if group.priority <= lowest_priority[chat_id]]
-                deferred[chat_id] = groups[len(due)].priority if len(due) < len(groups) else None
-                selection.choose(due)
+                due_groups = [group for group in groups if group.priority <= lowest_priority[chat_id]]
+                deferred_priorities[chat_id] = (
+                    groups[len(due_groups)].priority if len(due_groups) < len(groups) else None
+                )
+                selection.choose(due_groups)
             render_requested(tx, list(selections.values()), now)
             # Claim only after all reads are done. On a slow database, they would use up much of the claim's lifetime.
             late_send_by, marked_at = self._send_deadline(), self._clock.now()
-            unclaimed = [notice for selection in selections.values() for notice in selection.unclaimed]
-            claim_notices(tx, unclaimed, marked_at)
-            results = dict.fromkeys(unreachable, ClaimedMessage(None))
+            unclaimed_notices = [
+                notice for selection in selections.values() for notice in selection.unclaimed
+            ]
+            claim_notices(tx, unclaimed_notices, marked_at)
+            results = dict.fromkeys(unreachable_ids, ClaimedMessage(None))
             for chat_id, selection in selections.items():
                 deadline, claimed_at = (late_send_by, marked_at) if selection.unclaimed else (send_by, now)
                 message = selection.message and _finalize(selection.message, selection.texts, claimed_at)
                 if message is not None:
                     self.settle_later(message, NOT_STARTED)  # undoes the claim unless `claim` returns it
                 results[chat_id] = ClaimedMessage(
-                    message, selection.more, selection.wait_s, deadline, deferred[chat_id]
+                    message, selection.more, selection.wait_s, deadline, deferred_priorities[chat_id]
                 )
             return [results[chat_id] for chat_id in chat_ids]
 
@@ -218,18 +222,18 @@ class Outbox:
 
     async def _settle_remaining(self, chat_ids: Iterable[int]) -> None:
         """Record the outcomes that `settle_later` holds for these chats."""
-        remaining = [self._unsettled[id] for id in chat_ids if id in self._unsettled]
-        if not remaining:
+        unsettled_outcomes = [self._unsettled_by_chat[id] for id in chat_ids if id in self._unsettled_by_chat]
+        if not unsettled_outcomes:
             return
 
         def lock_and_settle(tx: Connection) -> None:
             # After a connection breaks, the server may still be committing the claim.
-            outbox.lock(tx, [id for message, _ in remaining for id in message.ids])
-            settle(tx, remaining, self._clock.now(), self._tz)
+            outbox.lock(tx, [id for message, _ in unsettled_outcomes for id in message.ids])
+            settle(tx, unsettled_outcomes, self._clock.now(), self._tz)
 
         await self._store.transact(lock_and_settle)
-        for message, _ in remaining:
-            self._unsettled.pop(message.chat_id, None)
+        for message, _ in unsettled_outcomes:
+            self._unsettled_by_chat.pop(message.chat_id, None)
 
     async def _refresh_all(self, card_ids: Sequence[int]) -> list[None]:
         await self._store.transact(lambda tx: cards.refresh_all(tx, mint, self._clock.now(), card_ids))
@@ -256,17 +260,17 @@ def settle(tx: Connection, outcomes: Sequence[tuple[Outgoing, SendOutcome]], now
     Args:
         tz: DAILY_TZ.
     """
-    arrived, others = [], []
+    deliveries, failures = [], []
     for message, outcome in outcomes:
         if isinstance(outcome, Sent):
-            arrived.append((message, outcome.message_id))
+            deliveries.append((message, outcome.message_id))
         else:
-            others.append((message, outcome))
+            failures.append((message, outcome))
     # Record failures first, to avoid a deadlock. Recording one may wait for a transaction that is writing a card
     # refresh, and that transaction may need a guess row that recording a delivery would have locked.
-    for message, outcome in sorted(others, key=_settle_order):
+    for message, outcome in sorted(failures, key=_settle_order):
         _record_undelivered(tx, message, outcome, now, tz)
-    _record_delivered(tx, arrived, now)
+    _record_delivered(tx, deliveries, now)
 
 
 def _settle_order(pair: tuple[Outgoing, SendOutcome]) -> tuple[bool, int]:
@@ -274,20 +278,22 @@ def _settle_order(pair: tuple[Outgoing, SendOutcome]) -> tuple[bool, int]:
     return not isinstance(outcome, Unsent | Expired | Delayed | GroupMigrated | Vanished), message.chat_id
 
 
-def _record_delivered(tx: Connection, arrived: Sequence[tuple[Outgoing, int | None]], now: datetime) -> None:
+def _record_delivered(
+    tx: Connection, deliveries: Sequence[tuple[Outgoing, int | None]], now: datetime
+) -> None:
     """Record that these messages were delivered, each with its message id if that is known."""
-    marked = outbox.mark_all_delivered(
-        tx, {id: message_id for message, message_id in arrived for id in message.ids}, now
+    marked_ids = outbox.mark_all_delivered(
+        tx, {id: message_id for message, message_id in deliveries for id in message.ids}, now
     )
-    shown = [
+    shown_cards = [
         cards.Delivery(message.card_id, message.chat_id, message_id, message.thread_id)
-        for message, message_id in sorted(arrived, key=lambda each: each[0].chat_id)
+        for message, message_id in sorted(deliveries, key=lambda delivery: delivery[0].chat_id)
         # A card in a private chat has no cooldown, so its edits need not be recorded.
         if message.card_id is not None and (message.chat_id < 0 or message.edits is None)
         # Skip an outcome that was already recorded, because another process may have moved the card since then.
-        if not marked.isdisjoint(message.ids)
+        if not marked_ids.isdisjoint(message.ids)
     ]
-    cards.mark_shown(tx, shown, now)
+    cards.mark_shown(tx, shown_cards, now)
 
 
 def _record_undelivered(

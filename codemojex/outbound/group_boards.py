@@ -37,7 +37,7 @@ class GroupBoard:
     """Builds the next message for a group's board from its current state and pending notices.
 
     Attributes:
-        ending: whether the message that announces the end of the game has yet to be sent.
+        is_ending_pending: whether the message that announces the end of the game has yet to be sent.
     """
 
     tx: Connection
@@ -47,43 +47,56 @@ class GroupBoard:
     texts: Texts
     now: datetime
     budgets: Budgets
-    ending: bool
+    is_ending_pending: bool
 
     def next_message(self, pending: Sequence[Notice]) -> Outgoing:
-        """Return the message for ``pending``, or for a part of it if the rest needs another message.
+        """Return the next message to send to the group: an edit of the board, a new board, or a reply with results.
+
+        The board is the message that shows the group's game. It is normally edited in place. It may be posted again at
+        the end of the chat if a player asks for it, types a guess while it is out of view, or the game ends while it
+        is out of view. If the board cannot move, such guesses get a reply instead, unless the `quiet` setting is on.
+
+        The message may cover only some of the notices. Its ``ids`` lists them, and the caller returns the rest to the
+        outbox for a later message.
 
         Args:
-            pending: refreshes of the board and results, all with the same number of earlier sends.
+            pending: the board's undelivered notices (rows of the outbox). Each asks to redraw the board or carries the
+                result of a guess. All must have the same ``sends`` (the count of earlier send attempts), because the
+                message records one attempt number for all of them.
         """
         requests = [notice for notice in pending if cards.asks_to_repost(notice) and self.view.game.open]
         if self.card.message_id is None:
             return self._new_board(pending, requests)
-        unseen = [
+        unseen_results = [
             notice for notice in pending if _is_typed(notice) and not self._is_visible_to_guesser(notice)
         ]
-        if self._should_move_for_ending(unseen):
-            return self._board(pending, self._target_thread(requests or unseen))
-        if not requests and not unseen:
+        if self._should_move_for_ending(unseen_results):
+            return self._board(pending, self._target_thread(requests or unseen_results))
+        if not requests and not unseen_results:
             return self._board(pending)
         if self.view.game.open:
-            return self._move_if_allowed(pending, requests, unseen)
-        return self._board(pending) if self._is_enabled("quiet") else self._reply_or_edit(pending, unseen)
+            return self._move_if_allowed(pending, requests, unseen_results)
+        return (
+            self._board(pending)
+            if self._is_enabled("quiet")
+            else self._reply_or_edit(pending, unseen_results)
+        )
 
     def _new_board(self, pending: Sequence[Notice], requests: Sequence[Notice]) -> Outgoing:
         """Return a new message for a board that has no message yet, in the thread of the latest request or guess."""
-        typed = [notice for notice in pending if _is_typed(notice)]
-        return self._board(pending, self._target_thread(requests or typed or pending))
+        typed_results = [notice for notice in pending if _is_typed(notice)]
+        return self._board(pending, self._target_thread(requests or typed_results or pending))
 
-    def _should_move_for_ending(self, unseen: Sequence[Notice]) -> bool:
+    def _should_move_for_ending(self, unseen_results: Sequence[Notice]) -> bool:
         """Return whether the game's end is about to be announced while the board has scrolled out of view."""
-        return self.ending and (bool(unseen) or self.view.out_of_sight)
+        return self.is_ending_pending and (bool(unseen_results) or self.view.out_of_sight)
 
     def _target_thread(self, causes: Sequence[Notice]) -> int:
         """Return the thread of the latest notice that calls for a new message, or else the board's own thread."""
         return causes[-1].thread_id if causes else self.card.topic or self.card.thread_id
 
     def _move_if_allowed(
-        self, pending: Sequence[Notice], requests: Sequence[Notice], unseen: Sequence[Notice]
+        self, pending: Sequence[Notice], requests: Sequence[Notice], unseen_results: Sequence[Notice]
     ) -> Outgoing:
         """Repost an open game's board at the end of the chat, if enough time has passed since it was last posted.
 
@@ -91,15 +104,15 @@ class GroupBoard:
 
         Args:
             requests: the notices that ask for the board to be sent again.
-            unseen: the results of typed guesses whose players cannot see the board.
+            unseen_results: the results of typed guesses whose players cannot see the board.
         """
-        thread_id, quiet = self._target_thread(requests or unseen), self._is_enabled("quiet")
-        wait_s = self._seconds_until_move(requested=bool(requests), quiet=quiet)
-        if wait_s <= 0 and all(notice.thread_id == thread_id for notice in unseen):
+        thread_id, is_quiet = self._target_thread(requests or unseen_results), self._is_enabled("quiet")
+        wait_s = self._seconds_until_move(is_requested=bool(requests), is_quiet=is_quiet)
+        if wait_s <= 0 and all(notice.thread_id == thread_id for notice in unseen_results):
             return self._board(pending, thread_id)
-        if quiet or not unseen:
+        if is_quiet or not unseen_results:
             return self._board(pending, catch_up=CatchUp(self.card.id, wait_s, move_to=thread_id))
-        return self._reply_or_edit(pending, unseen)
+        return self._reply_or_edit(pending, unseen_results)
 
     def _is_visible_to_guesser(self, result: Notice) -> bool:
         """Return whether the player who typed a guess can probably still see the board."""
@@ -111,80 +124,87 @@ class GroupBoard:
         gap = (result.reply_to or 0) - (self.card.message_id or 0)
         return self.card.chat_id <= _FIRST_SUPERGROUP_ID and gap <= OFF_SCREEN_MESSAGE_COUNT
 
-    def _seconds_until_move(self, *, requested: bool, quiet: bool) -> float:
+    def _seconds_until_move(self, *, is_requested: bool, is_quiet: bool) -> float:
         """Return the seconds until the board may move again."""
-        if requested and self.card.message_id == board_messages.first_message_id(self.tx, self.card):
+        if is_requested and self.card.message_id == board_messages.first_message_id(self.tx, self.card):
             return 0.0
         posted_at = board_messages.posted_at(self.tx, self.card)
         if posted_at is None:
             return 0.0
-        interval_s = self.budgets.board_lag_s if requested or quiet else self.budgets.board_move_s
+        interval_s = self.budgets.board_lag_s if is_requested or is_quiet else self.budgets.board_move_s
         return interval_s - abs(self.now - posted_at).total_seconds()  # the clock may have been set back
 
-    def _reply_or_edit(self, pending: Sequence[Notice], unseen: Sequence[Notice]) -> Outgoing:
+    def _reply_or_edit(self, pending: Sequence[Notice], unseen_results: Sequence[Notice]) -> Outgoing:
         """Reply to the typed guesses, or edit the board first if a player who uses its buttons has waited longer."""
-        others = [notice for notice in pending if notice not in unseen]
-        if any(notice.priority == Priority.REPLY and notice.id < unseen[0].id for notice in others):
-            request = next((notice for notice in others if cards.asks_to_repost(notice)), None)
+        other_notices = [notice for notice in pending if notice not in unseen_results]
+        if any(
+            notice.priority == Priority.REPLY and notice.id < unseen_results[0].id for notice in other_notices
+        ):
+            request = next((notice for notice in other_notices if cards.asks_to_repost(notice)), None)
             move = request and CatchUp(self.card.id, self.budgets.board_lag_s, move_to=request.thread_id)
-            return self._board(others, catch_up=move)
-        results = [notice for notice in unseen if notice.thread_id == unseen[0].thread_id]
+            return self._board(other_notices, catch_up=move)
+        results = [notice for notice in unseen_results if notice.thread_id == unseen_results[0].thread_id]
         lines = feed(self.tx, self.view.game, guess_ids_of(results), len(results)).lines
         catch_up = CatchUp(self.card.id, self.budgets.board_lag_s)
         return self._message(results, self.texts.guess_results(lines, self.view.game))._replace(
             thread_id=results[0].thread_id,
             reply_to=results[-1].reply_to,
             silent=len(results) > 1,
-            housekeeping=Housekeeping(removes=self._guesses_to_delete(results), catch_up=catch_up),
+            housekeeping=Housekeeping(delete_ids=self._guesses_to_delete(results), catch_up=catch_up),
         )
 
     def _board(
-        self, shown: Sequence[Notice], repost_thread_id: int | None = None, catch_up: CatchUp | None = None
+        self, notices: Sequence[Notice], repost_thread_id: int | None = None, catch_up: CatchUp | None = None
     ) -> Outgoing:
         """Return the board as an edit, or as a new message in the thread ``repost_thread_id``."""
-        results = [notice for notice in shown if notice.card_id is None]
+        results = [notice for notice in notices if notice.card_id is None]
         page_size = PAGE_SIZE if self.view.game.open else MAX_FEED_LINES
-        page = render_cards.requested_page(shown)
+        page = render_cards.requested_page(notices)
         guesses = feed(self.tx, self.view.game, guess_ids_of(results), page_size, page)
         view = self.view._replace(
             guesses=guesses.lines, page=page, pages=max(1, -(-guesses.total // page_size))
         )
-        rendered = self.texts.card(view, self.now, sees_all=self.chat.sees_all)
+        rendered_card = self.texts.card(view, self.now, sees_all=self.chat.sees_all)
         should_react = len(results) == 1 and not self._is_enabled("quiet") and not self._is_enabled("clean")
         housekeeping = self._plan_housekeeping(
-            new=repost_thread_id is not None, last=any(map(cards.is_final, shown))
+            is_repost=repost_thread_id is not None, is_final=any(map(cards.is_final, notices))
         )
-        return self._message(shown, rendered.text)._replace(
+        return self._message(notices, rendered_card.text)._replace(
             thread_id=self.card.topic if repost_thread_id is None else repost_thread_id,
-            markup=rendered.keys,
+            markup=rendered_card.keys,
             card_id=self.card.id,
             edits=self.card.message_id if repost_thread_id is None else None,
             silent=self.card.message_id is not None,
             reaction=choose_reaction(results[0]) if should_react else None,
-            housekeeping=replace(housekeeping, removes=self._guesses_to_delete(results), catch_up=catch_up),
+            housekeeping=replace(
+                housekeeping, delete_ids=self._guesses_to_delete(results), catch_up=catch_up
+            ),
         )
 
-    def _plan_housekeeping(self, *, new: bool, last: bool) -> Housekeeping:
+    def _plan_housekeeping(self, *, is_repost: bool, is_final: bool) -> Housekeeping:
         """Return the follow-up actions after a board is sent: pinning, unpinning and cleaning up its old messages.
 
         A game's first board is pinned until the game ends. After a repost, the old message is replaced by a short note.
 
         The original message stays pinned after a move, because each new pin counts against the chat's rate limit.
         """
-        if not new and not last:
+        if not is_repost and not is_final:
             return Housekeeping()
-        first = board_messages.first_message_id(self.tx, self.card)
+        first_message_id = board_messages.first_message_id(self.tx, self.card)
         # Only an admin can pin, and admins receive every message.
-        pinning = self.chat.sees_all and not preferences.is_chosen(self.chat, "pin", "off")
-        pinned, old = first if pinning else None, self.card.message_id if new else None
-        obsolete = {old} - {pinned}
-        if last and (new or pinned != self.card.message_id):
-            obsolete.add(pinned)
+        should_pin = self.chat.sees_all and not preferences.is_chosen(self.chat, "pin", "off")
+        pinned_id, old_message_id = (
+            first_message_id if should_pin else None,
+            self.card.message_id if is_repost else None,
+        )
+        obsolete_ids = {old_message_id} - {pinned_id}
+        if is_final and (is_repost or pinned_id != self.card.message_id):
+            obsolete_ids.add(pinned_id)
         return Housekeeping(
-            pins=pinning and new and first is None and self.view.game.open,
-            unpins=pinned if last else None,
-            shrinks=None if old is None else (old, self.texts.board_moved()),
-            removes_later=tuple(id for id in obsolete if id is not None),
+            should_pin=should_pin and is_repost and first_message_id is None and self.view.game.open,
+            unpin_id=pinned_id if is_final else None,
+            replacement=None if old_message_id is None else (old_message_id, self.texts.board_moved()),
+            delayed_delete_ids=tuple(id for id in obsolete_ids if id is not None),
         )
 
     def _message(self, notices: Sequence[Notice], text: Html) -> Outgoing:
@@ -193,8 +213,10 @@ class GroupBoard:
 
     def _guesses_to_delete(self, results: Sequence[Notice]) -> tuple[int, ...]:
         """Return the guess messages to delete, if the group has the `clean` setting on."""
-        typed = (notice.reply_to for notice in results if _is_typed(notice) and self._is_enabled("clean"))
-        return tuple(id for id in typed if id is not None)
+        message_ids = (
+            notice.reply_to for notice in results if _is_typed(notice) and self._is_enabled("clean")
+        )
+        return tuple(id for id in message_ids if id is not None)
 
     def _is_enabled(self, setting: str) -> bool:
         return preferences.is_chosen(self.chat, setting, "on")

@@ -59,7 +59,7 @@ class Housekeeper:
         self._bot, self._clock, self._timeout_s = bot, clock, timeout_s
         self._reserve, self._catch_up = reserve, catch_up
         self._tasks: set[asyncio.Task[None]] = set()
-        self._cancellable: dict[Hashable, asyncio.Task[None]] = {}
+        self._cancellable_tasks: dict[Hashable, asyncio.Task[None]] = {}
         self._idle_count = self._reactions_in_flight = 0
         self._reactions_paused_chats: set[int] = set()
 
@@ -79,21 +79,21 @@ class Housekeeper:
         self._cancel(("refresh", message.card_id))
         if message.edits is None:
             self._cancel(("move", message.card_id))
-        if housekeeping.pins:
+        if housekeeping.should_pin:
             pin = partial(bot.pin_chat_message, chat_id, message_id, disable_notification=True)
             self._start(self._call("pin", chat_id, pin, counts_as_message=True), ("pin", chat_id, message_id))
-        if housekeeping.unpins is not None:
-            self._cancel(("pin", chat_id, housekeeping.unpins))
-            unpin = partial(bot.unpin_chat_message, chat_id, message_id=housekeeping.unpins)
+        if housekeeping.unpin_id is not None:
+            self._cancel(("pin", chat_id, housekeeping.unpin_id))
+            unpin = partial(bot.unpin_chat_message, chat_id, message_id=housekeeping.unpin_id)
             self._start(self._call("unpin", chat_id, unpin))
-        if housekeeping.shrinks is not None:
-            old, text = housekeeping.shrinks
-            shrink = partial(bot.edit_message_text, text, chat_id, old, parse_mode=ParseMode.HTML)
+        if housekeeping.replacement is not None:
+            old_message_id, text = housekeeping.replacement
+            shrink = partial(bot.edit_message_text, text, chat_id, old_message_id, parse_mode=ParseMode.HTML)
             self._start(self._call("shrink", chat_id, shrink, counts_as_message=True))
-        if housekeeping.removes:
-            self._start(self._delete(chat_id, housekeeping.removes, 0.0))
-        if housekeeping.removes_later:
-            self._start(self._delete(chat_id, housekeeping.removes_later, OLD_BOARD_DELETE_DELAY_S))
+        if housekeeping.delete_ids:
+            self._start(self._delete(chat_id, housekeeping.delete_ids, 0.0))
+        if housekeeping.delayed_delete_ids:
+            self._start(self._delete(chat_id, housekeeping.delayed_delete_ids, OLD_BOARD_DELETE_DELAY_S))
         if (update := housekeeping.catch_up) is not None:
             kind = "refresh" if update.move_to is None else "move"
             self._start(self._update_board(chat_id, update), (kind, update.card_id))
@@ -114,17 +114,17 @@ class Housekeeper:
         self._tasks.add(task)
         if key is not None:
             self._cancel(key)
-            self._cancellable[key] = task
+            self._cancellable_tasks[key] = task
         task.add_done_callback(partial(self._on_task_done, key))
 
     def _cancel(self, key: Hashable) -> None:
-        if (task := self._cancellable.pop(key, None)) is not None:
+        if (task := self._cancellable_tasks.pop(key, None)) is not None:
             task.cancel()
 
     def _on_task_done(self, key: Hashable, task: asyncio.Task[None]) -> None:
         self._tasks.discard(task)
-        if self._cancellable.get(key) is task:
-            del self._cancellable[key]
+        if self._cancellable_tasks.get(key) is task:
+            del self._cancellable_tasks[key]
 
     async def _react(self, chat_id: int, reaction: Reaction) -> None:
         react = partial(self._bot.set_message_reaction, chat_id, reaction.message_id, reaction.emoji)
@@ -170,9 +170,11 @@ class Housekeeper:
             async with asyncio.timeout(self._timeout_s):
                 await call(read_timeout=self._timeout_s)
         except (TelegramError, TimeoutError) as error:
-            temporary = isinstance(error, NetworkError | TimeoutError) and not isinstance(error, BadRequest)
+            is_temporary = isinstance(error, NetworkError | TimeoutError) and not isinstance(
+                error, BadRequest
+            )
             retry_s = (
-                wait_s(error) if isinstance(error, RetryAfter) else _RETRY_DELAY_S if temporary else None
+                wait_s(error) if isinstance(error, RetryAfter) else _RETRY_DELAY_S if is_temporary else None
             )
             _log_failure(name, chat_id, error, retry_s)
             return retry_s

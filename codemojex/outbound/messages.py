@@ -60,18 +60,18 @@ class Housekeeping:
     """The follow-up actions in a group after a board or a result is sent.
 
     Attributes:
-        pins: whether to pin the new message.
-        unpins: the id of a message to unpin.
-        shrinks: the id of the board's previous message, and the text that replaces it.
-        removes: the ids of guess messages to delete, because their results are shown.
-        removes_later: the ids of old boards to delete once players have stopped replying to them.
+        should_pin: whether to pin the new message.
+        unpin_id: the id of a message to unpin.
+        replacement: the id of the board's previous message, and the text that replaces it.
+        delete_ids: the ids of guess messages to delete, because their results are shown.
+        delayed_delete_ids: the ids of old boards to delete once players have stopped replying to them.
     """
 
-    pins: bool = False
-    unpins: int | None = None
-    shrinks: tuple[int, Html] | None = None
-    removes: Sequence[int] = ()
-    removes_later: Sequence[int] = ()
+    should_pin: bool = False
+    unpin_id: int | None = None
+    replacement: tuple[int, Html] | None = None
+    delete_ids: Sequence[int] = ()
+    delayed_delete_ids: Sequence[int] = ()
     catch_up: CatchUp | None = None
 
 
@@ -253,27 +253,29 @@ def compose(pending: Sequence[Notice], texts: Texts, now: datetime) -> NextMessa
     unmerged notice is sent as a reply. Identical replies, such as those to a flood of commands, appear once.
     """
     message: Outgoing | None = None
-    first: Notice | None = None
-    unreadable: list[str] = []
+    first_notice: Notice | None = None
+    unreadable_ids: list[str] = []
     seen_texts: set[str] = set()
     for notice in pending:
-        single = render(notice, texts, now)
-        if single is None:
-            unreadable.append(notice.id)
+        single_message = render(notice, texts, now)
+        if single_message is None:
+            unreadable_ids.append(notice.id)
             continue
-        text = single.text
-        if message is None or first is None:
-            message, first = single, notice
+        text = single_message.text
+        if message is None or first_notice is None:
+            message, first_notice = single_message, notice
         else:
-            merged = _merge(message, first, notice, None if text in seen_texts else text, single.markup)
-            if merged is None:
+            merged_message = _merge(
+                message, first_notice, notice, None if text in seen_texts else text, single_message.markup
+            )
+            if merged_message is None:
                 break
-            message = merged
+            message = merged_message
         if notice.kind == kinds.TEXT.name:
             seen_texts.add(text)
-        if message.markup is not None or first.kind in _FILE_KINDS or message.edits is not None:
+        if message.markup is not None or first_notice.kind in _FILE_KINDS or message.edits is not None:
             break
-    return NextMessage(message, tuple(unreadable))
+    return NextMessage(message, tuple(unreadable_ids))
 
 
 def render(notice: Notice, texts: Texts, now: datetime) -> Outgoing | None:
@@ -296,7 +298,7 @@ def render(notice: Notice, texts: Texts, now: datetime) -> Outgoing | None:
 
 def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
     # A guess composed with buttons has no message to reply to, and has a negative message id.
-    guess = notice.reply_to
+    guess_message_id = notice.reply_to
     return Outgoing(
         chat_id=notice.chat_id,
         thread_id=notice.thread_id,
@@ -305,7 +307,7 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
         claimed_at=now,
         text=texts.notice(notice.kind, notice.data),
         markup=notice.data.get("markup") or texts.buttons(notice.kind, notice.data, notice.game_id),
-        reply_to=guess if guess is not None and guess > 0 else None,
+        reply_to=guess_message_id if guess_message_id is not None and guess_message_id > 0 else None,
         guess_ids=guess_ids_of([notice]),
         edits=notice.data.get("edits"),
         document=_decode_document(notice),
@@ -319,10 +321,10 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
 def _is_win(notice: Notice) -> bool:
     """Return whether a notice announces a win in a private chat. Telegram allows message effects only there."""
     if notice.kind == kinds.ENDED.name:  # for a daily, this arrives at midnight, long after the win
-        won = notice.data.get("you_won") and not notice.data.get("day")
+        has_won = notice.data.get("you_won") and not notice.data.get("day")
     else:
-        won = notice.kind == kinds.DAILY_DONE.name and notice.data.get("cracked")
-    return notice.chat_id > 0 and bool(won)
+        has_won = notice.kind == kinds.DAILY_DONE.name and notice.data.get("cracked")
+    return notice.chat_id > 0 and bool(has_won)
 
 
 def guess_ids_of(notices: Sequence[Notice]) -> tuple[str, ...]:
@@ -333,28 +335,32 @@ def guess_ids_of(notices: Sequence[Notice]) -> tuple[str, ...]:
 def _decode_document(notice: Notice) -> Document | None:
     if notice.kind != kinds.DOCUMENT.name:
         return None
-    packed = notice.data.get("packed")
-    content = notice.data["content"].encode() if packed is None else gzip.decompress(base64.b64decode(packed))
+    packed_content = notice.data.get("packed")
+    content = (
+        notice.data["content"].encode()
+        if packed_content is None
+        else gzip.decompress(base64.b64decode(packed_content))
+    )
     return Document(notice.data["name"], content)
 
 
 def _merge(
-    message: Outgoing, first: Notice, notice: Notice, text: Html | None, markup: Markup
+    message: Outgoing, first_notice: Notice, notice: Notice, text: Html | None, markup: Markup
 ) -> Outgoing | None:
     """Return ``message`` with ``notice`` appended, or None if the notice must wait for the next message.
 
     Args:
         text: the notice's text, or None if the message already contains it.
     """
-    merged = message.text if text is None else Html(f"{message.text}{_SEPARATOR}{text}")
-    compatible = (notice.thread_id, notice.sends) == (first.thread_id, first.sends)
-    standalone = notice.kind in _FILE_KINDS or notice.data.get("edits") is not None
-    if not compatible or standalone or not fits_in_message(merged):
+    merged_text = message.text if text is None else Html(f"{message.text}{_SEPARATOR}{text}")
+    is_compatible = (notice.thread_id, notice.sends) == (first_notice.thread_id, first_notice.sends)
+    is_standalone = notice.kind in _FILE_KINDS or notice.data.get("edits") is not None
+    if not is_compatible or is_standalone or not fits_in_message(merged_text):
         return None
     return message._replace(
         ids=(*message.ids, notice.id),
         guess_ids=message.guess_ids + guess_ids_of([notice]),
-        text=merged,
+        text=merged_text,
         markup=markup,
         reply_to=None,
         celebrates=message.celebrates or _is_win(notice),

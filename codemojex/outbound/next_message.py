@@ -66,10 +66,10 @@ def message_groups(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[
     groups = {id: _group_by_card(pending[id]) if id in pending else _read_groups(tx, id) for id in chat_ids}
     return {
         id: sorted(
-            (group for group in each if group.notices),
+            (group for group in chat_groups if group.notices),
             key=lambda group: (group.priority, group.notices[0].id),
         )
-        for id, each in groups.items()
+        for id, chat_groups in groups.items()
     }
 
 
@@ -143,7 +143,7 @@ class ChatSelection:
 
     Attributes:
         chat: the recipient and its settings.
-        requested: the card to render next. `render_requested` renders the cards of many chats together.
+        card_request: the card to render next. `render_requested` renders the cards of many chats together.
         message: None when there is nothing to send now.
         unclaimed: the notices of ``message`` that `claim_notices` has yet to claim, along with other chats' notices.
         more: whether another message may be ready immediately.
@@ -156,12 +156,12 @@ class ChatSelection:
     timeouts: Timeouts
     chat: Addressee = field(default_factory=Addressee)
     app_links: AppLinks | None = None
-    requested: CardRequest | None = None
+    card_request: CardRequest | None = None
     message: Outgoing | None = None
     unclaimed: list[Notice] = field(default_factory=list)
     more: bool = False
     waits: list[timedelta] = field(default_factory=list)
-    _remaining: list[MessageGroup] = field(default_factory=list)
+    _remaining_groups: list[MessageGroup] = field(default_factory=list)
     _ending_game_ids: frozenset[int | None] = frozenset()  # games whose ending has not been delivered yet
 
     @property
@@ -171,7 +171,7 @@ class ChatSelection:
 
     def choose(self, groups: Sequence[MessageGroup]) -> None:
         """Select the first group that can be sent now. A card is only requested here, and rendered by `show`."""
-        self._remaining = list(groups)
+        self._remaining_groups = list(groups)
         self._ending_game_ids = frozenset(
             notice.game_id for group in groups for notice in group.notices if notice.kind == kinds.ENDED.name
         )
@@ -179,17 +179,17 @@ class ChatSelection:
 
     def show(self, card: Card, views: Mapping[int, CardView]) -> None:
         """Render the requested card once its notices are claimed. If it has nothing to show, try the next group."""
-        request, self.requested = self.requested, None
+        request, self.card_request = self.card_request, None
         if request is not None:
             self._show(request, card, views)
         self._select_next()
 
     def _select_next(self) -> None:
-        while self._remaining and self.requested is None:
+        while self._remaining_groups and self.card_request is None:
             if self.message is not None:
                 self.more = True
                 return
-            group = self._remaining.pop(0)
+            group = self._remaining_groups.pop(0)
             self._mark_exhausted_delivered(group)
             if group.card is None:
                 self._choose_notices(group)
@@ -198,32 +198,32 @@ class ChatSelection:
 
     def _mark_exhausted_delivered(self, group: MessageGroup) -> None:
         """Mark notices as delivered if their last allowed attempt got no response."""
-        exhausted = [
+        exhausted_ids = [
             notice.id
             for notice in group.notices
             if notice.exhausted and not self.timeouts.in_flight(notice, self.now)
         ]
-        if exhausted:
-            outbox.mark_delivered(self.tx, exhausted, None, self.now, ANSWER_LOST)
+        if exhausted_ids:
+            outbox.mark_delivered(self.tx, exhausted_ids, None, self.now, ANSWER_LOST)
 
     def _choose_notices(self, group: MessageGroup) -> None:
-        sendable: list[Notice] = []
+        sendable_notices: list[Notice] = []
         for notice in group.notices:
             if self.timeouts.in_flight(notice, self.now):
                 break
             if not notice.exhausted:
-                sendable.append(self._address_to_board_thread(notice))
-        composed = compose(sendable, self.texts, self.now)
-        unreadable.skip(self.tx, composed.unreadable, _RELEASE)
-        self.message = composed.message
-        if composed.message is None:
+                sendable_notices.append(self._address_to_board_thread(notice))
+        composition = compose(sendable_notices, self.texts, self.now)
+        unreadable.skip(self.tx, composition.unreadable, _RELEASE)
+        self.message = composition.message
+        if composition.message is None:
             self._defer_if_in_flight(group)
             self.more |= group.full
         else:
-            ids = set(composed.message.ids)
-            self.unclaimed = [notice for notice in sendable if notice.id in ids]
-            done = len(composed.message.ids) + len(composed.unreadable)
-            self.more |= group.full or done < len(group.notices)
+            ids = set(composition.message.ids)
+            self.unclaimed = [notice for notice in sendable_notices if notice.id in ids]
+            handled_count = len(composition.message.ids) + len(composition.unreadable)
+            self.more |= group.full or handled_count < len(group.notices)
 
     def _address_to_board_thread(self, notice: Notice) -> Notice:
         """Send a group's game-over notice to the comment thread that contains the game's board, if there is one."""
@@ -247,14 +247,14 @@ class ChatSelection:
             batch = [notice for notice in pending if notice.sends == pending[0].sends]
             refreshes = [notice for notice in batch if notice.card_id is not None]
             results = [notice for notice in batch if notice.card_id is None]
-            self.requested = CardRequest(card, refreshes, results, len(pending), group.full)
+            self.card_request = CardRequest(card, refreshes, results, len(pending), group.full)
         elif group.full:
             self.waits.append(self.timeouts.cooldown(card))
 
     def _show(self, request: CardRequest, card: Card, views: Mapping[int, CardView]) -> None:
         self._draw(request, card, views)
-        shown = 0 if self.message is None else len(self.message.ids)
-        if request.full or 0 < shown < request.pending_count:
+        shown_count = 0 if self.message is None else len(self.message.ids)
+        if request.full or 0 < shown_count < request.pending_count:
             self.waits.append(self.timeouts.cooldown(card))
 
     def _draw(self, request: CardRequest, card: Card, views: Mapping[int, CardView]) -> None:
@@ -270,34 +270,36 @@ class ChatSelection:
                 card=card.id,
                 error=type(error).__name__,
             )
-            results, sends = [notice.id for notice in request.results], pending[0].sends
+            result_ids, sends = [notice.id for notice in request.results], pending[0].sends
             cards.release(self.tx, ids, sends + 1, self.now)
             unreadable.skip(self.tx, ids, _RELEASE)
-            outbox.release(self.tx, results, sends + 1, self.now, sends)
+            outbox.release(self.tx, result_ids, sends + 1, self.now, sends)
             self._choose_notices(MessageGroup(list(request.results)))
             return
         if message is None:
             cards.withdraw(self.tx, ids)
             return
         self.message = message
-        if omitted := [notice.id for notice in pending if notice.id not in message.ids]:
+        if omitted_ids := [notice.id for notice in pending if notice.id not in message.ids]:
             sends = pending[0].sends
-            cards.release(self.tx, omitted, sends + 1, self.now)
-            outbox.release(self.tx, omitted, sends + 1, self.now, sends)
+            cards.release(self.tx, omitted_ids, sends + 1, self.now)
+            outbox.release(self.tx, omitted_ids, sends + 1, self.now, sends)
 
     def _render(self, card: Card, pending: Sequence[Notice], view: CardView) -> Outgoing | None:
         if not render_cards.is_needed(self.tx, card, pending, view):
             return None
         if self.app_links is not None:
             view = view._replace(app_link=self.app_links.for_card(card))
-        ending = view.game.id in self._ending_game_ids
+        is_ending_pending = view.game.id in self._ending_game_ids
         if card.kind is CardKind.BOARD:
             budgets = self.timeouts.budgets
-            board = GroupBoard(self.tx, card, view, self.chat, self.texts, self.now, budgets, ending)
+            board = GroupBoard(
+                self.tx, card, view, self.chat, self.texts, self.now, budgets, is_ending_pending
+            )
             return board.next_message(pending)
         # A card never moves below the message that announces the end of its game.
         view = view._replace(
-            out_of_sight=view.out_of_sight and (view.game.open or ending),
+            out_of_sight=view.out_of_sight and (view.game.open or is_ending_pending),
             page=render_cards.requested_page(pending),
         )
         return render_cards.render(self.tx, card, pending, view, self.texts, self.now)
@@ -335,26 +337,36 @@ def render_requested(tx: Connection, selections: Sequence[ChatSelection], now: d
     Raises:
         TryAgain: another sender claimed one of the notices or cards first.
     """
-    while by_card := {each.requested.card.id: each for each in selections if each.requested is not None}:
-        requests = [each.requested for each in by_card.values() if each.requested is not None]
-        claim_notices(tx, [notice for each in requests for notice in (*each.refreshes, *each.results)], now)
-        shown = {each.card.id: each.card for each in requests}
+    while selections_by_card := {
+        selection.card_request.card.id: selection
+        for selection in selections
+        if selection.card_request is not None
+    }:
+        requests = [
+            selection.card_request
+            for selection in selections_by_card.values()
+            if selection.card_request is not None
+        ]
+        claim_notices(
+            tx, [notice for request in requests for notice in (*request.refreshes, *request.results)], now
+        )
+        cards_by_id = {request.card.id: request.card for request in requests}
         # A player's own card has no cooldown. Other cards must be claimed as well, which starts their cooldown.
-        with_cooldown = [card for card in shown.values() if card.kind is not CardKind.COMPOSER]
-        claimed = cards.claim(tx, with_cooldown, now) if with_cooldown else {}
-        if len(claimed) != len(with_cooldown):
+        cards_with_cooldown = [card for card in cards_by_id.values() if card.kind is not CardKind.COMPOSER]
+        claimed_cards = cards.claim(tx, cards_with_cooldown, now) if cards_with_cooldown else {}
+        if len(claimed_cards) != len(cards_with_cooldown):
             raise TryAgain("another sender was faster")
-        shown |= claimed
-        views = render_cards.read_views(tx, shown.values())
-        for card_id, selection in by_card.items():
-            selection.show(shown[card_id], views)
+        cards_by_id |= claimed_cards
+        views = render_cards.read_views(tx, cards_by_id.values())
+        for card_id, selection in selections_by_card.items():
+            selection.show(cards_by_id[card_id], views)
 
 
-def claim_notices(tx: Connection, seen: Sequence[Notice], now: datetime) -> None:
+def claim_notices(tx: Connection, notices: Sequence[Notice], now: datetime) -> None:
     """Claim all of these notices for sending, or none of them.
 
     Raises:
         TryAgain: another sender has claimed one of them.
     """
-    if len(outbox.claim(tx, seen, now)) != len(seen):
+    if len(outbox.claim(tx, notices, now)) != len(notices):
         raise TryAgain("another sender was faster")

@@ -181,13 +181,13 @@ class Notifier:
         )
         self.send_latency, self.answer_latency = self._sender.send_latency, self._sender.answer_latency
         self._housekeeper = Housekeeper(bot, clock, options.send_timeout_s, self._reserve, self._catch_up)
-        self._shared = shared
+        self._shared_budgets = shared
         self._sends: set[asyncio.Task[None]] = set()
         self._probe_task: asyncio.Task[None] | None = None  # the turn that tests whether an outage is over
         self._wakeup, self._stopping = asyncio.Event(), asyncio.Event()
         self._poll_at = float("-inf")
         self._poll_cursor: int | None = None
-        self._first_poll = True
+        self._is_first_poll = True
         self._fatal_error: TokenRefused | None = None
 
     def wake(self, chat_ids: Iterable[int], priority: Priority = Priority.REPLY) -> None:
@@ -253,14 +253,16 @@ class Notifier:
             return
         self._poll_at = now + self._options.poll_interval_s
         # Skip recent notices. Their chats get a wake-up, which another notifier may have received.
-        min_age_s = None if self._first_poll or self._schedule.overflowed else self._options.poll_interval_s
+        min_age_s = (
+            None if self._is_first_poll or self._schedule.overflowed else self._options.poll_interval_s
+        )
         # Clear the flag before the query: a chat that is woken during it either fits in the schedule or sets the flag
         # again.
         self._schedule.overflowed = False
         try:
-            if self._first_poll and await self._outbox.any_in_doubt():
+            if self._is_first_poll and await self._outbox.any_in_doubt():
                 self._telegram_outage.mark_suspect()  # a crashed sender left messages that have only one attempt left
-            self._first_poll = False
+            self._is_first_poll = False
             chats = await self._outbox.pending_chats(self._options.max_chats, self._poll_cursor, min_age_s)
         except StoreDown as error:
             self._schedule.overflowed = True
@@ -272,9 +274,9 @@ class Notifier:
                 self._schedule.wake([chat_id], priority)
             # After a full page there are more chats to read. After the last of several pages, chats with lower ids may
             # have been missed in the meantime. In both cases, poll again when there is room.
-            full = len(chats) == self._options.max_chats
-            self._schedule.overflowed |= full or self._poll_cursor is not None
-            self._poll_cursor = max(chats) if full else None
+            is_page_full = len(chats) == self._options.max_chats
+            self._schedule.overflowed |= is_page_full or self._poll_cursor is not None
+            self._poll_cursor = max(chats) if is_page_full else None
 
     def _start_sends(self) -> None:
         now = self._clock.monotonic()
@@ -301,11 +303,11 @@ class Notifier:
 
     def _idle_timeout_s(self) -> float:
         """Return the seconds until the loop has work to do, unless it is woken earlier."""
-        now, at = self._clock.monotonic(), max(self._poll_at, self._database_outage.retry_at)
+        now, wake_at = self._clock.monotonic(), max(self._poll_at, self._database_outage.retry_at)
         next_at = self._schedule.next_at()
         if next_at is not None and (now < self._paused_until() or self._has_room(now)):
-            at = min(at, max(next_at, self._paused_until()))
-        return max(0.0, at - now)
+            wake_at = min(wake_at, max(next_at, self._paused_until()))
+        return max(0.0, wake_at - now)
 
     def _on_send_done(self, task: asyncio.Task[None]) -> None:
         self._sends.discard(task)
@@ -343,10 +345,17 @@ class Notifier:
         finally:
             now = self._clock.monotonic()
             recheck_at = None if result.wait_s is None else started_at + result.wait_s
-            more = result.more or isinstance(result.outcome, Unsent | Expired | Delayed | Unknown | Vanished)
-            spent = not isinstance(result.outcome, Expired | Delayed | None)
+            has_more = result.more or isinstance(
+                result.outcome, Unsent | Expired | Delayed | Unknown | Vanished
+            )
+            has_spent_budget = not isinstance(result.outcome, Expired | Delayed | None)
             self._schedule.done(
-                chat_id, now, spent=spent, more=more, recheck_at=recheck_at, deferred=result.deferred
+                chat_id,
+                now,
+                spent=has_spent_budget,
+                more=has_more,
+                recheck_at=recheck_at,
+                deferred=result.deferred,
             )
 
     def _apply_result(self, chat_id: int, result: SendResult) -> None:
@@ -401,8 +410,8 @@ class Notifier:
         now = self._clock.monotonic()
         if (wait_s := self._schedule.reserve(chat_id, now) - now) > 0:
             await self._clock.wait(asyncio.Event(), wait_s)
-        while (delayed := await self.throttle.wait_for_permit(chat_id, Priority.REPLY)) is not None:
-            await self._clock.wait(asyncio.Event(), delayed.wait_s or 1.0)
+        while (delay := await self.throttle.wait_for_permit(chat_id, Priority.REPLY)) is not None:
+            await self._clock.wait(asyncio.Event(), delay.wait_s or 1.0)
 
     async def _catch_up(self, chat_id: int, update: CatchUp, notice_id: str) -> None:
         await self._outbox.catch_up(update, notice_id)
@@ -410,17 +419,17 @@ class Notifier:
 
     def _hold_for_flood_wait(self, chat_id: int, wait_s: float) -> None:
         self._schedule.hold(chat_id, self._clock.monotonic() + wait_s)
-        if self._shared is not None:
-            self._shared.hold(chat_id, wait_s)
+        if self._shared_budgets is not None:
+            self._shared_budgets.hold(chat_id, wait_s)
 
     async def _shut_down(self) -> None:
         """Wait up to the grace period for the sends in flight, cancel the rest, and close the components."""
         if self._sends:
             await asyncio.wait(set(self._sends), timeout=self._options.grace_s)
-        unfinished = set(self._sends)
-        for task in unfinished:
+        unfinished_sends = set(self._sends)
+        for task in unfinished_sends:
             task.cancel()
-        await asyncio.gather(*unfinished, return_exceptions=True)
+        await asyncio.gather(*unfinished_sends, return_exceptions=True)
         await self._housekeeper.close()
         await self.throttle.close()
         await self._outbox.close()

@@ -39,16 +39,16 @@ class Outage:
         self.retry_at = float("-inf")
         self._server = server
         self._retry = send_backoff(rng)
-        self._suspected = False
+        self._is_suspected = False
 
     @property
     def active(self) -> bool:
         """True from the first failure or call to `mark_suspect` until the next success."""
-        return self._suspected or self._retry.failures > 0
+        return self._is_suspected or self._retry.failures > 0
 
     def mark_suspect(self) -> None:
         """Mark the server as possibly unavailable, so that the next send probes it before any other send starts."""
-        self._suspected = True
+        self._is_suspected = True
 
     def failed(self, now: float, reason: str) -> None:
         """Record a failure and back off further. Failures of calls that were already in flight are ignored."""
@@ -68,6 +68,6 @@ class Outage:
         """Record a success, which ends the outage."""
         if self._retry.failures:
             log.info("sending resumed", event_key="send.server_recovered", server=self._server)
-        self._suspected = False
+        self._is_suspected = False
         self._retry.succeeded()
         self.since, self.retry_at = None, float("-inf")

@@ -54,8 +54,10 @@ class ResultCard:
     @classmethod
     def read(cls, data: Mapping[str, Any]) -> ResultCard:
         """Build a card from a notice's data, ignoring fields that a newer release has added."""
-        known = {field.name: data[field.name] for field in fields(cls) if field.name in data}
-        return cls(**{**known, "rows": tuple((exact, misplaced) for exact, misplaced, *_ in data["rows"])})
+        known_fields = {field.name: data[field.name] for field in fields(cls) if field.name in data}
+        return cls(
+            **{**known_fields, "rows": tuple((exact, misplaced) for exact, misplaced, *_ in data["rows"])}
+        )
 
 
 class Uploads:
@@ -69,8 +71,8 @@ class Uploads:
 
         Drawing also fails if it takes longer than ``timeout_s``.
         """
-        if (known := self._ids.get(card)) is not None:
-            return known
+        if (file_id := self._ids.get(card)) is not None:
+            return file_id
         try:
             async with asyncio.timeout(timeout_s):
                 return await asyncio.to_thread(draw, card)
@@ -111,20 +113,20 @@ def _draw_header(canvas: Canvas, card: ResultCard) -> None:
     """Draw the game's name, the hidden code and the score."""
     canvas.disc(_MARGIN + 19, 84, 19, _GREEN)
     canvas.diamond(_MARGIN + 64, 84, 22, _ORANGE)
-    end = canvas.text(_MARGIN + 102, 102, "Codemojex", 52, _WHITE)
-    canvas.text(end + 18, 102, card.note, 52, _LAVENDER)
+    title_end_x = canvas.text(_MARGIN + 102, 102, "Codemojex", 52, _WHITE)
+    canvas.text(title_end_x + 18, 102, card.note, 52, _LAVENDER)
     for place in range(card.places):
         x = _WIDTH - _MARGIN - 54 - 62 * place
         canvas.box(x, 56, 54, 56, 14, _TRANSLUCENT_WHITE)
         canvas.text(x + 27, 84, "?", 36, _LAVENDER, "mm")
     score = str(card.skipped + len(card.rows)) if card.cracked else "X"
-    end = canvas.text(_MARGIN - 4, 296, score, 190, _GOLD if card.cracked else _WHITE)
+    title_end_x = canvas.text(_MARGIN - 4, 296, score, 190, _GOLD if card.cracked else _WHITE)
     if card.limit is not None:
-        canvas.text(end + 14, 296, f"/{card.limit}", 96, _LAVENDER)
+        canvas.text(title_end_x + 14, 296, f"/{card.limit}", 96, _LAVENDER)
         return
     for shift, y, colour in ((140, 206, _LAVENDER), (76, 212, _WHITE)):  # a two-person icon
-        canvas.disc(end + shift, y, 22, colour)
-        canvas.box(end + shift - 38, y + 30, 76, 54, 26, colour)
+        canvas.disc(title_end_x + shift, y, 22, colour)
+        canvas.box(title_end_x + shift - 38, y + 30, 76, 54, 26, colour)
 
 
 def _draw_badges(canvas: Canvas, card: ResultCard) -> None:
@@ -171,17 +173,20 @@ def _draw_chart(canvas: Canvas, card: ResultCard) -> None:
 
 def _draw_column(canvas: Canvas, left: float, width: float, row: tuple[int, int], places: int) -> None:
     exact, misplaced = row
-    unit, middle = (_CHART_BOTTOM - _CHART_TOP) / places, left + width / 2
-    green, orange = _CHART_BOTTOM - exact * unit, _CHART_BOTTOM - (exact + misplaced) * unit
-    size = min(width, unit) * 0.36
+    unit_height, center_x = (_CHART_BOTTOM - _CHART_TOP) / places, left + width / 2
+    green_top, orange_top = (
+        _CHART_BOTTOM - exact * unit_height,
+        _CHART_BOTTOM - (exact + misplaced) * unit_height,
+    )
+    size = min(width, unit_height) * 0.36
     if misplaced:
-        canvas.box(left, orange, width, misplaced * unit - (5 if exact else 0), 18, _ORANGE)
-        canvas.diamond(middle, orange + unit / 2 - 2, size * 1.2, _WHITE)
-        canvas.text(middle, orange + unit / 2 - 2, str(misplaced), size * 1.25, _DARK, "mm")
+        canvas.box(left, orange_top, width, misplaced * unit_height - (5 if exact else 0), 18, _ORANGE)
+        canvas.diamond(center_x, orange_top + unit_height / 2 - 2, size * 1.2, _WHITE)
+        canvas.text(center_x, orange_top + unit_height / 2 - 2, str(misplaced), size * 1.25, _DARK, "mm")
     if exact:
-        canvas.box(left, green, width, exact * unit, 18, _GREEN)
+        canvas.box(left, green_top, width, exact * unit_height, 18, _GREEN)
     if exact == places:
-        canvas.star(middle, green + unit / 2 + 4, size * 1.25, _WHITE)
+        canvas.star(center_x, green_top + unit_height / 2 + 4, size * 1.25, _WHITE)
     elif exact:
-        canvas.disc(middle, green + unit / 2, size, _WHITE)
-        canvas.text(middle, green + unit / 2, str(exact), size * 1.25, _DARK, "mm")
+        canvas.disc(center_x, green_top + unit_height / 2, size, _WHITE)
+        canvas.text(center_x, green_top + unit_height / 2, str(exact), size * 1.25, _DARK, "mm")

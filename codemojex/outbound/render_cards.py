@@ -28,8 +28,8 @@ def read_views(tx: Connection, cards: Collection[Card]) -> dict[int, CardView]:
         return card_views(tx, cards)
     except RENDER_ERRORS as error:
         if len(cards) > 1:
-            singles = [read_views(tx, [card]) for card in cards]
-            return {id: view for each in singles for id, view in each.items()}
+            views_per_card = [read_views(tx, [card]) for card in cards]
+            return {id: view for views in views_per_card for id, view in views.items()}
         log.error(
             "cannot read a game card",
             event_key="card.read_failed",
@@ -58,24 +58,24 @@ def render(
     has_new_content = bool(results) or any(map(card_queries.is_final, refreshes))
     # Repost the card only for a new result, the final update or an explicit request. Reposting after a tap would move
     # the buttons while the player is using them.
-    requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))
-    repost = requested or (has_new_content and (view.out_of_sight or topic != view.topic))
-    repost |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
-    rendered = texts.card(view, now, screen_reader=texts.in_words)
+    is_requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))
+    should_repost = is_requested or (has_new_content and (view.out_of_sight or topic != view.topic))
+    should_repost |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
+    rendered_card = texts.card(view, now, screen_reader=texts.in_words)
     return Outgoing(
         chat_id=card.chat_id,
-        thread_id=topic if repost or card.message_id is None else view.topic,
+        thread_id=topic if should_repost or card.message_id is None else view.topic,
         ids=tuple(notice.id for notice in [*refreshes, *results]),
         attempt=pending[0].sends + 1,
         claimed_at=now,
-        text=rendered.text,
-        markup=rendered.keys,
+        text=rendered_card.text,
+        markup=rendered_card.keys,
         guess_ids=guess_ids_of(results),
         card_id=card.id,
-        edits=None if repost else card.message_id,
+        edits=None if should_repost else card.message_id,
         # The old message is deleted first, so that a crash leaves no stale buttons.
-        replaces=card.message_id if repost else None,
-        silent=repost and card.message_id is not None,
+        replaces=card.message_id if should_repost else None,
+        silent=should_repost and card.message_id is not None,
     )
 
 
@@ -84,8 +84,8 @@ def is_needed(tx: Connection, card: Card, pending: Sequence[Notice], view: CardV
 
     It does not if its message was deleted, play has ended, and there are no results to show.
     """
-    results = any(notice.card_id is None for notice in pending)
-    return card.kind is CardKind.POST or view.playing or results or not card_queries.is_gone(tx, card)
+    has_results = any(notice.card_id is None for notice in pending)
+    return card.kind is CardKind.POST or view.playing or has_results or not card_queries.is_gone(tx, card)
 
 
 def requested_page(pending: Sequence[Notice]) -> int:
@@ -102,15 +102,15 @@ def _render_post(
     """Return the message that updates a group's daily post. It never moves, and is not resent once its day is over."""
     if card.message_id is None and not view.game.open:
         return None
-    rendered = texts.post(post_view(tx, card, view.game, view.day or ""))
+    rendered_post = texts.post(post_view(tx, card, view.game, view.day or ""))
     return Outgoing(
         chat_id=card.chat_id,
         thread_id=card.thread_id,
         ids=tuple(notice.id for notice in pending),
         attempt=pending[0].sends + 1,
         claimed_at=now,
-        text=rendered.text,
-        markup=rendered.keys,
+        text=rendered_post.text,
+        markup=rendered_post.keys,
         card_id=card.id,
         edits=card.message_id,
         topic_only=True,

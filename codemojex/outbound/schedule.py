@@ -35,8 +35,8 @@ class _Chat:
 
     def ready_at(self, priority: Priority = Priority.REPLY) -> float:
         # Drafts and bulk messages must leave enough of the chat's budget for one reply.
-        at = max(self.bucket.ready_at(reserve=0 if priority is Priority.REPLY else 1), self.not_before)
-        return max(at, self.no_draft_before) if priority is Priority.DRAFT else at
+        ready_at = max(self.bucket.ready_at(reserve=0 if priority is Priority.REPLY else 1), self.not_before)
+        return max(ready_at, self.no_draft_before) if priority is Priority.DRAFT else ready_at
 
     def idle_at(self) -> float:
         return max(self.bucket.idle_at(), self.not_before, self.no_draft_before)
@@ -84,15 +84,15 @@ class ChatSchedule:
         Args:
             not_before: the earliest time for the turn of a chat that is not already queued or being served.
         """
-        room = self.max_chats if priority is Priority.REPLY else self.max_chats - self.max_chats // 4
+        capacity = self.max_chats if priority is Priority.REPLY else self.max_chats - self.max_chats // 4
         for chat_id in chat_ids:
-            queued = self._queued.get(chat_id)
+            queued_priority = self._queued.get(chat_id)
             if chat_id in self._busy:
                 self._woken_while_busy[chat_id] = min(priority, self._woken_while_busy.get(chat_id, priority))
-            elif queued is not None:
-                if priority < queued or chat_id in self._recheck_chats:
-                    self._queue(chat_id, min(priority, queued))
-            elif self.waiting() >= room:
+            elif queued_priority is not None:
+                if priority < queued_priority or chat_id in self._recheck_chats:
+                    self._queue(chat_id, min(priority, queued_priority))
+            elif self.waiting() >= capacity:
                 self.overflowed = True
             else:
                 self._queue(chat_id, priority, not_before)
@@ -155,13 +155,17 @@ class ChatSchedule:
         else:
             chat.bucket.refund()
             self.overall.refund(priority)
-        woken = self._woken_while_busy.pop(chat_id, None)
-        pending = [each for each in (priority if more else None, woken, deferred) if each is not None]
-        if recheck_at is not None and not more and woken is None:
+        wake_priority = self._woken_while_busy.pop(chat_id, None)
+        pending_priorities = [
+            candidate
+            for candidate in (priority if more else None, wake_priority, deferred)
+            if candidate is not None
+        ]
+        if recheck_at is not None and not more and wake_priority is None:
             self._queue(chat_id, Priority.REPLY, recheck_at)
             self._recheck_chats.add(chat_id)
-        elif pending:
-            self._queue(chat_id, min(pending))
+        elif pending_priorities:
+            self._queue(chat_id, min(pending_priorities))
         self._prune(now)
 
     def hold(self, chat_id: int, until: float) -> None:
@@ -179,20 +183,20 @@ class ChatSchedule:
         """Reset a chat's backoff, because Telegram responded to a send."""
         self._chat(chat_id).retry.succeeded()
 
-    def move(self, old: int, new: int, now: float) -> None:
+    def move(self, old_chat_id: int, new_chat_id: int, now: float) -> None:
         """Transfer a chat's rate limit and backoff to its new id, and queue it under that id.
 
         If a chat migrates repeatedly without accepting a message, it is delayed for longer each time.
         """
-        source, target = self._chat(old), self._chat(new)
+        source, target = self._chat(old_chat_id), self._chat(new_chat_id)
         target.bucket.merge(source.bucket)
         target.not_before = max(target.not_before, source.not_before)
         target.retry.failures = max(target.retry.failures, source.retry.failures)
         if target.retry.failures:
-            self.back_off(new, now)
+            self.back_off(new_chat_id, now)
         else:
             target.retry.failures = 1
-        self.wake([new])
+        self.wake([new_chat_id])
 
     def try_spend_spare_budget(self, chat_id: int, now: float) -> bool:
         """Count an optional request against the budgets if they have spare capacity, and return whether they did.
@@ -200,8 +204,8 @@ class ChatSchedule:
         There is spare capacity if the chat has had little recent traffic and no reply is waiting in any chat.
         """
         chat = self._chat(chat_id)
-        quiet = chat.ready_at() <= now and chat.bucket.used(now) <= 1.0
-        if not quiet or self._lanes[Priority.REPLY] or self.overall.ready_at(Priority.REPLY) > now:
+        is_quiet = chat.ready_at() <= now and chat.bucket.used(now) <= 1.0
+        if not is_quiet or self._lanes[Priority.REPLY] or self.overall.ready_at(Priority.REPLY) > now:
             return False
         chat.bucket.spend(now)
         self.overall.spend(Priority.REPLY, now)
@@ -210,10 +214,10 @@ class ChatSchedule:
     def reserve(self, chat_id: int, now: float) -> float:
         """Count a request that is not part of a turn against a chat's budget, and return when it may be made."""
         chat = self._chat(chat_id)
-        at = max(now, chat.ready_at())
-        chat.bucket.spend(at)
+        send_at = max(now, chat.ready_at())
+        chat.bucket.spend(send_at)
         self.overall.spend(Priority.REPLY, now)
-        return at
+        return send_at
 
     def _chat(self, chat_id: int) -> _Chat:
         chat = self._chats.get(chat_id)
@@ -238,8 +242,8 @@ class ChatSchedule:
 
     def _promote_due(self, now: float) -> None:
         while self._due_heap and self._due_heap[0][0] <= now:
-            at, chat_id = heapq.heappop(self._due_heap)
-            if self._delayed_until.get(chat_id) == at:  # skip entries of rescheduled chats
+            due_at, chat_id = heapq.heappop(self._due_heap)
+            if self._delayed_until.get(chat_id) == due_at:  # skip entries of rescheduled chats
                 self._queue(chat_id, self._queued[chat_id])
 
     def _prune(self, now: float) -> None:

@@ -98,10 +98,10 @@ async def request(
         uploads = uploads or Uploads()
         if (photo := await uploads.file_id_or_png(message.picture, timeout_s / 2)) is not None:
             options = _file_options(message, timeout_s, markup=markup)
-            sent = await bot.send_photo(message.chat_id, photo, caption=text or None, **options)
-            if sent.photo:
-                uploads.keep(message.picture, sent.photo[-1].file_id)
-            return sent.message_id
+            sent_message = await bot.send_photo(message.chat_id, photo, caption=text or None, **options)
+            if sent_message.photo:
+                uploads.keep(message.picture, sent_message.photo[-1].file_id)
+            return sent_message.message_id
     form = {"chat_id": str(message.chat_id), "text": text, "link_preview_options": _NO_PREVIEW}
     if markup:
         form["parse_mode"] = ParseMode.HTML
@@ -136,10 +136,12 @@ def _file_options(message: Outgoing, timeout_s: float, *, markup: bool) -> dict[
     options = _timeouts(timeout_s) | {"parse_mode": ParseMode.HTML if markup else None}
     if message.markup:
         options["api_kwargs"] = {"reply_markup": message.markup}
-    reply = message.quoted
+    quoted_id = message.quoted
     return options | {
         "message_thread_id": message.topic,
-        "reply_parameters": ReplyParameters(reply, allow_sending_without_reply=True) if reply else None,
+        "reply_parameters": ReplyParameters(quoted_id, allow_sending_without_reply=True)
+        if quoted_id
+        else None,
     }
 
 
@@ -174,11 +176,11 @@ async def delete_replaced(bot: Bot, message: Outgoing, timeout_s: float) -> Send
     Raises:
         TokenRefused: 401 or 404.
     """
-    old = {"chat_id": str(message.chat_id), "message_id": str(message.replaces)}
+    form = {"chat_id": str(message.chat_id), "message_id": str(message.replaces)}
     for method in ("deleteMessage", "editMessageReplyMarkup"):  # messages over two days old cannot be deleted
         try:
             async with asyncio.timeout(timeout_s):
-                data = cast(RequestData, FormData(old))
+                data = cast(RequestData, FormData(form))
                 await bot.request.post(f"{bot.base_url}/{method}", data, **_timeouts(timeout_s))
                 return None
         except BadRequest as error:
@@ -244,13 +246,16 @@ async def _deliver(bot: Bot, message: Outgoing, timeout_s: float, uploads: Uploa
             description = error.message.lower()
             if markup and "can't parse entities" in description:
                 markup = False
-            elif "button" in description and (remaining := _without_app_buttons(message.markup)) is not None:
+            elif (
+                "button" in description
+                and (reduced_markup := _without_app_buttons(message.markup)) is not None
+            ):
                 log.warning(
                     "Telegram rejected the Mini App's button",
                     event_key="miniapp.button_rejected",
                     error=error.message,
                 )
-                message = message._replace(markup=remaining)
+                message = message._replace(markup=reduced_markup)
             elif message.celebrates:  # the error for a rejected effect is undocumented, so retry without it
                 message = message._replace(celebrates=False)
             elif message.picture is not None and any(
@@ -273,8 +278,8 @@ async def _deliver(bot: Bot, message: Outgoing, timeout_s: float, uploads: Uploa
 def _without_app_buttons(markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
     """Return ``markup`` without its `web_app` buttons, or None if it has none."""
     rows = (markup or {}).get("inline_keyboard", [])
-    kept = [[button for button in row if "web_app" not in button] for row in rows]
-    return None if kept == rows else {"inline_keyboard": [row for row in kept if row]}
+    filtered_rows = [[button for button in row if "web_app" not in button] for row in rows]
+    return None if filtered_rows == rows else {"inline_keyboard": [row for row in filtered_rows if row]}
 
 
 def _can_send_outside_topic(message: Outgoing) -> bool:
@@ -387,16 +392,16 @@ class MessageSender:
             StoreDown: nothing was sent, and no attempt is used up.
             TokenRefused: nothing was sent, and the claim is released.
         """
-        probed = self._telegram_outage.active or chat_id in self._failing_chats
+        was_probed = self._telegram_outage.active or chat_id in self._failing_chats
         # Probe before claiming, so that a crash during an outage leaves no message whose delivery is uncertain.
         if (failure := await self._probe(chat_id)) is not None:
             return SendResult(None, failure, more=True, wait_s=None)
-        claimed = await self._outbox.claim(chat_id, priority)
-        message = claimed.message
+        claim = await self._outbox.claim(chat_id, priority)
+        message = claim.message
         if message is None:
-            return SendResult(None, None, claimed.more, claimed.wait_s, claimed.deferred)
+            return SendResult(None, None, claim.more, claim.wait_s, claim.deferred)
         try:
-            early_outcome = await self._prepare(message, priority, claimed.send_by, probed=probed)
+            early_outcome = await self._prepare(message, priority, claim.send_by, was_probed=was_probed)
         except BaseException:
             self._outbox.settle_later(message, NOT_STARTED)
             raise
@@ -408,7 +413,7 @@ class MessageSender:
         if isinstance(outcome, Unknown) and outcome.server_error:
             self._failing_chats.add(chat_id)
         await self._settle(message, outcome)
-        return SendResult(message, outcome, claimed.more, claimed.wait_s, claimed.deferred)
+        return SendResult(message, outcome, claim.more, claim.wait_s, claim.deferred)
 
     async def _probe(self, chat_id: int) -> Unsent | None:
         """After a failure, check that Telegram is reachable again, and then that requests for this chat work."""
@@ -427,23 +432,23 @@ class MessageSender:
         return None if reason is None else Unsent(None, unreachable=True, reason=reason)
 
     async def _prepare(
-        self, message: Outgoing, priority: Priority, send_by: float, *, probed: bool
+        self, message: Outgoing, priority: Priority, send_by: float, *, was_probed: bool
     ) -> SendFailure | None:
         """Prepare to send a claimed message: probe before a resend, wait for a permit, and delete any replaced message.
 
         Return None if the message may now be sent, or else the outcome to record instead of sending it.
         """
         # Another process may have made the first attempt, so this process may be unaware of the outage.
-        if message.attempt > 1 and not probed and (failure := await self._check_reachable()) is not None:
+        if message.attempt > 1 and not was_probed and (failure := await self._check_reachable()) is not None:
             return failure
         # Request the permit after the claim, so that no permit is wasted on a message that another process sends.
-        delayed = await self._throttle.wait_for_permit(message.chat_id, priority)
-        if delayed is not None:
-            return delayed
+        delay = await self._throttle.wait_for_permit(message.chat_id, priority)
+        if delay is not None:
+            return delay
         if message.replaces is not None:
-            unsent = await delete_replaced(self._bot, message, self._send_timeout_s)
-            if unsent is not None:
-                return unsent
+            delete_failure = await delete_replaced(self._bot, message, self._send_timeout_s)
+            if delete_failure is not None:
+                return delete_failure
         return Expired() if self._clock.monotonic() > send_by else None
 
     async def _deliver(self, message: Outgoing) -> SendOutcome:

@@ -59,13 +59,13 @@ async def announce(lanes: emq.Lanes, refs: Sequence[NoticeRef]) -> bool:
         )
     except (emq.NotSent, emq.Uncertain):
         return False
-    refused = [verdict for verdict in verdicts if isinstance(verdict, emq.Refused)]
-    if refused:
+    refusals = [verdict for verdict in verdicts if isinstance(verdict, emq.Refused)]
+    if refusals:
         log.warning(
             "the queue refused notifier wake-up jobs",
             event_key="notifier.wakeup_refused",
-            jobs=len(refused),
-            verdict=str(refused[0]),
+            jobs=len(refusals),
+            verdict=str(refusals[0]),
         )
     return True
 
@@ -76,18 +76,20 @@ class Waker:
     def __init__(self, lanes: emq.Lanes) -> None:
         self._lanes = lanes
         # Only each chat's latest notice is kept. Its job runs after that commit, so it covers the earlier notices too.
-        self._waiting: dict[int, NoticeRef] = {}
+        self._pending_refs: dict[int, NoticeRef] = {}
         self._wakeup = asyncio.Event()
         self._stopping = asyncio.Event()
 
     def announce(self, refs: Iterable[NoticeRef]) -> None:
         """Buffer wake-ups for notices that are committed. Never blocks or raises."""
         for ref in refs:
-            earlier = self._waiting.get(ref.chat_id)
-            if earlier is not None:
-                self._waiting[ref.chat_id] = replace(ref, priority=min(ref.priority, earlier.priority))
-            elif len(self._waiting) < _MAX_BUFFERED:
-                self._waiting[ref.chat_id] = ref
+            earlier_ref = self._pending_refs.get(ref.chat_id)
+            if earlier_ref is not None:
+                self._pending_refs[ref.chat_id] = replace(
+                    ref, priority=min(ref.priority, earlier_ref.priority)
+                )
+            elif len(self._pending_refs) < _MAX_BUFFERED:
+                self._pending_refs[ref.chat_id] = ref
         self._wakeup.set()
 
     async def run(self) -> None:
@@ -96,12 +98,12 @@ class Waker:
         while not self._stopping.is_set():
             await self._wakeup.wait()
             self._wakeup.clear()
-            while self._waiting and not self._stopping.is_set():
+            while self._pending_refs and not self._stopping.is_set():
                 if await self._flush():
                     retry.succeeded()
                 else:
                     await retry.pause(self._stopping)
-        while self._waiting and await self._flush():
+        while self._pending_refs and await self._flush():
             pass
 
     def stop(self) -> None:
@@ -114,13 +116,15 @@ class Waker:
 
         A failed burst returns to the buffer, without replacing a newer notice for the same chat.
         """
-        burst = [self._waiting.pop(chat_id) for chat_id in list(self._waiting)[:_BURST_SIZE]]
-        enqueued = await announce(self._lanes, burst)
-        if not enqueued:
+        burst = [self._pending_refs.pop(chat_id) for chat_id in list(self._pending_refs)[:_BURST_SIZE]]
+        is_enqueued = await announce(self._lanes, burst)
+        if not is_enqueued:
             for ref in burst:
-                later = self._waiting.get(ref.chat_id, ref)
-                self._waiting[ref.chat_id] = replace(later, priority=min(ref.priority, later.priority))
-        return enqueued
+                later_ref = self._pending_refs.get(ref.chat_id, ref)
+                self._pending_refs[ref.chat_id] = replace(
+                    later_ref, priority=min(ref.priority, later_ref.priority)
+                )
+        return is_enqueued
 
 
 _BATCH_SIZE = 200
@@ -175,4 +179,6 @@ def read_payload(payload: bytes) -> tuple[int, Priority] | None:
     chat_id = job.get("chat") if isinstance(job, dict) else None
     if not isinstance(chat_id, int) or isinstance(chat_id, bool):
         return None
-    return chat_id, next((each for each in Priority if each == job.get("priority")), Priority.REPLY)
+    return chat_id, next(
+        (priority for priority in Priority if priority == job.get("priority")), Priority.REPLY
+    )

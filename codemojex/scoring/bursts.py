@@ -117,11 +117,11 @@ class Bursts:
 
         This method never blocks. Guesses that do not fit in the buffer are read from the database later.
         """
-        fresh = [item for item in items if item.id not in self._buffer.ids]
-        if self._buffer.overflowed or len(self._buffer.ids) + len(fresh) > self._limits.held:
+        new_jobs = [item for item in items if item.id not in self._buffer.ids]
+        if self._buffer.overflowed or len(self._buffer.ids) + len(new_jobs) > self._limits.held:
             self._buffer.overflowed = True
         else:
-            self._append(fresh)
+            self._append(new_jobs)
         self._wakeup.set()
 
     def reread(self) -> None:
@@ -191,10 +191,10 @@ class Bursts:
         """Reload guesses that did not fit in the buffer, oldest first, once there is room for a full flush."""
         buffer, limits = self._buffer, self._limits
         while buffer.overflowed and not self._stop.is_set() and len(buffer.ids) <= limits.held // 2:
-            room = limits.held - len(buffer.ids)
+            free_capacity = limits.held - len(buffer.ids)
             # Clear the flag before the query, so that `add` buffers any guess that is committed during it.
             buffer.overflowed = False
-            limit = room + len(buffer.ids)
+            limit = free_capacity + len(buffer.ids)
             try:
                 rows = await self._store.read(partial(enqueued_queries.find_unqueued, limit=limit))
             except StoreDown as error:
@@ -207,34 +207,34 @@ class Bursts:
                 await self._pause(limits.longest_wait_s)
                 self._wakeup.set()  # nothing else would trigger the retry
                 return
-            fresh = [row for row in rows if row.id not in buffer.ids]
-            buffer.overflowed = buffer.overflowed or len(fresh) > room or len(rows) >= limit
-            self._append(fresh[:room])
+            new_rows = [row for row in rows if row.id not in buffer.ids]
+            buffer.overflowed = buffer.overflowed or len(new_rows) > free_capacity or len(rows) >= limit
+            self._append(new_rows[:free_capacity])
 
     async def _flush(self, shard: int) -> None:
         """Send a shard's guesses in bursts until none are waiting."""
-        waiting = self._buffer.waiting[shard]
-        while waiting:
-            size = min(len(waiting), self._limits.flush)
-            await self._enqueue_burst([waiting.popleft() for _ in range(size)], shard)
+        waiting_jobs = self._buffer.waiting[shard]
+        while waiting_jobs:
+            size = min(len(waiting_jobs), self._limits.flush)
+            await self._enqueue_burst([waiting_jobs.popleft() for _ in range(size)], shard)
             self._wakeup.set()  # let `run` load more guesses from the database
         del self._buffer.waiting[shard]
 
     async def _enqueue_burst(self, burst: list[GuessJob], shard: int) -> None:
         """Send one burst, retrying until the queue has accepted or permanently refused each of its guesses."""
         retry = Retry(self._limits.first_wait_s, self._limits.longest_wait_s)
-        logged = False
+        has_logged = False
         while burst:
             try:
                 verdicts = await self._jobs.enqueue_many(burst)
             except (emq.NotSent, emq.Uncertain) as error:
-                if not logged:
+                if not has_logged:
                     log.warning(
                         "queue unavailable; the guesses are stored and will be resent",
                         event_key="burst.queue_unavailable",
                         error=str(error),
                     )
-                    logged = True
+                    has_logged = True
             else:
                 burst = self._settle(burst, verdicts)
             if not burst:
@@ -245,15 +245,15 @@ class Bursts:
                 break
             self.counts.resent += len(burst)
             await self._pause(retry.next_s())
-        if logged and not self._stop.is_set():
+        if has_logged and not self._stop.is_set():
             log.info("queue available again", event_key="burst.queue_recovered")
         self._failing_since.pop(shard, None)
         self.counts.flushes += 1
 
     def _settle(self, burst: Sequence[GuessJob], verdicts: Sequence[emq.Verdict]) -> list[GuessJob]:
         """Count each verdict, and return the guesses to resend because their errors were transient."""
-        to_resend: list[GuessJob] = []
-        refused: list[str] = []
+        jobs_to_resend: list[GuessJob] = []
+        refused_ids: list[str] = []
         for item, verdict in zip(burst, verdicts, strict=True):
             if verdict == emq.ENQUEUED:
                 self.counts.enqueued += 1
@@ -262,12 +262,12 @@ class Bursts:
                 self.counts.duplicate += 1
                 self._buffer.enqueued.append(item.id)
             elif isinstance(verdict, emq.Refused) and verdict.transient:
-                to_resend.append(item)
+                jobs_to_resend.append(item)
             else:
                 # Resending now would not help. The row stays unmarked, so the sweep retries it and `codemojex audit`
                 # reports it.
                 self.counts.refused += 1
-                refused.append(item.id)
+                refused_ids.append(item.id)
                 log.error(
                     "the queue refused a guess",
                     event_key="burst.refused",
@@ -278,11 +278,11 @@ class Bursts:
             log.debug(
                 "guesses enqueued", event_key="burst.enqueued", **id_fields(guess=in_queue(burst, verdicts))
             )
-        if refused:
+        if refused_ids:
             self._refused_at = time.monotonic()
-        self._discard(refused)
+        self._discard(refused_ids)
         self._has_unmarked.set()
-        return to_resend
+        return jobs_to_resend
 
     def _discard(self, ids: Sequence[str]) -> None:
         self._buffer.ids.difference_update(ids)

@@ -74,12 +74,13 @@ class GuessLanes:
         Raises:
             NotSent, Uncertain: retry with the same jobs.
         """
-        by_shard: dict[int, list[tuple[str, str, bytes]]] = {}
+        items_by_shard: dict[int, list[tuple[str, str, bytes]]] = {}
         for job in jobs:
             item = lane_or_none(_PLAYER_NAMESPACE, job.player_id), job.id, job.payload
-            by_shard.setdefault(self.shard_of(job), []).append(item)
+            items_by_shard.setdefault(self.shard_of(job), []).append(item)
         verdicts = {
-            shard: iter(await self._lanes[shard].enqueue_many(items)) for shard, items in by_shard.items()
+            shard: iter(await self._lanes[shard].enqueue_many(items))
+            for shard, items in items_by_shard.items()
         }
         return [next(verdicts[self.shard_of(job)]) for job in jobs]
 
@@ -120,10 +121,10 @@ class GuessLanes:
         Raises:
             EmqError: the queue is unavailable or refused the call.
         """
-        own = {queue.name for queue in self._own_shards}
-        registered = await self._conn.command("ZRANGE", self._registry_key, 0, -1)
-        others = sorted({name.decode() for name in registered} - own)
-        self.queues = [*self._own_shards, *map(self._conn.queue, others)]
+        own_names = {queue.name for queue in self._own_shards}
+        registered_names = await self._conn.command("ZRANGE", self._registry_key, 0, -1)
+        other_names = sorted({name.decode() for name in registered_names} - own_names)
+        self.queues = [*self._own_shards, *map(self._conn.queue, other_names)]
 
     async def register_shards(self) -> None:
         """Register this process's shards for the other processes. A single shard needs no registration.
@@ -133,9 +134,9 @@ class GuessLanes:
         """
         if len(self._own_shards) == 1:
             return
-        known = await self._conn.command("ZRANGE", self._registry_key, 0, -1)
+        registered_names = await self._conn.command("ZRANGE", self._registry_key, 0, -1)
         for queue in self._own_shards:
-            if queue.name.encode() not in known:
+            if queue.name.encode() not in registered_names:
                 await self._copy_pauses(queue)
         now = round(time.time())
         args = [arg for queue in self._own_shards for arg in (now, queue.name)]
@@ -147,8 +148,8 @@ class GuessLanes:
         Raises:
             EmqError: the queue is unavailable or refused the call.
         """
-        before = round(time.time() - _SHARD_EXPIRY_S)
-        for name in await self._conn.command("ZRANGEBYSCORE", self._registry_key, "-inf", before):
+        cutoff = round(time.time() - _SHARD_EXPIRY_S)
+        for name in await self._conn.command("ZRANGEBYSCORE", self._registry_key, "-inf", cutoff):
             counts = await self._conn.queue(name.decode()).counts()
             if not counts.waiting + counts.active + counts.scheduled + counts.dead:
                 await self._conn.command("ZREM", self._registry_key, name)
@@ -173,10 +174,13 @@ class GuessLanes:
 
     async def _copy_pauses(self, queue: emq.Queue) -> None:
         """Make the paused lanes of ``queue`` match those of the first shard, pausing and resuming lanes as needed."""
-        wanted, current = set(await self._own_shards[0].lanes.parked()), set(await queue.lanes.parked())
-        for group in wanted - current:
+        expected_pauses, current_pauses = (
+            set(await self._own_shards[0].lanes.parked()),
+            set(await queue.lanes.parked()),
+        )
+        for group in expected_pauses - current_pauses:
             await queue.lanes.pause(group)
-        for group in current - wanted:
+        for group in current_pauses - expected_pauses:
             await queue.lanes.resume(group)
 
 
@@ -186,8 +190,8 @@ def shard_names(queue: str, count: int) -> tuple[str, ...]:
     The shards are therefore spread evenly over any number of primaries that divides ``count``.
     """
     names: dict[int, str] = {}
-    numbered = (f"{queue}.{number}" for number in itertools.count(1))
-    for name in itertools.chain([queue], numbered):
+    numbered_names = (f"{queue}.{number}" for number in itertools.count(1))
+    for name in itertools.chain([queue], numbered_names):
         names.setdefault(slot(Keyspace(name).base) * count // _CLUSTER_SLOTS, name)
         if len(names) == count:
             break

@@ -63,16 +63,16 @@ class RestartableWorker:
         make: a function that creates a new worker.
     """
 
-    def __init__(self, make: Callable[[], emq.Worker]) -> None:
-        self._make = make
-        self.worker = make()
+    def __init__(self, make_worker: Callable[[], emq.Worker]) -> None:
+        self._make_worker = make_worker
+        self.worker = make_worker()
 
     async def run(self) -> None:
         """Process jobs until `stop` is called. The worker keeps running through queue outages."""
         try:
             await self.worker.run()
         except Exception:
-            self.worker = self._make()
+            self.worker = self._make_worker()
             raise
 
     def stop(self) -> None:
@@ -109,7 +109,7 @@ class ScoreWorker:
         self._announce = announce
         self._clock = clock
         self._tz = tz
-        self._make = partial(emq.Worker, batch=self._score, options=options)
+        self._make_worker = partial(emq.Worker, batch=self._score, options=options)
         self._workers: dict[str, emq.Worker] = {}
         self._stop = asyncio.Event()
 
@@ -127,7 +127,7 @@ class ScoreWorker:
                 for name in self._workers.keys() - queues.keys():
                     self._workers.pop(name).stop()
                 for name in queues.keys() - self._workers.keys():
-                    self._workers[name] = self._make(queues[name])
+                    self._workers[name] = self._make_worker(queues[name])
                     task_group.create_task(self._workers[name].run(), name=f"score {name}")
                 await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
 
@@ -168,20 +168,20 @@ class ScoreWorker:
         retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         started_unix_s, started_at = time.time(), time.monotonic()
         while True:
-            held = [job for job in jobs if job.lease.held]
+            held_jobs = [job for job in jobs if job.lease.held]
             try:
                 # No fsync is needed: a result is sent only after a later durable commit, which also flushes this one.
                 # If a crash loses the score, the sweep enqueues the guess again.
                 batch = await self._store.transact(
-                    lambda tx, held=held: self._write(tx, held),  # type: ignore[misc]
+                    lambda tx, held_jobs=held_jobs: self._write(tx, held_jobs),  # type: ignore[misc]
                     durable=False,
                 )
                 self.scoring.add(time.monotonic() - started_at, len(batch.scored))
                 for id in batch.scored:
                     self.queue_wait.add(started_unix_s - emq.parse(id).unix_ms / 1_000)
                 try:
-                    for games in chunks(sorted(batch.to_settle), _SETTLE_BATCH_SIZE):
-                        await self._settle(games)
+                    for game_ids in chunks(sorted(batch.to_settle), _SETTLE_BATCH_SIZE):
+                        await self._settle(game_ids)
                 finally:
                     self._count(batch)
                     self._announce(batch.notices)
@@ -192,28 +192,28 @@ class ScoreWorker:
                 raise
             except StoreDown as error:
                 # Retry here, because failing the jobs would use up their attempts during the outage.
-                seconds = retry.next_s()
+                delay_s = retry.next_s()
                 if should_log(retry.failures):
                     log.warning(
                         "scoring delayed: database unavailable",
                         event_key="scoring.database_unavailable",
                         error=str(error),
                     )
-                await asyncio.sleep(seconds)
+                await asyncio.sleep(delay_s)
 
-    def _write(self, tx: Connection, held: Sequence[emq.HeldJob]) -> scores.ScoredBatch:
-        batch = scores.score(tx, [job.id for job in held], self._clock(), mint, self._tz)
-        if not all(job.lease.held for job in held):
+    def _write(self, tx: Connection, held_jobs: Sequence[emq.HeldJob]) -> scores.ScoredBatch:
+        batch = scores.score(tx, [job.id for job in held_jobs], self._clock(), mint, self._tz)
+        if not all(job.lease.held for job in held_jobs):
             # Another worker may hold the job by now, so do not commit work done under an expired lease.
             raise _LeaseLost
         return batch
 
     async def _settle(self, game_ids: Sequence[int]) -> None:
-        settled = await self._store.transact(
+        settlements = await self._store.transact(
             lambda tx: settlement.settle_all(tx, game_ids, self._clock(), mint, tz=self._tz)
         )
-        self.counts.settled += len(settled.causes)
-        self._announce(settled.notices)
+        self.counts.settled += len(settlements.causes)
+        self._announce(settlements.notices)
 
     def _count(self, batch: scores.ScoredBatch) -> None:
         if is_tracing():

@@ -81,9 +81,9 @@ class SharedClock:
         Use this for work that ends games or deletes data.
         """
         clock = await cls.of(store)
-        recorded, now = await store.read(clock._recorded_time), clock()
-        if recorded is not None and not -MAX_CLOCK_STEP <= now - recorded <= _MAX_DOWNTIME:
-            clock._start_at(recorded).follow(now)
+        recorded_at, now = await store.read(clock._recorded_time), clock()
+        if recorded_at is not None and not -MAX_CLOCK_STEP <= now - recorded_at <= _MAX_DOWNTIME:
+            clock._start_at(recorded_at).follow(now)
         return clock
 
     def __call__(self) -> datetime:
@@ -113,8 +113,8 @@ class SharedClock:
             StoreError: the database is unavailable. The clock keeps running.
         """
         await self.refresh()
-        if self._has_unconfirmed_jump and (recorded := await self._store.read(self._recorded_time)):
-            self.confirm(recorded)
+        if self._has_unconfirmed_jump and (recorded_at := await self._store.read(self._recorded_time)):
+            self.confirm(recorded_at)
         await self._store.transact(lambda tx: record_write_check(tx, self()), durable=False)
 
     async def run(self) -> None:
@@ -144,10 +144,14 @@ class SharedClock:
 
     def _recorded_time(self, tx: Connection) -> datetime | None:
         """Return the game's time when a process last ran; None if none has recorded it."""
-        recorded: datetime | None = tx.scalar(select(deployment.c.written_at))
+        recorded_at: datetime | None = tx.scalar(select(deployment.c.written_at))
         # Earlier releases do not keep `written_at` current, but they do timestamp the updates that they process.
-        updated: datetime | None = tx.scalar(_SELECT_LAST_UPDATE_TIME)
-        return updated if recorded and updated and recorded < updated <= self._system_time() else recorded
+        last_update_at: datetime | None = tx.scalar(_SELECT_LAST_UPDATE_TIME)
+        return (
+            last_update_at
+            if recorded_at and last_update_at and recorded_at < last_update_at <= self._system_time()
+            else recorded_at
+        )
 
     def _record_skew(self, skew: timedelta) -> None:
         """Store the clock skew, and warn when it first exceeds the limit. Skew affects log timestamps, not the game."""

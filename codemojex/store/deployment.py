@@ -18,8 +18,10 @@ def claim_owner(tx: Connection, bot_id: int) -> int:
     Telegram numbers messages and updates separately for each bot, so a second bot's ids would look like duplicates.
     """
     insert = upsert(tx.dialect.name, deployment).values(id=_ROW_ID, bot_id=bot_id)
-    claimed = {"bot_id": func.coalesce(deployment.c.bot_id, insert.excluded.bot_id)}
-    query = insert.on_conflict_do_update(index_elements=["id"], set_=claimed).returning(deployment.c.bot_id)
+    owner_update = {"bot_id": func.coalesce(deployment.c.bot_id, insert.excluded.bot_id)}
+    query = insert.on_conflict_do_update(index_elements=["id"], set_=owner_update).returning(
+        deployment.c.bot_id
+    )
     return int(tx.execute(query).scalar_one())
 
 
@@ -63,12 +65,14 @@ def record_deletions(
     insert = upsert(tx.dialect.name, deployment).values(
         id=_ROW_ID, games_folded=games, guesses_folded=guesses, **cutoffs
     )
-    new, old = insert.excluded, deployment.c
+    new_row, old_row = insert.excluded, deployment.c
     latest_cutoffs = {
-        name: case((old[name] > new[name], old[name]), else_=func.coalesce(new[name], old[name]))
+        name: case(
+            (old_row[name] > new_row[name], old_row[name]), else_=func.coalesce(new_row[name], old_row[name])
+        )
         for name in cutoffs
     }
-    new_totals = {name: old[name] + new[name] for name in ("games_folded", "guesses_folded")}
+    new_totals = {name: old_row[name] + new_row[name] for name in ("games_folded", "guesses_folded")}
     tx.execute(insert.on_conflict_do_update(index_elements=["id"], set_={**latest_cutoffs, **new_totals}))
 
 

@@ -203,15 +203,15 @@ class Store:
         """
         if self._log:
             self._log.check()
-        changed: set[changes.Topic] = set()
+        changed_topics: set[changes.Topic] = set()
         try:
-            result = await self._run_with_retries(fn, attempts, _Mode(True, long, durable, changed))
+            result = await self._run_with_retries(fn, attempts, _Mode(True, long, durable, changed_topics))
             if self._log:
                 await _finish_commit(self._log, durable=durable)
         finally:
-            if changed:  # even after an error, because the commit may have succeeded
+            if changed_topics:  # even after an error, because the commit may have succeeded
                 for listener in self.listeners:
-                    listener(changed)
+                    listener(changed_topics)
         return result
 
     async def read(self, fn: Work[T], *, attempts: int = 8, long: bool = False, durable: bool = False) -> T:
@@ -242,7 +242,7 @@ class Store:
     async def _run_with_retries(self, fn: Work[T], attempts: int, mode: _Mode) -> T:
         retry, lock_timeouts = Retry(_MIN_BACKOFF_S, _MAX_BACKOFF_S), 0
         lock = self._write_lock if mode.writes else None
-        for remaining in reversed(range(attempts)):
+        for attempts_left in reversed(range(attempts)):
             requested_at = time.monotonic()
             try:
                 async with lock or nullcontext():
@@ -254,7 +254,7 @@ class Store:
             except TryAgain as conflict:
                 self.counts.repeated += 1
                 lock_timeouts += conflict.__cause__ is not None and is_locked(conflict.__cause__)
-                if not remaining or lock_timeouts == _MAX_LOCK_TIMEOUTS:
+                if not attempts_left or lock_timeouts == _MAX_LOCK_TIMEOUTS:
                     self.counts.down += 1
                     raise self._final_error(conflict) from conflict
             await retry.pause()
@@ -270,10 +270,10 @@ class Store:
                     if self._engine.pool is not pool:
                         tx.invalidate()  # the store was closed, so the old pool would leak this connection
         except DBAPIError as error:
-            translated = translate_error(error, self.url)
-            if translated is None:
+            store_error = translate_error(error, self.url)
+            if store_error is None:
                 raise
-            raise translated from error
+            raise store_error from error
         except PoolTimeout as error:
             raise TryAgain("every connection is in use") from error
         except OSError as error:

@@ -79,11 +79,11 @@ def record(tx: Connection, reports: Sequence[Heartbeat]) -> None:
     """
     insert = upsert(tx.dialect.name, heartbeats)
     changes = {name: insert.excluded[name] for name in ("state", "reason", "seen_at")}
-    save = insert.on_conflict_do_update(index_elements=["process_id", "role"], set_=changes)
+    statement = insert.on_conflict_do_update(index_elements=["process_id", "role"], set_=changes)
     for report in reports:
-        tx.execute(save, asdict(report))
-        expired = heartbeats.c.seen_at < report.seen_at - HEARTBEAT_RETENTION
-        tx.execute(heartbeats.delete().where(heartbeats.c.role == report.role, expired))
+        tx.execute(statement, asdict(report))
+        is_expired = heartbeats.c.seen_at < report.seen_at - HEARTBEAT_RETENTION
+        tx.execute(heartbeats.delete().where(heartbeats.c.role == report.role, is_expired))
 
 
 def read(tx: Connection) -> list[Heartbeat]:
@@ -95,4 +95,4 @@ def read(tx: Connection) -> list[Heartbeat]:
 def read_live(tx: Connection) -> list[Heartbeat]:
     """Return the heartbeats of the running processes."""
     now = database_time(tx)
-    return [each for each in read(tx) if each.is_live(now)]
+    return [heartbeat for heartbeat in read(tx) if heartbeat.is_live(now)]

@@ -45,11 +45,11 @@ _SELECT_INDEX_NAMES = {
 
 def missing_indexes(tx: Connection) -> dict[str, bool]:
     """Map the name of each missing index to whether it is unique."""
-    existing = set(tx.execute(_SELECT_INDEX_NAMES[tx.dialect.name]).scalars())
+    existing_names = set(tx.execute(_SELECT_INDEX_NAMES[tx.dialect.name]).scalars())
     return {
         name: _is_unique(index_or_constraint)
         for name, index_or_constraint in _declared_indexes(tx.dialect.name)
-        if name not in existing
+        if name not in existing_names
     }
 
 
@@ -60,10 +60,10 @@ def repair_indexes(connection: Connection) -> list[str]:
         SchemaError: duplicate rows prevent a unique index.
     """
     dialect = connection.dialect.name
-    existing = set(connection.execute(_SELECT_INDEX_NAMES[dialect]).scalars())
-    created = []
+    existing_names = set(connection.execute(_SELECT_INDEX_NAMES[dialect]).scalars())
+    created_names = []
     for name, index_or_constraint in _declared_indexes(dialect):
-        if name in existing:
+        if name in existing_names:
             continue
         try:
             connection.execute(
@@ -78,14 +78,14 @@ def repair_indexes(connection: Connection) -> list[str]:
                 f"Cannot recreate the index {name}, because duplicate rows were written without it. Remove the "
                 "duplicates, and run `codemojex db upgrade` again."
             ) from error
-        created.append(name)
-    return created
+        created_names.append(name)
+    return created_names
 
 
 def drop_obsolete_indexes(connection: Connection) -> None:
     """Drop the indexes that only older versions need."""
-    for drop in OBSOLETE_INDEXES.values():
-        connection.execute(drop)
+    for drop_statement in OBSOLETE_INDEXES.values():
+        connection.execute(drop_statement)
 
 
 def has_obsolete_indexes(connection: Connection) -> bool:
@@ -96,11 +96,11 @@ def has_obsolete_indexes(connection: Connection) -> bool:
 
 
 def _declared_indexes(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:
-    for each in metadata.sorted_tables:
-        for index in each.indexes:
+    for table in metadata.sorted_tables:
+        for index in table.indexes:
             yield str(index.name), index
         # Skip constraints on SQLite, where they are part of the table and so cannot go missing.
-        for constraint in each.constraints if dialect == "postgresql" else ():
+        for constraint in table.constraints if dialect == "postgresql" else ():
             if isinstance(constraint, UniqueConstraint | PrimaryKeyConstraint):
                 yield _constraint_name(constraint), constraint
 

@@ -33,10 +33,10 @@ def lock_game(tx: Connection, game_id: int, now: datetime) -> GameFacts:
 
 def lock_games(tx: Connection, game_ids: Collection[int], now: datetime) -> dict[int, GameFacts]:
     """Lock the rows of several games in id order, and return the state of each at ``now``."""
-    found = tx.execute(_LOCK_GAMES, {"games": game_ids}).all()
+    rows = tx.execute(_LOCK_GAMES, {"games": game_ids}).all()
     return {
-        id: GameFacts(open_ and (closes_at is None or now < closes_at), day, Mode(mode), guess_limit)
-        for id, open_, closes_at, day, mode, guess_limit in found
+        id: GameFacts(is_open and (closes_at is None or now < closes_at), day, Mode(mode), guess_limit)
+        for id, is_open, closes_at, day, mode, guess_limit in rows
     }
 
 
@@ -59,9 +59,9 @@ def locked_players(tx: Connection, ids: Collection[int]) -> set[int]:
     if tx.dialect.name != "postgresql":
         return set()
     query = select(players.c.id).where(in_list(players.c.id, "players"))
-    known = set(tx.execute(query, {"players": ids}).scalars())
-    free = tx.execute(query.with_for_update(key_share=True, skip_locked=True), {"players": ids})
-    return known - set(free.scalars())
+    existing_ids = set(tx.execute(query, {"players": ids}).scalars())
+    unlocked_ids = tx.execute(query.with_for_update(key_share=True, skip_locked=True), {"players": ids})
+    return existing_ids - set(unlocked_ids.scalars())
 
 
 def lock_players_for_scoring(tx: Connection, player_ids: Collection[int]) -> None:

@@ -113,14 +113,14 @@ def begin(connection: Connection, *, writes: bool, long: bool, durable: bool) ->
         durable: the commit waits until the data is on disk.
     """
     info, now = connection.info, time.monotonic()
-    pooled = _POOLED_KEY in info
-    replan = not pooled and not long and now - info[_PLANNED_AT_KEY] >= PLAN_MAX_AGE_S
-    if replan:
+    is_pooled = _POOLED_KEY in info
+    should_replan = not is_pooled and not long and now - info[_PLANNED_AT_KEY] >= PLAN_MAX_AGE_S
+    if should_replan:
         info[_PLANNED_AT_KEY] = now
     connection.exec_driver_sql(
         ("BEGIN" if writes else "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
-        + (f"; {_LOCAL_SETTINGS_SQL}" if pooled else f"; {_RESET_PLANNER_SQL}" if long else "")
-        + ("; DISCARD PLANS" if replan else "")
+        + (f"; {_LOCAL_SETTINGS_SQL}" if is_pooled else f"; {_RESET_PLANNER_SQL}" if long else "")
+        + ("; DISCARD PLANS" if should_replan else "")
         + ("" if durable else "; SET LOCAL synchronous_commit = off")
     )
 

@@ -56,10 +56,10 @@ async def _with_deadline(connection: psycopg.AsyncConnection[Any], request: Awai
     Raises:
         psycopg.OperationalError: No answer came in time. The server may or may not have carried out the request.
     """
-    seconds = postgres.response_timeout_s()
+    timeout_s = postgres.response_timeout_s()
     abort_tasks: list[asyncio.Task[None]] = []
     loop = asyncio.get_running_loop()
-    timer = loop.call_later(seconds, lambda: abort_tasks.append(loop.create_task(_abort(connection))))
+    timer = loop.call_later(timeout_s, lambda: abort_tasks.append(loop.create_task(_abort(connection))))
     try:
         result = await request
         if not abort_tasks:
@@ -71,12 +71,12 @@ async def _with_deadline(connection: psycopg.AsyncConnection[Any], request: Awai
         timer.cancel()
     await abort_tasks[0]
     await connection.close()
-    raise psycopg.OperationalError(f"no answer within {seconds:g} s")
+    raise psycopg.OperationalError(f"no answer within {timeout_s:g} s")
 
 
 async def _abort(connection: psycopg.AsyncConnection[Any]) -> None:
     """Cancel the statement so that it releases its locks, then wake its caller by shutting down the socket."""
     with suppress(psycopg.Error):
         await connection.cancel_safe(timeout=_CANCEL_TIMEOUT_S)
-    with suppress(psycopg.Error, OSError), socket.socket(fileno=os.dup(connection.fileno())) as duplicate:
-        duplicate.shutdown(socket.SHUT_RDWR)
+    with suppress(psycopg.Error, OSError), socket.socket(fileno=os.dup(connection.fileno())) as socket_copy:
+        socket_copy.shutdown(socket.SHUT_RDWR)

@@ -39,8 +39,8 @@ def is_published() -> ColumnElement[bool]:
     """
     has_notice = any_row(notices.c.id, notices.c.guess_id == guesses.c.id)
     game = games.alias("its_game")
-    closed = any_row(game.c.id, game.c.id == guesses.c.game_id, game.c.state == IS_CLOSED)
-    return guesses.c.told_at.is_not(None) | has_notice | closed
+    is_game_closed = any_row(game.c.id, game.c.id == guesses.c.game_id, game.c.state == IS_CLOSED)
+    return guesses.c.told_at.is_not(None) | has_notice | is_game_closed
 
 
 def any_row(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> ColumnElement[bool]:

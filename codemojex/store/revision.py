@@ -106,17 +106,18 @@ async def check(store: Store) -> None:
             f"The database at {store.name} does not exist yet. To use another, set DATABASE_URL or run "
             f"`codemojex --env-file FILE ...`. {_CREATE_OR_RESTORE_ADVICE}."
         )
-    stamp, wanted = await store.read(version_table.read), head()
+    stamp, head_revision = await store.read(version_table.read), head()
     if stamp is None:
         raise SchemaMissing(f"The database at {store.name} has no tables yet. {_CREATE_OR_RESTORE_ADVICE}.")
-    found = stamp.revision
-    if found == wanted or _is_newer_but_compatible(stamp):
+    current_revision = stamp.revision
+    if current_revision == head_revision or _is_newer_but_compatible(stamp):
         return
-    if found in _known_revisions():
+    if current_revision in _known_revisions():
         raise SchemaBehind(
-            f"The database at {store.name} is at revision {found}, but this version needs {wanted}. {_UPGRADE_ADVICE}."
+            f"The database at {store.name} is at revision {current_revision}, "
+            f"but this version needs {head_revision}. {_UPGRADE_ADVICE}."
         )
-    raise _ahead_error(store.url, found)
+    raise _ahead_error(store.url, current_revision)
 
 
 def _is_newer_but_compatible(stamp: Stamp | None) -> bool:
@@ -130,10 +131,10 @@ async def check_indexes(store: Store) -> None:
         SchemaError: some are missing. The message names them and the fix.
         StoreDown: the database is unavailable.
     """
-    missing = await store.read(missing_indexes)
-    if missing:
+    absent_indexes = await store.read(missing_indexes)
+    if absent_indexes:
         raise SchemaError(
-            f"The database at {store.name} lacks indexes: {', '.join(missing)}; {INDEX_ADVICE}."
+            f"The database at {store.name} lacks indexes: {', '.join(absent_indexes)}; {INDEX_ADVICE}."
         )
 
 
@@ -144,10 +145,10 @@ async def check_tables(store: Store) -> None:
         SchemaError: the schema differs from the expected one. The message lists the differences.
         StoreDown: the database is unavailable.
     """
-    found = await store.read(differences)
-    if found:
+    schema_differences = await store.read(differences)
+    if schema_differences:
         raise SchemaError(
-            f"The tables at {store.name} were changed by hand: {'; '.join(found)}. "
+            f"The tables at {store.name} were changed by hand: {'; '.join(schema_differences)}. "
             "Change them back, or restore a backup."
         )
 
@@ -164,11 +165,13 @@ def differences(connection: Connection) -> list[str]:
         return name in metadata.tables if kind == "table" else name not in OBSOLETE_INDEXES
 
     options = {"compare_type": True, "compare_server_default": True, "include_name": is_ours}
-    found = compare_metadata(MigrationContext.configure(connection, opts=options), metadata)
-    changes = [each[0] if isinstance(each, list) else each for each in found]
+    raw_differences = compare_metadata(MigrationContext.configure(connection, opts=options), metadata)
+    changes = [
+        difference[0] if isinstance(difference, list) else difference for difference in raw_differences
+    ]
     if _is_newer_but_compatible(version_table.read(connection)):
-        changes = [each for each in changes if not each[0].startswith("remove")]
-    return [_describe_difference(each) for each in changes]
+        changes = [difference for difference in changes if not difference[0].startswith("remove")]
+    return [_describe_difference(difference) for difference in changes]
 
 
 _DIFFERENCE_TEXTS = {"add": "is missing", "remove": "is unexpected", "modify": "was modified"}
@@ -181,11 +184,11 @@ def _describe_difference(difference: tuple[Any, ...]) -> str:
     if object_type in ("table", "index", "constraint", "fk"):
         (part,) = details
         name = part.name or ", ".join(column.name for column in part.columns)
-        where = "" if object_type == "table" else f" of {part.table.name}"
+        table_suffix = "" if object_type == "table" else f" of {part.table.name}"
     else:  # a column or one of its attributes
-        _, where, column, *_ = details
-        name, where = getattr(column, "name", column), f" of {where}"
-    return f"{object_type.replace('fk', 'foreign key')} {name}{where} {_DIFFERENCE_TEXTS[verb]}"
+        _, table_name, column, *_ = details
+        name, table_suffix = getattr(column, "name", column), f" of {table_name}"
+    return f"{object_type.replace('fk', 'foreign key')} {name}{table_suffix} {_DIFFERENCE_TEXTS[verb]}"
 
 
 def is_missing(url: URL) -> bool:
@@ -250,23 +253,23 @@ def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
 def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str:
     from alembic import command
 
-    found = read_revision(connection)
-    if found == to:
-        return f"The database at {display_url(target)} is at revision {found} already."
-    if found is None or not to < found <= head():
+    current_revision = read_revision(connection)
+    if current_revision == to:
+        return f"The database at {display_url(target)} is at revision {current_revision} already."
+    if current_revision is None or not to < current_revision <= head():
         raise SchemaError(
             f"The database at {display_url(target)} must be at a revision from {to} to {head()} to downgrade, "
-            f"found {found or 'no tables'}."
+            f"found {current_revision or 'no tables'}."
         )
     if to < _FIRST_REVISION_WITH_POINTS and not force and has_deleted_games(connection):
         raise SchemaError(
             "Downgrading drops points and totals. Retention has deleted games, so a later upgrade could only estimate "
             "them. Run `codemojex backup FILE`, then add --force."
         )
-    copy_note = _copy_before_change(target, found)
+    copy_note = _copy_before_change(target, current_revision)
     with version_table.plain_alembic_version(connection):
         command.downgrade(_alembic_config(connection=connection), to)
-    return f"The database at {display_url(target)} went from {found} to revision {to}.{copy_note}"
+    return f"The database at {display_url(target)} went from {current_revision} to revision {to}.{copy_note}"
 
 
 def _with_migration_lock(target: URL, work: Callable[[Connection], T]) -> T:
@@ -280,62 +283,73 @@ def _with_migration_lock(target: URL, work: Callable[[Connection], T]) -> T:
                     _lock_migrations(connection)
                     return work(connection)
             except DBAPIError as error:
-                translated = translate_error(error, target)
-                if isinstance(translated, TryAgain):
+                store_error = translate_error(error, target)
+                if isinstance(store_error, TryAgain):
                     if time.monotonic() < deadline:
                         time.sleep(_RETRY_DELAY_S)  # let the transactions that queued behind this attempt run
                         continue
-                    translated = StoreDown(
-                        f"Another program has locked {display_url(target)} ({translated}). Stop it, or try again later."
+                    store_error = StoreDown(
+                        f"Another program has locked {display_url(target)} "
+                        f"({store_error}). Stop it, or try again later."
                     )
-                if translated is None:
+                if store_error is None:
                     raise
-                raise translated from error
+                raise store_error from error
     finally:
         engine.dispose()
 
 
 def _upgrade(connection: Connection, target: URL, tz: str) -> str:
-    found, copy_note = read_revision(connection), ""
+    current_revision, copy_note = read_revision(connection), ""
     if _is_newer_but_compatible(version_table.read(connection)):
-        return f"The database at {display_url(target)} is at the newer revision {found}, which this version can use."
-    if found is None and connection.dialect.name == "sqlite":
+        return (
+            f"The database at {display_url(target)} is at the newer revision "
+            f"{current_revision}, which this version can use."
+        )
+    if current_revision is None and connection.dialect.name == "sqlite":
         _make_tables(connection)
-    elif found != head():
-        if found is not None:
-            require_known(target, found)
-            copy_note = _copy_before_change(target, found)
+    elif current_revision != head():
+        if current_revision is not None:
+            require_known(target, current_revision)
+            copy_note = _copy_before_change(target, current_revision)
         _run_migrations(connection, tz)
     is_current = read_revision(connection) == head()
-    repaired = repair_indexes(connection) if is_current else []
-    dropped = " Dropped obsolete indexes." if found == head() and has_obsolete_indexes(connection) else ""
-    if is_current and (found is None or found >= OLDEST_COMPATIBLE_REVISION):
+    created_indexes = repair_indexes(connection) if is_current else []
+    dropped_note = (
+        " Dropped obsolete indexes."
+        if current_revision == head() and has_obsolete_indexes(connection)
+        else ""
+    )
+    if is_current and (current_revision is None or current_revision >= OLDEST_COMPATIBLE_REVISION):
         drop_obsolete_indexes(connection)
     rerun_note = _RERUN_ADVICE if has_obsolete_indexes(connection) else ""
     notes = f"{copy_note}{rerun_note}"
-    created = f" Created missing indexes: {', '.join(repaired)}." if repaired else ""
-    if found == head():
-        return f"The database at {display_url(target)} is at revision {found} already.{created}{dropped}"
-    change = f"went from {found or 'no tables'} to revision {head()}"
-    return f"The database at {display_url(target)} {change}.{created}{notes}"
+    created_note = f" Created missing indexes: {', '.join(created_indexes)}." if created_indexes else ""
+    if current_revision == head():
+        return (
+            f"The database at {display_url(target)} is at revision "
+            f"{current_revision} already.{created_note}{dropped_note}"
+        )
+    change = f"went from {current_revision or 'no tables'} to revision {head()}"
+    return f"The database at {display_url(target)} {change}.{created_note}{notes}"
 
 
-def _copy_before_change(target: URL, found: str) -> str:
+def _copy_before_change(target: URL, current_revision: str) -> str:
     """Copy a SQLite file before its schema changes, and return a sentence that names the copy."""
     if target.get_backend_name() != "sqlite":
         return ""
-    path = f"{target.database}.{found}"
+    path = f"{target.database}.{current_revision}"
     copy(str(target.database), path)
     return f" A copy from before the change is kept in {path}."
 
 
-def create_schema(connection: Connection, wanted: str) -> None:
-    """Create the tables of revision ``wanted`` in an empty database, inside the caller's transaction."""
-    if wanted == head() and connection.dialect.name == "sqlite":
+def create_schema(connection: Connection, target_revision: str) -> None:
+    """Create the tables of revision ``target_revision`` in an empty database, inside the caller's transaction."""
+    if target_revision == head() and connection.dialect.name == "sqlite":
         _make_tables(connection)
     else:
-        _migrate(connection, wanted)
-    if wanted >= OLDEST_COMPATIBLE_REVISION:
+        _migrate(connection, target_revision)
+    if target_revision >= OLDEST_COMPATIBLE_REVISION:
         drop_obsolete_indexes(connection)
 
 
@@ -354,27 +368,27 @@ def _run_migrations(connection: Connection, tz: str = "UTC") -> None:
     _check_references(connection)
 
 
-def _migrate(connection: Connection, wanted: str, tz: str = "UTC") -> None:
+def _migrate(connection: Connection, target_revision: str, tz: str = "UTC") -> None:
     from alembic import command
 
     with version_table.plain_alembic_version(connection):
-        command.upgrade(_alembic_config(connection=connection, tz=tz), wanted)
+        command.upgrade(_alembic_config(connection=connection, tz=tz), target_revision)
 
 
-def require_known(url: URL, found: str) -> None:
-    """Check that this version can migrate from the revision ``found``.
+def require_known(url: URL, current_revision: str) -> None:
+    """Check that this version can migrate from the revision ``current_revision``.
 
     Raises:
         SchemaAhead: the revision is from a newer version.
     """
-    if found not in _known_revisions():
-        raise _ahead_error(url, found)
+    if current_revision not in _known_revisions():
+        raise _ahead_error(url, current_revision)
 
 
-def _ahead_error(url: URL, found: str) -> SchemaAhead:
+def _ahead_error(url: URL, current_revision: str) -> SchemaAhead:
     return SchemaAhead(
-        f"The database at {display_url(url)} is at revision {found}, which this version of codemojex does not "
-        "know: a newer one has migrated it. Install that version or a newer one, or use another database."
+        f"The database at {display_url(url)} is at revision {current_revision}, which this version of codemojex "
+        "does not know: a newer one has migrated it. Install that version or a newer one, or use another database."
     )
 
 
@@ -431,9 +445,9 @@ def _check_references(connection: Connection) -> None:
 
 
 def _migrations_dir() -> Path:
-    here = Path(__file__).resolve().parent
-    installed = here / "alembic"
-    return installed if installed.is_dir() else here.parents[1] / "alembic"
+    package_dir = Path(__file__).resolve().parent
+    installed_dir = package_dir / "alembic"
+    return installed_dir if installed_dir.is_dir() else package_dir.parents[1] / "alembic"
 
 
 def _alembic_config(**attributes: object) -> Config:

@@ -65,15 +65,15 @@ def run_in_thread(fn: Callable[[Connection], T], tx: Connection) -> T:
     driver: Any = tx.connection.driver_connection
 
     async def wait() -> T:
-        running = asyncio.ensure_future(asyncio.to_thread(fn, tx))
+        task = asyncio.ensure_future(asyncio.to_thread(fn, tx))
         try:
-            return await asyncio.shield(running)
+            return await asyncio.shield(task)
         except asyncio.CancelledError:
-            while not running.done():  # repeat, because an interrupt between statements has no effect
+            while not task.done():  # repeat, because an interrupt between statements has no effect
                 driver.interrupt()
                 with contextlib.suppress(asyncio.CancelledError):
-                    await asyncio.wait({running}, timeout=_POLL_INTERVAL_S)
-            running.exception()
+                    await asyncio.wait({task}, timeout=_POLL_INTERVAL_S)
+            task.exception()
             raise
 
     driver.execute("PRAGMA temp_store = FILE")  # a sort may not fit in memory
@@ -115,11 +115,13 @@ def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
 def copy(source: str, target: str) -> None:
     """Copy the database at ``source``, which may be in use, to a plain file at ``target``."""
     with (
-        contextlib.closing(sqlite3.connect(source)) as original,
-        contextlib.closing(sqlite3.connect(target)) as duplicate,
+        contextlib.closing(sqlite3.connect(source)) as source_connection,
+        contextlib.closing(sqlite3.connect(target)) as target_connection,
     ):
-        original.backup(duplicate)  # in one step, because an incremental backup restarts after every write
-        duplicate.execute("PRAGMA journal_mode = DELETE")
+        source_connection.backup(
+            target_connection
+        )  # in one step, because an incremental backup restarts after every write
+        target_connection.execute("PRAGMA journal_mode = DELETE")
 
 
 class FileReplacementDetector:
@@ -135,7 +137,7 @@ class FileReplacementDetector:
         self._path = path
         self._wal_path = f"{os.path.realpath(path)}-wal"
         self._file_inode = 0
-        self._changed = False
+        self._has_changed = False
 
     def opened(self, _connection: Any, record: Any) -> None:
         """Record the inodes that a new connection has open; a listener for SQLAlchemy's "connect"."""
@@ -154,15 +156,15 @@ class FileReplacementDetector:
         wal_inode = _inode(self._wal_path)
         # The log does not exist before the first write.
         info[_WAL_INODE_KEY] = info.get(_WAL_INODE_KEY) or wal_inode
-        self._changed = self._changed or (info[_FILE_INODE_KEY], info[_WAL_INODE_KEY]) != (
+        self._has_changed = self._has_changed or (info[_FILE_INODE_KEY], info[_WAL_INODE_KEY]) != (
             _inode(self._path),
             wal_inode,
         )
-        return not self._changed
+        return not self._has_changed
 
     def closed(self) -> None:
         """Reset the state after all connections have been closed."""
-        self._file_inode, self._changed = 0, False
+        self._file_inode, self._has_changed = 0, False
 
 
 _FILE_INODE_KEY, _WAL_INODE_KEY = "codemojex_file", "codemojex_log"

@@ -108,40 +108,42 @@ class _PairByIndex(_PairInList):
 
 @compiles(_InList, "sqlite")
 def _in_list_sqlite(element: _InList, compiler: Any, **options: Any) -> str:
-    column, members = (compiler.process(each, **options) for each in element.clauses)
+    column, members = (compiler.process(clause, **options) for clause in element.clauses)
     return f"{column} IN (SELECT value FROM json_each({members}))"  # noqa: S608 (these are compiled SQL)
 
 
 @compiles(_InList, "postgresql")
 def _in_list_postgresql(element: _InList, compiler: Any, **options: Any) -> str:
-    column, members = (compiler.process(each, **options) for each in element.clauses)
+    column, members = (compiler.process(clause, **options) for clause in element.clauses)
     return f"{column} = ANY ({members})"
 
 
 @compiles(_PairInList, "sqlite")
 @compiles(_PairByIndex, "sqlite")
 def _pair_in_list_sqlite(element: _PairInList, compiler: Any, **options: Any) -> str:
-    first, second, pairs, *_ = (compiler.process(each, **options) for each in element.clauses)
-    one, other = "json_extract(value, '$[0]')", "json_extract(value, '$[1]')"
-    return f"({first}, {second}) IN (SELECT {one}, {other} FROM json_each({pairs}))"  # noqa: S608
+    first, second, pairs, *_ = (compiler.process(clause, **options) for clause in element.clauses)
+    first_value, second_value = "json_extract(value, '$[0]')", "json_extract(value, '$[1]')"
+    return f"({first}, {second}) IN (SELECT {first_value}, {second_value} FROM json_each({pairs}))"  # noqa: S608
 
 
 @compiles(_PairInList, "postgresql")
 def _pair_in_list_postgresql(element: _PairInList, compiler: Any, **options: Any) -> str:
-    first, second, pairs = (compiler.process(each, **options) for each in element.clauses)
-    one, other = "(pair ->> 0)::bigint", "(pair ->> 1)::bigint"
-    return f"({first}, {second}) IN (SELECT {one}, {other} FROM jsonb_array_elements({pairs}) AS pair)"  # noqa: S608
+    first, second, pairs = (compiler.process(clause, **options) for clause in element.clauses)
+    first_value, second_value = "(pair ->> 0)::bigint", "(pair ->> 1)::bigint"
+    return f"({first}, {second}) IN (SELECT {first_value}, {second_value} FROM jsonb_array_elements({pairs}) AS pair)"  # noqa: S608
 
 
 @compiles(_PairByIndex, "postgresql")
 def _pair_by_index_postgresql(element: _PairByIndex, compiler: Any, **options: Any) -> str:
-    first, second, pairs, key = (compiler.process(each, **options) for each in element.clauses)
+    first, second, pairs, key = (compiler.process(clause, **options) for clause in element.clauses)
     table = key.partition(".")[0]
     # OFFSET 0 keeps the planner from turning the lateral subquery into a join.
-    found = (
+    lookup_sql = (
         f"SELECT {key} FROM {table} WHERE {first} = (pair ->> 0)::bigint AND {second} = (pair ->> 1)::bigint"  # noqa: S608
     )
-    keys = f"SELECT found.* FROM jsonb_array_elements({pairs}) AS pair, LATERAL ({found} OFFSET 0) AS found"  # noqa: S608
+    keys = (
+        f"SELECT found.* FROM jsonb_array_elements({pairs}) AS pair, LATERAL ({lookup_sql} OFFSET 0) AS found"  # noqa: S608
+    )
     return f"{key} = ANY (ARRAY({keys}))"
 
 
@@ -165,9 +167,9 @@ def rows_from_json(dialect: str, name: str, **types: TypeEngine[Any]) -> dict[st
     """
     names = tuple(types)
     if dialect == "sqlite":
-        each = func.json_each(bindparam(name, type_=_Rows(names))).table_valued("value", name="given")
-        found = {key: func.json_extract(each.c.value, f"$[{n}]") for n, key in enumerate(names)}
-        return {key: value.label(key) for key, value in found.items()}
+        json_rows = func.json_each(bindparam(name, type_=_Rows(names))).table_valued("value", name="given")
+        values_by_name = {key: func.json_extract(json_rows.c.value, f"$[{n}]") for n, key in enumerate(names)}
+        return {key: value.label(key) for key, value in values_by_name.items()}
     rows = cast(bindparam(name, type_=_Rows(names)), JSON)
     columns = [column(key, type_) for key, type_ in types.items()]
     table = func.json_to_recordset(rows).table_valued(*columns).render_derived("given", with_types=True)
@@ -205,11 +207,11 @@ def _to_utc(value: object) -> datetime:
 
 def _dump_for_sqlite(rows: Any) -> str:
     """Serialize rows, with datetimes in the format that `UtcDateTime` stores."""
-    return _dump_json(rows, lambda v: _to_utc(v).replace(tzinfo=None).isoformat(" ", "microseconds"))
+    return _dump_json(rows, lambda value: _to_utc(value).replace(tzinfo=None).isoformat(" ", "microseconds"))
 
 
 def _dump_for_postgres(rows: Any) -> str:
-    return _dump_json(rows, lambda v: _to_utc(v).isoformat())
+    return _dump_json(rows, lambda value: _to_utc(value).isoformat())
 
 
 def _dump_json(rows: Any, default: Callable[[Any], str]) -> str:

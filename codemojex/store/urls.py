@@ -89,9 +89,9 @@ def _normalize_postgres(url: URL) -> URL:
             "DATABASE_URL has no database name. Add it after the host, "
             "like postgresql+psycopg://host/codemojex."
         )
-    if unsupported := sorted(_PYTHON_ONLY_OPTIONS & set(url.query)):
+    if unsupported_options := sorted(_PYTHON_ONLY_OPTIONS & set(url.query)):
         raise MalformedDatabaseUrl(
-            f"DATABASE_URL has the option {unsupported[0]}, which cannot be set in a URL. Remove it; "
+            f"DATABASE_URL has the option {unsupported_options[0]}, which cannot be set in a URL. Remove it; "
             "prepared statements are disabled automatically behind a connection pooler."
         )
     return _adapt_options_for_libpq(url).set(drivername="postgresql+psycopg")

@@ -45,10 +45,12 @@ class Stamp(NamedTuple):
 def read(tx: Connection) -> Stamp | None:
     """Return the database's stamp, or None if it has none."""
     try:
-        names = {each["name"] for each in inspect(tx).get_columns(TABLE_NAME)}
+        names = {column_info["name"] for column_info in inspect(tx).get_columns(TABLE_NAME)}
     except NoSuchTableError:
         return None
-    row = tx.execute(select(*(each for each in _TABLE.c if each.name in names))).one_or_none()
+    row = tx.execute(
+        select(*(version_column for version_column in _TABLE.c if version_column.name in names))
+    ).one_or_none()
     return None if row is None else Stamp.from_row(*row)
 
 
@@ -73,8 +75,8 @@ def plain_alembic_version(tx: Connection) -> Iterator[None]:
 
     The value is replaced before the commit, so other transactions never see it.
     """
-    if (before := read_revision(tx)) is not None:
-        tx.execute(_TABLE.update().values(version_num=before))
+    if (original_revision := read_revision(tx)) is not None:
+        tx.execute(_TABLE.update().values(version_num=original_revision))
     yield
     tx.execute(
         _TABLE.update().values(_row_for_revision(tx.execute(select(_TABLE.c.version_num)).scalar_one()))

@@ -33,7 +33,7 @@ log = structlog.get_logger(__name__)
 
 _CHECKPOINT_RETRY_BYTES = 1024 * 1024  # how much the log must grow before a checkpoint is attempted again
 _READER_WAIT_S = 0.1
-_READER_POLL_S = 0.002
+_READER_POLL_INTERVAL_S = 0.002
 _THREAD_COUNT = 4
 
 _fsync = getattr(os, "fdatasync", os.fsync)  # macOS has no fdatasync
@@ -79,10 +79,10 @@ class WriteAheadLog:
         writers: The lock on which this process's writers queue.
     """
 
-    def __init__(self, database: Path, writers: asyncio.Lock) -> None:
+    def __init__(self, database: Path, write_lock: asyncio.Lock) -> None:
         self._database = Path(os.path.realpath(database))  # SQLite keeps the log beside a symlink's target
         self._path = f"{self._database}-wal"
-        self._write_lock = writers
+        self._write_lock = write_lock
         self._threads = _thread_pool()
         self._file: _LogFile | None = None
         self._sync_error: OSError | None = None
@@ -164,9 +164,9 @@ class WriteAheadLog:
         # A connection cannot run a checkpoint inside a transaction, so one connection holds the write lock while
         # another runs the checkpoint.
         try:
-            with self._connect() as holder, self._connect() as copier:
-                retry_while_busy(partial(holder.execute, "BEGIN IMMEDIATE"), BUSY_TIMEOUT_MS)
-                self._copy_frames(copier)
+            with self._connect() as lock_connection, self._connect() as checkpoint_connection:
+                retry_while_busy(partial(lock_connection.execute, "BEGIN IMMEDIATE"), BUSY_TIMEOUT_MS)
+                self._copy_frames(checkpoint_connection)
         except sqlite3.Error as error:
             log.warning(
                 "SQLite checkpoint failed and will be retried",
@@ -185,8 +185,8 @@ class WriteAheadLog:
         """
         deadline = time.monotonic() + _READER_WAIT_S
         while True:
-            _, frames, copied = connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchone()
-            if copied in (frames, self._blocked_frame) or time.monotonic() >= deadline:
-                self._blocked_frame = None if copied == frames else copied
+            _, frames, copied_frames = connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchone()
+            if copied_frames in (frames, self._blocked_frame) or time.monotonic() >= deadline:
+                self._blocked_frame = None if copied_frames == frames else copied_frames
                 return
-            time.sleep(_READER_POLL_S)
+            time.sleep(_READER_POLL_INTERVAL_S)

@@ -83,15 +83,15 @@ class PrivacyWorker:
         while not self._stop.is_set():
             self._wakeup.clear()
             try:
-                any_left = await self.once()
+                has_more = await self.once()
             except StoreDown as error:
                 log.warning(
                     "privacy requests delayed: database unavailable",
                     event_key="privacy.database_unavailable",
                     error=str(error),
                 )
-                any_left = False
-            await sleep_unless_stopped(self._wakeup, _BUSY_POLL_INTERVAL_S if any_left else _POLL_INTERVAL_S)
+                has_more = False
+            await sleep_unless_stopped(self._wakeup, _BUSY_POLL_INTERVAL_S if has_more else _POLL_INTERVAL_S)
 
     async def once(self) -> bool:
         """Process requests until each is finished or is waiting for an export file to be sent.
@@ -100,11 +100,11 @@ class PrivacyWorker:
         """
         while not self._stop.is_set():
             pending = await self._store.read(partial(requests.pending_requests, limit=_BATCH_SIZE))
-            due = [request for request in pending if not self._failed_recently(request)]
-            for request in due:
+            due_requests = [request for request in pending if not self._failed_recently(request)]
+            for request in due_requests:
                 if not self._stop.is_set():
                     await self._process(request)
-            if not due:
+            if not due_requests:
                 break
         return await self._store.read(requests.any_unfinished)
 
@@ -131,24 +131,24 @@ class PrivacyWorker:
     async def _export(self, request: Request) -> None:
         """Build the next file of an export and write it to the outbox."""
         rows_by_subject: dict[str, list[str]] = {}
-        after, rows = request.after, 0
-        while rows < _MAX_ROWS_PER_FILE:
+        cursor, row_count = request.after, 0
+        while row_count < _MAX_ROWS_PER_FILE:
             page = await self._throttle(
-                self._store.read(partial(export, player_id=request.player_id, after=after), long=True)
+                self._store.read(partial(export, player_id=request.player_id, after=cursor), long=True)
             )
             for subject, subject_rows in page.rows.items():
                 rows_by_subject.setdefault(subject, []).extend(subject_rows)
-                rows += len(subject_rows)
-            after = page.after
+                row_count += len(subject_rows)
+            cursor = page.after
             if self._stop.is_set():
                 return
-            if after is None:
+            if cursor is None:
                 break
-        packed = await asyncio.to_thread(_pack, rows_by_subject)
+        packed_content = await asyncio.to_thread(_pack, rows_by_subject)
         now = self._clock()
 
         def write_file_notice(tx: Connection) -> list[NoticeRef]:
-            return requests.send_export_file(tx, request, packed, rows, after, now, mint)
+            return requests.send_export_file(tx, request, packed_content, row_count, cursor, now, mint)
 
         self._announce(await self._store.transact(write_file_notice))
 
@@ -160,13 +160,13 @@ class PrivacyWorker:
             player = players.known_player(tx, request.player_id)
             if player is None:
                 return []
-            deleted = forget_batch(tx, player, now)
-            if deleted:
-                requests.advance(tx, request, deleted)
+            deleted_count = forget_batch(tx, player, now)
+            if deleted_count:
+                requests.advance(tx, request, deleted_count)
                 return []
-            forgotten = forget(tx, player, self._mark(player.id), now, mint, self._tz)
+            forget_result = forget(tx, player, self._mark(player.id), now, mint, self._tz)
             confirmation = kinds.TEXT.to(player.id, {"text": request.answer})
-            return [*forgotten.notices, *outbox.write_many(tx, mint, now, [confirmation])]
+            return [*forget_result.notices, *outbox.write_many(tx, mint, now, [confirmation])]
 
         self._announce(await self._throttle(self._store.transact(delete_page)))
 

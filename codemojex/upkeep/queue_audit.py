@@ -84,9 +84,9 @@ async def compare(
     differences = Differences(counts={"in_queue": 0, "in_hand": 0, "set_aside": 0})
     await _check_overdue_guesses(differences, store, lanes, now, paused)
     for queue in lanes.queues:
-        async for unscored, unknown in scan_dead_letters(store, queue.dead_letters):
-            differences.failed.setdefault(DEAD_LETTERED, []).extend(unscored)
-            differences.failed.setdefault(NO_GUESS, []).extend(unknown)
+        async for unscored_ids, unknown_ids in scan_dead_letters(store, queue.dead_letters):
+            differences.failed.setdefault(DEAD_LETTERED, []).extend(unscored_ids)
+            differences.failed.setdefault(NO_GUESS, []).extend(unknown_ids)
         counts = await queue.counts()
         differences.counts["in_queue"] += counts.waiting
         differences.counts["in_hand"] += counts.active
@@ -102,9 +102,9 @@ async def _check_overdue_guesses(
     differences: Differences, store: Store, lanes: GuessLanes, now: datetime, paused: Collection[int]
 ) -> None:
     """Look up the jobs of overdue guesses, and record those that are lost, orphaned or unmarked."""
-    unmarked = set(await store.read(lambda tx: violating_ids(tx, NOT_QUEUED, now, paused), long=True))
+    unmarked_ids = set(await store.read(lambda tx: violating_ids(tx, NOT_QUEUED, now, paused), long=True))
     overdue_ids = sorted(
-        unmarked.union(await store.read(lambda tx: violating_ids(tx, NOT_SCORED, now, paused), long=True))
+        unmarked_ids.union(await store.read(lambda tx: violating_ids(tx, NOT_SCORED, now, paused), long=True))
     )
     states = dict.fromkeys(overdue_ids, State.ABSENT)
     for queue in lanes.queues:
@@ -112,12 +112,12 @@ async def _check_overdue_guesses(
             pairs = zip(chunk, await queue.admin.states(chunk), strict=True)
             states.update({id: state for id, state in pairs if state is not State.ABSENT})
     # Ignore guesses that were scored in the meantime, because they are expected to have no job.
-    scored = await _read_scored(store, overdue_ids)
-    waiting = [id for id in overdue_ids if scored.get(id) is False]
-    differences.failed[LOST] = [id for id in waiting if states[id] is State.ABSENT]
-    differences.failed[ORPHANED] = [id for id in waiting if states[id] is State.UNKNOWN]
-    without_job = {*differences.failed[LOST], *differences.failed[ORPHANED]}
-    differences.unmarked = [id for id in waiting if id in unmarked and id not in without_job]
+    is_scored_by_id = await _read_scored(store, overdue_ids)
+    waiting_ids = [id for id in overdue_ids if is_scored_by_id.get(id) is False]
+    differences.failed[LOST] = [id for id in waiting_ids if states[id] is State.ABSENT]
+    differences.failed[ORPHANED] = [id for id in waiting_ids if states[id] is State.UNKNOWN]
+    ids_without_job = {*differences.failed[LOST], *differences.failed[ORPHANED]}
+    differences.unmarked = [id for id in waiting_ids if id in unmarked_ids and id not in ids_without_job]
 
 
 async def scan_dead_letters(store: Store, letters: DeadLetters) -> AsyncIterator[tuple[list[str], list[str]]]:
@@ -125,21 +125,24 @@ async def scan_dead_letters(store: Store, letters: DeadLetters) -> AsyncIterator
 
     The scan stops after as many dead letters as existed at the start, so newer ones are left for the next call.
     """
-    remaining, after = await letters.count(), ""
-    while remaining > 0 and (page := await letters.browse(min(_PAGE_SIZE, remaining), after=after)):
+    remaining, last_id = await letters.count(), ""
+    while remaining > 0 and (page := await letters.browse(min(_PAGE_SIZE, remaining), after=last_id)):
         ids = [letter.id for letter in page]
-        scored = await _read_scored(store, ids)
-        yield [id for id in ids if scored.get(id) is False], [id for id in ids if id not in scored]
-        remaining, after = remaining - len(page), ids[-1]
+        is_scored_by_id = await _read_scored(store, ids)
+        yield (
+            [id for id in ids if is_scored_by_id.get(id) is False],
+            [id for id in ids if id not in is_scored_by_id],
+        )
+        remaining, last_id = remaining - len(page), ids[-1]
 
 
 async def _read_scored(store: Store, ids: Sequence[str]) -> dict[str, bool]:
     return await store.read(lambda tx: scored_by_id(tx, ids)) if ids else {}
 
 
-def _is_too_old(ms: int | None) -> bool:
-    """Return whether ``ms``, an age in milliseconds, exceeds the grace period.
+def _is_too_old(age_ms: int | None) -> bool:
+    """Return whether ``age_ms`` exceeds the grace period.
 
     That is far longer than a worker's heartbeat interval, so a healthy worker would have acted by then.
     """
-    return ms is not None and ms > _MAX_AGE_MS
+    return age_ms is not None and age_ms > _MAX_AGE_MS

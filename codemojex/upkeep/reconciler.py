@@ -59,23 +59,31 @@ class Reconciler:
         Raises:
             StoreDown: the database is unavailable; earlier repairs are kept.
         """
-        marked = await self._store.transact(lambda tx: sweep.mark_sent_guesses_delivered(tx, _BATCH_SIZE))
-        _warn_if_any("marked sent results as delivered", event_key="sweep.marked_delivered", count=marked)
-        dropped = await self._store.transact(
+        marked_count = await self._store.transact(
+            lambda tx: sweep.mark_sent_guesses_delivered(tx, _BATCH_SIZE)
+        )
+        _warn_if_any(
+            "marked sent results as delivered", event_key="sweep.marked_delivered", count=marked_count
+        )
+        dropped_count = await self._store.transact(
             lambda tx: sweep.drop_notices_to_forgotten_players(tx, _BATCH_SIZE, now)
         )
-        _warn_if_any("dropped messages to deleted players", event_key="sweep.messages_dropped", count=dropped)
-        released = await self._store.transact(lambda tx: sweep.expire_future_claims(tx, now))
+        _warn_if_any(
+            "dropped messages to deleted players", event_key="sweep.messages_dropped", count=dropped_count
+        )
+        released_count = await self._store.transact(lambda tx: sweep.expire_future_claims(tx, now))
         _warn_if_any(
             "resending messages whose send time was in the future",
             event_key="sweep.messages_released",
-            count=released,
+            count=released_count,
         )
-        given_up = await self._store.transact(lambda tx: sweep.mark_exhausted_delivered(tx, _BATCH_SIZE, now))
+        exhausted_count = await self._store.transact(
+            lambda tx: sweep.mark_exhausted_delivered(tx, _BATCH_SIZE, now)
+        )
         _warn_if_any(
             "gave up on messages sent twice without a reply; assuming delivery",
             event_key="sweep.messages_given_up",
-            count=given_up,
+            count=exhausted_count,
         )
         self._announce(await self._overdue_notices(now))
 
@@ -86,15 +94,15 @@ class Reconciler:
             StoreDown, emq.EmqError: a server is unavailable; earlier repairs are kept.
         """
         for queue in (*self._lanes.queues, self._wakeups):
-            for move in (queue.reap, queue.promote):
-                while await move(_BATCH_SIZE) == _BATCH_SIZE:
+            for move_jobs in (queue.reap, queue.promote):
+                while await move_jobs(_BATCH_SIZE) == _BATCH_SIZE:
                     pass
         await self._requeue_dead_letters()
         await self._lanes.drop_unused_shards()
         await self._replace_orphans(now)
-        if overdue := await self._overdue_notices(now):
+        if overdue_refs := await self._overdue_notices(now):
             # Enqueueing a dead-lettered wake-up again would return `duplicate`, so it must be requeued.
-            await self._wakeups.dead_letters.requeue_many([ref.id for ref in overdue])
+            await self._wakeups.dead_letters.requeue_many([ref.id for ref in overdue_refs])
 
     async def remove_orphans(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
         """Find the orphans among ``jobs``, remove them from the queue and return them.
@@ -105,46 +113,49 @@ class Reconciler:
         Raises:
             emq.EmqError: the queue is unavailable.
         """
-        removed = []
+        removed_jobs = []
         for queue in self._lanes.queues:
             states = await queue.admin.states([job.id for job in jobs])
             orphans = [job for job, state in zip(jobs, states, strict=True) if state is State.UNKNOWN]
             await _remove(queue, [job.id for job in orphans])
-            removed += orphans
-        return removed
+            removed_jobs += orphans
+        return removed_jobs
 
     async def _overdue_notices(self, now: datetime) -> list[NoticeRef]:
         return await self._store.read(lambda tx: sweep.overdue_notices(tx, _BATCH_SIZE, now))
 
     async def _requeue_dead_letters(self) -> None:
         """Requeue dead-lettered guesses that have no score, and remove dead letters that match no guess."""
-        requeued = removed = 0
+        requeued_count = removed_count = 0
         for queue in self._lanes.queues:
-            async for unscored, unknown in scan_dead_letters(self._store, queue.dead_letters):
-                if unscored:
-                    await queue.dead_letters.requeue_many(unscored)
-                await _remove(queue, unknown)
-                requeued, removed = requeued + len(unscored), removed + len(unknown)
-        _warn_if_any("requeued dead-lettered guesses", event_key="sweep.dead_requeued", count=requeued)
+            async for unscored_ids, unknown_ids in scan_dead_letters(self._store, queue.dead_letters):
+                if unscored_ids:
+                    await queue.dead_letters.requeue_many(unscored_ids)
+                await _remove(queue, unknown_ids)
+                requeued_count, removed_count = (
+                    requeued_count + len(unscored_ids),
+                    removed_count + len(unknown_ids),
+                )
+        _warn_if_any("requeued dead-lettered guesses", event_key="sweep.dead_requeued", count=requeued_count)
         _warn_if_any(
             "removed dead letters whose guesses are not in the database",
             event_key="sweep.dead_removed",
-            count=removed,
+            count=removed_count,
         )
 
     async def _replace_orphans(self, now: datetime) -> None:
         """Enqueue overdue guesses again if their jobs are orphaned, scanning the whole backlog."""
-        after, replaced = "", 0
-        while overdue := await self._store.read(
-            lambda tx, after=after: sweep.unscored_guesses(tx, now - GRACE_PERIOD, _BATCH_SIZE, after)  # type: ignore[misc]
+        last_id, replaced_count = "", 0
+        while overdue_jobs := await self._store.read(
+            lambda tx, last_id=last_id: sweep.unscored_guesses(tx, now - GRACE_PERIOD, _BATCH_SIZE, last_id)  # type: ignore[misc]
         ):
-            if orphans := await self.remove_orphans(overdue):
+            if orphans := await self.remove_orphans(overdue_jobs):
                 await self._lanes.enqueue_many(orphans)
-            after, replaced = overdue[-1].id, replaced + len(orphans)
+            last_id, replaced_count = overdue_jobs[-1].id, replaced_count + len(orphans)
         _warn_if_any(
             "enqueued guesses again whose jobs were orphaned",
             event_key="sweep.orphans_enqueued",
-            count=replaced,
+            count=replaced_count,
         )
 
 

@@ -61,20 +61,25 @@ async def repair(
         StoreDown, emq.EmqError: a server is unavailable; repairs made until then are kept.
     """
     lanes, wakeups = await GuessLanes.of(conn, settings), conn.queue(settings.notify_queue)
-    needed = remaining = await _find_repairs(store, lanes, wakeups, now)
+    needed_repairs = remaining_repairs = await _find_repairs(store, lanes, wakeups, now)
 
-    pending: list[NoticeRef] = []
-    reconciler = Reconciler(store, lanes, wakeups, pending.extend)
+    pending_refs: list[NoticeRef] = []
+    reconciler = Reconciler(store, lanes, wakeups, pending_refs.extend)
     intervals = SweepIntervals(after_s=0, tz=settings.daily_tz)
-    sweeper = Sweeper(store, lanes, pending.extend, intervals, reconciler, lambda: now)
-    while apply and remaining:  # one pass handles a bounded number of rows
+    sweeper = Sweeper(store, lanes, pending_refs.extend, intervals, reconciler, lambda: now)
+    while apply and remaining_repairs:  # one pass handles a bounded number of rows
         await sweeper.repair()
-        await announce(wakeups.lanes, pending)
-        pending.clear()
-        before, remaining = remaining, await _find_repairs(store, lanes, wakeups, now)
-        if remaining == before:  # no progress: the remaining repairs need a running notifier
+        await announce(wakeups.lanes, pending_refs)
+        pending_refs.clear()
+        previous_repairs, remaining_repairs = (
+            remaining_repairs,
+            await _find_repairs(store, lanes, wakeups, now),
+        )
+        if (
+            remaining_repairs == previous_repairs
+        ):  # no progress: the remaining repairs need a running notifier
             break
-    return needed
+    return needed_repairs
 
 
 async def _find_repairs(store: Store, lanes: GuessLanes, wakeups: emq.Queue, now: datetime) -> list[Repair]:

@@ -45,9 +45,9 @@ class RetentionTimes:
 class Retention:
     """Deletes expired rows. Its commits do not wait for the disk, because a lost step is simply repeated."""
 
-    def __init__(self, store: Store, kept: RetentionTimes) -> None:
+    def __init__(self, store: Store, periods: RetentionTimes) -> None:
         self._store = store
-        self._kept = kept
+        self._periods = periods
         self._notices = _Scan(store, "notices", retention.delete_old_notices, "", _ROW_BATCH_SIZE)
         self._games = _Scan(store, "games", retention.fold_games, 0, _GAME_BATCH_SIZE)
 
@@ -63,16 +63,16 @@ class Retention:
         for _ in range(_MAX_STEPS):
             if await self._store.transact(delete_updates, durable=False) < _ROW_BATCH_SIZE:
                 break
-        if self._kept.poison is not None:
-            before = now - self._kept.poison
+        if self._periods.poison is not None:
+            cutoff = now - self._periods.poison
             rows = await self._store.transact(
-                lambda tx: retention.delete_old_poison(tx, before), durable=False
+                lambda tx: retention.delete_old_poison(tx, cutoff), durable=False
             )
-            _log_deleted(before, poison=rows)
-        if self._kept.notices is not None:
-            await self._notices.advance(now, now - self._kept.notices)
-        if self._kept.games is not None:
-            await self._games.advance(now, now - self._kept.games)
+            _log_deleted(cutoff, poison=rows)
+        if self._periods.notices is not None:
+            await self._notices.advance(now, now - self._periods.notices)
+        if self._periods.games is not None:
+            await self._games.advance(now, now - self._periods.games)
 
 
 class _Scan(Generic[Key]):
@@ -83,39 +83,39 @@ class _Scan(Generic[Key]):
         store: Store,
         table: str,
         step: Callable[[Connection, datetime, int, Key], Step[Key]],
-        first: Key,
-        rows: int,
+        first_key: Key,
+        batch_size: int,
     ) -> None:
         self._store = store
         self._table = table
         self._step: Callable[[Connection, datetime, int, Key], Step[Key]] = step
-        self._first_key: Key = first
-        self._cursor: Key = first
-        self._batch_size = rows
+        self._first_key: Key = first_key
+        self._cursor: Key = first_key
+        self._batch_size = batch_size
         self._started_at: datetime | None = None
 
-    async def advance(self, now: datetime, before: datetime) -> None:
-        """Delete the next rows that are older than ``before``."""
+    async def advance(self, now: datetime, cutoff: datetime) -> None:
+        """Delete the next rows that are older than ``cutoff``."""
         if self._started_at is None or abs(now - self._started_at) > _RESCAN_INTERVAL:
             self._started_at, self._cursor = now, self._first_key
         rows = guesses = 0
         try:
             for _ in range(_MAX_STEPS):
                 step = await self._store.transact(
-                    lambda tx: self._step(tx, before, self._batch_size, self._cursor), durable=False
+                    lambda tx: self._step(tx, cutoff, self._batch_size, self._cursor), durable=False
                 )
                 self._cursor, rows, guesses = step.after, rows + step.deleted, guesses + step.guesses
                 if not step.more:
                     break
         finally:
-            _log_deleted(before, **{self._table: rows, "guesses": guesses})
+            _log_deleted(cutoff, **{self._table: rows, "guesses": guesses})
 
 
-def _log_deleted(before: datetime, **rows_by_table: int) -> None:
-    if deleted := {table: rows for table, rows in rows_by_table.items() if rows}:
+def _log_deleted(cutoff: datetime, **rows_by_table: int) -> None:
+    if deleted_counts := {table: rows for table, rows in rows_by_table.items() if rows}:
         log.info(
             "retention deleted expired rows",
             event_key="retention.deleted",
-            older_than=before.isoformat(timespec="seconds"),
-            **deleted,
+            older_than=cutoff.isoformat(timespec="seconds"),
+            **deleted_counts,
         )

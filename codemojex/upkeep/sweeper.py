@@ -40,7 +40,7 @@ log = structlog.get_logger(__name__)
 
 _BATCH_SIZE = 1_000
 _RESCHEDULE_BATCH_SIZE = 100  # rows per transaction; kept small because some rows need their own statement
-_SLOW_INTERVAL = timedelta(minutes=10)
+_INFREQUENT_STEP_INTERVAL = timedelta(minutes=10)
 _SHUTDOWN_TIMEOUT_S = 0.5
 # Transient errors, which the next sweep retries.
 _TRANSIENT_ERRORS = (StoreDown, emq.NotSent, emq.Uncertain, emq.ServerRefused)
@@ -112,19 +112,19 @@ class Sweeper:
         # Steps that need the queue come late, so that games still end and players are still notified during a queue
         # outage.
         self._steps: list[tuple[SweepStep, timedelta | None]] = [
-            (self._reschedule, _SLOW_INTERVAL),
+            (self._reschedule, _INFREQUENT_STEP_INTERVAL),
             (self._settle, None),
             (self._start_scheduled, None),
             (self._write_missing_notices, None),
             (self._restore_unreadable, None),
             (self._remind, None),
             (self._broadcast, None),
-            (reconciler.repair_notices, _SLOW_INTERVAL),
-            (self._forget_unregistered, _SLOW_INTERVAL),
+            (reconciler.repair_notices, _INFREQUENT_STEP_INTERVAL),
+            (self._forget_unregistered, _INFREQUENT_STEP_INTERVAL),
             (self._add_uncounted_points, None),
-            (self._move_stranded_points, _SLOW_INTERVAL),
+            (self._move_stranded_points, _INFREQUENT_STEP_INTERVAL),
             (self._requeue, None),
-            (reconciler.repair_jobs, _SLOW_INTERVAL),
+            (reconciler.repair_jobs, _INFREQUENT_STEP_INTERVAL),
             (self._retention.delete_expired, None),
         ]
         self._last_run_at: dict[SweepStep, datetime] = {}
@@ -160,8 +160,8 @@ class Sweeper:
                 await step(now)
                 self._last_run_at[step] = now
 
-            due = [step for step, every in self._steps if self._is_due(step, every, now)]
-            await self._for_each(due, run_step)
+            due_steps = [step for step, interval in self._steps if self._is_due(step, interval, now)]
+            await self._for_each(due_steps, run_step)
             self.last_good_at = time.monotonic()
 
     async def repair(self) -> None:
@@ -177,31 +177,33 @@ class Sweeper:
         ):
             await step(now)
 
-    def _is_due(self, step: SweepStep, every: timedelta | None, now: datetime) -> bool:
+    def _is_due(self, step: SweepStep, interval: timedelta | None, now: datetime) -> bool:
         last_run_at = self._last_run_at.get(step)
-        return every is None or last_run_at is None or abs(now - last_run_at) > every
+        return interval is None or last_run_at is None or abs(now - last_run_at) > interval
 
     async def _for_each(self, items: Sequence[T], process: Callable[[T], Awaitable[None]]) -> None:
         """Process each item, unless `stop` is called first.
 
         A failure does not stop the loop. After the last item, the most serious error is raised.
         """
-        worst: Exception | None = None
+        worst_error: Exception | None = None
         for item in items:
             if self._stop.is_set():
                 break
             try:
                 await process(item)
             except Exception as error:
-                if worst is None or isinstance(worst, _TRANSIENT_ERRORS):
-                    worst = error
-        if worst is not None:
-            raise worst
+                if worst_error is None or isinstance(worst_error, _TRANSIENT_ERRORS):
+                    worst_error = error
+        if worst_error is not None:
+            raise worst_error
 
     async def _reschedule(self, now: datetime) -> None:
         """Reschedule work that a wrong clock has dated in the future."""
-        batch = partial(future_times.reschedule, now=now, tz=self._intervals.tz, limit=_RESCHEDULE_BATCH_SIZE)
-        while not self._stop.is_set() and (count := await self._store.transact(batch)):
+        reschedule_batch = partial(
+            future_times.reschedule, now=now, tz=self._intervals.tz, limit=_RESCHEDULE_BATCH_SIZE
+        )
+        while not self._stop.is_set() and (count := await self._store.transact(reschedule_batch)):
             log.warning("rescheduled work dated in the future", event_key="sweep.rescheduled", count=count)
 
     async def _write_missing_notices(self, now: datetime) -> None:
@@ -217,9 +219,9 @@ class Sweeper:
 
     async def _restore_unreadable(self, now: datetime) -> None:
         """Make the notices that a notifier of an older release could not render ready to send again."""
-        more = await self._store.read(partial(unreadable_notices.any_to_restore, now=now))
-        while more:
-            refs, more = await self._store.transact(partial(unreadable_notices.restore, now=now))
+        has_more = await self._store.read(partial(unreadable_notices.any_to_restore, now=now))
+        while has_more:
+            refs, has_more = await self._store.transact(partial(unreadable_notices.restore, now=now))
             self._announce(refs)
 
     async def _remind(self, now: datetime) -> None:
@@ -257,44 +259,50 @@ class Sweeper:
         Guesses of paused players are not overdue. If they were lost, they are enqueued after the player is resumed.
         """
         cutoff = now - timedelta(seconds=self._intervals.after_s)
-        lost = await self._read_stuck(cutoff)
-        paused = await self._lanes.paused() if lost else []
-        lost = await self._read_stuck(cutoff, paused) if paused else lost
-        if lost:
+        lost_jobs = await self._read_stuck(cutoff)
+        paused_player_ids = await self._lanes.paused() if lost_jobs else []
+        lost_jobs = await self._read_stuck(cutoff, paused_player_ids) if paused_player_ids else lost_jobs
+        if lost_jobs:
             # Look for orphaned jobs only in the first batch. That is enough, because an orphan is never scored and so
             # soon becomes one of the oldest pending guesses.
-            await self._reconciler.remove_orphans(lost)
-        while lost and not self._stop.is_set():
-            await self._resend(lost, now)
-            lost = await self._read_stuck(cutoff, paused, lost[-1].id) if len(lost) == _BATCH_SIZE else []
+            await self._reconciler.remove_orphans(lost_jobs)
+        while lost_jobs and not self._stop.is_set():
+            await self._resend(lost_jobs, now)
+            lost_jobs = (
+                await self._read_stuck(cutoff, paused_player_ids, lost_jobs[-1].id)
+                if len(lost_jobs) == _BATCH_SIZE
+                else []
+            )
 
     async def _read_stuck(
-        self, cutoff: datetime, paused: Collection[int] = (), after: str = ""
+        self, cutoff: datetime, paused_player_ids: Collection[int] = (), after: str = ""
     ) -> list[GuessJob]:
-        return await self._store.read(lambda tx: sweep.stuck_guesses(tx, cutoff, _BATCH_SIZE, paused, after))
+        return await self._store.read(
+            lambda tx: sweep.stuck_guesses(tx, cutoff, _BATCH_SIZE, paused_player_ids, after)
+        )
 
-    async def _resend(self, lost: Sequence[GuessJob], now: datetime) -> None:
-        verdicts = await self._lanes.enqueue_many(lost)
-        enqueued_ids = in_queue(lost, verdicts)
-        requeued = sum(verdict == emq.ENQUEUED for verdict in verdicts)
-        if requeued:
+    async def _resend(self, lost_jobs: Sequence[GuessJob], now: datetime) -> None:
+        verdicts = await self._lanes.enqueue_many(lost_jobs)
+        enqueued_ids = in_queue(lost_jobs, verdicts)
+        requeued_count = sum(verdict == emq.ENQUEUED for verdict in verdicts)
+        if requeued_count:
             log.warning(
                 "enqueued guesses again that the queue had lost",
                 event_key="sweep.lost_guesses_enqueued",
-                guesses=requeued,
+                guesses=requeued_count,
             )
-        self.counts.requeued += requeued
+        self.counts.requeued += requeued_count
         # Update `enqueued_at`, so that a long backlog is not enqueued again on every sweep.
         await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, enqueued_ids, now))
 
     async def _settle(self, now: datetime) -> None:
         async def settle(game_id: int) -> None:
-            settled = await self._store.transact(
+            result = await self._store.transact(
                 lambda tx: settlement.settle(tx, game_id, now, mint, tz=self._intervals.tz)
             )
-            if settled is not None:
+            if result is not None:
                 self.counts.settled += 1
-                self._announce(settled.notices)
+                self._announce(result.notices)
 
         await self._for_each(
             await self._store.read(lambda tx: sweep.games_to_settle(tx, now, self._intervals.tz)), settle
@@ -303,10 +311,10 @@ class Sweeper:
     async def _start_scheduled(self, now: datetime) -> None:
         """Start the scheduled games and posts that are due."""
 
-        async def start(scheduled: ScheduledStart) -> None:
+        async def start(scheduled_start: ScheduledStart) -> None:
             refs = await self._store.transact(
                 lambda tx: schedules.run_scheduled(
-                    tx, scheduled, now, mint, self._auto_start, self._intervals.tz
+                    tx, scheduled_start, now, mint, self._auto_start, self._intervals.tz
                 )
             )
             self._announce(refs)

@@ -32,12 +32,14 @@ def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
     from codemojex.outbound.messages import render
     from codemojex.texts import texts_in
 
-    senders = [each for each in heartbeats.read_live(tx) if each.role == Role.NOTIFIER]
+    senders = [heartbeat for heartbeat in heartbeats.read_live(tx) if heartbeat.role == Role.NOTIFIER]
     # Also use text if no notifier is running, because the next one to start may be an older release.
-    as_text = not senders or any(release_number(each.version) < _RELEASE for each in senders)
-    batch = unreadable.lock_skipped_before(tx, _RELEASE, now, _BATCH_SIZE, with_text_form=as_text)
+    needs_text_form = not senders or any(
+        release_number(heartbeat.version) < _RELEASE for heartbeat in senders
+    )
+    batch = unreadable.lock_skipped_before(tx, _RELEASE, now, _BATCH_SIZE, with_text_form=needs_text_form)
     languages = addressees.languages_by_chat(tx, {notice.chat_id for notice in batch})
-    restored = []
+    restored_notices = []
     for notice in batch:
         if notice.card_id is not None:
             unreadable.restore(tx, notice)  # only a notifier can tell whether a card can be rendered
@@ -46,6 +48,6 @@ def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
             continue
         else:
             text: payloads.Text = {"text": message.text, "markup": message.markup, "edits": message.edits}
-            unreadable.restore(tx, notice, text if as_text else None)
-        restored.append(NoticeRef(notice.id, notice.chat_id, Priority(notice.priority)))
-    return restored, len(batch) == _BATCH_SIZE
+            unreadable.restore(tx, notice, text if needs_text_form else None)
+        restored_notices.append(NoticeRef(notice.id, notice.chat_id, Priority(notice.priority)))
+    return restored_notices, len(batch) == _BATCH_SIZE

@@ -102,20 +102,22 @@ class AdaptiveRate:
         self._refusals[chat_id] = now, wait_s
         while next(iter(self._refusals.values()))[0] < now - _FLOOD_WINDOW_S:
             self._refusals.popitem(last=False)
-        accepted = min(self.throughput.read(now), self.limit(now))
-        if len(self._refusals) < max(_FLOOD_MIN_CHATS, _FLOOD_MIN_SHARE * accepted * _FLOOD_WINDOW_S):
+        accepted_rate = min(self.throughput.read(now), self.limit(now))
+        if len(self._refusals) < max(_FLOOD_MIN_CHATS, _FLOOD_MIN_SHARE * accepted_rate * _FLOOD_WINDOW_S):
             return False
         # Use the shortest wait, because longer ones may come from per-chat limits.
-        shortest_s = min(wait for _, wait in self._refusals.values())
-        until = now + min(max(shortest_s, _MIN_WAIT_S), _MAX_WAIT_S)
-        self.adopt(Backoff(max(SAFE_RATE, _BACKOFF_FACTOR * accepted), until))
+        shortest_wait_s = min(wait for _, wait in self._refusals.values())
+        until = now + min(max(shortest_wait_s, _MIN_WAIT_S), _MAX_WAIT_S)
+        self.adopt(Backoff(max(SAFE_RATE, _BACKOFF_FACTOR * accepted_rate), until))
         return True
 
     def adopt(self, backoff: Backoff) -> None:
         """Apply a backoff, possibly from another process, unless the current backoff ends later."""
         if backoff.until > self.backoff.until:
             self.backoff = backoff
-            for chat_id in [id for id, (at, _) in self._refusals.items() if at < backoff.until]:
+            for chat_id in [
+                id for id, (refused_at, _) in self._refusals.items() if refused_at < backoff.until
+            ]:
                 del self._refusals[chat_id]
 
     def _is_first_refusal(self, chat_id: int) -> bool:

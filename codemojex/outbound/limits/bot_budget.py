@@ -19,8 +19,8 @@ class BotBudget:
     def __init__(self, budgets: Budgets) -> None:
         self.adaptive = AdaptiveRate()
         self._ceiling = budgets.overall
-        self._overall: TokenBucket | None = None
-        self._by_priority = {
+        self._overall_bucket: TokenBucket | None = None
+        self._buckets_by_priority = {
             Priority.DRAFT: TokenBucket(budgets.drafts),
             Priority.BULK: TokenBucket(budgets.bulk),
         }
@@ -28,39 +28,39 @@ class BotBudget:
 
     def limit(self, now: float) -> SendRate | None:
         """Return the current limit on all messages, or None if there is none."""
-        adaptive = self.adaptive.limit(now)
-        if adaptive < (math.inf if self._ceiling is None else self._ceiling.per_second):
-            return SendRate.smooth(adaptive)
+        adaptive_limit = self.adaptive.limit(now)
+        if adaptive_limit < (math.inf if self._ceiling is None else self._ceiling.per_second):
+            return SendRate.smooth(adaptive_limit)
         return self._ceiling
 
     def ready_at(self, priority: Priority) -> float:
         """Return the earliest time at which a message of this priority may be sent."""
-        at = self._not_before[priority]
-        for bucket in (self._overall, self._by_priority.get(priority)):
+        ready_at = self._not_before[priority]
+        for bucket in (self._overall_bucket, self._buckets_by_priority.get(priority)):
             if bucket is not None:
-                at = max(at, bucket.ready_at())
-        return max(at, self.adaptive.backoff.until) if priority is Priority.BULK else at
+                ready_at = max(ready_at, bucket.ready_at())
+        return max(ready_at, self.adaptive.backoff.until) if priority is Priority.BULK else ready_at
 
     def spend(self, priority: Priority, now: float) -> None:
         """Count one message against the limits that apply to its priority."""
         limit = self.limit(now)
         if limit is None:
-            self._overall = None
+            self._overall_bucket = None
         else:
-            self._overall = self._overall or TokenBucket(limit)
-            self._overall.rate = limit
-            self._overall.spend(now)
-        if priority in self._by_priority:
-            self._by_priority[priority].spend(now)
+            self._overall_bucket = self._overall_bucket or TokenBucket(limit)
+            self._overall_bucket.rate = limit
+            self._overall_bucket.spend(now)
+        if priority in self._buckets_by_priority:
+            self._buckets_by_priority[priority].spend(now)
 
     def refund(self, priority: Priority) -> None:
         """Undo a `spend` for which nothing was sent."""
-        for bucket in (self._overall, self._by_priority.get(priority)):
+        for bucket in (self._overall_bucket, self._buckets_by_priority.get(priority)):
             if bucket is not None:
                 bucket.refund()
 
     def defer(self, priority: Priority, until: float) -> None:
         """Send nothing of this priority or a lower one before ``until``."""
-        for each in Priority:
-            if each >= priority:
-                self._not_before[each] = max(self._not_before[each], until)
+        for other_priority in Priority:
+            if other_priority >= priority:
+                self._not_before[other_priority] = max(self._not_before[other_priority], until)

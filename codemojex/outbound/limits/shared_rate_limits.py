@@ -91,11 +91,11 @@ class SharedBudgets:
         if time.monotonic() < self._unavailable_until:
             return None
         names = ["all", "bulk", "throughput", "backoff", *(chat_id for chat_id, _ in messages), ""]
-        interval = 0.0 if limit is None else 1000 / limit.per_second
+        interval_ms = 0.0 if limit is None else 1000 / limit.per_second
         args = [
             accepted,
-            interval,
-            interval * (limit.burst - 1) if limit else 0,
+            interval_ms,
+            interval_ms * (limit.burst - 1) if limit else 0,
             *_interval_and_burst_ms(self._budgets.bulk),
         ]
         for chat_id, priority in messages:
@@ -110,8 +110,8 @@ class SharedBudgets:
             return None
         throughput, backoff_rate, lifted_in_ms, *verdicts = reply
         permits = [
-            Permit(ms / 1000, granted=verdict == 0, bot_wide=verdict == 2)
-            for verdict, ms in zip(verdicts[::2], verdicts[1::2], strict=True)
+            Permit(wait_ms / 1000, granted=verdict == 0, bot_wide=verdict == 2)
+            for verdict, wait_ms in zip(verdicts[::2], verdicts[1::2], strict=True)
         ]
         return Grant(permits, float(throughput), float(backoff_rate), lifted_in_ms / 1000)
 
@@ -158,5 +158,5 @@ class SharedBudgets:
 
 def _interval_and_burst_ms(rate: SendRate) -> tuple[int, int]:
     """Return a rate's interval between messages and its burst allowance, in ms."""
-    interval = math.ceil(1000 / rate.per_second)
-    return interval, interval * (rate.burst - 1)
+    interval_ms = math.ceil(1000 / rate.per_second)
+    return interval_ms, interval_ms * (rate.burst - 1)

@@ -127,10 +127,10 @@ def require_no_clients(tx: Connection) -> None:
     if tx.dialect.name != "postgresql":
         return
     deadline = time.monotonic() + DISCONNECT_TIMEOUT_S
-    while others := tx.exec_driver_sql(_COUNT_OTHER_CLIENTS_SQL).scalar_one():
+    while other_client_count := tx.exec_driver_sql(_COUNT_OTHER_CLIENTS_SQL).scalar_one():
         if time.monotonic() >= deadline:
             hint = "; restart the pooler to close its idle ones" if is_pooled(tx) else ""
-            raise InUse(tx.engine.url, f"other connections: {others}{hint}")
+            raise InUse(tx.engine.url, f"other connections: {other_client_count}{hint}")
         time.sleep(0.05)
         tx.exec_driver_sql("SELECT pg_stat_clear_snapshot()")
 

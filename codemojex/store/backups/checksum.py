@@ -16,26 +16,26 @@ _PAGE_SIZES = [2**power for power in range(9, 17)]
 
 def append(file: Path) -> None:
     """Add the checksum page to a SQLite file that no connection has open."""
-    with file.open("r+b") as opened:
-        page_size, label = _read_header(opened)
-        digest = _digest(opened, page_size, file.stat().st_size // page_size)
-        opened.write((label + digest).ljust(page_size, b"\0"))
+    with file.open("r+b") as stream:
+        page_size, label = _read_header(stream)
+        digest = _digest(stream, page_size, file.stat().st_size // page_size)
+        stream.write((label + digest).ljust(page_size, b"\0"))
 
 
 def is_present(file: Path) -> bool:
     """Return whether a file ends with a checksum page, even if its header is destroyed."""
-    with file.open("rb") as opened:
-        opened.seek(max(0, file.stat().st_size - max(_PAGE_SIZES)))
-        tail = opened.read()
+    with file.open("rb") as stream:
+        stream.seek(max(0, file.stat().st_size - max(_PAGE_SIZES)))
+        tail = stream.read()
     return any(tail[-size:].startswith(_LABEL) for size in _PAGE_SIZES)
 
 
 def is_mismatched(file: Path) -> bool:
     """Return whether a valid SQLite file has a checksum that does not match it."""
-    with file.open("rb") as opened:
-        page_size, label = _read_header(opened)
-        digest = _digest(opened, page_size, file.stat().st_size // page_size - 1)
-        last_page = opened.read()
+    with file.open("rb") as stream:
+        page_size, label = _read_header(stream)
+        digest = _digest(stream, page_size, file.stat().st_size // page_size - 1)
+        last_page = stream.read()
     return last_page.startswith(label) and not last_page.startswith(label + digest)
 
 

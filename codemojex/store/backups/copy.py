@@ -83,10 +83,11 @@ def copy_database(
         if violations := audit(target):
             progress("Auditing the source", total, total)
             with translate_driver_errors(origin):
-                new = dict(violations.items() - audit(source).items())
-            if new:
+                new_violations = dict(violations.items() - audit(source).items())
+            if new_violations:
                 raise BadBackup(
-                    f"The copy was rolled back: its audit differs from the source's ({', '.join(sorted(new))})."
+                    f"The copy was rolled back: its audit differs from the source's "
+                    f"({', '.join(sorted(new_violations))})."
                 )
     return CopyResult(rows, violations)
 
@@ -110,13 +111,13 @@ def _open_locked_source(url: URL) -> Iterator[Connection]:
     # last commit of a client that was disconnecting.
     with transaction(url) as tx:
         require_no_clients(tx)
-        found, names = read_revision(tx), tables.existing_names(tx)
-    if found is None:
+        source_revision, names = read_revision(tx), tables.existing_names(tx)
+    if source_revision is None:
         raise SchemaMissing(f"The database at {display_url(url)} has no tables to copy.")
-    if found != revision.head():
-        revision.require_known(url, found)
+    if source_revision != revision.head():
+        revision.require_known(url, source_revision)
         raise SchemaBehind(
-            f"The database at {display_url(url)} is at revision {found}; run `codemojex db upgrade` first."
+            f"The database at {display_url(url)} is at revision {source_revision}; run `codemojex db upgrade` first."
         )
     with transaction(url, exclusive=True) as tx:
         if tx.dialect.name == "postgresql":
@@ -127,11 +128,11 @@ def _open_locked_source(url: URL) -> Iterator[Connection]:
 
 
 def _require_empty(target: Connection) -> None:
-    names, found = set(tables.existing_names(target)), read_revision(target)
-    if found is not None:
-        revision.require_known(target.engine.url, found)
+    names, target_revision = set(tables.existing_names(target)), read_revision(target)
+    if target_revision is not None:
+        revision.require_known(target.engine.url, target_revision)
     # If there are tables but no schema revision, the tables belong to another application.
-    if (names and found is None) or any(
+    if (names and target_revision is None) or any(
         tables.count_rows(target, name) for name in names - _BOOKKEEPING_TABLES
     ):
         raise NotEmpty(target.engine.url)

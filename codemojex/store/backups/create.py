@@ -50,12 +50,12 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
 
     with staged_file(file) as temp_file:
         with access.transaction(source) as tx:
-            found, names = read_revision(tx), tables.existing_names(tx)
-            if found is None:
+            source_revision, names = read_revision(tx), tables.existing_names(tx)
+            if source_revision is None:
                 raise BadBackup(f"The database at {display_url(source)} has no tables to back up.")
-            if not path and found > revision.head():
+            if not path and source_revision > revision.head():
                 raise SchemaAhead(
-                    f"The database at {display_url(source)} is at the newer revision {found}, whose tables "
+                    f"The database at {display_url(source)} is at the newer revision {source_revision}, whose tables "
                     "this version would leave out. Make the backup with the version that upgraded it."
                 )
             players = tables.count_rows(tx, "players")
@@ -64,7 +64,7 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
                 sqlite.copy(str(path), str(temp_file))
             elif not needs_pg_dump:
                 with access.transaction(access.sqlite_url(temp_file)) as target:
-                    transfer(tx, target, found)
+                    transfer(tx, target, source_revision)
         if needs_pg_dump:
             pg_archives.dump(source, names, temp_file)
             pg_archives.validate(temp_file)
@@ -74,14 +74,14 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
             )
         else:
             checksum.append(temp_file)
-    return Backup("pg_dump" if needs_pg_dump else "sqlite", found, players, file.stat().st_size)
+    return Backup("pg_dump" if needs_pg_dump else "sqlite", source_revision, players, file.stat().st_size)
 
 
 def _is_replaceable(file: Path) -> bool:
     """Return whether a file is empty or recognizable as a backup, intact or not."""
     try:
-        with file.open("rb") as opened:
-            header = opened.read(len(sqlite_files.MAGIC))
+        with file.open("rb") as stream:
+            header = stream.read(len(sqlite_files.MAGIC))
         if header == sqlite_files.MAGIC:
             return checksum.is_present(file) or not sqlite_files.is_foreign(file)
         return (

@@ -63,13 +63,13 @@ def dump(url: URL, names: Iterable[str], file: Path) -> None:
 
 def validate(file: Path) -> str | None:
     """Decompress a whole archive and return its schema revision, if any. Raises `DamagedBackup` unless it is intact."""
-    found = None
+    backup_revision = None
     with closing(_script_lines(file)) as lines:
         for line in lines:
             if _COPY_REVISION_PATTERN.fullmatch(line) and (row := next(lines)) != _END_OF_COPY:
                 values = row.decode(errors="replace").split()[:2]
-                found = Stamp.from_row(*(value for value in values if value != _NULL)).revision
-    return found
+                backup_revision = Stamp.from_row(*(value for value in values if value != _NULL)).revision
+    return backup_revision
 
 
 def load(file: Path, connection: psycopg.Connection) -> None:

@@ -69,35 +69,48 @@ def restore(url: str, file: Path, *, replace: bool = False) -> RestoreResult:
 
 def _read_header(file: Path) -> bytes:
     try:
-        with file.open("rb") as opened:
-            return opened.read(len(sqlite_files.MAGIC))
+        with file.open("rb") as stream:
+            return stream.read(len(sqlite_files.MAGIC))
     except OSError as error:
         raise BadBackup(f"Cannot read {file}: {error.strerror}.") from None
 
 
 def _restore_sqlite_file(target: URL, file: Path, replace: bool) -> RestoreResult:
     with sqlite_files.open_backup(file) as backup:
-        found = _known_revision(target, file, read_revision(backup))
-        _require_complete(backup, file, found)
-        players, maintenance = tables.count_rows(backup, "players"), _in_maintenance(backup, found)
+        backup_revision = _known_revision(target, file, read_revision(backup))
+        _require_complete(backup, file, backup_revision)
+        players, in_maintenance = (
+            tables.count_rows(backup, "players"),
+            _in_maintenance(backup, backup_revision),
+        )
         if path := access.sqlite_path(target):
-            replaced = sqlite_files.restore(access.raw_connection(backup), path, replace=replace)
-            return RestoreResult(found, players, replaced.damaged_files, replaced.players, maintenance)
+            replaced_database = sqlite_files.restore(access.raw_connection(backup), path, replace=replace)
+            return RestoreResult(
+                backup_revision,
+                players,
+                replaced_database.damaged_files,
+                replaced_database.players,
+                in_maintenance,
+            )
         with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
-            transfer(backup, tx, found)
-        return RestoreResult(found, players, replaced_players=replaced_players, maintenance=maintenance)
+            transfer(backup, tx, backup_revision)
+        return RestoreResult(
+            backup_revision, players, replaced_players=replaced_players, maintenance=in_maintenance
+        )
 
 
 def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
-    found = _known_revision(target, file, pg_archives.validate(file))
+    backup_revision = _known_revision(target, file, pg_archives.validate(file))
     with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
         pg_archives.load(file, access.raw_connection(tx))
-        _require_complete(tx, file, found)
+        _require_complete(tx, file, backup_revision)
         if tables.HEARTBEATS_TABLE in tables.existing_names(tx):
             tx.exec_driver_sql("DELETE FROM heartbeats")
         tables.analyze(tx)
-        players, maintenance = tables.count_rows(tx, "players"), _in_maintenance(tx, found)
-        return RestoreResult(found, players, replaced_players=replaced_players, maintenance=maintenance)
+        players, in_maintenance = tables.count_rows(tx, "players"), _in_maintenance(tx, backup_revision)
+        return RestoreResult(
+            backup_revision, players, replaced_players=replaced_players, maintenance=in_maintenance
+        )
 
 
 @contextmanager
@@ -122,24 +135,25 @@ def _count_existing_players(tx: Connection) -> int | None:
         return None
 
 
-def _in_maintenance(tx: Connection, found: str) -> bool:
+def _in_maintenance(tx: Connection, backup_revision: str) -> bool:
     return (
-        "deployment.maintenance_at" in tables.columns_at(found) and deployment.maintenance_at(tx) is not None
+        "deployment.maintenance_at" in tables.columns_at(backup_revision)
+        and deployment.maintenance_at(tx) is not None
     )
 
 
-def _known_revision(target: URL, file: Path, found: str | None) -> str:
-    if found is None:
+def _known_revision(target: URL, file: Path, backup_revision: str | None) -> str:
+    if backup_revision is None:
         raise NotABackup(file)
     try:
-        revision.require_known(target, found)
+        revision.require_known(target, backup_revision)
     except SchemaAhead:
         raise SchemaAhead(
-            f"{file} has the unknown schema revision {found}; restore it with the version that wrote it."
+            f"{file} has the unknown schema revision {backup_revision}; restore it with the version that wrote it."
         ) from None
-    return found
+    return backup_revision
 
 
-def _require_complete(tx: Connection, file: Path, found: str) -> None:
-    if missing := tables.columns_at(found) - tables.columns(tx):
-        raise DamagedBackup(file, f"column {min(missing)} is missing")
+def _require_complete(tx: Connection, file: Path, backup_revision: str) -> None:
+    if missing_columns := tables.columns_at(backup_revision) - tables.columns(tx):
+        raise DamagedBackup(file, f"column {min(missing_columns)} is missing")

@@ -130,19 +130,19 @@ def _lock_and_check(target: sqlite3.Connection, path: Path) -> bool:
 
 
 def _replace_damaged(backup: sqlite3.Connection, path: Path) -> Path:
-    before = path.stat()
-    with path.open("r+b") as damaged, staged_file(path) as temp_file:
+    original_stat = path.stat()
+    with path.open("r+b") as damaged_file, staged_file(path) as temp_file:
         try:
             fcntl.lockf(
-                damaged, fcntl.LOCK_EX | fcntl.LOCK_NB
+                damaged_file, fcntl.LOCK_EX | fcntl.LOCK_NB
             )  # SQLite cannot lock a file without a valid header
         except (BlockingIOError, PermissionError):
             raise InUse(access.sqlite_url(path), "another process has it open") from None
-        with closing(sqlite3.connect(temp_file)) as restored:
-            _overwrite(restored, backup)
+        with closing(sqlite3.connect(temp_file)) as restored_database:
+            _overwrite(restored_database, backup)
         with suppress(PermissionError):  # after a restore by root, the bot must still own its database
-            temp_file.chmod(before.st_mode)
-            os.chown(temp_file, before.st_uid, before.st_gid)
+            temp_file.chmod(original_stat.st_mode)
+            os.chown(temp_file, original_stat.st_uid, original_stat.st_gid)
         folder = Path(mkdtemp(prefix=f"{path.name}.damaged-{datetime.now(UTC):%Y%m%d}-", dir=path.parent))
         for file in database_files(path):
             with suppress(FileNotFoundError):

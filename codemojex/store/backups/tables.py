@@ -32,15 +32,19 @@ def count_rows(tx: Connection, name: str) -> int:
 
 def columns(tx: Connection) -> set[str]:
     """Return the columns of the game's tables, as ``table.column``."""
-    found = inspect(tx).get_multi_columns(filter_names=list(metadata.tables))
-    return {f"{name}.{each['name']}" for (_, name), described in found.items() for each in described}
+    columns_by_table = inspect(tx).get_multi_columns(filter_names=list(metadata.tables))
+    return {
+        f"{name}.{column_info['name']}"
+        for (_, name), table_columns in columns_by_table.items()
+        for column_info in table_columns
+    }
 
 
 @cache
-def columns_at(wanted: str) -> frozenset[str]:
-    """Return the columns that the schema has at revision ``wanted``, as ``table.column``."""
+def columns_at(target_revision: str) -> frozenset[str]:
+    """Return the columns that the schema has at revision ``target_revision``, as ``table.column``."""
     with create_engine("sqlite://", poolclass=NullPool).begin() as tx:
-        create_all(tx, wanted)
+        create_all(tx, target_revision)
         return frozenset(columns(tx))
 
 
@@ -54,9 +58,9 @@ def analyze(tx: Connection) -> None:
     raw_connection(tx).execute(sql.SQL("ANALYZE {}").format(quote_identifiers(existing_names(tx))))
 
 
-def create_all(tx: Connection, wanted: str) -> None:
+def create_all(tx: Connection, target_revision: str) -> None:
     """Create the empty tables of a revision inside the transaction."""
-    revision.create_schema(tx, wanted)
+    revision.create_schema(tx, target_revision)
     # Migration 0017 saves points in this table for 0025. An empty copy would stop 0025 from rebuilding the points.
     tx.exec_driver_sql("DROP TABLE IF EXISTS seasons_before_ratings")
 

@@ -28,53 +28,59 @@ def no_progress(step: str, done: int, total: int) -> None:
 
 
 def transfer(
-    source: Connection, target: Connection, at: str, progress: Progress = no_progress
+    source: Connection, target: Connection, target_revision: str, progress: Progress = no_progress
 ) -> dict[str, int]:
-    """Create the schema of revision ``at`` in ``target``, fill it from ``source``, and return each table's row count.
+    """Create ``target_revision``'s schema in ``target``, fill it from ``source``, and return the row counts by table.
 
     Raises:
         StoreError: the copy would be incomplete. The caller must roll ``target`` back.
     """
-    tables.create_all(target, at)
+    tables.create_all(target, target_revision)
     names = [
         name
         for name in tables.existing_names(target)
         if name not in (tables.VERSION_TABLE, tables.HEARTBEATS_TABLE)
     ]
-    expected = tables.columns(target)
+    expected_columns = tables.columns(target)
     with translate_driver_errors(source.engine.url):
-        if different := tables.columns(source) ^ expected:
+        if mismatched_columns := tables.columns(source) ^ expected_columns:
             raise BadBackup(
-                f"Cannot copy {display_url(source.engine.url)}: column {min(different)} does not match schema {at}."
+                f"Cannot copy {display_url(source.engine.url)}: column {min(mismatched_columns)} "
+                f"does not match schema {target_revision}."
             )
         counts = {name: tables.count_rows(source, name) for name in names}
 
-    done, total = 0, sum(counts.values())
+    copied_rows, total = 0, sum(counts.values())
     with _bulk_load(target, names):
         for name in filter(counts.get, names):
             table_clause = _reflect_table(target, name)
             with closing(_read_batches(source, table_clause)) as batches:
                 for batch in batches:
                     _insert(target, table_clause, batch)
-                    done += len(batch)
-                    progress(f"Copying {name}", done, total)
+                    copied_rows += len(batch)
+                    progress(f"Copying {name}", copied_rows, total)
             _advance_sequence(target, table_clause)
-        progress("Checking references", done, total)
+        progress("Checking references", copied_rows, total)
 
     for name, count in counts.items():
-        if (copied := tables.count_rows(target, name)) != count:
+        if (target_count := tables.count_rows(target, name)) != count:
             raise BadBackup(
-                f"The copy was rolled back: table {name} has {copied:,} rows instead of {count:,}."
+                f"The copy was rolled back: table {name} has {target_count:,} rows instead of {count:,}."
             )
     return counts
 
 
 def _reflect_table(tx: Connection, name: str) -> TableClause:
     """Reflect a table with portable column types. `schema` cannot be used: it has only the latest revision."""
-    types = {each["name"]: each["type"].as_generic() for each in inspect(tx).get_columns(name)}
+    types = {
+        column_info["name"]: column_info["type"].as_generic() for column_info in inspect(tx).get_columns(name)
+    }
     return table(
         name,
-        *(column(key, UtcDateTime if isinstance(kind, DateTime) else kind) for key, kind in types.items()),
+        *(
+            column(key, UtcDateTime if isinstance(column_type, DateTime) else column_type)
+            for key, column_type in types.items()
+        ),
     )
 
 
@@ -117,9 +123,13 @@ def _bulk_load(target: Connection, names: list[str]) -> Iterator[None]:
     if target.dialect.name == "sqlite":
         yield
         return
-    reflected = MetaData()
-    reflected.reflect(target, only=names)
-    keys = [key for each in reflected.tables.values() for key in each.foreign_key_constraints]
+    reflected_metadata = MetaData()
+    reflected_metadata.reflect(target, only=names)
+    keys = [
+        key
+        for reflected_table in reflected_metadata.tables.values()
+        for key in reflected_table.foreign_key_constraints
+    ]
     for key in keys:
         target.execute(DropConstraint(key))
     yield

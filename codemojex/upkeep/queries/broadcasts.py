@@ -83,12 +83,14 @@ def is_due(tx: Connection) -> bool:
 def latest(tx: Connection) -> Broadcast | None:
     """Return the progress of the last broadcast, if there has been one."""
     pending = select(func.count()).where(PENDING, notices.c.broadcast_id == broadcasts.c.id).scalar_subquery()
-    last = select(broadcasts, pending.label("pending")).order_by(broadcasts.c.id.desc()).limit(1)
-    row = tx.execute(last).one_or_none()
+    query = select(broadcasts, pending.label("pending")).order_by(broadcasts.c.id.desc()).limit(1)
+    row = tx.execute(query).one_or_none()
     if row is None:
         return None
-    left = sum(count_recipients(tx, row.after).values()) if row.ended_at is None else 0
-    return Broadcast(row.id, row.asked_at, row.told, row.failed or 0, row.pending, left, row.ended_at)
+    unqueued_count = sum(count_recipients(tx, row.after).values()) if row.ended_at is None else 0
+    return Broadcast(
+        row.id, row.asked_at, row.told, row.failed or 0, row.pending, unqueued_count, row.ended_at
+    )
 
 
 def count_unqueued(tx: Connection) -> int:
@@ -118,8 +120,8 @@ def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
         if _wants_news(player)
     ]
     progress = {"after": recipients[-1].id if recipients else row.after, "told": row.told + len(drafts)}
-    ended = {} if len(recipients) == limit else {"ended_at": now}
-    tx.execute(update(broadcasts).where(broadcasts.c.id == row.id).values(**progress, **ended))
+    end_values = {} if len(recipients) == limit else {"ended_at": now}
+    tx.execute(update(broadcasts).where(broadcasts.c.id == row.id).values(**progress, **end_values))
     return outbox.write_many(tx, mint, now, drafts)
 
 

@@ -23,63 +23,74 @@ def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
     """Reschedule up to ``limit`` future-dated rows of each kind, and return the total number."""
     # Treat a time as future-dated only if it is ahead of both the game clock and the database server's clock. While a
     # clock jump is unconfirmed, either one may be right.
-    future = max(now, database_time(tx)) + MAX_CLOCK_STEP
+    future_cutoff = max(now, database_time(tx)) + MAX_CLOCK_STEP
     return (
-        _restart_timers(tx, now, future, limit)
-        + _reset_guess_times(tx, now, future, limit)
-        + _reset_notice_times(tx, now, future, limit)
-        + _recheck_reminders(tx, now, future, limit)
-        + _reschedule_rounds(tx, now, future, limit)
-        + _reschedule_posts(tx, now, future, limit, tz)
+        _restart_timers(tx, now, future_cutoff, limit)
+        + _reset_guess_times(tx, now, future_cutoff, limit)
+        + _reset_notice_times(tx, now, future_cutoff, limit)
+        + _recheck_reminders(tx, now, future_cutoff, limit)
+        + _reschedule_rounds(tx, now, future_cutoff, limit)
+        + _reschedule_posts(tx, now, future_cutoff, limit, tz)
     )
 
 
-def _restart_timers(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
-    timed = games.c.state == IS_OPEN, games.c.closes_at > future, games.c.opened_at > future
-    query = select(games.c.id, games.c.opened_at, games.c.closes_at).where(*timed).limit(limit)
+def _restart_timers(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:
+    conditions = (
+        games.c.state == IS_OPEN,
+        games.c.closes_at > future_cutoff,
+        games.c.opened_at > future_cutoff,
+    )
+    query = select(games.c.id, games.c.opened_at, games.c.closes_at).where(*conditions).limit(limit)
     timed_games = tx.execute(query.with_for_update(skip_locked=True, key_share=True)).all()
     for game in timed_games:
-        restarted = {"opened_at": now, "closes_at": now + (game.closes_at - game.opened_at)}
-        tx.execute(update(games).where(games.c.id == game.id).values(restarted))
+        new_times = {"opened_at": now, "closes_at": now + (game.closes_at - game.opened_at)}
+        tx.execute(update(games).where(games.c.id == game.id).values(new_times))
         changes.note(tx, changes.game(game.id))
     return len(timed_games)
 
 
-def _reset_guess_times(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+def _reset_guess_times(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:
     """Reset future-dated guesses to ``now``, so that the sweep can detect if the queue has lost them."""
-    since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
-    query = select(guesses.c.id).where(is_waiting(), guesses.c.scored_at.is_(None), since > future)
+    waiting_since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
+    query = select(guesses.c.id).where(
+        is_waiting(), guesses.c.scored_at.is_(None), waiting_since > future_cutoff
+    )
     ids = sorted(tx.scalars(query.limit(limit)))
     mark_enqueued(tx, ids, now)
     return len(ids)
 
 
-def _reset_notice_times(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+def _reset_notice_times(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:
     """Reset future-dated notices to ``now``, so that the notifier's poll finds them if their wake-up was lost."""
-    query = select(notices.c.id).where(PENDING, notices.c.created_at > future).limit(limit)
-    selected = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
-    return tx.execute(update(notices).where(selected).values(created_at=now)).rowcount
+    query = select(notices.c.id).where(PENDING, notices.c.created_at > future_cutoff).limit(limit)
+    is_selected = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
+    return tx.execute(update(notices).where(is_selected).values(created_at=now)).rowcount
 
 
-def _recheck_reminders(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
+def _recheck_reminders(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:
     """Make future-dated reminders due now, so that the next check recomputes their time."""
-    query = select(reminders.c.player_id).where(reminders.c.due_at > future + _MAX_LEAD_TIME).limit(limit)
-    selected = reminders.c.player_id.in_(
+    query = (
+        select(reminders.c.player_id).where(reminders.c.due_at > future_cutoff + _MAX_LEAD_TIME).limit(limit)
+    )
+    is_selected = reminders.c.player_id.in_(
         query.with_for_update(skip_locked=True, key_share=True).correlate(None)
     )
-    return tx.execute(update(reminders).where(selected).values(due_at=now)).rowcount
+    return tx.execute(update(reminders).where(is_selected).values(due_at=now)).rowcount
 
 
-def _reschedule_rounds(tx: Connection, now: datetime, future: datetime, limit: int) -> int:
-    too_far_ahead = schedules.c.kind == ScheduleKind.ROUND, schedules.c.due_at > future + ROUND_PAUSE
-    selected = schedules.c.room_id.in_(
+def _reschedule_rounds(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:
+    too_far_ahead = schedules.c.kind == ScheduleKind.ROUND, schedules.c.due_at > future_cutoff + ROUND_PAUSE
+    is_selected = schedules.c.room_id.in_(
         select(schedules.c.room_id).where(*too_far_ahead).limit(limit).correlate(None)
     )
-    return tx.execute(update(schedules).where(*too_far_ahead, selected).values(due_at=now)).rowcount
+    return tx.execute(update(schedules).where(*too_far_ahead, is_selected).values(due_at=now)).rowcount
 
 
-def _reschedule_posts(tx: Connection, now: datetime, future: datetime, limit: int, tz: str) -> int:
-    too_far_ahead = schedules.c.kind == ScheduleKind.DAILY, schedules.c.due_at > future + _MAX_LEAD_TIME
+def _reschedule_posts(tx: Connection, now: datetime, future_cutoff: datetime, limit: int, tz: str) -> int:
+    too_far_ahead = (
+        schedules.c.kind == ScheduleKind.DAILY,
+        schedules.c.due_at > future_cutoff + _MAX_LEAD_TIME,
+    )
     room_ids = sorted(tx.scalars(select(schedules.c.room_id).where(*too_far_ahead).limit(limit)))
     for room_id in room_ids:
         if room := rooms.room(tx, room_id):

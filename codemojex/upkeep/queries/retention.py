@@ -98,9 +98,9 @@ def delete_old_poison(tx: Connection, older_than: datetime) -> int:
     Held updates share the table and are kept, because they still have to be processed. A failed update is also kept
     while `updates` still refers to it.
     """
-    referenced = exists().where(updates.c.update_id == poison.c.update_id)
+    is_referenced = exists().where(updates.c.update_id == poison.c.update_id)
     return tx.execute(
-        delete(poison).where(poison.c.at < older_than, poison.c.error != HELD_MARKER, ~referenced)
+        delete(poison).where(poison.c.at < older_than, poison.c.error != HELD_MARKER, ~is_referenced)
     ).rowcount
 
 
@@ -110,12 +110,12 @@ def delete_old_notices(tx: Connection, older_than: datetime, limit: int, after: 
     The notices of an open game are kept, because its cards depend on them.
     """
     rows = tx.execute(_SELECT_NOTICES_PAGE, {"after": after, "limit": limit}).all()
-    old = [row for row in rows if row.created_at < older_than]
-    ids = [row.id for row in old if row.settled]
+    old_rows = [row for row in rows if row.created_at < older_than]
+    ids = [row.id for row in old_rows if row.settled]
     if ids:
         tx.execute(_DELETE_NOTICES, {"ids": ids})
         record_deletions(tx, notices_since=older_than)
-    return Step(len(ids), old[-1].id if old else after, len(old) == limit)
+    return Step(len(ids), old_rows[-1].id if old_rows else after, len(old_rows) == limit)
 
 
 def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0) -> Step[int]:
@@ -124,12 +124,12 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
     For a game with many players, only some players are folded, and the next step starts at the same game.
     """
     rows = tx.execute(_SELECT_GAMES_PAGE, {"after": after, "limit": limit, "before": older_than}).all()
-    old = [row for row in rows if row.opened_at < older_than]
+    old_rows = [row for row in rows if row.opened_at < older_than]
     # Skip games that another process is folding.
-    ready = list(tx.execute(_LOCK_GAMES, {"games": [row.id for row in old if row.ready]}).all())
+    foldable_games = list(tx.execute(_LOCK_GAMES, {"games": [row.id for row in old_rows if row.ready]}).all())
     game_ids, guesses_deleted = [], 0
     partly_folded_id: int | None = None
-    for game in ready:
+    for game in foldable_games:
         player_ids = (
             tx.execute(_SELECT_NEXT_PLAYERS, {"game": game.id, "winner": game.winner_id or 0}).scalars().all()
         )
@@ -140,12 +140,14 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
         game_ids.append(game.id)
     if game_ids:
         guesses_deleted += _fold(tx, older_than, game_ids)
-    if ready:
+    if foldable_games:
         days_since = (older_than + _ONE_DAY).date().isoformat()  # a day's margin covers every time zone
         record_deletions(tx, days_since=days_since, games=len(game_ids), guesses=guesses_deleted)
     if partly_folded_id is not None:
         return Step(len(game_ids), partly_folded_id - 1, more=True, guesses=guesses_deleted)
-    return Step(len(game_ids), old[-1].id if old else after, len(old) == limit, guesses_deleted)
+    return Step(
+        len(game_ids), old_rows[-1].id if old_rows else after, len(old_rows) == limit, guesses_deleted
+    )
 
 
 def _fold(
@@ -157,9 +159,9 @@ def _fold(
     finishers = select(finishes.c.player_id).where(
         _in_games(finishes, by_player=by_player), finishes.c.player_id > 0
     )
-    affected = set(tx.execute(finishers, params).scalars())
-    trend.preserve(tx, game_ids, affected)
-    points.expire(tx, affected, older_than)
+    affected_player_ids = set(tx.execute(finishers, params).scalars())
+    trend.preserve(tx, game_ids, affected_player_ids)
+    points.expire(tx, affected_player_ids, older_than)
     for upsert_sum in _sum_upserts(tx.dialect.name, by_player=by_player):
         tx.execute(upsert_sum, params)
     counts = [
@@ -193,18 +195,18 @@ _DELETE_UPDATES = delete(updates).where(
 
 def _can_fold() -> ColumnElement[bool]:
     """Build the condition for a game that can be folded: it has expired, and its rows are no longer needed."""
-    later = games.alias("later")
+    later_game = games.alias("later")
 
     def was_played(game: FromClause) -> ColumnElement[bool]:
         return exists().where(finishes.c.game_id == game.c.id).correlate_except(finishes)
 
     has_later_game = exists().where(
-        later.c.room_id == games.c.room_id,
-        later.c.id > games.c.id,
-        later.c.state == IS_CLOSED,
-        was_played(later) | ~was_played(games),  # the last played game sets the level of the next one
+        later_game.c.room_id == games.c.room_id,
+        later_game.c.id > games.c.id,
+        later_game.c.state == IS_CLOSED,
+        was_played(later_game) | ~was_played(games),  # the last played game sets the level of the next one
     )
-    undelivered = guesses.c.told_at.is_(None) & guesses.c.dropped_at.is_(None)
+    is_undelivered = guesses.c.told_at.is_(None) & guesses.c.dropped_at.is_(None)
     return and_(
         games.c.state == IS_CLOSED,
         games.c.closed_at < bindparam("before"),
@@ -212,7 +214,7 @@ def _can_fold() -> ColumnElement[bool]:
         games.c.challenge_id.is_(None),
         ~exists().where(challenges.c.game_id == games.c.id),
         ~exists().where(notices.c.game_id == games.c.id, PENDING),
-        ~exists().where(guesses.c.game_id == games.c.id, undelivered),
+        ~exists().where(guesses.c.game_id == games.c.id, is_undelivered),
         ~exists().where(finishes.c.game_id == games.c.id, UNCOUNTED),
     )
 
@@ -275,13 +277,13 @@ def _sum_upsert(
 ) -> Any:
     guesses_taken = case((finishes.c.cracked, finishes.c.guesses), else_=literal_column("0"))
     key = (finishes.c.player_id, games.c.level, guesses_taken)
-    summed = (
+    sum_columns = (
         func.count(),
         func.sum(case((won, 1), else_=0)),
         func.sum(func.coalesce(finishes.c.moved, 0)),
     )
     rows = (
-        select(scope, *key, *summed)
+        select(scope, *key, *sum_columns)
         .select_from(finishes)
         .join(games, games.c.id == finishes.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)

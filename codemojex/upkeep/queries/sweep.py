@@ -94,30 +94,30 @@ def stuck_guesses(
         after_id: return only higher ids. Pass the last id to get the next page, so that guesses that the queue keeps
             refusing do not hide later ones.
     """
-    since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
-    waiting = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.id > after_id
-    lost = select_jobs(limit).where(*waiting, since < older_than)
+    waiting_since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
+    waiting_conditions = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.id > after_id
+    query = select_jobs(limit).where(*waiting_conditions, waiting_since < older_than)
     if paused:
-        lost = lost.where(or_(guesses.c.enqueued_at.is_(None), guesses.c.player_id.not_in(paused)))
-    return read_jobs(tx, lost)
+        query = query.where(or_(guesses.c.enqueued_at.is_(None), guesses.c.player_id.not_in(paused)))
+    return read_jobs(tx, query)
 
 
 def unscored_guesses(
     tx: Connection, admitted_before: datetime, limit: int, after_id: str = ""
 ) -> list[GuessJob]:
     """Return unscored guesses admitted before ``admitted_before``, in id order, starting after ``after_id``."""
-    waiting = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.admitted_at < admitted_before
-    return read_jobs(tx, select_jobs(limit).where(*waiting, guesses.c.id > after_id))
+    waiting_conditions = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.admitted_at < admitted_before
+    return read_jobs(tx, select_jobs(limit).where(*waiting_conditions, guesses.c.id > after_id))
 
 
 def scored_by_id(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
     """Return whether each guess has been scored, omitting ids that do not belong to a guess."""
     query = select(guesses.c.id, guesses.c.scored_at.is_not(None).label("scored"))
-    scored = {}
+    is_scored_by_id = {}
     for chunk in chunks(ids):
         rows = tx.execute(query.where(guesses.c.id.in_(chunk)))
-        scored.update({row.id: bool(row.scored) for row in rows})
-    return scored
+        is_scored_by_id.update({row.id: bool(row.scored) for row in rows})
+    return is_scored_by_id
 
 
 def _select_unsettled() -> AnySelect:
@@ -198,17 +198,20 @@ _WITHOUT_NOTICE = (
 
 def mark_sent_guesses_delivered(tx: Connection, limit: int) -> int:
     """Find up to ``limit`` guesses whose notices were already sent, mark them as delivered, and return how many."""
-    sent = notices.c.guess_id == guesses.c.id, notices.c.sent_at.is_not(None)
-    undelivered = is_waiting(), guesses.c.scored_at.is_not(None)
+    sent_conditions = notices.c.guess_id == guesses.c.id, notices.c.sent_at.is_not(None)
+    undelivered_conditions = is_waiting(), guesses.c.scored_at.is_not(None)
     query = (
-        select(guesses.c.id).where(*undelivered, exists().where(*sent)).order_by(guesses.c.id).limit(limit)
+        select(guesses.c.id)
+        .where(*undelivered_conditions, exists().where(*sent_conditions))
+        .order_by(guesses.c.id)
+        .limit(limit)
     )
     ids = list(tx.execute(query).scalars())
-    sent_at = select(notices.c.sent_at).where(*sent).scalar_subquery()
+    sent_at = select(notices.c.sent_at).where(*sent_conditions).scalar_subquery()
     for chunk in chunks(ids):
         lock_guess_ids(tx, chunk)
-        selected = guesses.c.id.in_(chunk), guesses.c.told_at.is_(None)
-        tx.execute(update(guesses).where(*selected).values(told_at=sent_at))
+        conditions = guesses.c.id.in_(chunk), guesses.c.told_at.is_(None)
+        tx.execute(update(guesses).where(*conditions).values(told_at=sent_at))
     return len(ids)
 
 
@@ -222,14 +225,14 @@ def drop_notices_to_forgotten_players(tx: Connection, limit: int, now: datetime)
 
 def expire_future_claims(tx: Connection, now: datetime) -> int:
     """Expire the notifiers' claims on notices if those claims are dated in the future, and return how many."""
-    selected = PENDING & (notices.c.sending_at > now + GRACE_PERIOD)
-    return tx.execute(update(notices).where(selected).values(sending_at=now - GRACE_PERIOD)).rowcount
+    has_future_claim = PENDING & (notices.c.sending_at > now + GRACE_PERIOD)
+    return tx.execute(update(notices).where(has_future_claim).values(sending_at=now - GRACE_PERIOD)).rowcount
 
 
 def mark_exhausted_delivered(tx: Connection, limit: int, now: datetime) -> int:
     """Mark notices as delivered if their last allowed attempt got no response in time, and return how many."""
-    exhausted = PENDING & EXHAUSTED & (notices.c.sending_at < now - GRACE_PERIOD)
-    ids = sorted(tx.execute(select(notices.c.id).where(exhausted).limit(limit)).scalars())
+    is_exhausted = PENDING & EXHAUSTED & (notices.c.sending_at < now - GRACE_PERIOD)
+    ids = sorted(tx.execute(select(notices.c.id).where(is_exhausted).limit(limit)).scalars())
     outbox.mark_delivered(tx, ids, None, now, ANSWER_LOST)
     return len(ids)
 
@@ -252,28 +255,30 @@ class RetryResult:
 
 def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]) -> RetryResult:
     """Retry the dropped notices that belong to these chats or have these ids."""
-    selected = or_(notices.c.chat_id.in_(chat_ids), notices.c.id.in_(notice_ids))
+    is_selected = or_(notices.c.chat_id.in_(chat_ids), notices.c.id.in_(notice_ids))
     has_content = notices.c.card_id.is_not(None) | (notices.c.data != outbox.dump_data({}))
-    retryable = (
+    is_retryable = (
         has_content
         & ~EXHAUSTED
         & notices.c.kind.not_in(NEVER_RESENT_KINDS)
         & (notices.c.chat_id >= MIN_CHAT_ID)
     )
-    columns = notices.c.id, notices.c.chat_id, notices.c.card_id, retryable.label("fresh")
-    rows = tx.execute(select(*columns).where(DROPPED, selected).order_by(notices.c.id)).all()
+    columns = notices.c.id, notices.c.chat_id, notices.c.card_id, is_retryable.label("fresh")
+    rows = tx.execute(select(*columns).where(DROPPED, is_selected).order_by(notices.c.id)).all()
     chats = addressees.for_chats(tx, {row.chat_id for row in rows})
-    to_retry = [row for row in rows if row.fresh and chats[row.chat_id].reachable]
-    outbox.retry(tx, [row.id for row in to_retry if row.card_id is None])
-    cards.retry(tx, [row.id for row in to_retry if row.card_id is not None])
-    not_retryable = sum(not row.fresh for row in rows)
-    return RetryResult(len(to_retry), len(rows) - len(to_retry) - not_retryable, not_retryable)
+    rows_to_retry = [row for row in rows if row.fresh and chats[row.chat_id].reachable]
+    outbox.retry(tx, [row.id for row in rows_to_retry if row.card_id is None])
+    cards.retry(tx, [row.id for row in rows_to_retry if row.card_id is not None])
+    not_retryable_count = sum(not row.fresh for row in rows)
+    return RetryResult(
+        len(rows_to_retry), len(rows) - len(rows_to_retry) - not_retryable_count, not_retryable_count
+    )
 
 
 def overdue_notices(tx: Connection, limit: int, now: datetime) -> list[NoticeRef]:
     """Return up to ``limit`` notices that have been pending for longer than `NOTICE_GRACE_PERIOD`."""
-    late = SENDABLE & (notices.c.created_at < now - NOTICE_GRACE_PERIOD)
-    rows = tx.execute(select(notices.c.id, notices.c.chat_id).where(late).limit(limit))
+    is_overdue = SENDABLE & (notices.c.created_at < now - NOTICE_GRACE_PERIOD)
+    rows = tx.execute(select(notices.c.id, notices.c.chat_id).where(is_overdue).limit(limit))
     return [NoticeRef(row.id, row.chat_id) for row in rows]
 
 
@@ -288,14 +293,14 @@ def forget_unregistered(tx: Connection, limit: int, after: int = 0) -> ForgetRes
         after: examine only higher ids. Pass `ForgetResult.last_id` to get the next page.
     """
     rows = list(tx.execute(_SELECT_RECENT_CHATS, {"after": after, "limit": limit}))
-    unregistered = [row.id for row in rows if row.unregistered]
-    for chunk in chunks(unregistered):
-        finished = or_(notices.c.sent_at.is_not(None), notices.c.failure.is_not(None))
-        tx.execute(delete(notices).where(notices.c.chat_id.in_(chunk), NOT_FOR_CHAT_OWNER, finished))
+    unregistered_ids = [row.id for row in rows if row.unregistered]
+    for chunk in chunks(unregistered_ids):
+        is_finished = or_(notices.c.sent_at.is_not(None), notices.c.failure.is_not(None))
+        tx.execute(delete(notices).where(notices.c.chat_id.in_(chunk), NOT_FOR_CHAT_OWNER, is_finished))
         tx.execute(delete(told_once).where(told_once.c.chat_id.in_(chunk)))
-        anonymized = {"chat_id": None, "message_id": None}
-        tx.execute(update(updates).where(updates.c.chat_id.in_(chunk)).values(**anonymized))
-    return ForgetResult(len(unregistered), rows[-1].id if len(rows) == limit else None)
+        anonymized_values = {"chat_id": None, "message_id": None}
+        tx.execute(update(updates).where(updates.c.chat_id.in_(chunk)).values(**anonymized_values))
+    return ForgetResult(len(unregistered_ids), rows[-1].id if len(rows) == limit else None)
 
 
 def _select_recent_chats() -> AnySelect:
@@ -303,14 +308,16 @@ def _select_recent_chats() -> AnySelect:
 
     The recursive query makes one index lookup per chat, however many updates the chat has.
     """
-    first = select(func.min(updates.c.chat_id).label("id"), literal(1).label("nth"))
-    chat = first.where(updates.c.chat_id > bindparam("after")).cte("chat", recursive=True)
+    first_chat = select(func.min(updates.c.chat_id).label("id"), literal(1).label("nth"))
+    chat = first_chat.where(updates.c.chat_id > bindparam("after")).cte("chat", recursive=True)
     next_id = select(func.min(updates.c.chat_id)).where(updates.c.chat_id > chat.c.id).scalar_subquery()
     step = select(next_id, chat.c.nth + 1).where(chat.c.id.is_not(None), chat.c.nth < bindparam("limit"))
     chat = chat.union_all(step)
-    known = exists().where(players.c.id == chat.c.id)
+    is_registered = exists().where(players.c.id == chat.c.id)
     has_pending = exists().where(notices.c.chat_id == chat.c.id, outbox.PENDING)
-    query = select(chat.c.id, (~known & ~has_pending).label("unregistered")).where(chat.c.id.is_not(None))
+    query = select(chat.c.id, (~is_registered & ~has_pending).label("unregistered")).where(
+        chat.c.id.is_not(None)
+    )
     return query.order_by(chat.c.nth)
 
 
