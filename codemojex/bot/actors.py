@@ -43,8 +43,8 @@ def actor_from_update(raw: RawUpdate, update: Update, admins: AdminIds, post_id:
     sender = sender_id(update)
     chat_ref = ChatRef(chat.id, chat.type, chat.effective_name, private_chat_topic(raw)[1] or _topic(update))
     # Only an admin can post as the group itself.
-    admin = chat.id < 0 and (sender == chat.id or sender in admins.get(chat.id, ()))
-    return Actor(sender or chat.id, chat_ref, person, admin, post_id)
+    is_admin = chat.id < 0 and (sender == chat.id or sender in admins.get(chat.id, ()))
+    return Actor(sender or chat.id, chat_ref, person, is_admin, post_id)
 
 
 def _topic(update: Update) -> int | None:

@@ -27,18 +27,18 @@ class Admins:
     """A cache of the admins of groups.
 
     Args:
-        restricted: returns those of the given groups in which only admins may start games.
+        filter_restricted: returns those of the given groups in which only admins may start games.
         clock: returns the monotonic time in seconds.
     """
 
     def __init__(
         self,
         bot: Bot,
-        restricted: Callable[[Collection[int]], Awaitable[Collection[int]]],
+        filter_restricted: Callable[[Collection[int]], Awaitable[Collection[int]]],
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._bot = bot
-        self._filter_restricted = restricted
+        self._filter_restricted = filter_restricted
         self._clock = clock
         self._cache: dict[int, tuple[float, frozenset[int]]] = {}
 
@@ -49,25 +49,27 @@ class Admins:
         for which Telegram does not answer is omitted, so none of its members counts as an admin in this batch.
         """
         chats = groups_needing_admins(batch)
-        if starting_games := set(groups_needing_admins(batch, AdminLookup.IF_RESTRICTED)) - set(chats):
-            chats += sorted(await self._filter_restricted(starting_games))
+        if new_game_chats := set(groups_needing_admins(batch, AdminLookup.IF_RESTRICTED)) - set(chats):
+            chats += sorted(await self._filter_restricted(new_game_chats))
         if not chats:
             return {}
         now = self._clock()
         self._cache = {chat: entry for chat, entry in self._cache.items() if now - entry[0] < _CACHE_TTL_S}
-        uncached = [chat for chat in chats if chat not in self._cache][:_MAX_GROUPS]
-        if uncached:
-            await self._fetch_all(uncached, now)
+        uncached_chats = [chat for chat in chats if chat not in self._cache][:_MAX_GROUPS]
+        if uncached_chats:
+            await self._fetch_all(uncached_chats, now)
         return {chat: self._cache[chat][1] for chat in chats if chat in self._cache}
 
     async def _fetch_all(self, chats: Iterable[int], now: float) -> None:
         tasks = [asyncio.create_task(self._fetch(chat)) for chat in chats]
-        done, timed_out = await asyncio.wait(tasks, timeout=_TIMEOUT_S)
-        for task in timed_out:
+        done, timed_out_tasks = await asyncio.wait(tasks, timeout=_TIMEOUT_S)
+        for task in timed_out_tasks:
             task.cancel()
-        await asyncio.gather(*timed_out, return_exceptions=True)
-        if timed_out:
-            log.warning("admin lookup timed out", event_key="admins.lookup_timed_out", chats=len(timed_out))
+        await asyncio.gather(*timed_out_tasks, return_exceptions=True)
+        if timed_out_tasks:
+            log.warning(
+                "admin lookup timed out", event_key="admins.lookup_timed_out", chats=len(timed_out_tasks)
+            )
         for chat, ids in (task.result() for task in done):
             if ids is not None and len(self._cache) < _MAX_GROUPS:
                 self._cache[chat] = now, ids
@@ -84,6 +86,8 @@ class Admins:
 def groups_needing_admins(batch: Iterable[RawUpdate], lookup: AdminLookup = AdminLookup.ALWAYS) -> list[int]:
     """Return the distinct groups in which ``batch`` has a command whose admin lookup policy is ``lookup``."""
     find = command_table().find
-    chats = (chat_of(raw) for raw in batch if (found := find(command_name(raw))) and found.admins is lookup)
+    chats = (
+        chat_of(raw) for raw in batch if (command := find(command_name(raw))) and command.admins is lookup
+    )
     groups = (chat["id"] for chat in chats if chat.get("type") in GROUP_TYPES and is_id(chat.get("id")))
     return list(dict.fromkeys(groups))

@@ -74,7 +74,7 @@ class Match(NamedTuple):
 
     update: Update
     handler: Handler
-    found: Any
+    check_result: Any
 
 
 class Router:
@@ -90,17 +90,17 @@ class Router:
         check_ids(raw)
         update = Update.de_json(as_typed_command(raw, now), self._bot)
         for handler in self._handlers:
-            found = handler.check_update(update)
-            if found is not None and found is not False:
-                return Match(update, handler, found)
-        known = any(getattr(update, name) is not None for name in Update.ALL_TYPES)
-        return UpdateOutcome.IGNORED if known else UpdateOutcome.UNKNOWN
+            check_result = handler.check_update(update)
+            if check_result is not None and check_result is not False:
+                return Match(update, handler, check_result)
+        is_known_type = any(getattr(update, name) is not None for name in Update.ALL_TYPES)
+        return UpdateOutcome.IGNORED if is_known_type else UpdateOutcome.UNKNOWN
 
 
 class _Charge(NamedTuple):
     """The rate limits that an update counts against, with its sender and time."""
 
-    actor: int
+    actor_id: int
     kinds: Sequence[RateLimitKind]
     at: datetime
 
@@ -112,7 +112,7 @@ class _PendingUpdate:
     Attributes:
         index: its position in the batch.
         order_keys: the ids of its sender and chats. Updates that share a key are processed in order.
-        plain: the parsed message, while it may still be submitted in bulk with other guesses; otherwise None.
+        plain_message: the parsed message, while it may still be submitted in bulk with other guesses; otherwise None.
         match: its handler, once it has been routed.
         charge: its rate limit cost; None if it has no sender.
     """
@@ -121,7 +121,7 @@ class _PendingUpdate:
     raw: RawUpdate
     key: updates.UpdateKey
     order_keys: frozenset[int]
-    plain: PlainMessage | None
+    plain_message: PlainMessage | None
     match: Match | None = None
     charge: _Charge | None = None
     refusal: Refusal | None = None
@@ -135,12 +135,12 @@ class _PendingUpdate:
 class _PlainGuess(NamedTuple):
     """A message that was parsed as a guess.
 
-    ``reading`` is either the guess to submit in bulk, or the refusal if its symbols are invalid.
+    ``parse_result`` is either the guess to submit in bulk, or the refusal if its symbols are invalid.
     """
 
     pending: _PendingUpdate
     message: PlainMessage
-    reading: Submission | GuessRefused
+    parse_result: Submission | GuessRefused
 
 
 @dataclass(slots=True)
@@ -148,8 +148,8 @@ class Batch:
     """Processes a batch of updates in one database transaction.
 
     Attributes:
-        careful: check for duplicates first, and give each update a savepoint. If False, a duplicate or a failure
-            restarts the transaction, and the retry sets this to True. That is rare, so False is usually faster.
+        uses_savepoints: give each update a savepoint, and check for duplicates first. If False, a duplicate or a
+            failure restarts the transaction, and the retry sets this to True. That is rare, so False is usually faster.
         results: the outcome and effects of each update, by its index.
     """
 
@@ -157,7 +157,7 @@ class Batch:
     router: Router
     admins: AdminIds
     raws: Sequence[RawUpdate]
-    careful: bool = True
+    uses_savepoints: bool = True
     results: dict[int, tuple[UpdateOutcome, Effects]] = field(default_factory=dict)
     _languages: ChatPreferences | None = None
 
@@ -170,9 +170,9 @@ class Batch:
         """Process and record every update, then append their effects to the session's effects in batch order."""
         self.session.cache.expected = _text_sender_ids(self.raws)
         pending_updates = self._deduplicate()
-        waiting = [pending for pending in pending_updates if not self._screen(pending)]
-        while waiting:
-            waiting = self._run_round(waiting)
+        remaining_updates = [pending for pending in pending_updates if not self._screen(pending)]
+        while remaining_updates:
+            remaining_updates = self._run_round(remaining_updates)
         records = [
             (pending.key, str(self.results[pending.index][0]), pending.reason) for pending in pending_updates
         ]
@@ -183,17 +183,17 @@ class Batch:
     def _deduplicate(self) -> list[_PendingUpdate]:
         """Return the updates that are not duplicates."""
         pending_updates = [_pending_update(index, raw) for index, raw in enumerate(self.raws)]
-        known = updates.SeenUpdates()
-        if self.careful:
-            known = updates.find_processed(self.tx, [pending.key for pending in pending_updates])
-        new = []
+        seen_updates = updates.SeenUpdates()
+        if self.uses_savepoints:
+            seen_updates = updates.find_processed(self.tx, [pending.key for pending in pending_updates])
+        new_updates = []
         for pending in pending_updates:
-            if known.has(pending.key):
+            if seen_updates.has(pending.key):
                 self._finish(pending, UpdateOutcome.DUPLICATE)
                 continue
-            known.add(pending.key)
-            new.append(pending)
-        return new
+            seen_updates.add(pending.key)
+            new_updates.append(pending)
+        return new_updates
 
     def _screen(self, pending: _PendingUpdate) -> bool:
         """Apply the rate limits and access checks. Return True if the update needs no further processing."""
@@ -204,36 +204,39 @@ class Batch:
         if outcome is None and pending.charge is not None:
             try:
                 self.session.rates.charge(*pending.charge)
-                self._check_access(pending, pending.charge.actor)
+                self._check_access(pending, pending.charge.actor_id)
             except GameRefused as refusal:
-                pending.refusal, pending.plain = refusal, None
+                pending.refusal, pending.plain_message = refusal, None
                 outcome = None if refusal.tell else UpdateOutcome.REFUSED
         if outcome is not None:
             self._finish(pending, outcome)
         return outcome is not None
 
     def _check_access(self, pending: _PendingUpdate, actor: int) -> None:
-        if pending.plain is not None:
-            self.session.check_access(actor, private=pending.plain.chat.id > 0)
+        if pending.plain_message is not None:
+            self.session.check_access(actor, private=pending.plain_message.chat.id > 0)
             return
-        command, private = (
+        command, is_private = (
             command_table().find(command_name(pending.raw)),
             chat_of(pending.raw).get("type") == "private",
         )
         self.session.check_access(
-            actor, private=private, open_to_banned=bool(command and command.open_to_banned)
+            actor, private=is_private, open_to_banned=bool(command and command.open_to_banned)
         )
 
     def _classify(self, pending: _PendingUpdate) -> UpdateOutcome | None:
         """Set the update's handler and rate limit cost. Return its outcome if it needs no handler, otherwise None."""
-        plain = pending.plain
-        if plain is not None:
+        message = pending.plain_message
+        if message is not None:
             kinds = guesses.submit.cost
-            if not plain.symbols:
-                kinds, pending.plain = cost_of_text(text_of(pending.raw), private=plain.chat.id > 0), None
+            if not message.symbols:
+                kinds, pending.plain_message = (
+                    cost_of_text(text_of(pending.raw), private=message.chat.id > 0),
+                    None,
+                )
                 if not kinds:
                     return UpdateOutcome.HANDLED  # ordinary chatter in a group, which gets no reply
-            pending.charge = _Charge(plain.person.id, kinds, plain.at)
+            pending.charge = _Charge(message.person.id, kinds, message.at)
             return None
         match = self.router.match(pending.raw, self.session.now)
         if isinstance(match, UpdateOutcome):
@@ -243,62 +246,66 @@ class Batch:
             pending.charge = _Charge(actor, cost_of(update, match.handler), sent_at(update, self.session.now))
         return None
 
-    def _run_round(self, waiting: Sequence[_PendingUpdate]) -> list[_PendingUpdate]:
+    def _run_round(self, pending_updates: Sequence[_PendingUpdate]) -> list[_PendingUpdate]:
         """Process the updates that do not have to wait for an earlier update. Return those left for the next round."""
-        plain = [pending.plain for pending in waiting if pending.plain is not None]
-        snapshot = BatchSnapshot.of(self.tx, plain, self.session.rules.tz)
+        plain_messages = [
+            pending.plain_message for pending in pending_updates if pending.plain_message is not None
+        ]
+        snapshot = BatchSnapshot.of(self.tx, plain_messages, self.session.rules.tz)
         bulk_guesses: list[_PlainGuess] = []
-        alone: list[_PendingUpdate] = []
-        deferred: list[_PendingUpdate] = []
-        alone_keys: set[int] = set()  # people and chats with an update in `alone`
-        deferred_keys: set[int] = set()  # people and chats with an update in `deferred`
-        for pending in waiting:
-            reading = _read_guess(pending, snapshot)
-            needs_handler = reading is Skipped.NEEDS_HANDLER
-            if pending.order_keys & deferred_keys or (not needs_handler and pending.order_keys & alone_keys):
+        individual_updates: list[_PendingUpdate] = []
+        deferred_updates: list[_PendingUpdate] = []
+        individual_keys: set[int] = set()  # people and chats with an update in `individual_updates`
+        deferred_keys: set[int] = set()  # people and chats with an update in `deferred_updates`
+        for pending in pending_updates:
+            parse_result = _read_guess(pending, snapshot)
+            needs_handler = parse_result is Skipped.NEEDS_HANDLER
+            if pending.order_keys & deferred_keys or (
+                not needs_handler and pending.order_keys & individual_keys
+            ):
                 deferred_keys |= pending.order_keys
-                deferred.append(pending)
-            elif isinstance(reading, Skipped):
+                deferred_updates.append(pending)
+            elif isinstance(parse_result, Skipped):
                 if needs_handler:
-                    alone_keys |= pending.order_keys
-                    alone.append(pending)
+                    individual_keys |= pending.order_keys
+                    individual_updates.append(pending)
                 else:
                     self._finish(pending, UpdateOutcome.HANDLED)
-            elif pending.plain is not None:
-                bulk_guesses.append(_PlainGuess(pending, pending.plain, reading))
+            elif pending.plain_message is not None:
+                bulk_guesses.append(_PlainGuess(pending, pending.plain_message, parse_result))
         self._submit(snapshot, bulk_guesses)
-        for pending in alone:
+        for pending in individual_updates:
             self._handle_alone(pending)
-        return deferred
+        return deferred_updates
 
-    def _submit(self, snapshot: BatchSnapshot, plain: Sequence[_PlainGuess]) -> None:
+    def _submit(self, snapshot: BatchSnapshot, plain_guesses: Sequence[_PlainGuess]) -> None:
         """Submit guesses together. If that fails, bisect to isolate the guess that causes the failure."""
-        if not plain:
+        if not plain_guesses:
             return
         try:
             with self._savepoint():
-                readings = [(each.message, each.reading) for each in plain]
-                results = submit_plain(self.session.guesses, snapshot, readings)
+                parsed_guesses = [(guess.message, guess.parse_result) for guess in plain_guesses]
+                results = submit_plain(self.session.guesses, snapshot, parsed_guesses)
         except Exception as error:
             self._check_rolled_back(error)
-            if len(plain) == 1:
-                self._handle_alone(plain[0].pending)
+            if len(plain_guesses) == 1:
+                self._handle_alone(plain_guesses[0].pending)
                 return
             log.info(
                 "submitting guesses failed; retrying in halves",
                 event_key="admission.batch_split",
-                guesses=len(plain),
+                guesses=len(plain_guesses),
                 error=type(error).__name__,
             )
-            middle = len(plain) // 2
-            self._submit(snapshot, plain[:middle])
-            self._submit(snapshot, plain[middle:])
+            middle = len(plain_guesses) // 2
+            self._submit(snapshot, plain_guesses[:middle])
+            self._submit(snapshot, plain_guesses[middle:])
             return
-        for each, result in zip(plain, results, strict=True):
-            pending = each.pending
+        for guess, result in zip(plain_guesses, results, strict=True):
+            pending = guess.pending
             if isinstance(result, Receipt):
-                admitted = [] if result.duplicate else [result.item]
-                self._finish(pending, UpdateOutcome.HANDLED, Effects(guesses=admitted))
+                admitted_guesses = [] if result.duplicate else [result.item]
+                self._finish(pending, UpdateOutcome.HANDLED, Effects(guesses=admitted_guesses))
                 continue
             if isinstance(result, GuessRefused):
                 pending.refusal = self._charge_refusal(pending, result)
@@ -322,12 +329,14 @@ class Batch:
             else:
                 post_id = find_commented_post_id(self.tx, pending.raw, self.session.now)
                 actor = actor_from_update(pending.raw, match.update, self.admins, post_id)
-                at = sent_at(match.update, self.session.now)
-                with self._savepoint(), Context(self.session, actor, at, effects) as ctx:
+                sent_time = sent_at(match.update, self.session.now)
+                with self._savepoint(), Context(self.session, actor, sent_time, effects) as ctx:
                     if languages.is_reachable_again(pending.raw):
                         players.mark_reachable(self.tx, actor.chat.id)  # not every handler loads the player
-                    texts, quiet = languages.texts(pending.raw), languages.quiet(pending.raw)
-                    turn = Turn(match.update, ctx, texts, self.router.menu, _read_press(pending.raw), quiet)
+                    texts, is_quiet = languages.texts(pending.raw), languages.quiet(pending.raw)
+                    turn = Turn(
+                        match.update, ctx, texts, self.router.menu, _read_press(pending.raw), is_quiet
+                    )
                     outcome = self._call(match, pending, turn)
         except Exception as error:
             self._check_rolled_back(error)
@@ -337,9 +346,9 @@ class Batch:
         self._finish(pending, outcome, effects)
 
     def _call(self, match: Match, pending: _PendingUpdate, turn: Turn) -> UpdateOutcome:
-        update, handler, found = match
+        update, handler, check_result = match
         if pending.refusal is None:
-            handler.collect_additional_context(turn, update, None, found)  # type: ignore[arg-type]
+            handler.collect_additional_context(turn, update, None, check_result)  # type: ignore[arg-type]
             try:
                 callback: Any = handler.callback  # a plain function; see `filters`
                 callback(turn)
@@ -350,7 +359,7 @@ class Batch:
         return UpdateOutcome.REFUSED
 
     def _savepoint(self) -> AbstractContextManager[object]:
-        return self.tx.begin_nested() if self.careful else nullcontext()
+        return self.tx.begin_nested() if self.uses_savepoints else nullcontext()
 
     def _check_rolled_back(self, error: Exception) -> None:
         """Raise unless processing can continue after ``error``.
@@ -362,7 +371,7 @@ class Batch:
         """
         if is_outage(error):
             raise error
-        if not self.careful:
+        if not self.uses_savepoints:
             raise TryAgain("an update failed outside a savepoint") from error
 
     def _charge_refusal(self, pending: _PendingUpdate, refusal: Refusal) -> Refusal:
@@ -379,27 +388,27 @@ class Batch:
 
 
 def _pending_update(index: int, raw: RawUpdate) -> _PendingUpdate:
-    plain = parse_plain_message(raw)
-    if plain is None:
+    message = parse_plain_message(raw)
+    if message is None:
         return _PendingUpdate(index, raw, deduplication_key(raw), ordering_keys(raw), None)
-    person, chat = plain.person.id, plain.chat.id
-    key = updates.UpdateKey(plain.update_id, "message", chat, plain.message_id)
-    return _PendingUpdate(index, raw, key, frozenset((person, chat)), plain)
+    person_id, chat_id = message.person.id, message.chat.id
+    key = updates.UpdateKey(message.update_id, "message", chat_id, message.message_id)
+    return _PendingUpdate(index, raw, key, frozenset((person_id, chat_id)), message)
 
 
 def _read_guess(pending: _PendingUpdate, snapshot: BatchSnapshot) -> Reading:
     """Parse an update as a plain guess. If parsing raises, leave the update to a handler, which can quarantine it."""
-    if pending.plain is None:
+    if pending.plain_message is None:
         return Skipped.NEEDS_HANDLER
     try:
-        return snapshot.read(pending.plain)
+        return snapshot.read(pending.plain_message)
     except Exception:
         return Skipped.NEEDS_HANDLER
 
 
 def _text_sender_ids(batch: Sequence[RawUpdate]) -> frozenset[int]:
-    found = (part(part(raw, "message"), "from").get("id") for raw in batch if text_of(raw))
-    return frozenset(id for id in found if is_id(id))
+    sender_ids = (part(part(raw, "message"), "from").get("id") for raw in batch if text_of(raw))
+    return frozenset(id for id in sender_ids if is_id(id))
 
 
 def _read_press(raw: RawUpdate) -> Press | None:

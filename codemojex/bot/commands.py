@@ -158,11 +158,11 @@ class CommandTable:
     """
 
     def __init__(self, commands: Iterable[Command]) -> None:
-        self._commands = sorted(set(commands), key=lambda each: (each.order, each.name))
+        self._commands = sorted(set(commands), key=lambda command: (command.order, command.name))
         self._commands_by_name: dict[str, Command] = {}
-        for each in self._commands:
-            for name in each.names:
-                if self._commands_by_name.setdefault(name, each) is not each:
+        for command in self._commands:
+            for name in command.names:
+                if self._commands_by_name.setdefault(name, command) is not command:
                     raise ValueError(f"command names must be unique, but /{name} is declared twice")
 
     def __iter__(self) -> Iterator[Command]:
@@ -174,21 +174,21 @@ class CommandTable:
 
     def handlers(self) -> list[Handler]:
         """Return the handlers of all commands."""
-        return [handler for each in self._commands for handler in each.handlers()]
+        return [handler for command in self._commands for handler in command.handlers()]
 
     def menu(self, *, group: bool = False) -> list[str]:
         """Return the names in the menu of private chats, or of groups."""
-        listed = (Menu.EVERYWHERE, Menu.GROUPS if group else Menu.PRIVATE)
-        return [each.name for each in self._commands if each.menu in listed]
+        visible_menus = (Menu.EVERYWHERE, Menu.GROUPS if group else Menu.PRIVATE)
+        return [command.name for command in self._commands if command.menu in visible_menus]
 
     def listed(self) -> list[str]:
         """Return the names that ``/help commands`` lists."""
-        return [each.name for each in self._commands if each.menu is not Menu.HIDDEN]
+        return [command.name for command in self._commands if command.menu is not Menu.HIDDEN]
 
     def completions(self) -> Completions:
         """Return the terminal's tab completions, keyed by the command and the arguments typed so far."""
         return {
-            f"{name} {typed}".rstrip(): words
-            for name, each in self._commands_by_name.items()
-            for typed, words in each.completions.items()
+            f"{name} {typed_prefix}".rstrip(): words
+            for name, command in self._commands_by_name.items()
+            for typed_prefix, words in command.completions.items()
         }

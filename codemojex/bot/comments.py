@@ -30,8 +30,8 @@ def find_commented_post_id(tx: Connection, raw: RawUpdate, now: datetime) -> int
     parent, subject = part(message, "reply_to_message"), f"comments:{post_id}"
     # A command sent in reply to a person may be a nested comment, so treat it as one. If the thread is an ordinary
     # reply chain, answering in it does no harm.
-    nested = message is update and part(parent, "from").get("is_bot") is False
-    if parent.get("is_automatic_forward") or (nested and command_name(raw) not in ("", "guess")):
+    is_nested = message is update and part(parent, "from").get("is_bot") is False
+    if parent.get("is_automatic_forward") or (is_nested and command_name(raw) not in ("", "guess")):
         once.record_if_new(tx, chat["id"], subject, now)
         return post_id
     return post_id if once.is_recorded(tx, chat["id"], subject) else 0

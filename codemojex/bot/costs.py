@@ -24,13 +24,13 @@ def cost_of(update: Update, handler: Handler) -> Sequence[RateLimitKind]:
     message = update.message
     if message is None:
         return []
-    private = message.chat.type == Chat.PRIVATE
+    is_private = message.chat.type == Chat.PRIVATE
     if message.text is None:
-        return [RateLimitKind.COMMAND] if private and message.effective_attachment else []
+        return [RateLimitKind.COMMAND] if is_private and message.effective_attachment else []
     if isinstance(handler, CommandHandler) and (command := command_table().find(min(handler.commands))):
         _, argument, *_ = *message.text.split(maxsplit=2), ""
         return command.cost_of(argument.lower())
-    return cost_of_text(without_bot_mention(message), private=private, addressed=is_reply_to_bot(message))
+    return cost_of_text(without_bot_mention(message), private=is_private, addressed=is_reply_to_bot(message))
 
 
 def cost_of_text(text: str, *, private: bool, addressed: bool = False) -> Sequence[RateLimitKind]:

@@ -56,14 +56,14 @@ async def _publish(
 
     # The text without a language code is the fallback for all other languages.
     fallback = await read(None)
-    customized = _digest(fallback) not in own_digests
+    is_customized = _digest(fallback) not in own_digests
     for code, text in texts.items():
         language = None if code == DEFAULT else code
-        current = fallback if language is None else await read(language)
+        current_text = fallback if language is None else await read(language)
         # If the operator wrote the fallback, clear our translations, because they would take precedence over it..
-        wanted = "" if customized else text
-        if current != wanted and _digest(current) in own_digests:
-            await write(wanted, language)
+        desired_text = "" if is_customized else text
+        if current_text != desired_text and _digest(current_text) in own_digests:
+            await write(desired_text, language)
 
 
 def _digest(text: str) -> str:

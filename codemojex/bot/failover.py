@@ -42,9 +42,9 @@ class Handover:
 
     async def heartbeat_expired(self) -> bool:
         """Return whether a heartbeat that was present at the previous call has expired."""
-        before = self._saw_heartbeat
+        had_heartbeat = self._saw_heartbeat
         self._saw_heartbeat = await self._try_command("EXISTS", self._heartbeat_key) == 1
-        return before and not self._saw_heartbeat
+        return had_heartbeat and not self._saw_heartbeat
 
     async def _try_command(self, *args: str | int) -> object:
         with contextlib.suppress(Exception):

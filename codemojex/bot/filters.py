@@ -62,10 +62,10 @@ ANYONE = PERSON | SENT_AS_CHAT
 
 def is_reply_to_bot(message: Message) -> bool:
     """Return whether the sender chose to reply to one of the bot's messages."""
-    replied = message.reply_to_message
-    author = None if replied is None else replied.from_user
+    replied_message = message.reply_to_message
+    author = None if replied_message is None else replied_message.from_user
     # In a topic, every message is technically a reply to the one that opened it.
-    if author is None or replied is None or replied.forum_topic_created is not None:
+    if author is None or replied_message is None or replied_message.forum_topic_created is not None:
         return False
     return author.id == message.get_bot().id
 

@@ -69,7 +69,9 @@ class Intake:
         self._clock = runner.rules.clock
         self._router = Router(bot)
         self._admins = Admins(bot, lambda ids: store.read(partial(preferences.admin_only_group_ids, ids=ids)))
-        self._careful = True  # whether the next batch uses savepoints and checks for duplicates; see `Batch`
+        self._uses_savepoints = (
+            True  # whether the next batch uses savepoints and checks for duplicates; see `Batch`
+        )
         self._held_player_ids: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
         self._lock = asyncio.Lock()
@@ -100,36 +102,36 @@ class Intake:
         Raises:
             StoreDown: the database is unavailable, and the batch must not be acknowledged.
         """
-        usable = [raw for raw in batch if is_id(raw.get("update_id"))]
-        if len(usable) < len(batch):
+        valid_updates = [raw for raw in batch if is_id(raw.get("update_id"))]
+        if len(valid_updates) < len(batch):
             log.error(
                 "skipped updates without a valid id",
                 event_key="update.invalid",
-                updates=len(batch) - len(usable),
+                updates=len(batch) - len(valid_updates),
             )
-        if not usable:
+        if not valid_updates:
             return None
-        arrived_at, dates = time.monotonic(), [date for raw in usable if (date := date_of(raw))]
+        arrived_at, dates = time.monotonic(), [date for raw in valid_updates if (date := date_of(raw))]
         if dates:
             confirm_time(self._clock, max(dates))
         async with self._lock:
             if self._held_player_ids is None:
                 await self._refresh_gate()
-            before = self.admitted
+            admitted_before = self.admitted
             if self._gate.closed_at is None:
-                await self._commit(usable, await self._admins.of(usable))
+                await self._commit(valid_updates, await self._admins.of(valid_updates))
             else:
-                await self._hold_for_maintenance(usable, self._gate.closed_at)
-            self.admission.add(time.monotonic() - arrived_at, self.admitted - before)
+                await self._hold_for_maintenance(valid_updates, self._gate.closed_at)
+            self.admission.add(time.monotonic() - arrived_at, self.admitted - admitted_before)
         self._record_ages(dates)
-        return 1 + max(int(raw["update_id"]) for raw in usable)
+        return 1 + max(int(raw["update_id"]) for raw in valid_updates)
 
     async def _refresh_gate(self) -> None:
         """Reload the bans and the maintenance mode, and process held updates unless maintenance is on."""
-        was_closed_at, self._gate = self._gate.closed_at, await self._runner.load_gate()
-        if self._gate.closed_at and not was_closed_at:
+        previous_closed_at, self._gate = self._gate.closed_at, await self._runner.load_gate()
+        if self._gate.closed_at and not previous_closed_at:
             log.warning("maintenance mode is on; holding incoming updates", event_key="maintenance.on")
-        elif was_closed_at and not self._gate.closed_at:
+        elif previous_closed_at and not self._gate.closed_at:
             log.info("maintenance mode is off; processing held updates", event_key="maintenance.off")
             self._held_player_ids = (
                 None  # unknown until the held updates are read, which may take several tries
@@ -155,7 +157,7 @@ class Intake:
         self,
         batch: Sequence[RawUpdate],
         admins: AdminIds,
-        tries: int = _MAX_ATTEMPTS,
+        attempts_left: int = _MAX_ATTEMPTS,
         *,
         were_held: bool = False,
     ) -> None:
@@ -170,12 +172,12 @@ class Intake:
             return
         handle_all = partial(self._handle_all, raws=batch, admins=admins, were_held=were_held)
         try:
-            processed = await self._runner.transact(handle_all, self._gate)
-        except _LockTimeout as locked:
+            processed_batch = await self._runner.transact(handle_all, self._gate)
+        except _LockTimeout as lock_timeout:
             if were_held:  # the updates remain held, and are retried later
-                raise StoreLocked(str(locked)) from locked
-            await self._hold_locked_players(batch, locked, final=tries <= 1)
-            await self._commit(batch, admins, tries - 1)
+                raise StoreLocked(str(lock_timeout)) from lock_timeout
+            await self._hold_locked_players(batch, lock_timeout, is_final_attempt=attempts_left <= 1)
+            await self._commit(batch, admins, attempts_left - 1)
             return
         except Exception as error:
             if not await self._caused_by_updates(error):
@@ -191,55 +193,57 @@ class Intake:
                 )
                 await self._commit(batch[:middle], admins, were_held=were_held)
                 await self._commit(batch[middle:], admins, were_held=were_held)
-            elif tries > 1:
-                await self._commit(batch, admins, tries - 1, were_held=were_held)
+            elif attempts_left > 1:
+                await self._commit(batch, admins, attempts_left - 1, were_held=were_held)
             else:
                 await self._store.transact(partial(self._quarantine, raw=batch[0], error=error))
                 self.counts[UpdateOutcome.POISON] += 1
             return
-        self._careful = False
+        self._uses_savepoints = False
         if is_tracing():
-            _log_outcomes(batch, processed)
-        for outcome, _ in processed.results.values():
+            _log_outcomes(batch, processed_batch)
+        for outcome, _ in processed_batch.results.values():
             self.counts[outcome] += 1
-        self.admitted += len(processed.session.effects.guesses)
+        self.admitted += len(processed_batch.session.effects.guesses)
 
     async def _hold_locked_players(
-        self, batch: Sequence[RawUpdate], locked: _LockTimeout, *, final: bool
+        self, batch: Sequence[RawUpdate], lock_timeout: _LockTimeout, *, is_final_attempt: bool
     ) -> None:
         """Find the players whose rows are locked, and hold their updates so that the others can proceed.
 
         Raises:
             StoreLocked: this is the final attempt, and no player's row is locked, so the lock is on something else.
         """
-        people = _player_ids(batch)
-        found = await self._store.transact(lambda tx: locked_players(tx, people))
-        if final and not found:
-            raise StoreLocked(str(locked))
-        if found:
+        player_ids = _player_ids(batch)
+        locked_ids = await self._store.transact(lambda tx: locked_players(tx, player_ids))
+        if is_final_attempt and not locked_ids:
+            raise StoreLocked(str(lock_timeout))
+        if locked_ids:
             log.warning(
                 "player rows are locked by another transaction; holding their updates",
                 event_key="update.player_locked",
-                players=len(found),
+                players=len(locked_ids),
             )
-            self._held_player_ids = (self._held_player_ids or frozenset()) | found
+            self._held_player_ids = (self._held_player_ids or frozenset()) | locked_ids
 
     async def _hold_blocked_updates(self, batch: Sequence[RawUpdate]) -> Sequence[RawUpdate]:
         """Hold the updates of players who already have held updates, to preserve their order. Return the rest."""
-        people = self._held_player_ids or frozenset()
-        held = [raw for raw in batch if ordering_keys(raw) & people] if people else []
-        if not held:
+        held_player_ids = self._held_player_ids or frozenset()
+        held_updates = (
+            [raw for raw in batch if ordering_keys(raw) & held_player_ids] if held_player_ids else []
+        )
+        if not held_updates:
             return batch
 
-        await self._store.transact(lambda tx: self._hold(tx, held))
-        self.counts[UpdateOutcome.WAITING] += len(held)
-        return [raw for raw in batch if not ordering_keys(raw) & people]
+        await self._store.transact(lambda tx: self._hold(tx, held_updates))
+        self.counts[UpdateOutcome.WAITING] += len(held_updates)
+        return [raw for raw in batch if not ordering_keys(raw) & held_player_ids]
 
     def _hold(self, tx: Connection, batch: Sequence[RawUpdate]) -> None:
-        known = updates.find_processed(tx, [deduplication_key(raw) for raw in batch])
+        seen_updates = updates.find_processed(tx, [deduplication_key(raw) for raw in batch])
         for raw in batch:
-            if not known.has(key := deduplication_key(raw)):
-                known.add(key)
+            if not seen_updates.has(key := deduplication_key(raw)):
+                seen_updates.add(key)
                 updates.hold_update(tx, key, as_json(raw), self._clock())
 
     async def _process_held(self) -> None:
@@ -248,13 +252,13 @@ class Intake:
         for raw in await self._store.read(updates.held_updates):
             with contextlib.suppress(ValueError):  # a truncated update stays in the table
                 raws.append(json.loads(raw))
-        people = _player_ids(raws)
-        locked = await self._store.transact(lambda tx: locked_players(tx, people)) if raws else set()
-        unlocked = [raw for raw in raws if not ordering_keys(raw) & locked]
-        self._held_player_ids = frozenset(people)
-        for chunk in chunks(unlocked, 100):
+        player_ids = _player_ids(raws)
+        locked_ids = await self._store.transact(lambda tx: locked_players(tx, player_ids)) if raws else set()
+        unlocked_updates = [raw for raw in raws if not ordering_keys(raw) & locked_ids]
+        self._held_player_ids = frozenset(player_ids)
+        for chunk in chunks(unlocked_updates, 100):
             await self._commit(chunk, await self._admins.of(chunk), were_held=True)
-        self._held_player_ids = frozenset(locked)
+        self._held_player_ids = frozenset(locked_ids)
 
     async def _caused_by_updates(self, error: Exception) -> bool:
         """Return whether the database is healthy, so that the updates must have caused ``error``."""
@@ -282,8 +286,11 @@ class Intake:
     def _handle_all(
         self, session: Session, raws: Sequence[RawUpdate], admins: AdminIds, *, were_held: bool = False
     ) -> Batch:
-        careful, self._careful = self._careful, True  # stays True until this attempt has committed
-        batch = Batch(session, self._router, admins, raws, careful)
+        uses_savepoints, self._uses_savepoints = (
+            self._uses_savepoints,
+            True,
+        )  # stays True until this attempt has committed
+        batch = Batch(session, self._router, admins, raws, uses_savepoints)
         try:
             with bound_contextvars(**_id_log_fields(raws)):
                 if were_held:
@@ -304,9 +311,9 @@ def _id_log_fields(raws: Sequence[RawUpdate]) -> dict[str, str]:
     return id_fields(update=[raw["update_id"] for raw in raws])
 
 
-def _log_outcomes(batch: Sequence[RawUpdate], processed: Batch) -> None:
+def _log_outcomes(batch: Sequence[RawUpdate], processed_batch: Batch) -> None:
     """Log the outcome of each update, with the ids of the guesses and notices it created."""
-    for index, (outcome, effects) in sorted(processed.results.items()):
+    for index, (outcome, effects) in sorted(processed_batch.results.items()):
         guesses, notices = [job.id for job in effects.guesses], [ref.id for ref in effects.notices]
         log_fields = _id_log_fields([batch[index]]) | id_fields(guess=guesses, notice=notices)
         log.debug("update committed", event_key="update.committed", outcome=str(outcome), **log_fields)

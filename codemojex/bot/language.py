@@ -44,11 +44,11 @@ class ChatPreferences:
         """Return the texts for an update's chat. A new player gets the language of their Telegram client."""
         chat = _reply_chat(raw)
         id = chat.get("id")
-        known = self.chats.get(id) if is_id(id) else None
-        code = None if known is None else known.language
+        addressee = self.chats.get(id) if is_id(id) else None
+        code = None if addressee is None else addressee.language
         if code is None and chat.get("type") == "private":
-            reported = part(part(raw, kind_of(raw)), "from").get("language_code")
-            code = reported if isinstance(reported, str) else None
+            reported_language = part(part(raw, kind_of(raw)), "from").get("language_code")
+            code = reported_language if isinstance(reported_language, str) else None
         return texts_in(code)
 
 

@@ -22,23 +22,23 @@ def announce_maintenance(session: Session, batch: Sequence[RawUpdate], since: da
     A chat gets only one notice per maintenance period, which is identified by its start time, ``since``.
     """
     tx, now = session.tx, session.now
-    waiting = {
+    updates_by_chat = {
         chat_of(raw)["id"]: raw for raw in batch if is_id(chat_of(raw).get("id")) and _expects_answer(raw)
     }
-    languages, drafts = known_languages(tx, waiting), []
-    for chat_id, raw in sorted(waiting.items()):
+    languages, drafts = known_languages(tx, updates_by_chat), []
+    for chat_id, raw in sorted(updates_by_chat.items()):
         if record_if_new(tx, chat_id, f"maintenance {since.isoformat()}", now):
-            reported = language_for(part(part(raw, kind_of(raw)), "from").get("language_code"))
-            text = texts_in(languages.get(chat_id, reported)).maintenance()
+            reported_language = language_for(part(part(raw, kind_of(raw)), "from").get("language_code"))
+            text = texts_in(languages.get(chat_id, reported_language)).maintenance()
             drafts.append(kinds.TEXT.to(chat_id, {"text": text}, thread_id=private_chat_topic(raw)[1]))
     session.effects.notices += outbox.write_many(tx, session.rules.mint, now, drafts)
 
 
 def _expects_answer(raw: RawUpdate) -> bool:
     """Return True for any private message, and in a group for a command, a guess or a tap."""
-    text, private = text_of(raw), chat_of(raw).get("type") == "private"
+    text, is_private = text_of(raw), chat_of(raw).get("type") == "private"
     if part(raw, "callback_query") or text.startswith("/"):
         return True
     return bool(part(raw, "message")) and (
-        private or RateLimitKind.GUESS in cost_of_text(text, private=False)
+        is_private or RateLimitKind.GUESS in cost_of_text(text, private=False)
     )

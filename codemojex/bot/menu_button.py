@@ -18,19 +18,21 @@ from codemojex.texts import texts_in
 
 async def publish_menu_button(bot: Bot, store: Store, app_url: str | None) -> None:
     """Make the menu button open the Mini App at ``app_url``, or list the commands if that is None."""
-    current = await bot.get_chat_menu_button()
-    if isinstance(current, MenuButtonWebApp) and not await _was_published_by_bot(bot, store, current):
+    current_button = await bot.get_chat_menu_button()
+    if isinstance(current_button, MenuButtonWebApp) and not await _was_published_by_bot(
+        bot, store, current_button
+    ):
         return
-    wanted: MenuButton = MenuButtonCommands()
+    desired_button: MenuButton = MenuButtonCommands()
     if app_url is not None:
         # Telegram has one default button for all languages.
-        wanted = MenuButtonWebApp(texts_in(DEFAULT).menu_button(), WebAppInfo(app_url))
-    if _button_key(current) == _button_key(wanted):
+        desired_button = MenuButtonWebApp(texts_in(DEFAULT).menu_button(), WebAppInfo(app_url))
+    if _button_key(current_button) == _button_key(desired_button):
         return
     await _record_button(
-        bot, store, wanted
+        bot, store, desired_button
     )  # record it first, or a crash could leave a button that looks like the operator's own
-    await bot.set_chat_menu_button(menu_button=wanted)
+    await bot.set_chat_menu_button(menu_button=desired_button)
     if app_url is not None:
         await _record_button(bot, store, await bot.get_chat_menu_button())  # Telegram normalizes the URL
 

@@ -208,7 +208,7 @@ class Poller:
                 with self.commits.attempt():
                     offset = await self._intake.handle(batch)
             except StoreDown as error:
-                seconds = retry.next_s()
+                delay_s = retry.next_s()
                 if should_log(retry.failures):
                     log.warning(
                         "cannot commit updates; leaving them at Telegram",
@@ -217,7 +217,7 @@ class Poller:
                     )
                 if self._stop.is_set():
                     return
-                await sleep_unless_stopped(self._stop, seconds)
+                await sleep_unless_stopped(self._stop, delay_s)
             else:
                 await self._advance_offset(offset)
                 return
@@ -228,7 +228,7 @@ class Poller:
             self._offset = offset
             self._stall_retry.succeeded()
             return
-        seconds = self._stall_retry.next_s()
+        delay_s = self._stall_retry.next_s()
         self.last_error = "acknowledged updates keep arriving"
         if should_log(self._stall_retry.failures):
             log.warning(
@@ -236,7 +236,7 @@ class Poller:
                 event_key="polling.updates_repeated",
                 times=self._stall_retry.failures,
             )
-        await sleep_unless_stopped(self._stop, seconds)
+        await sleep_unless_stopped(self._stop, delay_s)
 
     async def _remove_webhook(self, error: Conflict) -> None:
         """Delete a webhook that blocks polling, after a backoff in case another deployment keeps setting it."""
@@ -267,9 +267,9 @@ class Poller:
         self.standby = True
         await self._stand_by(now + random.uniform(*_STANDBY_S))
 
-    async def _stand_by(self, until: float) -> None:
+    async def _stand_by(self, deadline: float) -> None:
         """Wait until the given time, or until the leader stops or its heartbeat expires."""
-        while (remaining_s := until - time.monotonic()) > 0 and not self._stop.is_set():
+        while (remaining_s := deadline - time.monotonic()) > 0 and not self._stop.is_set():
             await sleep_unless_stopped(self._stop, min(remaining_s, _LEADER_CHECK_INTERVAL_S))
             if self._handover and await self._handover.consume_stop_signal():
                 log.info("the polling process is stopping; taking over", event_key="polling.handover")
@@ -284,22 +284,25 @@ class Poller:
 
     async def _back_off(self, error: TelegramError, *, webhook_is_set: bool = False) -> None:
         """Wait for as long as Telegram asks, or with exponential backoff."""
-        seconds = retry_delay_s(error, self._retry)
+        delay_s = retry_delay_s(error, self._retry)
         self.last_error = describe_error(error)
         if should_log(self._retry.failures):
-            tries = self._retry.failures
+            failures = self._retry.failures
             if webhook_is_set:
                 log.warning(
                     "a webhook blocks polling; deleting it",
                     event_key="polling.webhook_conflict",
                     error=self.last_error,
-                    tries=tries,
+                    tries=failures,
                 )
             else:
                 log.warning(
-                    "polling failed; retrying", event_key="polling.failed", error=self.last_error, tries=tries
+                    "polling failed; retrying",
+                    event_key="polling.failed",
+                    error=self.last_error,
+                    tries=failures,
                 )
-        await sleep_unless_stopped(self._stop, seconds)
+        await sleep_unless_stopped(self._stop, delay_s)
 
     def _record_success(self) -> None:
         """Clear the failure state after a successful poll."""

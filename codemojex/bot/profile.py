@@ -62,10 +62,10 @@ async def _publish_menus(bot: Bot, code: str) -> None:
     # The menu without a language code is the fallback for all other languages.
     language, texts = None if code == DEFAULT else code, texts_in(code)
     table = command_table()
-    everywhere, in_groups = texts.commands(table.menu()), texts.commands(table.menu(group=True))
+    default_commands, group_commands = texts.commands(table.menu()), texts.commands(table.menu(group=True))
     await asyncio.gather(
-        _best_effort(_publish_commands(bot, everywhere, None, language)),
-        _best_effort(_publish_commands(bot, in_groups, BotCommandScopeAllGroupChats(), language)),
+        _best_effort(_publish_commands(bot, default_commands, None, language)),
+        _best_effort(_publish_commands(bot, group_commands, BotCommandScopeAllGroupChats(), language)),
     )
 
 
@@ -80,11 +80,11 @@ async def _best_effort(update: Awaitable[None]) -> None:
 
 
 async def _publish_commands(
-    bot: Bot, listed: Sequence[tuple[str, str]], scope: BotCommandScope | None, language: str | None
+    bot: Bot, descriptions: Sequence[tuple[str, str]], scope: BotCommandScope | None, language: str | None
 ) -> None:
-    wanted = tuple(BotCommand(name, description) for name, description in listed)
-    if await bot.get_my_commands(scope, language) != wanted:
-        await bot.set_my_commands(wanted, scope, language)
+    desired_commands = tuple(BotCommand(name, description) for name, description in descriptions)
+    if await bot.get_my_commands(scope, language) != desired_commands:
+        await bot.set_my_commands(desired_commands, scope, language)
 
 
 _CHECK_INTERVAL_S = 20.0
@@ -129,9 +129,9 @@ class ProfileMonitor:
 
     async def check(self) -> None:
         """Refresh the bot's username, and compare the webhook with the one Telegram reports."""
-        before = self._bot.username
+        previous_username = self._bot.username
         await self._bot.get_me()  # refreshes the cached username, which is used to match /command@name
-        if self._bot.username != before:
+        if self._bot.username != previous_username:
             log.info("bot username changed", event_key="bot.renamed", name=self._bot.username)
         info = await self._bot.get_webhook_info()
         self.pending = info.pending_update_count

@@ -72,18 +72,18 @@ def check_ids(raw: RawUpdate) -> None:
     """
     kind = kind_of(raw)
     for path in _ID_PATHS.get(kind, ()):
-        found = part(raw, kind)
-        *parts, last = path.split(".")
+        node = part(raw, kind)
+        *parts, id_field = path.split(".")
         for name in parts:
-            found = part(found, name)
-        if not is_id(found.get(last, 0)):
+            node = part(node, name)
+        if not is_id(node.get(id_field, 0)):
             raise ValueError(f"{path} of a {kind} must be an integer id")
 
 
 def part(raw: RawUpdate, name: str) -> dict[str, Any]:
     """Return a nested object, or an empty one if the value is missing or not an object."""
-    found = raw.get(name)
-    return found if isinstance(found, dict) else {}
+    value = raw.get(name)
+    return value if isinstance(value, dict) else {}
 
 
 def text_of(raw: RawUpdate) -> str:
@@ -124,8 +124,13 @@ def as_typed_command(raw: RawUpdate, at: datetime) -> RawUpdate:
     origin = part(press, "message")
     location = {name: origin[name] for name in _LOCATION_FIELDS if name in origin}
     command = {"type": "bot_command", "offset": 0, "length": len(text.split()[0].encode("utf-16-le")) // 2}
-    typed = {"from": press.get("from"), "date": int(at.timestamp()), "text": text, "entities": [command]}
-    return {"update_id": raw["update_id"], "message": location | typed}
+    message_fields = {
+        "from": press.get("from"),
+        "date": int(at.timestamp()),
+        "text": text,
+        "entities": [command],
+    }
+    return {"update_id": raw["update_id"], "message": location | message_fields}
 
 
 _LOCATION_FIELDS = ("message_id", "chat", "message_thread_id", "is_topic_message")
@@ -133,14 +138,14 @@ _LOCATION_FIELDS = ("message_id", "chat", "message_thread_id", "is_topic_message
 
 def chat_of(raw: RawUpdate) -> RawUpdate:
     """Return the chat of an update. For a tap, it is the chat of the message with the button."""
-    found = part(raw, kind_of(raw))
-    return part(found, "chat") or part(part(found, "message"), "chat")
+    payload = part(raw, kind_of(raw))
+    return part(payload, "chat") or part(part(payload, "message"), "chat")
 
 
 def private_chat_topic(raw: RawUpdate) -> tuple[int, int]:
     """Return (chat id, topic id) if a message or tap is in a private chat's topic; otherwise (0, 0)."""
-    found = part(raw, kind_of(raw))
-    message = part(found, "message") or found
+    payload = part(raw, kind_of(raw))
+    message = part(payload, "message") or payload
     chat, topic = part(message, "chat"), message.get("message_thread_id")
     if chat.get("type") != "private" or message.get("is_topic_message") is not True or not is_id(topic):
         return 0, 0
@@ -195,24 +200,27 @@ def read_update(body: bytes) -> RawUpdate:
 
 
 def _has_too_much_syntax(body: bytes) -> bool:
-    unescaped = body.replace(b"\\\\", b"__").replace(b'\\"', b"__")
-    quotes = unescaped.count(b'"')
-    return quotes > MAX_SYNTAX_BYTES or quotes + sum(map(len, unescaped.split(b'"')[::2])) > MAX_SYNTAX_BYTES
+    masked_body = body.replace(b"\\\\", b"__").replace(b'\\"', b"__")
+    quote_count = masked_body.count(b'"')
+    return (
+        quote_count > MAX_SYNTAX_BYTES
+        or quote_count + sum(map(len, masked_body.split(b'"')[::2])) > MAX_SYNTAX_BYTES
+    )
 
 
 def _is_within_depth(raw: object) -> bool:
     """Return whether the nesting depth is within `MAX_DEPTH`, without recursing."""
     level: list[Any] = [raw]
     for _ in range(MAX_DEPTH):
-        inner: list[Any] = []
+        next_level: list[Any] = []
         for value in level:
             if isinstance(value, dict):
-                inner += value.values()
+                next_level += value.values()
             elif isinstance(value, list):
-                inner += value
-        if not inner:
+                next_level += value
+        if not next_level:
             return True
-        level = inner
+        level = next_level
     return False
 
 
@@ -236,28 +244,28 @@ def parse_plain_message(raw: RawUpdate) -> PlainMessage | None:
     message = raw.get("message")
     if not isinstance(message, dict) or raw.keys() != _UPDATE_FIELDS or message.keys() != _MESSAGE_FIELDS:
         return None
-    text, date, number = message["text"], message["date"], message["message_id"]
+    text, date, message_id = message["text"], message["date"], message["message_id"]
     if not isinstance(text, str) or not 0 < len(text) <= MAX_CODE_POINTS or text[0] == "/":
         return None
     person, chat = _parse_person(message["from"]), _parse_chat(message["chat"])
     if person is None or chat is None or (chat.id > 0 and chat.id != person.id):
         return None
-    if type(date) is not int or not 0 <= date < _MAX_DATE or not is_id(number) or number <= 0:
+    if type(date) is not int or not 0 <= date < _MAX_DATE or not is_id(message_id) or message_id <= 0:
         return None
-    at = datetime.fromtimestamp(date, UTC)
-    return PlainMessage(person, chat, number, at, raw["update_id"], extract_emojis(text))
+    sent_at = datetime.fromtimestamp(date, UTC)
+    return PlainMessage(person, chat, message_id, sent_at, raw["update_id"], extract_emojis(text))
 
 
 def ordering_keys(raw: RawUpdate) -> frozenset[int]:
     """Return the ids of an update's sender and chats. Updates that share an id must be processed in order."""
-    found = part(raw, kind_of(raw))
-    message = part(found, "message") or found  # a callback query nests the message that has the button
+    payload = part(raw, kind_of(raw))
+    message = part(payload, "message") or payload  # a callback query nests the message that has the button
     ids = [
-        part(found, "from").get("id"),
+        part(payload, "from").get("id"),
         part(message, "chat").get("id"),
-        part(found, "sender_chat").get("id"),
+        part(payload, "sender_chat").get("id"),
     ]
-    ids += [found.get(name) for name in ("migrate_to_chat_id", "migrate_from_chat_id")]
+    ids += [payload.get(name) for name in ("migrate_to_chat_id", "migrate_from_chat_id")]
     return frozenset(id for id in ids if is_id(id))
 
 
@@ -265,15 +273,15 @@ def _parse_person(raw: Any) -> Person | None:
     if not isinstance(raw, dict) or not raw.keys() <= _USER_FIELDS or raw.get("is_bot") is not False:
         return None
     names = [raw.get(name) for name in ("last_name", "username", "language_code")]
-    id, first = raw.get("id"), raw.get("first_name")
+    id, first_name = raw.get("id"), raw.get("first_name")
     if (
         not is_id(id)
         or id <= 0
-        or not isinstance(first, str)
+        or not isinstance(first_name, str)
         or not all(_is_optional_str(name) for name in names)
     ):
         return None
-    return Person(id, first, *names)
+    return Person(id, first_name, *names)
 
 
 def _parse_chat(raw: Any) -> ChatRef | None:
@@ -281,9 +289,9 @@ def _parse_chat(raw: Any) -> ChatRef | None:
         return None
     kind, id = raw.get("type"), raw["id"]
     if kind == "private" and id > 0:
-        first, last = raw.get("first_name"), raw.get("last_name")
-        if isinstance(first, str) and _is_optional_str(last):
-            return ChatRef(id, kind, full_name(first, last))
+        first_name, last_name = raw.get("first_name"), raw.get("last_name")
+        if isinstance(first_name, str) and _is_optional_str(last_name):
+            return ChatRef(id, kind, full_name(first_name, last_name))
     elif kind in GROUP_TYPES and id < 0 and isinstance(raw.get("title"), str):
         return ChatRef(id, kind, raw["title"])
     return None

@@ -135,10 +135,10 @@ class Turn:
         query = self.pressed or self.update.callback_query
         if query is None:
             return
-        shown = None if text is None else self.texts.adapt_text(text)
-        if shown is not None and len(shown) > _MAX_TOAST_LENGTH:
-            shown = shown[: _MAX_TOAST_LENGTH - 1] + "…"
-        self.answer(CallbackAnswer(query.id, shown, alert, link))
+        toast_text = None if text is None else self.texts.adapt_text(text)
+        if toast_text is not None and len(toast_text) > _MAX_TOAST_LENGTH:
+            toast_text = toast_text[: _MAX_TOAST_LENGTH - 1] + "…"
+        self.answer(CallbackAnswer(query.id, toast_text, alert, link))
 
     def answer(self, answer: Answer) -> None:
         """Make a best-effort call to Telegram after the commit, bypassing the outbox."""

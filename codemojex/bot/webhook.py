@@ -48,9 +48,9 @@ def load_or_create_secret(path: Path) -> str:
     """
     with os.fdopen(os.open(path, os.O_RDWR | os.O_CREAT, 0o600), "r+", errors="replace") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
-        stored = file.read().strip()
-        if WEBHOOK_SECRET.fullmatch(stored):
-            return stored
+        stored_secret = file.read().strip()
+        if WEBHOOK_SECRET.fullmatch(stored_secret):
+            return stored_secret
         # The file is new, or was truncated by a power failure. An empty secret must never be accepted.
         new_secret = secrets.token_urlsafe(32)
         file.seek(0)
@@ -91,10 +91,10 @@ class WebhookAddress:
     def of(cls, settings: Settings) -> WebhookAddress:
         """Return the configured address, generating a secret if none is set."""
         host, port = settings.webhook_address
-        configured = settings.webhook_secret
+        configured_secret = settings.webhook_secret
         secret = (
-            configured.get_secret_value()
-            if configured
+            configured_secret.get_secret_value()
+            if configured_secret
             else load_or_create_secret(settings.make_home() / SECRET_FILE)
         )
         return cls(str(settings.webhook_url), host, port, secret)
@@ -153,7 +153,7 @@ class Webhook:
         self._batcher: Batcher[RawUpdate, None] = Batcher(self._commit, _BATCH_SIZE, is_general_outage)
         self._budget = Budget(file_shares().webhook, MAX_BYTES, _BODY_TIMEOUT_S)
         self._in_flight = 0
-        self._times_lost = 0
+        self._lost_registrations = 0
         self._registered_at = 0.0
         self._warned_event_keys: set[str] = set()
         self._stop = asyncio.Event()
@@ -182,39 +182,41 @@ class Webhook:
         """Stop listening. `run` returns once the requests in flight are committed and answered."""
         self._stop.set()
 
-    async def compare(self, reported: WebhookInfo) -> None:
+    async def compare(self, info: WebhookInfo) -> None:
         """Register the webhook again if Telegram reports another one, and record any delivery failure.
 
         Args:
-            reported: the result of ``getWebhookInfo``.
+            info: the result of ``getWebhookInfo``.
         """
         if not self.is_set:
             return  # `run` is still registering it
-        if _endpoint(reported.url) != _endpoint(self._address.url):
+        if _endpoint(info.url) != _endpoint(self._address.url):
             self.is_set, self.last_error = False, "it was deleted or replaced"
-            self._times_lost += 1
-            if should_log(self._times_lost):  # two deployments with one token would repeat this forever
+            self._lost_registrations += 1
+            if should_log(
+                self._lost_registrations
+            ):  # two deployments with one token would repeat this forever
                 log.warning(
                     "webhook was deleted or replaced; registering it again",
                     event_key="webhook.lost",
-                    times=self._times_lost,
+                    times=self._lost_registrations,
                 )
             await self._register_with_retry()
             return
         self.checked_at = time.monotonic()
-        self.last_error = self._delivery_error(reported)
+        self.last_error = self._delivery_error(info)
 
-    def _delivery_error(self, reported: WebhookInfo) -> str:
+    def _delivery_error(self, info: WebhookInfo) -> str:
         """Return Telegram's last delivery error, if updates are pending and none was committed after the error."""
-        if not reported.pending_update_count or reported.last_error_date is None:
+        if not info.pending_update_count or info.last_error_date is None:
             return ""
-        error_age_s = (datetime.now(UTC) - reported.last_error_date).total_seconds()
-        good_at = max(self.last_good_at or 0.0, self._registered_at)
+        error_age_s = (datetime.now(UTC) - info.last_error_date).total_seconds()
+        last_success_at = max(self.last_good_at or 0.0, self._registered_at)
         # Telegram retries failed deliveries much more often than `_MAX_ERROR_AGE_S`. An older error therefore means
         # that later deliveries succeeded, to another process.
-        if error_age_s > _MAX_ERROR_AGE_S or time.monotonic() - error_age_s < good_at:
+        if error_age_s > _MAX_ERROR_AGE_S or time.monotonic() - error_age_s < last_success_at:
             return ""
-        return f"{reported.last_error_message}; updates waiting: {reported.pending_update_count}"
+        return f"{info.last_error_message}; updates waiting: {info.pending_update_count}"
 
     async def _register_with_retry(self) -> None:
         """Register the webhook, retrying until Telegram accepts it."""
@@ -225,7 +227,7 @@ class Webhook:
             except InvalidToken:
                 raise
             except TelegramError as error:
-                seconds = retry_delay_s(error, retry)
+                delay_s = retry_delay_s(error, retry)
                 self.last_error = describe_error(error)
                 if should_log(retry.failures):
                     log.warning(
@@ -233,7 +235,7 @@ class Webhook:
                         event_key="webhook.set_failed",
                         error=self.last_error,
                     )
-                await sleep_unless_stopped(self._stop, seconds)
+                await sleep_unless_stopped(self._stop, delay_s)
             else:
                 log.info("webhook registered", event_key="webhook.set", url=self._address.url)
                 self.is_set, self.last_error = True, ""
@@ -266,11 +268,11 @@ class Webhook:
             self._in_flight -= 1
         return web.Response()
 
-    def _check_secret(self, reported: str | None) -> None:
-        if reported is None:
+    def _check_secret(self, received_secret: str | None) -> None:
+        if received_secret is None:
             self._warn_once("webhook request rejected: missing secret", event_key="webhook.secret_missing")
             raise web.HTTPUnauthorized(text="no secret")
-        if not hmac.compare_digest(reported.encode("utf-8", "replace"), self._address.secret.encode()):
+        if not hmac.compare_digest(received_secret.encode("utf-8", "replace"), self._address.secret.encode()):
             self._warn_once("webhook request rejected: wrong secret", event_key="webhook.secret_wrong")
             raise web.HTTPForbidden(text="wrong secret")
 

@@ -74,8 +74,8 @@ class Batcher(Generic[T, R]):
                 await asyncio.sleep(remaining_s)
             self._started_at = time.monotonic()
             batch = [self._waiting.popleft() for _ in range(min(self._max_size, len(self._waiting)))]
-            if live := [call for call in batch if not call[1].done()]:
-                await self._serve_batch(live)
+            if pending_calls := [call for call in batch if not call[1].done()]:
+                await self._serve_batch(pending_calls)
 
     async def _serve_batch(self, batch: Sequence[tuple[T, asyncio.Future[R]]]) -> None:
         try:

@@ -42,13 +42,13 @@ class OutageLog:
     def __enter__(self) -> None:
         pass
 
-    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> bool:
+    def __exit__(self, error_type: object, error: BaseException | None, traceback: object) -> bool:
         if error is None:
             self._failures = 0
         if not isinstance(error, self._errors):
             return False
         self._failures += 1
         if should_log(self._failures):
-            count = {self._count_field: self._failures}
-            self._log.warning(self._message, event_key=self._event_key, error=str(error), **count)
+            count_fields = {self._count_field: self._failures}
+            self._log.warning(self._message, event_key=self._event_key, error=str(error), **count_fields)
         return True

@@ -28,24 +28,28 @@ class Retry:
     Each delay is a random 50-100% of the maximum, so that clients that failed together do not retry together.
 
     Args:
-        first_s, longest_s: the upper bound on the first delay, and the cap on all later delays.
+        initial_delay_s, max_delay_s: the upper bound on the first delay, and the cap on all later delays.
         rng: returns a random number from 0 to 1.
 
     Attributes:
         failures: the number of consecutive failures.
     """
 
-    def __init__(self, first_s: float, longest_s: float, rng: Callable[[], float] = random.random) -> None:
+    def __init__(
+        self, initial_delay_s: float, max_delay_s: float, rng: Callable[[], float] = random.random
+    ) -> None:
         self.failures = 0
-        self._first_s = first_s
-        self._longest_s = longest_s
+        self._initial_delay_s = initial_delay_s
+        self._max_delay_s = max_delay_s
         self._rng = rng
 
     def next_s(self) -> float:
         """Record a failure and return the seconds to wait before the next attempt."""
-        max_delay_s = min(self._first_s * 2.0 ** min(self.failures, _MAX_DOUBLINGS), self._longest_s)
+        upper_bound_s = min(
+            self._initial_delay_s * 2.0 ** min(self.failures, _MAX_DOUBLINGS), self._max_delay_s
+        )
         self.failures += 1
-        return max_delay_s * (0.5 + self._rng() / 2)
+        return upper_bound_s * (0.5 + self._rng() / 2)
 
     async def pause(self, stop: asyncio.Event | None = None) -> None:
         """Record a failure and sleep for the delay, or until ``stop`` is set."""

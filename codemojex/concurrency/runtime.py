@@ -23,16 +23,16 @@ def reduced_gc() -> Iterator[None]:
 
     In nested use, objects stay frozen until the outermost block ends.
     """
-    before = gc.get_threshold()
+    previous_thresholds = gc.get_threshold()
     gc.freeze()  # freeze without collecting first, because imports leave almost no garbage
     gc.set_threshold(*_GC_THRESHOLDS)
     try:
         yield
     finally:
-        gc.set_threshold(*before)
+        gc.set_threshold(*previous_thresholds)
         # Unfreeze only in the outermost block. In a nested block, the previous thresholds are already `_GC_THRESHOLDS`.
         # gc.get_freeze_count() could also detect nesting, but it visits every frozen object.
-        if before != _GC_THRESHOLDS:
+        if previous_thresholds != _GC_THRESHOLDS:
             gc.unfreeze()
 
 

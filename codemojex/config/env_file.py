@@ -107,18 +107,18 @@ class EnvFile:
         Raises:
             EnvFileError: the file cannot be written.
         """
-        text, missing = "", dict(values)
+        text, missing_values = "", dict(values)
         for binding in self._bindings:
-            name, original = (binding.key or "").upper(), binding.original.string
+            name, original_text = (binding.key or "").upper(), binding.original.string
             if name in values:
-                prefix = original[: original.index(binding.key or "")].removesuffix("'")
+                prefix = original_text[: original_text.index(binding.key or "")].removesuffix("'")
                 text += f"{prefix}{name}={_quote(values[name])}\n"
-                missing.pop(name, None)
+                missing_values.pop(name, None)
             else:
-                text += original
+                text += original_text
         if text and not text.endswith("\n"):
             text += "\n"
-        text += "".join(f"{name}={_quote(value)}\n" for name, value in missing.items())
+        text += "".join(f"{name}={_quote(value)}\n" for name, value in missing_values.items())
         _replace_atomically(
             self.path.resolve(), text.replace("\n", self._newline).encode("utf-8", "surrogateescape")
         )
@@ -127,13 +127,13 @@ class EnvFile:
         variables = ChainMap[str, str]({}, os.environ)
         size = 0
         for binding in self._bindings:
-            first, lines = _statement_lines(binding)
+            first_line_number, lines = _statement_lines(binding)
             value = ""
             for atom in parse_variables(binding.value or ""):
                 part = atom.resolve(variables)
                 if (size := size + len(part)) > MAX_BYTES:
                     raise EnvFileError(
-                        f"{self.path}, line {first}: the values expand to more than {_SIZE_LIMIT_TEXT}."
+                        f"{self.path}, line {first_line_number}: the values expand to more than {_SIZE_LIMIT_TEXT}."
                     )
                 value += part
             if binding.key:
@@ -141,15 +141,23 @@ class EnvFile:
             if binding.key and binding.key.isidentifier():
                 raw = binding.value or ""
                 yield Entry(
-                    binding.key, first, value, _value_problem(raw), blank_reference=bool(raw and not value)
+                    binding.key,
+                    first_line_number,
+                    value,
+                    _value_problem(raw),
+                    blank_reference=bool(raw and not value),
                 )
-            elif found := _ASSIGNMENT_PATTERN.match(lines[0]):
+            elif match := _ASSIGNMENT_PATTERN.match(lines[0]):
                 yield Entry(
-                    found["name"], first, problem="must be written as NAME=value, with matching quotes"
+                    match["name"],
+                    first_line_number,
+                    problem="must be written as NAME=value, with matching quotes",
                 )
-            for number, line in enumerate(lines[1:], first + 1):
-                if found := _ASSIGNMENT_PATTERN.match(line):
-                    yield Entry(found["name"], number, problem=f"is inside a quote opened on line {first}")
+            for number, line in enumerate(lines[1:], first_line_number + 1):
+                if match := _ASSIGNMENT_PATTERN.match(line):
+                    yield Entry(
+                        match["name"], number, problem=f"is inside a quote opened on line {first_line_number}"
+                    )
 
 
 def _statement_lines(binding: Binding) -> tuple[int, list[str]]:
@@ -177,9 +185,9 @@ def _decode(path: Path, data: bytes) -> str:
         error_offset = text.find("\0")  # a null byte means that PowerShell's >> appended UTF-16 text
     else:
         text = data.decode(encoding, "replace")
-        appended = re.search(rb"[A-Z_]{6}=", data)  # detect UTF-8 text that another shell appended
+        utf8_match = re.search(rb"[A-Z_]{6}=", data)  # detect UTF-8 text that another shell appended
         error_offset = (
-            len(data[: appended.start()].decode(encoding, "replace")) if appended else text.find("\ufffd")
+            len(data[: utf8_match.start()].decode(encoding, "replace")) if utf8_match else text.find("\ufffd")
         )
     if error_offset >= 0:
         line = len(_NEWLINE.findall(text, 0, error_offset)) + 1
@@ -201,8 +209,8 @@ def _quote(value: str) -> str:
     if re.fullmatch(r"[\w@%+=:,./~?&-]*", value, re.ASCII):
         return value
     # python-dotenv expands ${NAME} even in single quotes, so write that dollar sign as ${:-$}, which expands to "$".
-    escaped = value.replace("\\", "\\\\").replace("'", "\\'").replace("${", "${:-$}{")
-    return f"'{escaped}'"
+    escaped_value = value.replace("\\", "\\\\").replace("'", "\\'").replace("${", "${:-$}{")
+    return f"'{escaped_value}'"
 
 
 def _replace_atomically(path: Path, data: bytes) -> None:
@@ -210,12 +218,12 @@ def _replace_atomically(path: Path, data: bytes) -> None:
         raise EnvFileError(f"Cannot write the settings file {path}: it is not a regular file.")
     try:
         with tempfile.TemporaryDirectory(dir=path.parent, prefix=path.name) as folder:
-            staged = Path(folder, path.name)
-            staged.touch(mode=0o600)
-            with staged.open("wb") as file:
+            temp_path = Path(folder, path.name)
+            temp_path.touch(mode=0o600)
+            with temp_path.open("wb") as file:
                 file.write(data)
                 file.flush()
                 os.fsync(file.fileno())
-            staged.replace(path)
+            temp_path.replace(path)
     except OSError as error:
         raise EnvFileError(f"Cannot write the settings file {path}: {error.strerror}.") from None

@@ -33,12 +33,12 @@ def installation_problem() -> str | None:
             f"The emq package is missing, probably because standalone emq was uninstalled: {REINSTALL_HINT}."
         )
 
-    standalone, game = installed_version("emq"), installed_version("codemojex")
-    if standalone and game and is_older(standalone, game):
+    emq_version, game_version = installed_version("emq"), installed_version("codemojex")
+    if emq_version and game_version and is_older(emq_version, game_version):
         import emq
 
         # Upgrading an installation that had separate codemojex and emq distributions leaves emq's old metadata beside
         # the new files. That is harmless, so report a problem only if the imported code has the standalone version.
-        if emq.__version__ == standalone:
-            return f"Standalone emq {standalone} has overwritten the game's emq {game}: {REINSTALL_HINT}."
+        if emq.__version__ == emq_version:
+            return f"Standalone emq {emq_version} has overwritten the game's emq {game_version}: {REINSTALL_HINT}."
     return None

@@ -36,8 +36,8 @@ class Proxy:
         """
         with contextlib.suppress(ValueError):  # the parser's error message may quote a password
             parts = urlsplit(url if "://" in url else f"http://{url}")
-            bare = parts.path in ("", "/") and not parts.query and not parts.fragment
-            if bare and parts.hostname and parts.scheme in _DEFAULT_PORTS:
+            has_only_authority = parts.path in ("", "/") and not parts.query and not parts.fragment
+            if has_only_authority and parts.hostname and parts.scheme in _DEFAULT_PORTS:
                 port = parts.port or _DEFAULT_PORTS[parts.scheme]
                 credentials = unquote(parts.username or ""), unquote(parts.password or "")
                 return cls(parts.scheme, parts.hostname, port, *credentials)
@@ -62,13 +62,13 @@ def standard_variables(file: EnvFile | None) -> dict[str, str]:
     Raises:
         EnvFileError: the settings file has an ambiguous line for a variable that the environment does not set.
     """
-    found = {}
+    variables = {}
     if file:
         names = file.entries.keys() & (set(STANDARD_PROXY_VARIABLES) - {name.upper() for name in os.environ})
         file.check(names)
-        found = {name: file.entries[name].value for name in names}
-    found |= {f"{scheme.upper()}_PROXY": url for scheme, url in urllib.request.getproxies().items()}
-    return {name: value for name in STANDARD_PROXY_VARIABLES if (value := found.get(name, "").strip())}
+        variables = {name: file.entries[name].value for name in names}
+    variables |= {f"{scheme.upper()}_PROXY": url for scheme, url in urllib.request.getproxies().items()}
+    return {name: value for name in STANDARD_PROXY_VARIABLES if (value := variables.get(name, "").strip())}
 
 
 def proxy_variable_for(url: str, variables: Mapping[str, str]) -> str | None:
@@ -79,10 +79,10 @@ def proxy_variable_for(url: str, variables: Mapping[str, str]) -> str | None:
         return None
     address = parts.netloc.rpartition("@")[2]
     if "NO_PROXY" in variables:
-        exempt = urllib.request.proxy_bypass_environment(address, {"no": variables["NO_PROXY"]})  # type: ignore[attr-defined]
+        is_exempt = urllib.request.proxy_bypass_environment(address, {"no": variables["NO_PROXY"]})  # type: ignore[attr-defined]
     else:
-        exempt = urllib.request.proxy_bypass(address)  # the system settings of macOS and Windows
-    return None if exempt else name
+        is_exempt = urllib.request.proxy_bypass(address)  # the system settings of macOS and Windows
+    return None if is_exempt else name
 
 
 def is_loopback(host: str) -> bool:

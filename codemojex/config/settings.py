@@ -86,8 +86,8 @@ def _refuse_windows_path(path: str) -> None:
 
 
 def _check_database_path(url: str | None) -> str | None:
-    if found := _SQLITE_URL.match(url or ""):
-        _refuse_windows_path(found["path"])
+    if match := _SQLITE_URL.match(url or ""):
+        _refuse_windows_path(match["path"])
     return url
 
 
@@ -151,10 +151,10 @@ def _check_miniapp_url(value: str | None) -> str | None:
         raise ValueError("must not contain a user name or password, because every player receives it")
     with contextlib.suppress(ValueError):  # the parser's error message may quote a password
         parts = urlsplit(value)
-        secure = value.startswith("https://") or (
+        is_secure = value.startswith("https://") or (
             value.startswith("http://") and is_loopback(parts.hostname or "")
         )
-        if secure and parts.hostname and parts.port != 0 and not re.search(r"[?#\s]", value):
+        if is_secure and parts.hostname and parts.port != 0 and not re.search(r"[?#\s]", value):
             return value
     raise ValueError(
         "must be an HTTPS URL like https://play.example.org/, without ?, # or spaces; "
@@ -165,8 +165,8 @@ def _check_miniapp_url(value: str | None) -> str | None:
 def _check_address(value: str) -> str:
     if value.startswith(":"):
         value = f"0.0.0.0{value}"  # noqa: S104
-    found = _LISTEN_ADDRESS_PATTERN.fullmatch(value)
-    if found is None or int(found["port"]) > 65_535:
+    match = _LISTEN_ADDRESS_PATTERN.fullmatch(value)
+    if match is None or int(match["port"]) > 65_535:
         raise ValueError("must be host:port, like 127.0.0.1:8080 or [::1]:8080, or :8080 for all interfaces")
     return value
 
@@ -226,7 +226,9 @@ class Settings(BaseSettings):
             super().__init__(**(values | overrides))
         except ValidationError as error:
             lines = {name: file.locate(name) for name, source in sources.items() if file and source.line}
-            raise BadSettings("\n".join(_describe_error(each, lines) for each in error.errors())) from None
+            raise BadSettings(
+                "\n".join(_describe_error(details, lines) for details in error.errors())
+            ) from None
         self._proxy_variables = proxy_variables
 
     @classmethod
@@ -312,11 +314,11 @@ class Settings(BaseSettings):
 
     @model_validator(mode="after")
     def _check_miniapp_port(self) -> Settings:
-        others = {
+        other_addresses = {
             "WEBHOOK_LISTEN": self.webhook_address if self.webhook_url else None,
             "OPS_LISTEN": self.ops_address,
         }
-        for name, other in others.items():
+        for name, other in other_addresses.items():
             if self.miniapp_address and other and _addresses_conflict(self.miniapp_address, other):
                 raise ValueError(
                     f"MINIAPP_LISTEN and {name} both use port {other[1]}; give each its own port"
@@ -336,15 +338,15 @@ class Settings(BaseSettings):
     @property
     def bot_id(self) -> int | None:
         """The bot id with which TELEGRAM_TOKEN begins; None without a token of that form."""
-        found = _BOT_ID_PATTERN.match(self.telegram_token.get_secret_value()) if self.telegram_token else None
-        return int(found[1]) if found else None
+        match = _BOT_ID_PATTERN.match(self.telegram_token.get_secret_value()) if self.telegram_token else None
+        return int(match[1]) if match else None
 
     @property
     def home(self) -> Path:
         """The data folder, with `~` expanded. If CODEMOJEX_HOME is unset, XDG_DATA_HOME applies."""
-        data = Path(os.environ.get("XDG_DATA_HOME", ""))
-        if "codemojex_home" not in self.model_fields_set and data.is_absolute():
-            return data / "codemojex"
+        data_home = Path(os.environ.get("XDG_DATA_HOME", ""))
+        if "codemojex_home" not in self.model_fields_set and data_home.is_absolute():
+            return data_home / "codemojex"
         return self.codemojex_home.expanduser()
 
     @property
@@ -353,12 +355,14 @@ class Settings(BaseSettings):
 
         This happens after an upgrade from early 0.1.0, which ignored XDG_DATA_HOME.
         """
-        default = self.codemojex_home.expanduser()
+        default_home = self.codemojex_home.expanduser()
         default_has_database, home_has_database = (
-            os.path.exists(folder / "codemojex.sqlite3") for folder in (default, self.home)
+            os.path.exists(folder / "codemojex.sqlite3") for folder in (default_home, self.home)
         )
         return (
-            default if self.database_url is None and default_has_database and not home_has_database else None
+            default_home
+            if self.database_url is None and default_has_database and not home_has_database
+            else None
         )
 
     @property
@@ -404,8 +408,8 @@ class Settings(BaseSettings):
     @property
     def proxy_urls(self) -> list[str]:
         """Every configured proxy URL, used or not. They may contain passwords."""
-        standard = [url for name, url in self._proxy_variables.items() if name != "NO_PROXY"]
-        return [self.telegram_proxy, *standard] if self.telegram_proxy else standard
+        standard_urls = [url for name, url in self._proxy_variables.items() if name != "NO_PROXY"]
+        return [self.telegram_proxy, *standard_urls] if self.telegram_proxy else standard_urls
 
     def proxy(self) -> Proxy | None:
         """Return the proxy for the Bot API: TELEGRAM_PROXY, else the standard variable that applies.
@@ -448,13 +452,15 @@ def _host_and_port(address: str) -> tuple[str, int]:
     return host.strip("[]"), int(port)
 
 
-def _addresses_conflict(one: tuple[str, int], other: tuple[str, int]) -> bool:
+def _addresses_conflict(first: tuple[str, int], second: tuple[str, int]) -> bool:
     """Return whether two listeners would need the same port on the same interface."""
-    if one[1] != other[1] or one[1] == 0:
+    if first[1] != second[1] or first[1] == 0:
         return False
-    a, b = ("127.0.0.1" if host == "localhost" else host for host in (one[0], other[0]))
-    same_family = (":" in a) == (":" in b)
-    return a == b or (same_family and (a in _ALL_INTERFACES or b in _ALL_INTERFACES))
+    first_host, second_host = ("127.0.0.1" if host == "localhost" else host for host in (first[0], second[0]))
+    same_family = (":" in first_host) == (":" in second_host)
+    return first_host == second_host or (
+        same_family and (first_host in _ALL_INTERFACES or second_host in _ALL_INTERFACES)
+    )
 
 
 def _describe_error(error: ErrorDetails, lines: Mapping[str, str]) -> str:
@@ -482,30 +488,30 @@ def unknown_names() -> list[UnknownName]:
     """Return the unknown names in the settings file. A name without a value is skipped: it may be a pasted secret."""
     file = current_file()
     entries = file.entries.items() if file else ()
-    known = {*SETTING_NAMES, *STANDARD_PROXY_VARIABLES}
+    known_names = {*SETTING_NAMES, *STANDARD_PROXY_VARIABLES}
     return [
         UnknownName(entry.name, _closest_setting(name))
         for name, entry in entries
-        if name not in known and entry.value
+        if name not in known_names and entry.value
     ]
 
 
 def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownName]:
     """Return the environment variables that look like a misspelling of an unset setting."""
-    known = set(SETTING_NAMES)
-    absent = sorted(known - {name.upper() for name in environment})
-    found = []
+    known_names = set(SETTING_NAMES)
+    unset_names = sorted(known_names - {name.upper() for name in environment})
+    misspellings = []
     for name in environment:
-        if name.upper() not in known and (
-            close := get_close_matches(name, absent, 1, _ENVIRONMENT_SIMILARITY)
+        if name.upper() not in known_names and (
+            close_matches := get_close_matches(name, unset_names, 1, _ENVIRONMENT_SIMILARITY)
         ):
-            found.append(UnknownName(name, close[0]))
-    return found
+            misspellings.append(UnknownName(name, close_matches[0]))
+    return misspellings
 
 
 def _closest_setting(name: str) -> str | None:
     """Return the setting that ``name`` resembles: TELEGRAM_TOKEN for TELEGRAM_TOKN or TOKEN, else None."""
-    close = get_close_matches(name, SETTING_NAMES, 1, _FILE_SIMILARITY)
+    close_matches = get_close_matches(name, SETTING_NAMES, 1, _FILE_SIMILARITY)
     words = set(name.split("_"))
-    containing_words = [each for each in SETTING_NAMES if words < set(each.split("_"))]
-    return next(iter([*close, *containing_words]), None)
+    superset_names = [setting_name for setting_name in SETTING_NAMES if words < set(setting_name.split("_"))]
+    return next(iter([*close_matches, *superset_names]), None)

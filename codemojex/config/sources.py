@@ -14,7 +14,7 @@ from typing import Literal
 from codemojex.config.env_file import EnvFile
 
 _selected_file: Path | None = None
-_read_once = cache(EnvFile.read)
+_read_cached = cache(EnvFile.read)
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,18 +30,20 @@ class Source:
 def using_file(path: Path) -> Iterator[None]:
     """Make this process read ``path`` instead of `.env`."""
     global _selected_file
-    previous, _selected_file = _selected_file, path.absolute()
+    previous_file, _selected_file = _selected_file, path.absolute()
     try:
         yield
     finally:
-        _selected_file = previous
-        _read_once.cache_clear()
+        _selected_file = previous_file
+        _read_cached.cache_clear()
 
 
 def settings_file() -> Path | None:
     """Return the absolute path of the settings file in use, or None if there is none."""
-    default = Path(".env")  # ignored if it is a folder, which is usually a virtual environment
-    return _selected_file or (default.absolute() if default.is_file() or default.is_fifo() else None)
+    default_path = Path(".env")  # ignored if it is a folder, which is usually a virtual environment
+    return _selected_file or (
+        default_path.absolute() if default_path.is_file() or default_path.is_fifo() else None
+    )
 
 
 def current_file() -> EnvFile | None:
@@ -49,7 +51,7 @@ def current_file() -> EnvFile | None:
     path = settings_file()
     if path is None:
         return None
-    return EnvFile.read(path) if path.is_file() else _read_once(path)
+    return EnvFile.read(path) if path.is_file() else _read_cached(path)
 
 
 def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Source]:
@@ -72,10 +74,19 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
     # Hosting platforms export PORT. It is read only from the environment, because a PORT in the settings file usually
     # belongs to another program.
     port = os.environ.get("PORT", "").strip()
-    given = {name for name, source in sources.items() if source.value.strip().strip("\"'")}
+    nonempty_names = {name for name, source in sources.items() if source.value.strip().strip("\"'")}
     # PORT is used for the webhook if one is configured. A bot that polls can use it for the Mini App instead.
-    name = "MINIAPP_LISTEN" if "MINIAPP_URL" in given and "WEBHOOK_URL" not in given else "WEBHOOK_LISTEN"
-    listen = sources.get(name)
-    if listen and not listen.value and re.fullmatch(r"[0-9]{1,5}", port) and int(port) <= 65_535:
+    name = (
+        "MINIAPP_LISTEN"
+        if "MINIAPP_URL" in nonempty_names and "WEBHOOK_URL" not in nonempty_names
+        else "WEBHOOK_LISTEN"
+    )
+    listen_source = sources.get(name)
+    if (
+        listen_source
+        and not listen_source.value
+        and re.fullmatch(r"[0-9]{1,5}", port)
+        and int(port) <= 65_535
+    ):
         sources[name] = Source("PORT", f":{port}")
     return sources

@@ -107,10 +107,10 @@ def _parse_launch(fields: Mapping[str, str], issued_at: datetime) -> Launch:
     id, first_name = user.get("id"), user.get("first_name")
     if type(id) is not int or not 0 < id <= _MAX_ID or not isinstance(first_name, str) or user.get("is_bot"):
         raise ApiError("auth_invalid", "initData must name a user who is not a bot")
-    optional = (_storable_text(user.get(name)) for name in ("last_name", "username", "language_code"))
-    person = Person(id, _storable_text(first_name) or "", *optional)
-    reachable = user.get("allows_write_to_pm") is True
-    return Launch(person, fields.get("start_param", ""), reachable, issued_at + INIT_DATA_LIFETIME)
+    optional_fields = (_storable_text(user.get(name)) for name in ("last_name", "username", "language_code"))
+    person = Person(id, _storable_text(first_name) or "", *optional_fields)
+    is_reachable = user.get("allows_write_to_pm") is True
+    return Launch(person, fields.get("start_param", ""), is_reachable, issued_at + INIT_DATA_LIFETIME)
 
 
 def _parse_auth_date(text: str) -> datetime:

@@ -46,6 +46,6 @@ def parse_body(body: bytes, model: type[_B]) -> _B:
     try:
         return model.model_validate_json(body or b"{}")
     except ValidationError as error:
-        first = error.errors(include_url=False, include_input=False)[0]
-        location = ".".join(map(str, first["loc"]))[:64] or "body"
-        raise ApiError("bad_request", f"{location}: {first['msg']}") from None
+        first_error = error.errors(include_url=False, include_input=False)[0]
+        location = ".".join(map(str, first_error["loc"]))[:64] or "body"
+        raise ApiError("bad_request", f"{location}: {first_error['msg']}") from None

@@ -51,7 +51,7 @@ class _Membership:
 
     refusal: str | None = None
     group: ChatRef | None = None
-    admin: bool = False
+    is_admin: bool = False
 
 
 class ActorResolver:
@@ -75,14 +75,16 @@ class ActorResolver:
             ApiError: ``no_such_group``, ``not_a_member``, ``muted`` or ``membership_unknown``.
             GameRefused, StoreError: from the action that finds the group.
         """
-        private = Actor.for_app(launch.person, reachable=launch.reachable)
+        private_actor = Actor.for_app(launch.person, reachable=launch.reachable)
         token = parse_group_token(launch.start_param)
         if token is None:
-            return private
-        found = await self._membership(token, private)
-        if found.refusal is not None:
-            raise ApiError(found.refusal)
-        return Actor.for_app(launch.person, group=found.group, admin=found.admin, reachable=launch.reachable)
+            return private_actor
+        membership = await self._membership(token, private_actor)
+        if membership.refusal is not None:
+            raise ApiError(membership.refusal)
+        return Actor.for_app(
+            launch.person, group=membership.group, admin=membership.is_admin, reachable=launch.reachable
+        )
 
     async def close(self) -> None:
         """Cancel the lookups in flight."""
@@ -92,10 +94,10 @@ class ActorResolver:
 
     async def _membership(self, token: str, player: Actor) -> _Membership:
         key = token, player.id
-        cached, now = self._cache.get(key), self._clock()
+        cache_entry, now = self._cache.get(key), self._clock()
         # An expiry more than MEMBER_TTL ahead means that the clock was set back.
-        if cached is not None and now < cached[0] <= now + MEMBER_TTL:
-            return cached[1]
+        if cache_entry is not None and now < cache_entry[0] <= now + MEMBER_TTL:
+            return cache_entry[1]
         if key not in self._lookups:
             self._lookups[key] = asyncio.create_task(self._look_up(token, player))
             self._lookups[key].add_done_callback(lambda lookup: self._cache_result(key, lookup))
@@ -105,9 +107,9 @@ class ActorResolver:
         del self._lookups[key]
         if lookup.cancelled() or lookup.exception() is not None:
             return
-        found = lookup.result()
+        membership = lookup.result()
         self._cache.pop(key, None)
-        self._cache[key] = self._clock() + (REFUSAL_TTL if found.refusal else MEMBER_TTL), found
+        self._cache[key] = self._clock() + (REFUSAL_TTL if membership.refusal else MEMBER_TTL), membership
         if len(self._cache) > _MAX_CACHED_MEMBERSHIPS:
             del self._cache[next(iter(self._cache))]
 

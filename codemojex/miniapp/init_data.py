@@ -24,12 +24,14 @@ def verified_fields(init_data: str, key: bytes) -> dict[str, str] | None:
             max_num_fields=_MAX_FIELDS,
         )
         fields = dict(pairs)
-        claimed = fields.pop("hash", "").encode()
-        signed = "\n".join(f"{name}={fields[name]}" for name in sorted(fields)).encode()
+        received_hash = fields.pop("hash", "").encode()
+        signed_data = "\n".join(f"{name}={fields[name]}" for name in sorted(fields)).encode()
     except ValueError:
         return None
     # The signed text must be unambiguous. Otherwise an attacker could move the boundaries between names and values
     # without changing the signature.
-    ambiguous = len(pairs) != len(fields) + 1 or signed.count(b"\n") >= len(fields) or "=" in "".join(fields)
-    authentic = hmac.compare_digest(hmac.digest(key, signed, "sha256").hex().encode(), claimed)
-    return fields if authentic and not ambiguous else None
+    is_ambiguous = (
+        len(pairs) != len(fields) + 1 or signed_data.count(b"\n") >= len(fields) or "=" in "".join(fields)
+    )
+    is_authentic = hmac.compare_digest(hmac.digest(key, signed_data, "sha256").hex().encode(), received_hash)
+    return fields if is_authentic and not is_ambiguous else None

@@ -39,7 +39,9 @@ class Router:
     """Finds the route for a request."""
 
     def __init__(self, routes: Iterable[Route]) -> None:
-        self._routes = [(re.compile(re.sub(r"\{(\w+)\}", r"(?P<\1>[^/]+)", r.path)), r) for r in routes]
+        self._routes = [
+            (re.compile(re.sub(r"\{(\w+)\}", r"(?P<\1>[^/]+)", route.path)), route) for route in routes
+        ]
 
     def has_route(self, path: str) -> bool:
         """Return whether any route has this path."""
@@ -51,16 +53,20 @@ class Router:
         Raises:
             ApiError: ``not_found`` or ``method_not_allowed``.
         """
-        allowed = []
+        allowed_methods = []
         for pattern, route in self._routes:
-            if found := pattern.fullmatch(path):
+            if match := pattern.fullmatch(path):
                 if route.method == method:
-                    return route, found.groupdict()
-                allowed.append(route.method)
-        raise method_not_allowed(allowed) if allowed else ApiError("not_found", "no route has this path")
+                    return route, match.groupdict()
+                allowed_methods.append(route.method)
+        raise (
+            method_not_allowed(allowed_methods)
+            if allowed_methods
+            else ApiError("not_found", "no route has this path")
+        )
 
 
-def method_not_allowed(allowed: Iterable[str]) -> ApiError:
-    """Return the error for a path that accepts only the ``allowed`` methods."""
-    methods = ", ".join(allowed)
+def method_not_allowed(allowed_methods: Iterable[str]) -> ApiError:
+    """Return the error for a path that accepts only ``allowed_methods``."""
+    methods = ", ".join(allowed_methods)
     return ApiError("method_not_allowed", f"the method must be one of: {methods}", {"Allow": methods})

@@ -134,7 +134,7 @@ class MiniAppServer:
 
     async def _serve_api(self, request: web.BaseRequest, path: str) -> tuple[str, web.StreamResponse]:
         """Return the route's name for metrics, and the response."""
-        began, launch, route = time.monotonic(), None, None
+        started_at, launch, route = time.monotonic(), None, None
         try:
             launch = self._authenticator.authenticate(request.headers.get("Authorization"))
             route, params = self._router.resolve(request.method, path)
@@ -166,7 +166,7 @@ class MiniAppServer:
         self._in_flight.add(task)
         task.add_done_callback(self._in_flight.discard)
         await asyncio.wait([task], timeout=TIMEOUT_S)
-        self.stats.latency.add(time.monotonic() - began)
+        self.stats.latency.add(time.monotonic() - started_at)
         if task.done():
             return route.name, task.result()
         return route.name, self._error_response(
@@ -217,7 +217,7 @@ def _response_language(request: web.BaseRequest, launch: Launch | None = None) -
     The page sends the session's language in ``Accept-Language``. If the header is the browser's default list instead,
     the user's Telegram language takes precedence.
     """
-    accepted = request.headers.get("Accept-Language", "")
-    if accepted in LANGUAGES or launch is None:
-        return language(language_for(accepted.partition(",")[0]))
+    accept_language = request.headers.get("Accept-Language", "")
+    if accept_language in LANGUAGES or launch is None:
+        return language(language_for(accept_language.partition(",")[0]))
     return language(language_for(launch.person.language))

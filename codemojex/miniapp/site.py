@@ -42,20 +42,20 @@ class File:
 
     def __init__(self, content: bytes, content_type: str, headers: Mapping[str, str] | None = None) -> None:
         self._content = content
-        self._compressed = gzip.compress(content, mtime=0)
+        self._gzipped_content = gzip.compress(content, mtime=0)
         self._etag = hashlib.sha256(content).hexdigest()[:20]
         self._content_type = content_type
-        caching = {"Cache-Control": "no-cache", "ETag": f'W/"{self._etag}"', "Vary": "Accept-Encoding"}
-        self._headers = {**DEFAULT_HEADERS, **caching, **(headers or {})}
+        cache_headers = {"Cache-Control": "no-cache", "ETag": f'W/"{self._etag}"', "Vary": "Accept-Encoding"}
+        self._headers = {**DEFAULT_HEADERS, **cache_headers, **(headers or {})}
 
     def response(self, request: web.BaseRequest) -> web.Response:
         """Return the file, compressed if the client accepts that, or 304 if the client's copy is current."""
-        cached = request.headers.get("If-None-Match", "")
-        if cached == "*" or f'"{self._etag}"' in cached:
+        client_etags = request.headers.get("If-None-Match", "")
+        if client_etags == "*" or f'"{self._etag}"' in client_etags:
             return web.Response(status=304, headers=self._headers)
         headers = {**self._headers, "Content-Type": self._content_type}
         if _ACCEPTS_GZIP.search(request.headers.get("Accept-Encoding", "")):
-            return web.Response(body=self._compressed, headers={**headers, "Content-Encoding": "gzip"})
+            return web.Response(body=self._gzipped_content, headers={**headers, "Content-Encoding": "gzip"})
         return web.Response(body=self._content, headers=headers)
 
 

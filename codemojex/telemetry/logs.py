@@ -28,8 +28,8 @@ def id_fields(**ids: Iterable[str | int]) -> dict[str, str]:
     Args:
         ids: the IDs for ``update``, ``guess``, ``job`` or ``notice``. Several are joined with spaces.
     """
-    found = {name: " ".join(map(str, each)) for name, each in ids.items()}
-    return {name: each for name, each in found.items() if each}
+    joined_ids = {name: " ".join(map(str, values)) for name, values in ids.items()}
+    return {name: values for name, values in joined_ids.items() if values}
 
 
 def is_tracing() -> bool:

@@ -33,19 +33,21 @@ class Redactor(logging.Formatter):
 
 def redact_secrets(text: str, secrets: Iterable[str]) -> str:
     """Return ``text`` with the secrets redacted, including their URL-encoded, JSON-escaped and repr forms."""
-    for encoded in _encoded_forms(tuple(secrets)):
-        text = text.replace(encoded, "[secret]")
+    for encoded_secret in _encoded_forms(tuple(secrets)):
+        text = text.replace(encoded_secret, "[secret]")
     return text
 
 
 @cache
 def _encoded_forms(secrets: tuple[str, ...]) -> list[str]:
     """Return every encoded form of the secrets, longest first, so that no replacement leaves part of a longer one."""
-    plain = {form for secret in secrets for form in (secret, unquote(secret)) if form}
-    found = {encode(form) for form in plain for encode in (str, quote, quote_plus, partial(quote, safe=""))}
+    plain_forms = {form for secret in secrets for form in (secret, unquote(secret)) if form}
+    encoded_forms = {
+        encode(form) for form in plain_forms for encode in (str, quote, quote_plus, partial(quote, safe=""))
+    }
     for _ in range(2):  # twice, because a repr may be nested inside a JSON string
-        found |= {encode(form) for form in found for encode in _ESCAPES}
-    return sorted(found, key=len, reverse=True)
+        encoded_forms |= {encode(form) for form in encoded_forms for encode in _ESCAPES}
+    return sorted(encoded_forms, key=len, reverse=True)
 
 
 _ESCAPES: tuple[Callable[[str], str], ...] = (
@@ -61,15 +63,15 @@ def collect_secrets(settings: Settings) -> list[str]:
 
     Passwords are extracted from invalid URLs too, because those end up in error messages.
     """
-    configured = (
+    configured_secrets = (
         settings.telegram_token,
         settings.webhook_secret,
         settings.sentry_dsn,
         settings.console_token,
     )
-    found = [secret.get_secret_value().strip() for secret in configured if secret is not None]
+    secrets = [secret.get_secret_value().strip() for secret in configured_secrets if secret is not None]
     urls = [settings.database_url, settings.redis_url, settings.telegram_api_url, settings.webhook_url]
     urls += [url if "://" in url else f"http://{url}" for url in settings.proxy_urls]
     for url in urls:
-        found += [password for form in _PASSWORD_PATTERNS for password in form.findall(url or "")]
-    return found
+        secrets += [password for pattern in _PASSWORD_PATTERNS for password in pattern.findall(url or "")]
+    return secrets

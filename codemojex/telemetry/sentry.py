@@ -89,17 +89,17 @@ def _build_event(record: logging.LogRecord) -> dict[str, Any]:
     error = sys.exception() if fields.get("exc_info") is True else (record.exc_info or (None, None))[1]
     if error is not None:
         event["exception"] = {
-            "values": [_serialize_exception(each) for each in reversed(list(_cause_chain(error)))]
+            "values": [_serialize_exception(cause) for cause in reversed(list(_cause_chain(error)))]
         }
     return event
 
 
 def _cause_chain(error: BaseException) -> Iterator[BaseException]:
     """Yield an error and its chain of causes."""
-    seen: set[int] = set()
+    seen_ids: set[int] = set()
     current: BaseException | None = error
-    while current is not None and id(current) not in seen:
-        seen.add(id(current))
+    while current is not None and id(current) not in seen_ids:
+        seen_ids.add(id(current))
         yield current
         current = current.__cause__ or (None if current.__suppress_context__ else current.__context__)
 

@@ -29,12 +29,12 @@ class BoardTexts(TextsMixin):
 def board(language: Language, view: BoardView, now: datetime) -> list[Html]:
     """Render the top rows of the standings and a count of the rest, split into messages between rows."""
     lines: list[str] = [language.say("board-running" if view.game.open else "board-closed")]
-    lines += [row(language, each, view.game) for each in view.rows[:_MAX_ROWS]]
+    lines += [row(language, board_row, view.game) for board_row in view.rows[:_MAX_ROWS]]
     if len(view.rows) > _MAX_ROWS:
         lines.append(language.say("board-more", len(view.rows) - _MAX_ROWS))
     if not view.rows:
-        no_guesses = language.say("board-nobody", places=view.game.places)
-        lines.append(no_guesses if view.game.open else language.say("board-nobody-did"))
+        empty_board_text = language.say("board-nobody", places=view.game.places)
+        lines.append(empty_board_text if view.game.open else language.say("board-nobody-did"))
     footer = _open_footer(language, view, now) if view.game.open else closed_footer(language, view.game)
     if footer:
         lines.append(f"\n{footer}")
@@ -58,14 +58,14 @@ def row(
     )
 
 
-def time_left(language: Language, left: timedelta) -> Html:
+def time_left(language: Language, remaining_time: timedelta) -> Html:
     """Describe the time that remains."""
-    if left <= timedelta(0):
+    if remaining_time <= timedelta(0):
         return language.say("board-time-up")
-    if left < timedelta(minutes=1):
+    if remaining_time < timedelta(minutes=1):
         return language.say("board-under-a-minute")
     # Rounded up: a 15-minute game shows 15 until its first minute has passed.
-    return language.say("board-minutes", -(-left // timedelta(minutes=1)))
+    return language.say("board-minutes", -(-remaining_time // timedelta(minutes=1)))
 
 
 def _rank_label(language: Language, row: BoardRow, game: GameView) -> Html:
@@ -99,12 +99,14 @@ def _open_footer(language: Language, view: BoardView, now: datetime) -> Html:
     parts = [] if view.game.closes_at is None else [time_left(language, view.game.closes_at - now)]
     if not view.game.mode.spec.live_ranking:
         parts.append(language.say("board-blind"))
-    mine = view.mine
-    if mine is not None:
-        if mine.rank is not None and mine.of > 1:
-            parts.append(language.say("board-mine", rank=language.say("rank", mine.rank, of=mine.of)))
-        left = max(0, view.game.guess_limit - mine.guesses)
-        parts.append(language.say("board-left", left) if left else language.say("board-none-left"))
+    own_row = view.mine
+    if own_row is not None:
+        if own_row.rank is not None and own_row.of > 1:
+            parts.append(language.say("board-mine", rank=language.say("rank", own_row.rank, of=own_row.of)))
+        guesses_left = max(0, view.game.guess_limit - own_row.guesses)
+        parts.append(
+            language.say("board-left", guesses_left) if guesses_left else language.say("board-none-left")
+        )
     return Html(" ".join(parts))
 
 

@@ -39,9 +39,10 @@ def share_url(text: str, link: str) -> str:
 
 def arrange_in_rows(buttons: Sequence[tuple[str, str]]) -> list[Sequence[tuple[str, str]]]:
     """Arrange buttons in rows, with as many columns as their labels allow on a phone."""
-    longest = max((len(to_plain_text(label)) for label, _ in buttons), default=0)
+    longest_label_length = max((len(to_plain_text(label)) for label, _ in buttons), default=0)
     columns = next(
-        (columns for columns, max_length in _MAX_LABEL_LENGTHS.items() if longest <= max_length), 1
+        (columns for columns, max_length in _MAX_LABEL_LENGTHS.items() if longest_label_length <= max_length),
+        1,
     )
     return [buttons[start : start + columns] for start in range(0, len(buttons), columns)]
 

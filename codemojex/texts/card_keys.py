@@ -43,15 +43,15 @@ def _group_rows(language: Language, view: CardView) -> Rows:
 
 def _player_rows(language: Language, view: CardView) -> Rows:
     """Return a player's emoji keys, followed by a row with the "Last guess", "Hint" and "More" buttons."""
-    game, pinned = view.game, [pin for pin in view.pins if pin]
-    full = len(view.draft) + len(pinned) >= game.places
+    game, pinned_symbols = view.game, [pin for pin in view.pins if pin]
+    is_full = len(view.draft) + len(pinned_symbols) >= game.places
     markup = key_rows(
         game.id,
         game.keyboard,
         view.version,
-        used=[*view.draft, *pinned],
-        removable=view.draft if full else (),
-        complete=full and GAP not in view.draft,
+        used=[*view.draft, *pinned_symbols],
+        removable=view.draft if is_full else (),
+        complete=is_full and GAP not in view.draft,
     )
     taps = {"card-last": Tap(game.id, ButtonAction.LAST, view.version)} if view.guesses else {}
     if view.hints < hints.MAX_HINTS:
@@ -65,15 +65,15 @@ def _player_rows(language: Language, view: CardView) -> Rows:
 
 def _menu_rows(language: Language, view: CardView) -> Rows:
     """Return the menu that the "More" button shows in place of the keys. It is removed when the game ends."""
-    say, solo = language.say, view.kind is RoomKind.PRIVATE
+    say, is_solo = language.say, view.kind is RoomKind.PRIVATE
     choices = [(say("guide-skip"), "/skip")] if view.learning else []
     if view.kind is RoomKind.DAILY:
         choices.append((say("card-other-game"), "/new"))
-    elif solo and not view.used and not view.challenge:
+    elif is_solo and not view.used and not view.challenge:
         choices.append((say("card-level"), "/new ?"))
-    elif solo or (view.used and view.kind is RoomKind.LINK and not view.voted):
+    elif is_solo or (view.used and view.kind is RoomKind.LINK and not view.voted):
         choices.append((say("card-give-up"), f"/giveup {view.game.id}"))
     markup = menu([(say("card-help"), "/help"), (say("card-names"), "/rules")], choices)
-    app = [] if view.app_link is None else [app_button(say("open-app"), view.app_link)]
-    back = page_row(view.game.id, (to_plain_text(say("card-back")), _KEYS_PAGE))
-    return [*markup["inline_keyboard"], [*back, *app]]
+    app_row = [] if view.app_link is None else [app_button(say("open-app"), view.app_link)]
+    back_row = page_row(view.game.id, (to_plain_text(say("card-back")), _KEYS_PAGE))
+    return [*markup["inline_keyboard"], [*back_row, *app_row]]

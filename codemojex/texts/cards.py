@@ -70,7 +70,7 @@ class CardTexts(TextsMixin):
 
     def guess_results(self, guesses: Sequence[FeedLine], game: GameView) -> Html:
         """Render results as they appear on a group's board, for a reply when the board has scrolled off screen."""
-        return rows(*(_line_with_name(self._language, each, game) for each in guesses))
+        return rows(*(_line_with_name(self._language, guess, game) for guess in guesses))
 
     def board_moved(self) -> Html:
         """Return the text that replaces a board's old message after the board is moved."""
@@ -84,21 +84,25 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     header = [_header(language, view, now)]
     if before_first_guess or not game.open:
         header.append(_fingerprint(language, game))
-    guesses = [render_guess_line(language, each, game) for each in view.guesses[-MAX_FEED_LINES:]]
-    middle = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
+    guesses = [render_guess_line(language, guess, game) for guess in view.guesses[-MAX_FEED_LINES:]]
+    middle_lines = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
     draft = _tip_and_draft(language, view)
     # With a tip, omit the blank line before the draft, or the newest result would be pushed off a small screen.
-    body = rows(*middle, draft) if guesses and tip(language, view) else join_paragraphs(rows(*middle), draft)
+    body = (
+        rows(*middle_lines, draft)
+        if guesses and tip(language, view)
+        else join_paragraphs(rows(*middle_lines), draft)
+    )
     return join_paragraphs(rows(*header), _rival_standings(language, view), body)
 
 
 def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Html:
     """Render a player's card for a screen reader: the newest result, then the state, then the earlier guesses."""
-    *earlier, newest = view.guesses[-MAX_FEED_LINES:]
+    *earlier_guesses, latest_guess = view.guesses[-MAX_FEED_LINES:]
     result = language.say(
-        "aloud-newest", len(view.guesses), result=render_guess_line(language, newest, view.game)
+        "aloud-newest", len(view.guesses), result=render_guess_line(language, latest_guess, view.game)
     )
-    history = [render_guess_line(language, each, view.game) for each in earlier]
+    history = [render_guess_line(language, guess, view.game) for guess in earlier_guesses]
     return join_paragraphs(
         rows(result, *_explanation(language, view._replace(learning=False))),
         _header(language, view, now),
@@ -120,8 +124,8 @@ def _header(language: Language, view: CardView, now: datetime) -> Html:
             parts.append(say("card-cracked" if game.winner_id and view.day is None else "card-ended"))
     elif view.shared or not any(map(_is_correct, view.guesses)):
         if not view.shared:
-            left = game.guess_limit - view.used
-            parts.append(say("result-left", left) if left > 0 else say("result-none-left"))
+            guesses_left = game.guess_limit - view.used
+            parts.append(say("result-left", guesses_left) if guesses_left > 0 else say("result-none-left"))
         if game.closes_at is not None:
             # Rounded up: a 15-minute game shows 15 until its first minute has passed.
             parts.append(say("card-minutes", max(0, -(-(game.closes_at - now) // _MINUTE))))
@@ -200,31 +204,35 @@ def _explanation(language: Language, view: CardView) -> list[Html]:
     """Explain the newest result in words, unless it is self-explanatory. Marks are explained only to new players."""
     if not view.guesses:
         return []
-    *earlier, newest = view.guesses
-    if newest.late:
-        return [language.say("result-late", symbols=newest.symbols)]
-    if _is_correct(newest):
+    *earlier_guesses, latest_guess = view.guesses
+    if latest_guess.late:
+        return [language.say("result-late", symbols=latest_guess.symbols)]
+    if _is_correct(latest_guess):
         return [language.say("result-crack")] if view.playing else []
-    if newest.exact is not None:
-        explain = view.learning and view.playing
-        return [describe_marks(language, "card", newest.exact, newest.misplaced)] if explain else []
-    if newest.total is None:
+    if latest_guess.exact is not None:
+        should_explain = view.learning and view.playing
+        return (
+            [describe_marks(language, "card", latest_guess.exact, latest_guess.misplaced)]
+            if should_explain
+            else []
+        )
+    if latest_guess.total is None:
         return [language.say("card-blind")]
     places = view.game.places
-    values = {"most": max_points(places), "percent": percent(newest.total, places)}
-    parts = [language.say("card-classic", total=newest.total, **values)]
-    best = max((each.total or 0 for each in earlier if not each.late), default=0)
-    if newest.total > best and earlier:
+    values = {"most": max_points(places), "percent": percent(latest_guess.total, places)}
+    parts = [language.say("card-classic", total=latest_guess.total, **values)]
+    best_total = max((guess.total or 0 for guess in earlier_guesses if not guess.late), default=0)
+    if latest_guess.total > best_total and earlier_guesses:
         parts.append(language.say("result-best-now"))
-    elif best:
-        parts.append(language.say("result-best", best=best))
+    elif best_total:
+        parts.append(language.say("result-best", best=best_total))
     return [Html(_SEPARATOR.join(parts))]
 
 
 def _rival_standings(language: Language, view: CardView) -> Html:
     """Return the standings in a friends' room, once another player has guessed."""
-    others = any(row.player_id != view.player_id for row in view.players)
-    return rows(*_standings(language, view)) if others else Html("")
+    has_rivals = any(row.player_id != view.player_id for row in view.players)
+    return rows(*_standings(language, view)) if has_rivals else Html("")
 
 
 def _standings(language: Language, view: CardView) -> list[Html]:
@@ -255,15 +263,17 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
         header.append(_fingerprint(language, game))
     if view.vote is not None:
         header.append(Html(f"🏳️ {say('vote', view.vote.votes, needed=view.vote.needed)} {say('vote-how')}"))
-    guesses = rows(*(_line_with_name(language, each, game) for each in view.guesses[-MAX_FEED_LINES:]))
+    guesses = rows(*(_line_with_name(language, guess, game) for guess in view.guesses[-MAX_FEED_LINES:]))
     instructions = (
         say("live-how-sees-all" if sees_all else "live-how", places=game.places) if game.open else ""
     )
-    ranked = _standings(language, view)
-    for shown in range(len(ranked), -1, -1):  # the first attempt almost always fits
-        omitted = len(view.players) - shown
-        more = [say("board-more", omitted)] if omitted else []
-        text = join_paragraphs(rows(*header), rows(*ranked[:shown], *more), guesses, instructions)
+    standings = _standings(language, view)
+    for shown_count in range(len(standings), -1, -1):  # the first attempt almost always fits
+        omitted_count = len(view.players) - shown_count
+        overflow_lines = [say("board-more", omitted_count)] if omitted_count else []
+        text = join_paragraphs(
+            rows(*header), rows(*standings[:shown_count], *overflow_lines), guesses, instructions
+        )
         if fits_in_message(text):
             break
     return text

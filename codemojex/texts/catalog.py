@@ -130,7 +130,7 @@ class Catalog:
             # Use the fallback's own bundle, so that its messages get the plural rules of their own language.
             return self._fallback._resolve(key, *arguments)
         text, errors = self._bundle.format_pattern(
-            pattern, {name: _to_fluent_value(name, v) for name, v in arguments}
+            pattern, {name: _to_fluent_value(name, value) for name, value in arguments}
         )
         if errors:
             raise CatalogError(f"{self._locations[key.partition('.')[0]]}: cannot format {key}: {errors[0]}")

@@ -37,11 +37,15 @@ class ChallengeTexts(TextsMixin):
 
     def duel(self, data: payloads.Duel) -> Html:
         """Compare the two players' results. Notices written by version 0.1.0 lack the hint counts and the score."""
-        mine, theirs, name = DuelResult(**data["mine"]), DuelResult(**data["theirs"]), self._rival_name(data)
+        own_result, rival_result, name = (
+            DuelResult(**data["mine"]),
+            DuelResult(**data["theirs"]),
+            self._rival_name(data),
+        )
         comparison = rows(
-            self._say(_HEADLINES[outcome(mine, theirs)], name=name),
-            self._say("duel-you", result=self._duel_result(mine)),
-            self._say("duel-other", name=name, result=self._duel_result(theirs)),
+            self._say(_HEADLINES[outcome(own_result, rival_result)], name=name),
+            self._say("duel-you", result=self._duel_result(own_result)),
+            self._say("duel-other", name=name, result=self._duel_result(rival_result)),
         )
         return join_paragraphs(
             comparison, self._duel_score(name, DuelScore(**data["score"])) if "score" in data else ""
@@ -61,8 +65,8 @@ class ChallengeTexts(TextsMixin):
 
     def rematch_offered(self, data: payloads.Rematch) -> Html:
         """Invite the reader to play the code that the rival has just finished."""
-        head = self._say("rematch-offered", name=self._rival_name(data))
-        return rows(head, self._result_to_beat(DuelResult(**data["theirs"])))
+        heading = self._say("rematch-offered", name=self._rival_name(data))
+        return rows(heading, self._result_to_beat(DuelResult(**data["theirs"])))
 
     def rematch_button(
         self, kind: str, data: Mapping[str, Any], game_id: int | None
@@ -77,7 +81,8 @@ class ChallengeTexts(TextsMixin):
     def rivals(self, rivalries: Sequence[Rivalry]) -> Html:
         """List the reader's score against each recent rival."""
         scores = [
-            self._duel_score(self._language.name(each.name, each.rival_id), each.score) for each in rivalries
+            self._duel_score(self._language.name(rivalry.name, rivalry.rival_id), rivalry.score)
+            for rivalry in rivalries
         ]
         return rows(self._say("rivals"), *scores or [self._say("rivals-none")])
 
@@ -86,11 +91,11 @@ class ChallengeTexts(TextsMixin):
         buttons = [
             [
                 (
-                    self._say("rematch-with", name=self._language.name(each.name, each.rival_id)),
-                    f"/rematch {each.last_duel}",
+                    self._say("rematch-with", name=self._language.name(rivalry.name, rivalry.rival_id)),
+                    f"/rematch {rivalry.last_duel}",
                 )
             ]
-            for each in rivalries
+            for rivalry in rivalries
         ]
         return menu(*buttons, [(self._say("played-back"), "/stats")])
 

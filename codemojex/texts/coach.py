@@ -90,26 +90,28 @@ def skill_and_luck(guesses: Sequence[Mapping[str, Any]]) -> tuple[int | None, in
 
 def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
     """Return the main takeaway from a game: a missed win, the weakest guess, or praise."""
-    numbered, last = list(enumerate(guesses, 1)), guesses[-1]
-    for number, guess in numbered:
+    numbered_guesses, last_guess = list(enumerate(guesses, 1)), guesses[-1]
+    for number, guess in numbered_guesses:
         if guess["before"] == 1 and not guess["cracked"]:
             return language.say("coach-lesson-solvable", number=number)
-    cracked = any(guess["cracked"] for guess in guesses)
-    if last["after"] == 1 and not cracked:
+    is_cracked = any(guess["cracked"] for guess in guesses)
+    if last_guess["after"] == 1 and not is_cracked:
         return language.say("coach-lesson-almost")
-    if weak := [(number, guess) for number, guess in numbered if _is_weak(guess)]:
-        number, guess = min(weak, key=lambda each: each[1]["skill"])
-        better = language.say("coach-best", symbols=guess["best"])
+    if weak_guesses := [(number, guess) for number, guess in numbered_guesses if _is_weak(guess)]:
+        number, guess = min(weak_guesses, key=lambda pair: pair[1]["skill"])
+        better_guess_text = language.say("coach-best", symbols=guess["best"])
         if guess["against"] is None:
-            return rows(language.say("coach-lesson-weak", number=number), better)
+            return rows(language.say("coach-lesson-weak", number=number), better_guess_text)
         return rows(
-            language.say("coach-lesson-impossible", number=number), _explain_rating(language, guess), better
+            language.say("coach-lesson-impossible", number=number),
+            _explain_rating(language, guess),
+            better_guess_text,
         )
     if guesses[0]["cracked"]:
         return language.say("coach-lesson-lucky", before=guesses[0]["before"])
     if len(guesses) > 1 and all(guess["against"] is None for guess in guesses):
         return language.say("coach-lesson-consistent")
-    return language.say("coach-lesson-narrowed", before=guesses[0]["before"], after=last["after"])
+    return language.say("coach-lesson-narrowed", before=guesses[0]["before"], after=last_guess["after"])
 
 
 def _is_weak(guess: Mapping[str, Any]) -> bool:
@@ -118,12 +120,16 @@ def _is_weak(guess: Mapping[str, Any]) -> bool:
 
 def _guess_review(language: Language, number: int, guess: Mapping[str, Any]) -> Html:
     """Render the rating of one guess, and the reason for it."""
-    before, after = guess["before"], guess["after"]
-    head = [language.say("coach-guess", number=number, symbols=guess["symbols"], before=before, after=after)]
+    codes_before, codes_after = guess["before"], guess["after"]
+    heading_parts = [
+        language.say(
+            "coach-guess", number=number, symbols=guess["symbols"], before=codes_before, after=codes_after
+        )
+    ]
     if guess["skill"] is not None:
-        head.append(language.say("coach-skill", skill=guess["skill"]))
-    head.append(language.say("coach-luck", luck=guess["luck"]))
-    return rows(_SEPARATOR.join(head), comment(language, guess))
+        heading_parts.append(language.say("coach-skill", skill=guess["skill"]))
+    heading_parts.append(language.say("coach-luck", luck=guess["luck"]))
+    return rows(_SEPARATOR.join(heading_parts), comment(language, guess))
 
 
 def comment(language: Language, guess: Mapping[str, Any]) -> Html:
@@ -155,8 +161,12 @@ def _explain_rating(language: Language, guess: Mapping[str, Any]) -> Html:
 
 def _join_with_and(language: Language, symbols: Sequence[str]) -> Html:
     """Join symbols as in ``🍎, 🍌 and 🍇``."""
-    *others, last = symbols
-    return language.say("coach-and", others=", ".join(others), last=last) if others else Html(last)
+    *leading_symbols, last_symbol = symbols
+    return (
+        language.say("coach-and", others=", ".join(leading_symbols), last=last_symbol)
+        if leading_symbols
+        else Html(last_symbol)
+    )
 
 
 def _mean(numbers: Sequence[int]) -> int:

@@ -43,9 +43,9 @@ class ConsoleTexts:
         """Return the introduction for line mode: the welcome, how to start and how to quit."""
         return self._say("terminal-line", example=example)
 
-    def placeholder(self, free: int, places: int) -> str:
-        """Return the prompt's placeholder. ``free`` is the number of unpinned positions."""
-        return self._say("terminal-placeholder", free, places=places)
+    def placeholder(self, free_places: int, places: int) -> str:
+        """Return the prompt's placeholder. ``free_places`` is the number of unpinned positions."""
+        return self._say("terminal-placeholder", free_places, places=places)
 
     def keys(self) -> str:
         """Return the summary of keyboard shortcuts."""
@@ -129,35 +129,41 @@ class ConsoleTexts:
         """Say why the input cannot be sent as a Telegram message."""
         return self._say("terminal-refused", why=reason)
 
-    def long_line(self, shown: str, length: int) -> str:
+    def long_line(self, excerpt: str, length: int) -> str:
         """Echo the start of a long line, with its full length."""
-        return self._say("terminal-long", shown=shown, length=f"{length:,}")
+        return self._say("terminal-long", shown=excerpt, length=f"{length:,}")
 
-    def wrong_length(self, word: str, free: int, places: int) -> str:
+    def wrong_length(self, word: str, free_places: int, places: int) -> str:
         """Say that a guess in key letters has the wrong length."""
-        return self._say("terminal-length", len(word), word=word, needs=self._length_hint(free, places))
+        return self._say(
+            "terminal-length", len(word), word=word, needs=self._length_hint(free_places, places)
+        )
 
-    def unknown_letters(self, letters: Sequence[str], span: str, free: int | None, places: int) -> str:
-        """List the letters that are not on the keyboard. Pass ``free`` if the length is wrong as well."""
+    def unknown_letters(self, letters: Sequence[str], span: str, free_places: int | None, places: int) -> str:
+        """List the letters that are not on the keyboard. Pass ``free_places`` if the length is wrong as well."""
         values = {"letters": self._join_with_and(letters), "span": span}
-        if free is None:
+        if free_places is None:
             return self._say("terminal-strange", len(letters), **values)
         return self._say(
-            "terminal-strange-needs", len(letters), **values, needs=self._length_hint(free, places)
+            "terminal-strange-needs", len(letters), **values, needs=self._length_hint(free_places, places)
         )
 
     def unknown_names(self, names: Sequence[str]) -> str:
         """List the words that are not names of emojis."""
         return self._say("terminal-no-name", len(names), names=self._join_with_and(names))
 
-    def _length_hint(self, free: int, places: int) -> str:
-        if free == places:
+    def _length_hint(self, free_places: int, places: int) -> str:
+        if free_places == places:
             return self._say("terminal-needs-all", places=places)
-        return self._say("terminal-needs", free, places=places)
+        return self._say("terminal-needs", free_places, places=places)
 
     def _join_with_and(self, words: Sequence[str]) -> str:
-        *others, last = words
-        return self._say("terminal-and", some=", ".join(others), last=last) if others else last
+        *leading_words, last_word = words
+        return (
+            self._say("terminal-and", some=", ".join(leading_words), last=last_word)
+            if leading_words
+            else last_word
+        )
 
     # -- resuming a game ---------------------------------------------------------------------------
 

@@ -44,15 +44,15 @@ class DailyTexts(TextsMixin):
 
     def daily_done_buttons(self, data: payloads.DailyDone) -> dict[str, Any]:
         """Return the buttons of a ``daily_done`` notice."""
-        share = f"/share {data['day']}" if "day" in data else "/share"
-        review = f"/coach {data['game']}" if data.get("game") else "/coach"
+        share_command = f"/share {data['day']}" if "day" in data else "/share"
+        review_command = f"/coach {data['game']}" if data.get("game") else "/coach"
         if data.get("reminded", True):
-            remind = self._say("button-reminder"), "/daily remind"
+            reminder_button = self._say("button-reminder"), "/daily remind"
         else:
-            remind = self._say("button-remind-me"), "/daily remind usual"
+            reminder_button = self._say("button-remind-me"), "/daily remind usual"
         return menu(
-            [(self._say("share-button"), share), remind],
-            [(self._say("button-stats"), "/stats"), (self._say("step-coach"), review)],
+            [(self._say("share-button"), share_command), reminder_button],
+            [(self._say("button-stats"), "/stats"), (self._say("step-coach"), review_command)],
             [(self._say("button-play-on"), "/new")],
         )
 
@@ -63,8 +63,10 @@ class DailyTexts(TextsMixin):
 
 def title(language: Language, day: date, places: int) -> Html:
     """Return the title of a day's puzzle. Weekend puzzles are larger and have their own title."""
-    weekend = day.weekday() >= _SATURDAY
-    return language.say("daily-title-big" if weekend else "daily-title", day=language.day(day), places=places)
+    is_weekend = day.weekday() >= _SATURDAY
+    return language.say(
+        "daily-title-big" if is_weekend else "daily-title", day=language.day(day), places=places
+    )
 
 
 def render_result(language: Language, data: payloads.DailyDone) -> Html:
@@ -72,17 +74,17 @@ def render_result(language: Language, data: payloads.DailyDone) -> Html:
     streak_lines = [describe_streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
     if "guesses" not in set(data):  # early builds of version 0.1.0 wrote notices without the guesses
         return rows(_headline(language, data["number"], 0), *streak_lines)
-    cracked = data["cracked"]
-    head = [_headline(language, len(data["guesses"]) if cracked else None, data.get("hints", 0))]
-    if not cracked:
-        head.append(language.say("daily-code", symbols=data["code"]))
+    is_cracked = data["cracked"]
+    heading_lines = [_headline(language, len(data["guesses"]) if is_cracked else None, data.get("hints", 0))]
+    if not is_cracked:
+        heading_lines.append(language.say("daily-code", symbols=data["code"]))
     if players := data.get("players"):
-        head.append(_rank(language, players, data["ahead"], cracked=cracked))
+        heading_lines.append(_rank(language, players, data["ahead"], cracked=is_cracked))
     if data["kept"]:
         streak_lines.append(language.say("daily-kept"))
     calendar = data["days"] if "days" in data else data["calendar"]
     return join_paragraphs(
-        rows(*head),
+        rows(*heading_lines),
         rows(
             *streak_lines,
             *render_calendar(calendar, date.fromisoformat(data["today"]), language.first_weekday),
@@ -97,10 +99,10 @@ def _headline(language: Language, guesses: int | None, hints: int) -> Html:
     return with_hints(language, language.say("daily-cracked", guesses), hints)
 
 
-def _rank(language: Language, players: int, ahead: int, *, cracked: bool) -> Html:
+def _rank(language: Language, players: int, players_ahead: int, *, cracked: bool) -> Html:
     if cracked:
-        return language.say("daily-rank", players, rank=language.number(ahead + 1))
-    return language.say("daily-others", players, cracked=language.number(ahead))
+        return language.say("daily-rank", players, rank=language.number(players_ahead + 1))
+    return language.say("daily-others", players, cracked=language.number(players_ahead))
 
 
 def with_hints(language: Language, result: str, hints: int) -> Html:
@@ -110,16 +112,22 @@ def with_hints(language: Language, result: str, hints: int) -> Html:
 
 def _next_puzzle(language: Language, data: payloads.DailyDone) -> Html:
     """Say when the next puzzle starts."""
-    at, now = data["next_at"], data["now"]
-    if at is None:
+    next_at, now = data["next_at"], data["now"]
+    if next_at is None:
         return language.say("daily-next-now")
-    return language.say("daily-next", left=language.time_left(at, now), time=language.time_of_day(at))
+    return language.say(
+        "daily-next", left=language.time_left(next_at, now), time=language.time_of_day(next_at)
+    )
 
 
-def describe_streak(language: Language, days: int, best: int) -> Html:
+def describe_streak(language: Language, days: int, best_days: int) -> Html:
     """Describe the current streak, and the best one if that was longer."""
-    current = language.say("daily-streak", days)
-    return Html(f"{current} {language.say('daily-best-streak', best)}") if best > days else current
+    streak_text = language.say("daily-streak", days)
+    return (
+        Html(f"{streak_text} {language.say('daily-best-streak', best_days)}")
+        if best_days > days
+        else streak_text
+    )
 
 
 def pending_rating_lines(language: Language, change: int | None) -> list[Html]:

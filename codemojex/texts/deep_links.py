@@ -104,8 +104,8 @@ def pasted_payload(text: str) -> str | None:
 
 def pasted_code(text: str) -> str | None:
     """Return the room code in a pasted invitation link, or ``text`` itself if it looks like a code."""
-    payload, typed = pasted_payload(text), _TYPED_CODE.fullmatch(text)
-    return parse_room_code(payload) if payload is not None else None if typed is None else typed[1]
+    payload, code_match = pasted_payload(text), _TYPED_CODE.fullmatch(text)
+    return parse_room_code(payload) if payload is not None else None if code_match is None else code_match[1]
 
 
 def _link(bot: NamedBot, payload: str, app: bool) -> str:

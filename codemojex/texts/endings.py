@@ -67,9 +67,13 @@ def _own_result(language: Language, data: payloads.Ending) -> list[Html]:
 
 def _best_guess(language: Language, data: payloads.Ending) -> Html:
     """Describe the reader's best guess. Notices written by earlier releases contain only points."""
-    shown = feedback(Mode(data["mode"]), data["best"], data.get("exact"), data.get("misplaced"), over=True)
-    if shown.exact is not None:
-        return marks.describe_marks(language, "ended-best", shown.exact, shown.misplaced)
+    visible_feedback = feedback(
+        Mode(data["mode"]), data["best"], data.get("exact"), data.get("misplaced"), over=True
+    )
+    if visible_feedback.exact is not None:
+        return marks.describe_marks(
+            language, "ended-best", visible_feedback.exact, visible_feedback.misplaced
+        )
     return language.say("ended-best", best=data["best"], most=max_points(len(data["secret"])))
 
 
@@ -100,7 +104,7 @@ def _winner_name(language: Language, data: payloads.Ending) -> Html:
     return language.name(data["winner"], cast(int, data["winner_id"]))
 
 
-def buttons(language: Language, data: payloads.Ending, share: Sequence[Button]) -> dict[str, Any]:
+def buttons(language: Language, data: payloads.Ending, share_buttons: Sequence[Button]) -> dict[str, Any]:
     """Return the buttons under an ending: play again, change level, share and review.
 
     Args:
@@ -109,15 +113,20 @@ def buttons(language: Language, data: payloads.Ending, share: Sequence[Button]) 
     say, kind = language.say, _room_kind(data)
     if kind is RoomKind.DAILY:
         return menu(
-            [(say("step-daily"), "/daily"), (say("step-top"), "/top")], share if data["you_won"] else []
+            [(say("step-daily"), "/daily"), (say("step-top"), "/top")],
+            share_buttons if data["you_won"] else [],
         )
-    again = [] if data.get("next") else [(say("step-again"), "/new")]
-    played = data.get("of", 1) if kind in GROUP_ROOM_KINDS else data["guesses"]
-    review = (say("step-coach"), f"/coach {data['game']}" if "game" in data else "/coach")
-    results = [*share, review] if Mode(data["mode"]).spec.coach else share
-    levels = _level_buttons(language, data)
-    next_game = [again, levels] if len(levels) > 1 else [again + levels]
-    return menu(*next_game, results if played else [])
+    play_again_buttons = [] if data.get("next") else [(say("step-again"), "/new")]
+    participation_count = data.get("of", 1) if kind in GROUP_ROOM_KINDS else data["guesses"]
+    review_button = (say("step-coach"), f"/coach {data['game']}" if "game" in data else "/coach")
+    result_buttons = [*share_buttons, review_button] if Mode(data["mode"]).spec.coach else share_buttons
+    level_buttons = _level_buttons(language, data)
+    next_game_rows = (
+        [play_again_buttons, level_buttons]
+        if len(level_buttons) > 1
+        else [play_again_buttons + level_buttons]
+    )
+    return menu(*next_game_rows, result_buttons if participation_count else [])
 
 
 def _level_buttons(language: Language, data: payloads.Ending) -> list[Button]:
@@ -126,9 +135,11 @@ def _level_buttons(language: Language, data: payloads.Ending) -> list[Button]:
     if data.get("level") not in levels:
         return []
     index = levels.index(Level(data["level"]))
-    queue = f" {NEXT}" if data.get("next") else ""  # the next round may start before the button is pressed
+    queue_suffix = (
+        f" {NEXT}" if data.get("next") else ""
+    )  # the next round may start before the button is pressed
     return [
-        (language.say(key, level=options.name(language, level).capitalize()), f"/new {level}{queue}")
+        (language.say(key, level=options.name(language, level).capitalize()), f"/new {level}{queue_suffix}")
         for key, neighbour in (
             ("step-level-down", levels[:index][-1:]),
             ("step-level-up", levels[index + 1 :][:1]),

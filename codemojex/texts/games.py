@@ -45,8 +45,8 @@ class GameTexts(TextsMixin):
 
     def composer_line(self, draft: Sequence[str], pins: Pins, keyboard: Keyboard) -> Html:
         """Render the draft and the pins, omitting symbols that are not on ``keyboard``."""
-        known = [symbol for symbol in draft if symbol in keyboard.chars]
-        return symbols.composer_line(self._language, known, pins or no_pins(keyboard.places))
+        valid_symbols = [symbol for symbol in draft if symbol in keyboard.chars]
+        return symbols.composer_line(self._language, valid_symbols, pins or no_pins(keyboard.places))
 
     def toast(self, draft: Sequence[str], pins: Pins, *, copied: bool = False) -> str:
         """Return the draft as a plain-text toast. If it was ``copied`` from a guess, say how to edit it."""
@@ -68,14 +68,16 @@ class GameTexts(TextsMixin):
         """Show the pins that remain after `/unpin`."""
         return self.pinned(pins) if any(pins) else self._say("pins-none")
 
-    def hint(self, symbol: str, left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False) -> Html:
+    def hint(
+        self, symbol: str, hints_left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False
+    ) -> Html:
         """Reveal one symbol of the code, with the hint's cost in this mode and the number of hints left."""
         headline = self._say("hint", symbol=symbol, name=symbols.name(self._language, symbol))
         if mode.spec.ranks_by_points:
             cost = self._say("hint-cost", cost=HINT_COST)
         else:
             cost = self._say("hint-cost-board" if in_group else "hint-cost-rating")
-        return rows(headline, f"{cost} {self._say('hint-left', left)}")
+        return rows(headline, f"{cost} {self._say('hint-left', hints_left)}")
 
     def hint_in_private(self) -> Html:
         """Say that the hint was sent to the player's private chat."""
@@ -87,9 +89,9 @@ class GameTexts(TextsMixin):
             return self._say("hint-start-first-nameless")
         return self._say("hint-start-first", bot=f"@{bot}")
 
-    def vote(self, votes: int, needed: int) -> Html:
+    def vote(self, votes: int, votes_needed: int) -> Html:
         """Show the votes to give up, and how many are needed."""
-        return self._say("vote", votes, needed=needed)
+        return self._say("vote", votes, needed=votes_needed)
 
     def vote_button(self, data: payloads.Vote) -> dict[str, Any] | None:
         """Return the button that votes to give up, or None if the message's only recipient has already voted."""

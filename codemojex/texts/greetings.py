@@ -46,18 +46,18 @@ class GreetingTexts(TextsMixin):
 
     def start(self, name: str | None) -> Html:
         """Return the greeting in a private chat."""
-        hello = (
+        greeting = (
             self._say("start-nameless")
             if name is None or looks_blank(name)
             else self._say("start-named", name=sanitize(name))
         )
-        return rows(hello, self._say("start"))
+        return rows(greeting, self._say("start"))
 
-    def start_buttons(self, add_to_group: str, app_url: str | None = None) -> dict[str, Any]:
+    def start_buttons(self, add_to_group_url: str, app_url: str | None = None) -> dict[str, Any]:
         """Return the greeting's buttons, given the links that add the bot to a group and open the Mini App."""
-        add = self._say("start-add"), add_to_group
+        add_button = self._say("start-add"), add_to_group_url
         markup = menu(
-            [self._step_button("new"), self._step_button("daily")], [self._step_button("help"), add]
+            [self._step_button("new"), self._step_button("daily")], [self._step_button("help"), add_button]
         )
         if app_url is not None:
             markup["inline_keyboard"].insert(1, [app_button(self._say("open-app"), app_url)])
@@ -95,19 +95,21 @@ class GreetingTexts(TextsMixin):
             return self._say("help-commands", commands=listing)
         return _PAGE_RENDERERS[tab](self._language)
 
-    def help_buttons(self, shown: HelpTab, *, private: bool = True, playing: bool = False) -> dict[str, Any]:
+    def help_buttons(
+        self, current_tab: HelpTab, *, private: bool = True, playing: bool = False
+    ) -> dict[str, Any]:
         """Return buttons for the other pages, for playing, and for trying what the page describes.
 
         Args:
             playing: the reader has an open game. Show Resume instead of Play, because Play would pause an open daily.
         """
-        tabs = [(self._say(f"help-tab-{tab}"), f"/help {tab}") for tab in HelpTab if tab is not shown]
+        tabs = [(self._say(f"help-tab-{tab}"), f"/help {tab}") for tab in HelpTab if tab is not current_tab]
         steps = [self._resume_button() if playing else self._step_button("new")]
-        if shown in (HelpTab.LEVELS, HelpTab.SCORE):
+        if current_tab in (HelpTab.LEVELS, HelpTab.SCORE):
             steps.append((self._say("step-levels"), "/new ?"))
-        elif shown is HelpTab.DAILY:
+        elif current_tab is HelpTab.DAILY:
             steps.append(self._step_button("daily"))
-        elif shown is HelpTab.GROUPS and private:
+        elif current_tab is HelpTab.GROUPS and private:
             steps.append(self._step_button("invite"))
         return menu(tabs[:2], tabs[2:4], tabs[4:], steps)
 
@@ -150,16 +152,20 @@ class GreetingTexts(TextsMixin):
         """Say that a command is not available in groups. ``bot`` is the bot's username."""
         return self._say("only-in-private", bot=f"@{bot}") if bot else self._say("only-in-private-nameless")
 
-    def not_a_guess(self, game: GameView | None, named: Sequence[str] = ()) -> Html:
+    def not_a_guess(self, game: GameView | None, named_symbols: Sequence[str] = ()) -> Html:
         """Reply to a text that is neither a command nor a guess.
 
         Args:
             game: the open game, if any.
-            named: the emojis that the text names but that are not on the game's keyboard.
+            named_symbols: the emojis that the text names but that are not on the game's keyboard.
         """
         if game is None:
             return self._say("aside-idle")
-        reply = self._say("aside-elsewhere", symbols=" ".join(named)) if named else self._say("aside-playing")
+        reply = (
+            self._say("aside-elsewhere", symbols=" ".join(named_symbols))
+            if named_symbols
+            else self._say("aside-playing")
+        )
         return join_paragraphs(reply, symbols.keyboard_listing(self._language, game.keyboard))
 
     def only_text(self) -> Html:

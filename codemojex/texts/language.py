@@ -61,23 +61,23 @@ class Language:
         """Format a number with digit grouping, as in "13,366,080"."""
         return format_decimal(number, locale=self._locale)
 
-    def time_of_day(self, unix: int) -> Html:
+    def time_of_day(self, timestamp: int) -> Html:
         """Format a Unix time as a time of day. Telegram shows it in the reader's time zone; older clients show UTC."""
-        clock = datetime.fromtimestamp(unix, UTC).strftime("%H:%M")
-        return Html(f'<tg-time unix="{unix}" format="t">{clock} UTC</tg-time>')
+        clock = datetime.fromtimestamp(timestamp, UTC).strftime("%H:%M")
+        return Html(f'<tg-time unix="{timestamp}" format="t">{clock} UTC</tg-time>')
 
-    def time_left(self, unix: int, now: int) -> Html:
-        """Format the time until ``unix`` as a countdown that Telegram updates by itself."""
-        hours, minutes = divmod(-(-max(60, unix - now) // 60), 60)
+    def time_left(self, timestamp: int, now: int) -> Html:
+        """Format the time until ``timestamp`` as a countdown that Telegram updates by itself."""
+        hours, minutes = divmod(-(-max(60, timestamp - now) // 60), 60)
         key = "in-minutes" if not hours else "in-hours-minutes" if minutes else "in-hours"
         text = self.say(key, hours=hours, minutes=minutes)
-        return Html(f'<tg-time unix="{unix}" format="r">{text}</tg-time>')
+        return Html(f'<tg-time unix="{timestamp}" format="r">{text}</tg-time>')
 
     @cached_property
     def first_weekday(self) -> int:
         """The first day of the week in the language's main country; Monday is 0."""
-        likely = babel.Locale.parse(get_global("likely_subtags").get(self.code, self.code))
-        return likely.first_week_day
+        likely_locale = babel.Locale.parse(get_global("likely_subtags").get(self.code, self.code))
+        return likely_locale.first_week_day
 
 
 def languages() -> list[str]:

@@ -78,17 +78,17 @@ def sanitize(text: str) -> Html:
 @lru_cache(maxsize=_NAME_CACHE_SIZE)
 def short_name(name: str) -> Html:
     """Sanitize a name like `sanitize`, but for a list: at most 12 characters, or 32 once escaped."""
-    kept, length = [], 0
+    kept_clusters, length = [], 0
     line = " ".join(name[: 4 * _MAX_NAME_CODE_POINTS].split())
-    without_controls = "".join(c for c in line if unicodedata.bidirectional(c) not in _BIDI_CONTROLS)
-    clusters = _truncate_first_cluster(_split_graphemes(without_controls), _MAX_SHORT_NAME_CLUSTERS)
+    clean_name = "".join(c for c in line if unicodedata.bidirectional(c) not in _BIDI_CONTROLS)
+    clusters = _truncate_first_cluster(_split_graphemes(clean_name), _MAX_SHORT_NAME_CLUSTERS)
     for cluster in clusters[:_MAX_SHORT_NAME_CLUSTERS]:
         length += len(as_html(cluster)) + (cluster in _LINK_CHARACTERS)
         if length > _MAX_SHORT_NAME_MARKUP_LENGTH:
             break
-        kept.append(cluster)
-    ellipsis = "" if len(kept) == len(clusters) else "…"
-    return as_html(_isolate_plain(_break_links("".join(kept).rstrip() + ellipsis)))
+        kept_clusters.append(cluster)
+    ellipsis = "" if len(kept_clusters) == len(clusters) else "…"
+    return as_html(_isolate_plain(_break_links("".join(kept_clusters).rstrip() + ellipsis)))
 
 
 @lru_cache(maxsize=_NAME_CACHE_SIZE)
@@ -100,14 +100,14 @@ def looks_blank(name: str) -> bool:
 def truncate(name: str) -> str:
     """Truncate ``name`` to 32 grapheme clusters and 64 code points, adding an ellipsis if it was longer."""
     clusters = _truncate_first_cluster(_split_graphemes(name), _MAX_NAME_CODE_POINTS)
-    kept, length = [], 0
+    kept_clusters, length = [], 0
     for cluster in clusters[:_MAX_NAME_CLUSTERS]:
         length += len(cluster)
         if length > _MAX_NAME_CODE_POINTS:
             break
-        kept.append(cluster)
-    truncated = "".join(kept)
-    return truncated if len(truncated) == len(name) else truncated.rstrip() + "…"
+        kept_clusters.append(cluster)
+    truncated_name = "".join(kept_clusters)
+    return truncated_name if len(truncated_name) == len(name) else truncated_name.rstrip() + "…"
 
 
 def count_entities(markup: str) -> int:
@@ -122,17 +122,17 @@ def fits_in_message(markup: str) -> bool:
 
 def split_messages(rows: Iterable[str]) -> list[Html]:
     """Pack ``rows`` into as few messages as the limits allow, splitting only between rows."""
-    packed: list[list[str]] = []
+    message_rows: list[list[str]] = []
     length = entity_count = 0
     for row in rows:
         # An entity never spans lines, so each row needs to be counted only once.
         length, entity_count = length + 1 + len(row), entity_count + count_entities(row)
-        if packed and length <= MAX_CODE_POINTS and entity_count <= MAX_ENTITIES:
-            packed[-1].append(row)
+        if message_rows and length <= MAX_CODE_POINTS and entity_count <= MAX_ENTITIES:
+            message_rows[-1].append(row)
         else:
-            packed.append([row.lstrip("\n")])  # a message must not start with a blank line
-            length, entity_count = len(packed[-1][0]), count_entities(row)
-    return [Html("\n".join(message)) for message in packed]
+            message_rows.append([row.lstrip("\n")])  # a message must not start with a blank line
+            length, entity_count = len(message_rows[-1][0]), count_entities(row)
+    return [Html("\n".join(message)) for message in message_rows]
 
 
 def _break_links(text: str) -> str:
@@ -142,14 +142,14 @@ def _break_links(text: str) -> str:
 
 def _split_graphemes(name: str) -> list[str]:
     """Split ``name`` into grapheme clusters, ignoring any text far beyond the display limit."""
-    start = name[: 4 * _MAX_NAME_CODE_POINTS]
-    return list(start) if start.isascii() else regex.findall(r"\X", start)
+    prefix = name[: 4 * _MAX_NAME_CODE_POINTS]
+    return list(prefix) if prefix.isascii() else regex.findall(r"\X", prefix)
 
 
 def _truncate_first_cluster(clusters: list[str], code_points: int) -> list[str]:
     """Truncate the first cluster, so that a long run of combining marks does not leave the name empty."""
-    first, *others = clusters or [""]
-    return [first[:code_points], *others]
+    first_cluster, *other_clusters = clusters or [""]
+    return [first_cluster[:code_points], *other_clusters]
 
 
 def _changes_direction(name: str) -> bool:
@@ -168,10 +168,10 @@ def _isolate(name: str) -> str:
     """Wrap ``name`` in a bidi isolate if necessary, balancing its own isolates so that it cannot break out."""
     if not _changes_direction(name):
         return name
-    kept, depth = [], 0
+    kept_chars, depth = [], 0
     for c in name:
         if c == _POP_ISOLATE and depth == 0:
             continue
         depth += (c in _ISOLATES) - (c == _POP_ISOLATE)
-        kept.append(c)
-    return _FIRST_STRONG_ISOLATE + "".join(kept) + _POP_ISOLATE * (depth + 1)
+        kept_chars.append(c)
+    return _FIRST_STRONG_ISOLATE + "".join(kept_chars) + _POP_ISOLATE * (depth + 1)

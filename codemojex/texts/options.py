@@ -28,7 +28,7 @@ def option(word: str) -> Option | None:
 
 def closest_name(word: str) -> str | None:
     """Return the option name, in any language, that ``word`` is probably a misspelling of."""
-    return closest_match(_normalize(word), {known: known for known in _options_by_name()})
+    return closest_match(_normalize(word), {known_name: known_name for known_name in _options_by_name()})
 
 
 def name(lang: Language, value: str) -> str:
@@ -58,12 +58,12 @@ def describe_modes(lang: Language) -> Html:
 @lru_cache
 def _options_by_name() -> Mapping[str, Option]:
     """Map every name in every language, and each option's own value, to its option."""
-    found = {value: (kind, value) for kind, values in OPTIONS.items() for value in values}
+    options_by_name = {value: (kind, value) for kind, values in OPTIONS.items() for value in values}
     for code in languages():
         for kind, values in OPTIONS.items():
             for value in values:
-                found |= {_normalize(name): (kind, value) for name in _names(language(code), value)}
-    return MappingProxyType(found)
+                options_by_name |= {_normalize(name): (kind, value) for name in _names(language(code), value)}
+    return MappingProxyType(options_by_name)
 
 
 @lru_cache

@@ -36,13 +36,13 @@ class PeopleTexts(TextsMixin):
             name: the player's name, in a group.
             bars: if False, describe the chart in words for a screen reader.
         """
-        head = self._say("stats") if name is None else self._say("stats-of", name=name)
+        heading = self._say("stats") if name is None else self._say("stats-of", name=name)
         streak = view.streak
         streak_lines = (
             [daily.describe_streak(self._language, streak.days, streak.best)] if streak.best else []
         )
         if not (view.games or view.group_games or view.totals.games or view.duels.played):
-            return rows(head, self._say("stats-none"), *streak_lines)
+            return rows(heading, self._say("stats-none"), *streak_lines)
         lines = [*self._rating(view), *daily.pending_rating_lines(self._language, view.pending_rating)]
         if view.games:
             percent = round(100 * view.cracked / view.games)
@@ -54,18 +54,21 @@ class PeopleTexts(TextsMixin):
             )
         if view.group_games:
             lines.append(self._say("stats-together", view.group_games, first=view.group_wins))
-        shown = _level_to_chart(view, level)
-        chart = "" if shown is None else _guess_chart(self._language, shown, bars=bars)
-        return join_paragraphs(rows(head, *lines), chart, self._totals(view))
+        chart_stats = _level_to_chart(view, level)
+        chart = "" if chart_stats is None else _guess_chart(self._language, chart_stats, bars=bars)
+        return join_paragraphs(rows(heading, *lines), chart, self._totals(view))
 
     def stats_buttons(
         self, view: StatsView, level: Level | None = None, *, private: bool = True
     ) -> dict[str, Any]:
         """Return buttons for the other levels, the history, the leaderboard and, in private, the rivals."""
-        shown = _level_to_chart(view, level)
+        chart_stats = _level_to_chart(view, level)
         levels = [
-            (_mark_selected(options.name(self._language, each.level), each is shown), f"/stats {each.level}")
-            for each in view.levels
+            (
+                _mark_selected(options.name(self._language, level_stats.level), level_stats is chart_stats),
+                f"/stats {level_stats.level}",
+            )
+            for level_stats in view.levels
         ]
         rivals = [(self._say("stats-button-rivals"), "/rivals")] if private and view.duels.played else []
         return menu(
@@ -79,10 +82,10 @@ class PeopleTexts(TextsMixin):
 
     def history(self, games: Sequence[PlayedGame], name: Html | None = None) -> Html:
         """List a page of a player's games."""
-        head = self._say("played") if name is None else self._say("played-of", name=name)
+        heading = self._say("played") if name is None else self._say("played-of", name=name)
         if not games:
-            return rows(head, self._say("stats-none"))
-        return rows(head, *(_history_row(self._language, n, game) for n, game in enumerate(games, 1)))
+            return rows(heading, self._say("stats-none"))
+        return rows(heading, *(_history_row(self._language, n, game) for n, game in enumerate(games, 1)))
 
     def history_buttons(self, games: Sequence[PlayedGame], page: int, *, more: bool) -> dict[str, Any]:
         """Return a button for each listed game, and buttons to turn the page."""
@@ -98,9 +101,9 @@ class PeopleTexts(TextsMixin):
         """Show one player's guesses in a finished game."""
         day = self._language.day((game.closed_at or game.opened_at).date())
         parts = [options.name(self._language, game.level), self._say(f"mode-{game.mode}"), day]
-        head = self._say("replay", about=_SEPARATOR.join(parts))
-        lines = rows(*(cards.render_guess_line(self._language, each, game) for each in guesses))
-        return join_paragraphs(head, lines, self._say("board-code", symbols="".join(game.secret or ())))
+        heading = self._say("replay", about=_SEPARATOR.join(parts))
+        lines = rows(*(cards.render_guess_line(self._language, guess, game) for guess in guesses))
+        return join_paragraphs(heading, lines, self._say("board-code", symbols="".join(game.secret or ())))
 
     def replay_buttons(self) -> dict[str, Any]:
         """Return the button back to the history."""
@@ -122,19 +125,21 @@ class PeopleTexts(TextsMixin):
         """
         scope = self._say("top-leaderboard") if group is None else self._language.title(group)
         title = self._say("top-title", scope=scope, period=self._say(f"top-{period}"))
-        by_points = self._ranking(points)
+        points_ranking = self._ranking(points)
         if not period.has_ratings:
-            return rows(title, *by_points or [self._say("top-no-points")])
-        points_section = rows(self._say("top-by-points"), *by_points) if by_points else ""
+            return rows(title, *points_ranking or [self._say("top-no-points")])
+        points_section = rows(self._say("top-by-points"), *points_ranking) if points_ranking else ""
         if not ratings.rows:
             return join_paragraphs(
                 title, points_section, self._say("top-none" if group is None else "top-none-here")
             )
-        head = [self._say("top-by-rating")] if any(row.rating is not None for row in ratings.rows) else []
+        heading_lines = (
+            [self._say("top-by-rating")] if any(row.rating is not None for row in ratings.rows) else []
+        )
         note = [self._say("top-provisional")] if any(row.provisional for row in ratings.rows) else []
         text = join_paragraphs(
             title,
-            rows(*head, *self._ranking(ratings), *note),
+            rows(*heading_lines, *self._ranking(ratings), *note),
             points_section and collapsed_quote(points_section),
         )
         if points.rows and not fits_in_message(text):  # with long names, the two lists can exceed one message
@@ -154,16 +159,19 @@ class PeopleTexts(TextsMixin):
             (self._say("top-global"), not group_only, " global"),
         ]
         periods = {
-            each: (
-                _mark_selected(_capitalize(self._say(f"top-{each}")), each is period),
-                f"/top {each}{scope}",
+            choice: (
+                _mark_selected(_capitalize(self._say(f"top-{choice}")), choice is period),
+                f"/top {choice}{scope}",
             )
-            for each in Period
+            for choice in Period
         }
         return menu(
-            [button for each, button in periods.items() if not each.has_ratings],
-            [button for each, button in periods.items() if each.has_ratings],
-            [(_mark_selected(label, selected), f"/top {period}{word}") for label, selected, word in scopes]
+            [button for choice, button in periods.items() if not choice.has_ratings],
+            [button for choice, button in periods.items() if choice.has_ratings],
+            [
+                (_mark_selected(label, is_selected), f"/top {period}{word}")
+                for label, is_selected, word in scopes
+            ]
             if in_group
             else [],
         )
@@ -204,31 +212,33 @@ class PeopleTexts(TextsMixin):
 
 def _level_to_chart(view: StatsView, level: Level | None) -> LevelStats | None:
     """Return the stats of ``level`` if it has been played, otherwise those of the level played most."""
-    requested = next((each for each in view.levels if each.level is level), None)
-    return requested or max(view.levels, key=lambda each: each.games, default=None)
+    requested_stats = next((stats for stats in view.levels if stats.level is level), None)
+    return requested_stats or max(view.levels, key=lambda stats: stats.games, default=None)
 
 
 def _guess_chart(language: Language, stats: LevelStats, *, bars: bool) -> Html:
     """Chart how many guesses the player needed per game at one level, as bars or in words."""
     level = stats.level
-    about = language.say("level", name=options.name(language, level), places=level.places, size=level.size)
-    head = language.say("stats-guesses-needed", level=about)
+    level_description = language.say(
+        "level", name=options.name(language, level), places=level.places, size=level.size
+    )
+    heading = language.say("stats-guesses-needed", level=level_description)
     numbers = range(min(stats.cracked, default=1), max(stats.cracked, default=0) + 1)
     counts = [(n, stats.cracked.get(n, 0)) for n in numbers]
     if not bars:
         sentences = [language.say("stats-took", n, games=games) for n, games in counts if games]
         if stats.missed:
             sentences.append(language.say("stats-missed", games=stats.missed))
-        return rows(head, *sentences)
-    highest = max([stats.missed, *stats.cracked.values()])
+        return rows(heading, *sentences)
+    highest_count = max([stats.missed, *stats.cracked.values()])
     bar_rows = [(str(n), games) for n, games in counts] + ([("×", stats.missed)] if stats.missed else [])
-    lines = [f"{label:>2} {_bar(games, highest)}{games}" for label, games in bar_rows]
-    return Html(f"{head}\n<pre>{chr(10).join(lines)}</pre>")
+    lines = [f"{label:>2} {_bar(games, highest_count)}{games}" for label, games in bar_rows]
+    return Html(f"{heading}\n<pre>{chr(10).join(lines)}</pre>")
 
 
-def _bar(games: int, highest: int) -> str:
+def _bar(games: int, highest_count: int) -> str:
     """Return a bar followed by a space, or nothing for zero."""
-    return f"{_BAR * max(1, round(_MAX_BAR_WIDTH * games / highest))} " if games else ""
+    return f"{_BAR * max(1, round(_MAX_BAR_WIDTH * games / highest_count))} " if games else ""
 
 
 def _history_row(language: Language, number: int, game: PlayedGame) -> Html:
@@ -260,9 +270,9 @@ def _row(language: Language, row: Leader | PointsRow) -> Html:
     return Html(_SEPARATOR.join(parts))
 
 
-def _mark_selected(label: str, selected: bool) -> str:
+def _mark_selected(label: str, is_selected: bool) -> str:
     """Mark a button's label if it is the current choice."""
-    return f"• {label}" if selected else label
+    return f"• {label}" if is_selected else label
 
 
 def _capitalize(label: str) -> str:

@@ -20,23 +20,25 @@ class PostTexts(TextsMixin):
     def post(self, view: PostView) -> CardMessage:
         """Render the post as one message, with a button to play while the puzzle is open."""
         say, game, day = self._language.say, view.game, date.fromisoformat(view.day)
-        finished = [each for each in view.entrants if each.guesses is not None]
-        lines = [_row(self._language, each, game.guess_limit) for each in finished[:_MAX_NAMES]]
-        if len(finished) > _MAX_NAMES:
-            lines.append(say("board-more", len(finished) - _MAX_NAMES))
+        finishers = [entrant for entrant in view.entrants if entrant.guesses is not None]
+        lines = [_row(self._language, entrant, game.guess_limit) for entrant in finishers[:_MAX_NAMES]]
+        if len(finishers) > _MAX_NAMES:
+            lines.append(say("board-more", len(finishers) - _MAX_NAMES))
         if game.secret is not None:
             code = "".join(game.secret)
             return CardMessage(
                 join_paragraphs(say("post-over", day=self._language.day(day), symbols=code), rows(*lines)),
                 None,
             )
-        if playing := len(view.entrants) - len(finished):
-            lines.append(say("post-playing", playing))
-        head = [daily.title(self._language, day, game.places)]
+        if playing_count := len(view.entrants) - len(finishers):
+            lines.append(say("post-playing", playing_count))
+        heading_lines = [daily.title(self._language, day, game.places)]
         if view.yesterday is not None:
-            last = view.yesterday
-            head.append(say("post-yesterday", last.players, symbols=last.code, cracked=last.cracked))
-        text = join_paragraphs(rows(*head), rows(*lines) if lines else say("post-how"))
+            yesterday = view.yesterday
+            heading_lines.append(
+                say("post-yesterday", yesterday.players, symbols=yesterday.code, cracked=yesterday.cracked)
+            )
+        text = join_paragraphs(rows(*heading_lines), rows(*lines) if lines else say("post-how"))
         return CardMessage(text, menu([(say("button-daily"), "/daily")]))
 
 

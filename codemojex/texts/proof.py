@@ -13,25 +13,25 @@ _SEPARATOR = "\\036"  # U+001E as an octal escape, which every printf supports
 class ProofTexts(TextsMixin):
     """The reply to ``/verify``."""
 
-    def verify(self, finished: GameView | None, running: GameView | None = None) -> Html:
-        """Prove that the ``finished`` game's code never changed, and show the full commitment of the ``running`` one.
+    def verify(self, finished_game: GameView | None, running_game: GameView | None = None) -> Html:
+        """Prove that the code of ``finished_game`` never changed, and show the full commitment of ``running_game``.
 
         Raises:
-            ValueError: ``finished`` is still open.
+            ValueError: ``finished_game`` is still open.
         """
-        if finished is None and running is None:
+        if finished_game is None and running_game is None:
             return self._say("verify-nothing")
         return join_paragraphs(
-            "" if finished is None else self._proof(finished),
-            "" if running is None else self._say("verify-running", commitment=running.commitment),
+            "" if finished_game is None else self._proof(finished_game),
+            "" if running_game is None else self._say("verify-running", commitment=running_game.commitment),
         )
 
     def _proof(self, game: GameView) -> Html:
         if game.secret is None or game.nonce is None:
             raise ValueError("an open game cannot be verified")
-        valid = secret.verify(game.secret, game.nonce, game.commitment)
+        is_valid = secret.verify(game.secret, game.nonce, game.commitment)
         return join_paragraphs(
-            self._say("verify-kept" if valid else "verify-broken"),
+            self._say("verify-kept" if is_valid else "verify-broken"),
             self._say(
                 "verify-code", symbols="".join(game.secret), nonce=game.nonce, commitment=game.commitment
             ),

@@ -37,8 +37,8 @@ def _unknown_symbols(language: Language, refusal: Any) -> Html:
 
 def _unknown_positions(language: Language, refusal: Any) -> Html:
     places = [
-        language.say("refused-unknown-place", shown=sanitize(shown), position=position)
-        for position, shown in refusal.found
+        language.say("refused-unknown-place", shown=sanitize(symbol), position=position)
+        for position, symbol in refusal.found
     ]
     return Html(", ".join(places))
 
@@ -90,13 +90,17 @@ def _conflicting_options(language: Language, refusal: Any) -> Html:
 
 
 def _mode_not_coached(language: Language, _: Any) -> Html:
-    coached = [name(language, mode) for mode in Mode if mode.spec.coach is not None]
-    return language.say("refused-mode-not-coached", modes=_join_words(language, coached))
+    coached_modes = [name(language, mode) for mode in Mode if mode.spec.coach is not None]
+    return language.say("refused-mode-not-coached", modes=_join_words(language, coached_modes))
 
 
 def _join_words(language: Language, words: Sequence[str]) -> Html:
-    *others, last = words
-    return language.say("refused-words", others=", ".join(others), last=last) if others else as_html(last)
+    *leading_words, last_word = words
+    return (
+        language.say("refused-words", others=", ".join(leading_words), last=last_word)
+        if leading_words
+        else as_html(last_word)
+    )
 
 
 def _bad_minutes(language: Language, refusal: Any) -> Html:

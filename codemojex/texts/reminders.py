@@ -26,11 +26,16 @@ class ReminderTexts(TextsMixin):
 
     def daily_options(self) -> tuple[str, ...]:
         """Return examples of what can follow `/daily`."""
-        remind, usual, off, zone = (
+        remind_word, usual_word, off_word, zone_word = (
             times.spelling(self._language, word) for word in ("remind", "usual", "off", "zone")
         )
         city = zones.name(self._language, "Europe/London")
-        return f"{remind} 20:00", f"{remind} {usual}", f"{remind} {off}", f"{zone} {city}"
+        return (
+            f"{remind_word} 20:00",
+            f"{remind_word} {usual_word}",
+            f"{remind_word} {off_word}",
+            f"{zone_word} {city}",
+        )
 
     def likely_zones(self) -> tuple[str, ...]:
         """Return the popular time zones, the most likely for this language first."""
@@ -42,18 +47,18 @@ class ReminderTexts(TextsMixin):
 
     def reminder_menu(self, setting: Reminder) -> Menu:
         """Show the player's reminder, with buttons that change it."""
-        usual = self._say("button-remind-usual"), "/daily remind usual"
-        zone = self._say("button-zone"), "/daily zone"
+        usual_time_button = self._say("button-remind-usual"), "/daily remind usual"
+        zone_button = self._say("button-zone"), "/daily zone"
         hours = [(hour, f"/daily remind {hour}") for hour in _SUGGESTED_TIMES]
         if setting.at is None:
-            return self._status(setting), menu(hours, [usual, zone])
+            return self._status(setting), menu(hours, [usual_time_button, zone_button])
         if setting.usual:
-            return self._status(setting), menu(hours, [zone, self._stop_button()])
+            return self._status(setting), menu(hours, [zone_button, self._stop_button()])
         steps = [
             (self._say("button-remind-earlier"), f"/daily remind {format_clock(setting.minute - 60)}"),
             (self._say("button-remind-later"), f"/daily remind {format_clock(setting.minute + 60)}"),
         ]
-        return self._status(setting), menu(steps, [usual, zone], [self._stop_button()])
+        return self._status(setting), menu(steps, [usual_time_button, zone_button], [self._stop_button()])
 
     def zone_menu(self, setting: Reminder, now: datetime, unknown: str = "") -> Menu:
         """Ask for the player's time zone, with a button showing the local time at each popular UTC offset.
@@ -61,31 +66,38 @@ class ReminderTexts(TextsMixin):
         Args:
             unknown: the place name that the player typed, if no time zone was found for it.
         """
-        defaults = {offset(zone, now): zone for zone in reversed(self.likely_zones())}
-        clocks = [
+        zones_by_offset = {offset(zone, now): zone for zone in reversed(self.likely_zones())}
+        clock_buttons = [
             (format_clock(minute_of_day(now, zone)), f"/daily zone {zone}")
-            for _, zone in sorted(defaults.items())
+            for _, zone in sorted(zones_by_offset.items())
         ]
-        head = self._say("zone-unknown", place=unknown[:32]) if unknown else self._status(setting)
-        keep = self._say("button-zone-keep", zone=self._zone_name(setting)), f"/daily zone {setting.zone}"
-        return join_paragraphs(head, self._say("zone-ask")), menu(*arrange_in_rows(clocks), [keep])
+        heading = self._say("zone-unknown", place=unknown[:32]) if unknown else self._status(setting)
+        keep_button = (
+            self._say("button-zone-keep", zone=self._zone_name(setting)),
+            f"/daily zone {setting.zone}",
+        )
+        return join_paragraphs(heading, self._say("zone-ask")), menu(
+            *arrange_in_rows(clock_buttons), [keep_button]
+        )
 
     def zone_confirmation(self, setting: Reminder, now: datetime) -> Menu:
         """Confirm a time zone, and offer other zones that have the same offset now but may differ in another season."""
-        others = [
+        other_zone_buttons = [
             (zones.name(self._language, zone), f"/daily zone {zone}")
             for zone in self.likely_zones()
             if zone != setting.zone and offset(zone, now) == offset(setting.zone, now)
         ][:_MAX_ALTERNATIVE_ZONES]
-        head = self._say(
+        heading = self._say(
             "zone-set", zone=self._zone_name(setting), time=format_clock(minute_of_day(now, setting.zone))
         )
-        text = join_paragraphs(rows(head, self._status(setting)), self._say("zone-others") if others else "")
-        return text, menu(*arrange_in_rows(others), [self.reminder_button()])
+        text = join_paragraphs(
+            rows(heading, self._status(setting)), self._say("zone-others") if other_zone_buttons else ""
+        )
+        return text, menu(*arrange_in_rows(other_zone_buttons), [self.reminder_button()])
 
-    def remind_ask(self, at: int) -> Html:
-        """Offer a daily reminder at the Unix time ``at``. This renders a notice that only earlier releases wrote."""
-        return self._say("remind-ask", time=self._language.time_of_day(at))
+    def remind_ask(self, timestamp: int) -> Html:
+        """Offer a daily reminder at the given Unix time. This renders a notice that only earlier releases wrote."""
+        return self._say("remind-ask", time=self._language.time_of_day(timestamp))
 
     def reminder_offer_buttons(self) -> dict[str, Any]:
         """Return the buttons of `remind_ask`."""

@@ -19,13 +19,15 @@ _SEPARATOR = " · "
 
 def render_result(language: Language, data: payloads.GuessResult) -> Html:
     """Describe a scored guess: its feedback in words and as a bar, and the guesses that remain."""
-    shown = feedback(Mode(data["mode"]), data.get("total"), data.get("exact"), data.get("misplaced"))
-    if shown.exact is not None:
-        return _marks_result(language, data, shown.exact, shown.misplaced)
+    visible_feedback = feedback(
+        Mode(data["mode"]), data.get("total"), data.get("exact"), data.get("misplaced")
+    )
+    if visible_feedback.exact is not None:
+        return _marks_result(language, data, visible_feedback.exact, visible_feedback.misplaced)
     return (
         _blind_result(language, data)
-        if shown.points is None
-        else _points_result(language, data, shown.points)
+        if visible_feedback.points is None
+        else _points_result(language, data, visible_feedback.points)
     )
 
 
@@ -36,8 +38,8 @@ def render_late_result(language: Language, data: payloads.GuessResult) -> Html:
 
 def render_points_bar(total: int, places: int, cells: int = _BAR_CELLS) -> str:
     """Draw the points as a bar, which is full only for a correct guess."""
-    full = total * cells // max_points(places)
-    return "▰" * full + "▱" * (cells - full)
+    filled_cells = total * cells // max_points(places)
+    return "▰" * filled_cells + "▱" * (cells - filled_cells)
 
 
 def _points_result(language: Language, data: payloads.GuessResult, total: int) -> Html:
@@ -46,10 +48,10 @@ def _points_result(language: Language, data: payloads.GuessResult, total: int) -
     values = {"total": total, "most": maximum, "percent": data["percent"]}
     parts = [language.say("result-classic", symbols="".join(data["symbols"]), **values)]
     if total < maximum and data["number"] > 1 and data["best"]:
-        best = data["best"]
+        best_total = data["best"]
         is_new_best = data.get("new_best")  # absent from notices written by earlier releases
         parts.append(
-            language.say("result-best-now") if is_new_best else language.say("result-best", best=best)
+            language.say("result-best-now") if is_new_best else language.say("result-best", best=best_total)
         )
     if data["rank"] and (data["of"] or 0) > 1:
         parts.append(language.say("rank", data["rank"], of=data["of"]))
@@ -71,11 +73,11 @@ def _blind_result(language: Language, data: payloads.GuessResult) -> Html:
 
 def _guesses_left(language: Language, data: payloads.GuessResult) -> list[Html]:
     """Say how many guesses are left: always to a solo player, and otherwise only when few remain."""
-    left = data["limit"] - data["number"]
-    if left <= 0:
+    guesses_left = data["limit"] - data["number"]
+    if guesses_left <= 0:
         return [language.say("result-none-left")]
-    alone = (data["of"] or 0) <= 1
-    return [language.say("result-left", left)] if alone or left <= _FEW_GUESSES_LEFT else []
+    is_solo = (data["of"] or 0) <= 1
+    return [language.say("result-left", guesses_left)] if is_solo or guesses_left <= _FEW_GUESSES_LEFT else []
 
 
 def _layout(parts: list[Html], picture: str, footer: list[Html]) -> Html:

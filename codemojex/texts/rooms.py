@@ -25,51 +25,59 @@ class RoomTexts(TextsMixin):
         return self._say("invite", code=code, link=link)
 
     def in_room(
-        self, members: Sequence[Member], busy: Collection[int], awaits: int | None, *, is_owner: bool
+        self,
+        members: Sequence[Member],
+        busy_ids: Collection[int],
+        auto_start_size: int | None,
+        *,
+        is_owner: bool,
     ) -> Html:
         """List the members of the reader's room, and say when a game starts.
 
         Args:
-            busy: the ids of the members who are playing the daily.
-            awaits: the number of members at which a game starts automatically, if set.
+            busy_ids: the ids of the members who are playing the daily.
+            auto_start_size: the number of members at which a game starts automatically, if set.
             is_owner: the reader is the owner, and may set that number.
         """
-        names = [self._language.name(each.name, each.player_id) for each in members]
-        marked = [
-            self._say("room-busy", name=name) if each.player_id in busy else name
-            for name, each in zip(names, members, strict=True)
+        names = [self._language.name(member.name, member.player_id) for member in members]
+        labels = [
+            self._say("room-busy", name=name) if member.player_id in busy_ids else name
+            for name, member in zip(names, members, strict=True)
         ]
-        lines = [self._say("room-here", names=_list_names(self._language, marked))]
-        if awaits is not None:
-            lines.append(self._say("room-awaits", awaits))
+        lines = [self._say("room-here", names=_list_names(self._language, labels))]
+        if auto_start_size is not None:
+            lines.append(self._say("room-awaits", auto_start_size))
         elif is_owner and _auto_start_sizes(members):
             lines.append(self._say("room-auto-start"))
         return rows(*lines)
 
     def lobby_buttons(
-        self, link: str, members: Sequence[Member], awaits: int | None, *, owner: bool
+        self, link: str, members: Sequence[Member], auto_start_size: int | None, *, owner: bool
     ) -> dict[str, Any]:
         """Return the Send, Start and Leave buttons. The owner also gets the buttons that manage the room."""
-        send = self._say("room-send"), share_url(self._say("room-invitation"), link)
-        first, leave = [send, (self._say("room-start"), _START_COMMAND)], (self._say("room-leave"), "/leave")
+        send_button = self._say("room-send"), share_url(self._say("room-invitation"), link)
+        first_row, leave_button = (
+            [send_button, (self._say("room-start"), _START_COMMAND)],
+            (self._say("room-leave"), "/leave"),
+        )
         if not owner:
-            return menu(first, [leave])
+            return menu(first_row, [leave_button])
         sizes = [
             (self._say("setting-chosen", word=self._say("room-friends", size)), "/invite 0")
-            if size == awaits
+            if size == auto_start_size
             else (self._say("room-friends", size), f"/invite {size}")
             for size in _auto_start_sizes(members)
         ]
         removals = [
             [
                 (
-                    self._say("room-put-out", name=self._language.name(each.name, each.player_id)),
-                    f"/invite out {each.player_id}",
+                    self._say("room-put-out", name=self._language.name(member.name, member.player_id)),
+                    f"/invite out {member.player_id}",
                 )
             ]
-            for each in members[1 : 1 + _MAX_REMOVE_BUTTONS]
+            for member in members[1 : 1 + _MAX_REMOVE_BUTTONS]
         ]
-        return menu(first, sizes, *removals, [(self._say("room-new-code"), "/invite new"), leave])
+        return menu(first_row, sizes, *removals, [(self._say("room-new-code"), "/invite new"), leave_button])
 
     def removed_from_room(self) -> Html:
         """Tell the reader that the owner has removed them."""
@@ -92,8 +100,8 @@ class RoomTexts(TextsMixin):
 
     def joined_buttons(self, *, playing: bool) -> dict[str, Any]:
         """Return the Leave button, plus the Start button unless a game is open."""
-        start = [] if playing else [(self._say("room-start"), _START_COMMAND)]
-        return menu([*start, (self._say("room-leave"), "/leave")])
+        start_buttons = [] if playing else [(self._say("room-start"), _START_COMMAND)]
+        return menu([*start_buttons, (self._say("room-leave"), "/leave")])
 
     def leave_confirmation(self, room: Room | None) -> Html:
         """Confirm that the reader has left ``room``. If it is None, say that they are not in a room."""
@@ -108,17 +116,17 @@ class RoomTexts(TextsMixin):
         return menu([(self._say("room-open"), "/invite")])
 
     def member_joined(
-        self, name: str | None, player_id: int, here: int = 0, awaits: int | None = None
+        self, name: str | None, player_id: int, member_count: int = 0, auto_start_size: int | None = None
     ) -> Html:
-        """Announce a new member. ``here`` is the member count, and ``awaits`` is the count at which a game starts."""
+        """Announce a new member. A game starts when ``member_count`` reaches ``auto_start_size``."""
         text = self._say("member-joined", name=self._language.name(name, player_id))
-        if awaits is None or here >= awaits:
+        if auto_start_size is None or member_count >= auto_start_size:
             return text
-        return Html(f"{text} {self._say('member-joined-of', here=here, awaits=awaits)}")
+        return Html(f"{text} {self._say('member-joined-of', here=member_count, awaits=auto_start_size)}")
 
-    def member_joined_button(self, awaits: int | None) -> dict[str, Any] | None:
+    def member_joined_button(self, auto_start_size: int | None) -> dict[str, Any] | None:
         """Return the Start button, unless the game starts automatically."""
-        return menu([(self._say("room-start"), _START_COMMAND)]) if awaits is None else None
+        return menu([(self._say("room-start"), _START_COMMAND)]) if auto_start_size is None else None
 
     def member_left(self, name: str | None, player_id: int) -> Html:
         """Announce that a member has left."""
@@ -138,5 +146,7 @@ def _other_members(language: Language, others: Sequence[Member]) -> Html:
 
 def _list_names(language: Language, names: Sequence[Html]) -> Html:
     """List up to `_MAX_NAMES` names, followed by a count of the rest."""
-    shown, more = Html(", ".join(names[:_MAX_NAMES])), len(names) - _MAX_NAMES
-    return language.say("joined-more", more, names=shown) if more > 0 else shown
+    listed_names, omitted_count = Html(", ".join(names[:_MAX_NAMES])), len(names) - _MAX_NAMES
+    return (
+        language.say("joined-more", omitted_count, names=listed_names) if omitted_count > 0 else listed_names
+    )

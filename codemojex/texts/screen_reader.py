@@ -45,8 +45,8 @@ class ScreenReader:
 
     def text(self, text: str) -> Html:
         """Convert ``text`` to words. Return it unchanged if the result would be empty or too long for a message."""
-        converted = Html(_CONVERTIBLE_PARTS.sub(self._convert_match, text).strip())
-        return converted if converted and fits_in_message(converted) else Html(text)
+        converted_text = Html(_CONVERTIBLE_PARTS.sub(self._convert_match, text).strip())
+        return converted_text if converted_text and fits_in_message(converted_text) else Html(text)
 
     def buttons(self, markup: Mapping[str, Any] | None) -> dict[str, Any] | None:
         """Return a ``reply_markup`` with the emojis on its buttons replaced by names."""
@@ -76,17 +76,21 @@ class ScreenReader:
         if match["free"]:
             return self._with_separator(match, self._language.say("aloud-free", len(match["free"])))
         if match["symbols"]:
-            named = self._symbol_names(match["symbols"])
+            symbol_names = self._symbol_names(match["symbols"])
             # In "🍎 apple" the name follows anyway, so drop the emoji.
-            if match["gap"] and match.string.startswith(named, match.end()):
+            if match["gap"] and match.string.startswith(symbol_names, match.end()):
                 return ""
-            return f"{self._with_separator(match, named)}{match['gap']}"
+            return f"{self._with_separator(match, symbol_names)}{match['gap']}"
         return ""
 
     def _with_separator(self, match: regex.Match[str], words: str) -> str:
         """Prefix ``words`` with a comma if they would otherwise run into the preceding text."""
-        before = match.string[: match.start()][-1:]
-        return f", {words}" if before and not before.isspace() and before not in "(>“«" else words
+        previous_char = match.string[: match.start()][-1:]
+        return (
+            f", {words}"
+            if previous_char and not previous_char.isspace() and previous_char not in "(>“«"
+            else words
+        )
 
     def _symbol_names(self, symbols: str) -> str:
         return ", ".join(self._names[char] for char in symbols if char in self._names)

@@ -18,15 +18,17 @@ class SettingTexts(TextsMixin):
         """Return the heading of the settings menu."""
         return rows(self._say("settings-group" if group else "settings"), self._say("settings-tap"))
 
-    def settings_read_only(self, shown: Mapping[str, str]) -> Html:
-        """List a group's settings for a member who cannot change them. ``shown`` maps each name to its value."""
-        lines = [self._setting(name, word) for name, word in shown.items()]
+    def settings_read_only(self, values: Mapping[str, str]) -> Html:
+        """List a group's settings for a member who cannot change them. ``values`` maps each name to its value."""
+        lines = [self._setting(name, word) for name, word in values.items()]
         return join_paragraphs(rows(self._say("settings-group"), *lines), self._say("settings-of-admins"))
 
     def setting(self, name: str, clock: str) -> Html:
         """Describe one setting, above the buttons for its values. ``clock`` is the bot's current local time."""
-        about = self._say(f"setting-{name}-about", clock=clock, modes=options.describe_modes(self._language))
-        return rows(self._say("setting", name=self._say(f"setting-{name}")), about)
+        description = self._say(
+            f"setting-{name}-about", clock=clock, modes=options.describe_modes(self._language)
+        )
+        return rows(self._say("setting", name=self._say(f"setting-{name}")), description)
 
     def setting_button(self, name: str, word: str) -> str:
         """Return a button label with a setting's name and current value."""
@@ -78,8 +80,8 @@ class SettingTexts(TextsMixin):
 
     def request_started(self, kind: RequestKind) -> Html:
         """Confirm that an export or deletion has started."""
-        forgets = kind is RequestKind.FORGET
-        return self._say("privacy-begun-forget" if forgets else "privacy-begun-export")
+        is_deletion = kind is RequestKind.FORGET
+        return self._say("privacy-begun-forget" if is_deletion else "privacy-begun-export")
 
     def request_in_progress(self, rows: int) -> Html:
         """Say that an earlier request is still in progress, and has processed ``rows`` rows."""

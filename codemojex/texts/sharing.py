@@ -45,19 +45,22 @@ class SharingTexts(DailyTexts):
         invitation = "share-daily" if card.day else "share-challenge" if challenge else "share-play"
         return join_paragraphs(rows(self._title(card), *body), self._say(invitation))
 
-    def share_menu(self, card: Scorecard, text: str, link: str, shown: ShareFormat) -> dict[str, Any]:
+    def share_menu(
+        self, card: Scorecard, text: str, link: str, current_format: ShareFormat
+    ) -> dict[str, Any]:
         """Return a button that sends ``text`` and ``link`` to a friend, and one for each other format."""
         labels = {
             ShareFormat.MARKS: self._say("share-marks"),
             ShareFormat.PICTURE: self._say("share-picture"),
             ShareFormat.WORDS: self._say("share-words"),
         }
-        others = [
+        other_format_buttons = [
             (label, f"/share {share_format} {card.day or card.game_id}")
             for share_format, label in labels.items()
-            if shown not in (share_format, ShareFormat.PICTURE)  # Telegram cannot edit a picture into a text
+            if current_format
+            not in (share_format, ShareFormat.PICTURE)  # Telegram cannot edit a picture into a text
         ]
-        return menu([(self._say("share-send"), share_url(text, link))], others)
+        return menu([(self._say("share-send"), share_url(text, link))], other_format_buttons)
 
     def picture(self, card: Scorecard) -> dict[str, Any]:
         """Return the data that `outbound.pictures` draws."""
@@ -87,13 +90,15 @@ class SharingTexts(DailyTexts):
             "puzzle", "offer-puzzle", self._say("offer-puzzle-what"), text, ("offer-play", link)
         )
 
-    def _inline_result(self, id: str, title: str, about: Html, text: Html, button: Button) -> dict[str, Any]:
+    def _inline_result(
+        self, id: str, title: str, description: Html, text: Html, button: Button
+    ) -> dict[str, Any]:
         label, link = button
         return {
             "type": "article",
             "id": id,
             "title": to_plain_text(self._say(title)),
-            "description": to_plain_text(about),
+            "description": to_plain_text(description),
             "input_message_content": {
                 "message_text": text,
                 "parse_mode": "HTML",

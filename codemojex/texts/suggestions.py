@@ -35,15 +35,21 @@ class SuggestionTexts(TextsMixin):
 
     def suggest_command(self, text: str, commands: Sequence[str]) -> Suggestion | None:
         """Suggest one of ``commands`` for a mistyped command, or for a command name without the slash."""
-        known, names = _command_words(tuple(commands)), {name: name for name in commands}
+        commands_by_word, names = _command_words(tuple(commands)), {name: name for name in commands}
         if not text.startswith("/"):
-            name = known.get(" ".join(normalize_name(text[:MAX_CALLBACK_BYTES]).strip(" .!?").split()))
+            name = commands_by_word.get(
+                " ".join(normalize_name(text[:MAX_CALLBACK_BYTES]).strip(" .!?").split())
+            )
             return None if name is None else self._suggest([f"/{name}"])
         word, *arguments = text[1:].split() or [""]
         word = normalize_name(word.partition("@")[0])
-        if arguments and (name := known.get(f"{word} {normalize_name(arguments[0])}")):  # "/give up"
+        if arguments and (
+            name := commands_by_word.get(f"{word} {normalize_name(arguments[0])}")
+        ):  # "/give up"
             arguments = arguments[1:]
-        elif (name := closest_match(word, known, _SYNONYM_SIMILARITY) or closest_match(word, names)) is None:
+        elif (
+            name := closest_match(word, commands_by_word, _SYNONYM_SIMILARITY) or closest_match(word, names)
+        ) is None:
             return None
         return self._suggest([f"/{name}", *arguments]) or self._suggest([f"/{name}"])
 
@@ -61,8 +67,12 @@ class SuggestionTexts(TextsMixin):
             case _:
                 return None
         command, *arguments = text.lower().split() or [""]
-        fixed = [fixes.get(word) or word for word in arguments]
-        return None if fixed == arguments else self._suggest([command.partition("@")[0], *fixed])
+        fixed_arguments = [fixes.get(word) or word for word in arguments]
+        return (
+            None
+            if fixed_arguments == arguments
+            else self._suggest([command.partition("@")[0], *fixed_arguments])
+        )
 
     def _suggest(self, words: Sequence[str], label: str | None = None) -> Suggestion | None:
         """Offer the command made of ``words``; None if it does not fit on a button or could carry a link."""
@@ -70,8 +80,10 @@ class SuggestionTexts(TextsMixin):
         if not _PLAIN_COMMAND.fullmatch(command) or len(command.encode()) > MAX_CALLBACK_BYTES:
             return None
         # Show the command in a code span. Otherwise Telegram would make it a link that sends it without its arguments.
-        shown = label or Html(f"<code>{as_html(command)}</code>")
-        return self._say("did-you-mean", suggestion=shown), menu([(as_html(label or command), command)])
+        display_text = label or Html(f"<code>{as_html(command)}</code>")
+        return self._say("did-you-mean", suggestion=display_text), menu(
+            [(as_html(label or command), command)]
+        )
 
 
 @cache

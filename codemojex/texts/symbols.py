@@ -19,8 +19,8 @@ from codemojex.texts.markup import Html, as_html, to_plain_text
 @cache
 def vocabulary() -> Vocabulary:
     """Return the names of all emojis and the filler words, from all languages."""
-    loaded = [language(code) for code in languages()]
-    fillers = " ".join(to_plain_text(each.say("fillers")) for each in loaded)
+    loaded_languages = [language(code) for code in languages()]
+    fillers = " ".join(to_plain_text(lang.say("fillers")) for lang in loaded_languages)
     synonyms = dict(_synonyms())
     # An emoji's own name takes precedence over another emoji's synonym.
     return Vocabulary(synonyms | dict(_names()), frozenset(normalize_name(fillers).split()), synonyms)
@@ -63,9 +63,9 @@ def name(language: Language, char: str) -> Html:
 @lru_cache(maxsize=1_024)
 def name_rows(language: Language, chars: tuple[str, ...]) -> tuple[Html, ...]:
     """Return rows of three emojis with their names. Cached, because every card of a game repeats them."""
-    named = [f"{char} {name(language, char)}" for char in chars]
+    labels = [f"{char} {name(language, char)}" for char in chars]
     return tuple(
-        Html(_SEPARATOR.join(named[i : i + _NAMES_PER_ROW])) for i in range(0, len(named), _NAMES_PER_ROW)
+        Html(_SEPARATOR.join(labels[i : i + _NAMES_PER_ROW])) for i in range(0, len(labels), _NAMES_PER_ROW)
     )
 
 
@@ -79,9 +79,9 @@ def keyboard_listing(language: Language, keyboard: Keyboard) -> Html:
 
 def theme(language: Language, theme: Theme) -> Html:
     """List all emojis of a theme with their names."""
-    named = ", ".join(f"{symbol.char} {name(language, symbol.char)}" for symbol in theme.symbols)
+    symbol_list = ", ".join(f"{symbol.char} {name(language, symbol.char)}" for symbol in theme.symbols)
     title = language.say("rules-theme", title=language.say(f"theme-{theme.name}"), theme=theme.name)
-    return rows(title, named)
+    return rows(title, symbol_list)
 
 
 DRAFT_PREFIX = "🎯"
@@ -97,10 +97,10 @@ def render_slots(draft: Sequence[str], pins: Pins) -> str:
     """Render a guess in progress: the pins in their positions, and the draft in the others."""
     # The draft includes the pinned positions, where the pins take precedence.
     if len(draft) > pins.count(None):
-        chosen = [*draft, *_EMPTY_SLOT * len(pins)]
-        return "".join(pin or symbol for pin, symbol in zip(pins, chosen, strict=False))
-    rest = iter(draft)
-    return "".join(pin or next(rest, _EMPTY_SLOT) for pin in pins)
+        padded_draft = [*draft, *_EMPTY_SLOT * len(pins)]
+        return "".join(pin or symbol for pin, symbol in zip(pins, padded_draft, strict=False))
+    draft_symbols = iter(draft)
+    return "".join(pin or next(draft_symbols, _EMPTY_SLOT) for pin in pins)
 
 
 def composer_line(language: Language, draft: Sequence[str], pins: Pins) -> Html:
@@ -116,9 +116,9 @@ def is_empty_draft(line: str) -> bool:
 
 def describe_pins(language: Language, pins: Pins) -> Html:
     """List the pins and their positions in words."""
-    pinned = [
+    pin_descriptions = [
         language.say("composer-pin", symbol=symbol, position=position)
         for position, symbol in enumerate(pins, 1)
         if symbol is not None
     ]
-    return language.say("composer-pins", places=Html(", ".join(pinned)))
+    return language.say("composer-pins", places=Html(", ".join(pin_descriptions)))

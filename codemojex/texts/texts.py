@@ -156,8 +156,8 @@ class Texts(
             game_id: the game that the notice is about.
         """
         if kind == kinds.ENDED.name:
-            share = self.share_buttons(data.get("day") or game_id)
-            return endings.buttons(self._language, cast(payloads.Ending, data), share)
+            share_buttons = self.share_buttons(data.get("day") or game_id)
+            return endings.buttons(self._language, cast(payloads.Ending, data), share_buttons)
         if kind in (kinds.DUEL.name, kinds.REMATCH.name):
             return self.rematch_button(kind, data, game_id)
         render = self._buttons.get(kind)

@@ -17,12 +17,12 @@ _MAX_TIME_WORDS = 5  # as in "8 : 30 p. m."
 class _DayPart(NamedTuple):
     """A part of the day, such as "evening".
 
-    ``default`` is the hour to use if the player gives none. ``middle`` decides whether a given hour is a.m. or p.m.:
+    ``default_hour`` is used if the player gives no hour. ``middle_hour`` decides whether a given hour is a.m. or p.m.:
     the reading closer to it is chosen.
     """
 
-    default: int
-    middle: int
+    default_hour: int
+    middle_hour: int
 
 
 _DAY_PARTS = {
@@ -39,8 +39,8 @@ KEYWORDS = ("remind", "usual", "off", "clock", "zone", _FILLER, *_DAY_PARTS)
 
 def translate_keywords(words: Sequence[str]) -> list[str]:
     """Translate known words to their English keywords, and drop fillers such as "at"."""
-    translated = (_keywords_by_spelling().get(_normalize(word), word.strip(",!")) for word in words)
-    return [word for word in translated if word and word != _FILLER]
+    translated_words = (_keywords_by_spelling().get(_normalize(word), word.strip(",!")) for word in words)
+    return [word for word in translated_words if word and word != _FILLER]
 
 
 def spelling(lang: Language, keyword: str) -> str:
@@ -57,19 +57,19 @@ def read_time(words: Sequence[str]) -> tuple[int, Sequence[str]] | None:
 
 
 def _parse_minute_of_day(words: Sequence[str]) -> int | None:
-    *digits, last = words
-    part = _DAY_PARTS.get(last)
+    *digits, last_word = words
+    part = _DAY_PARTS.get(last_word)
     if part is None:
         return read_clock(" ".join(words))
     if not digits:
-        return part.default * 60
+        return part.default_hour * 60
     minute = read_clock(" ".join(digits))
     if minute is None or not 60 <= minute < 13 * 60:
         return minute
-    from_middle = (minute - part.middle * 60) % _MINUTES_PER_DAY
+    minutes_from_middle = (minute - part.middle_hour * 60) % _MINUTES_PER_DAY
     return (
         minute
-        if min(from_middle, _MINUTES_PER_DAY - from_middle) < _MINUTES_PER_DAY // 4
+        if min(minutes_from_middle, _MINUTES_PER_DAY - minutes_from_middle) < _MINUTES_PER_DAY // 4
         else (minute + _MINUTES_PER_DAY // 2) % _MINUTES_PER_DAY
     )
 

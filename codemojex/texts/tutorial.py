@@ -18,12 +18,15 @@ def tip(language: Language, view: CardView) -> Html | None:
         return language.say("guide-begin", game.places)
     if game.mode.spec.reveals != MARKS:
         return None
-    answers = [ScoredGuess(each.symbols, each.exact or 0, each.misplaced or 0) for each in view.guesses]
-    found = choose_advice(game.keyboard.chars, answers)
-    if found is None:
+    answers = [ScoredGuess(guess.symbols, guess.exact or 0, guess.misplaced or 0) for guess in view.guesses]
+    advice = choose_advice(game.keyboard.chars, answers)
+    if advice is None:
         return None
-    last = answers[-1]
-    counts = {"keep": last.exact, "move": last.misplaced, "replace": last.absent}
+    last_answer = answers[-1]
+    counts = {"keep": last_answer.exact, "move": last_answer.misplaced, "replace": last_answer.absent}
     return language.say(
-        f"guide-{found.lesson}", symbols=found.symbols, found=last.exact + last.misplaced, **counts
+        f"guide-{advice.lesson}",
+        symbols=advice.symbols,
+        found=last_answer.exact + last_answer.misplaced,
+        **counts,
     )

@@ -21,7 +21,7 @@ def command_table() -> CommandTable:
     """Return the commands that the modules of this package declare."""
     modules = [import_module(f"{__name__}.{module.name}") for module in pkgutil.iter_modules(__path__)]
     return CommandTable(
-        each for module in modules for each in vars(module).values() if isinstance(each, Command)
+        value for module in modules for value in vars(module).values() if isinstance(value, Command)
     )
 
 

@@ -24,8 +24,8 @@ def handle_tap(turn: Turn) -> None:
     elif tap.key is Key.HINT:
         hints.ask(turn.ctx, tap.game_id)
     elif tap.key is Key.SUBMIT:
-        submitted = keyboard.submit_draft(turn.ctx, tap.game_id, tap.version, turn.update.update_id)
-        turn.toast(turn.texts.guess_accepted(submitted.symbols))
+        submission = keyboard.submit_draft(turn.ctx, tap.game_id, tap.version, turn.update.update_id)
+        turn.toast(turn.texts.guess_accepted(submission.symbols))
     else:
         draft = keyboard.edit_draft(turn.ctx, tap.game_id, _draft_key(tap), tap.version)
         turn.toast(turn.texts.toast(draft.symbols, draft.pins, copied=tap.key is Key.LAST))

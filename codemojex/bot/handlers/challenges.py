@@ -16,7 +16,7 @@ _GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
 
 def accept_challenge(turn: Turn, code: str) -> None:
     """Start a friend's challenge, or offer to start it after the player's current game."""
-    _reply(turn, challenges.accept(turn.ctx, code), retry=f"/start {challenge_payload(code)}")
+    _reply(turn, challenges.accept(turn.ctx, code), retry_command=f"/start {challenge_payload(code)}")
 
 
 @command("rematch", aliases=["rivals"], menu=Menu.HIDDEN, in_groups=only_in_private)
@@ -27,15 +27,15 @@ def rematch(turn: Turn) -> None:
             rivals = records.rivals(turn.ctx)
             turn.show(turn.texts.rivals(rivals), turn.texts.rivals_buttons(rivals))
         case [game_id] if _GAME_ID.fullmatch(game_id):
-            _reply(turn, challenges.rematch(turn.ctx, int(game_id)), retry=f"/rematch {game_id}")
+            _reply(turn, challenges.rematch(turn.ctx, int(game_id)), retry_command=f"/rematch {game_id}")
         case _:
             raise UnknownArgument(turn.command, turn.args[-1])
 
 
 def _reply(
-    turn: Turn, result: ChallengeAccepted | RematchStarted | RematchPending | StillPlaying, retry: str
+    turn: Turn, result: ChallengeAccepted | RematchStarted | RematchPending | StillPlaying, retry_command: str
 ) -> None:
-    """Reply with the result. ``retry`` is the command to offer if another game must be finished first."""
+    """Reply with the result. ``retry_command`` is the command to offer if another game must be finished first."""
     texts = turn.texts
     if not isinstance(result, RematchPending) and result.left_room is not None:
         turn.reply(texts.leave_confirmation(result.left_room))
@@ -47,4 +47,4 @@ def _reply(
         case RematchPending(rivalry):
             turn.reply(texts.rematch_pending(rivalry), texts.step_buttons("new", "daily"))
         case StillPlaying(same=False):
-            turn.show(texts.challenge_postponed(), texts.start_challenge_button(retry))
+            turn.show(texts.challenge_postponed(), texts.start_challenge_button(retry_command))

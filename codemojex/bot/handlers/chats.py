@@ -17,21 +17,22 @@ def handle_membership(turn: Turn) -> None:
     change = turn.update.my_chat_member
     if change is None or change.chat.type not in (Chat.PRIVATE, Chat.GROUP, Chat.SUPERGROUP):
         return
-    present = _is_member(change.new_chat_member)
+    is_present = _is_member(change.new_chat_member)
     if turn.private:
-        chats.set_reachable(turn.ctx, reachable=present)
-    elif not present:
+        chats.set_reachable(turn.ctx, reachable=is_present)
+    elif not is_present:
         chats.bot_removed(turn.ctx)
     else:
-        admin = change.new_chat_member.status == ChatMember.ADMINISTRATOR
-        sees_all = admin or bool(turn.bot.bot.can_read_all_group_messages)
+        is_admin = change.new_chat_member.status == ChatMember.ADMINISTRATOR
+        sees_all_messages = is_admin or bool(turn.bot.bot.can_read_all_group_messages)
         language = chats.bot_in_group(
-            turn.ctx, added=not _is_member(change.old_chat_member), sees_all=sees_all
+            turn.ctx, added=not _is_member(change.old_chat_member), sees_all=sees_all_messages
         )
         if language is not None:
             texts = texts_in(language)
             turn.reply(
-                texts.greet_group(turn.bot.username, sees_all), texts.step_buttons("new", "settings", "help")
+                texts.greet_group(turn.bot.username, sees_all_messages),
+                texts.step_buttons("new", "settings", "help"),
             )
 
 
@@ -64,14 +65,16 @@ def _is_member(member: ChatMember) -> bool:
 
 def handlers() -> list[Handler]:
     """Return the handlers for service updates."""
-    new = filters.UpdateType.MESSAGE
+    new_message_filter = filters.UpdateType.MESSAGE
     return [
-        MessageHandler(new & filters.StatusUpdate.MIGRATE, handle_migration),
+        MessageHandler(new_message_filter & filters.StatusUpdate.MIGRATE, handle_migration),
         MessageHandler(
-            new & filters.ChatType.GROUPS & filters.StatusUpdate.PINNED_MESSAGE, delete_pin_notice
+            new_message_filter & filters.ChatType.GROUPS & filters.StatusUpdate.PINNED_MESSAGE,
+            delete_pin_notice,
         ),
         MessageHandler(
-            new & filters.ChatType.PRIVATE & filters.StatusUpdate.WRITE_ACCESS_ALLOWED, handle_write_access
+            new_message_filter & filters.ChatType.PRIVATE & filters.StatusUpdate.WRITE_ACCESS_ALLOWED,
+            handle_write_access,
         ),
         ChatMemberHandler(handle_membership, ChatMemberHandler.MY_CHAT_MEMBER),
     ]

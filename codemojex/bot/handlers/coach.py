@@ -32,18 +32,19 @@ def ask_coach(turn: Turn) -> None:
         case _:
             raise UnknownArgument("/coach", turn.words[0], ("yes", "no"))
     if isinstance(result, NeedsConsent):
-        yes, no = turn.texts.coach_buttons()
+        yes_label, no_label = turn.texts.coach_buttons()
         turn.reply(
-            turn.texts.coach_consent_prompt(result.game.level), menu([(yes, "/coach yes"), (no, "/coach no")])
+            turn.texts.coach_consent_prompt(result.game.level),
+            menu([(yes_label, "/coach yes"), (no_label, "/coach no")]),
         )
     else:
         _acknowledge(turn, result)
 
 
-def _acknowledge(turn: Turn, asked: QuestionAccepted) -> None:
+def _acknowledge(turn: Turn, question: QuestionAccepted) -> None:
     """Say where the answer will arrive. A command typed in private is not acknowledged, as the answer follows."""
     texts = turn.texts
-    text = texts.coach_thinking() if turn.private else texts.coach_in_private(reachable=asked.reachable)
+    text = texts.coach_thinking() if turn.private else texts.coach_in_private(reachable=question.reachable)
     if turn.pressed is not None:
         turn.toast(to_plain_text(text))
     elif not turn.private:

@@ -62,8 +62,10 @@ def _remind_at(turn: Turn, minute: int, location: str) -> None:
         if zone is None:
             raise _unknown_argument_error(turn)
         daily.set_zone(turn.ctx, zone)
-    chosen, texts = daily.remind_at(turn.ctx, minute), turn.texts
-    turn.show(*texts.reminder_menu(chosen) if chosen.zone_known else texts.zone_menu(chosen, turn.ctx.now))
+    reminder, texts = daily.remind_at(turn.ctx, minute), turn.texts
+    turn.show(
+        *texts.reminder_menu(reminder) if reminder.zone_known else texts.zone_menu(reminder, turn.ctx.now)
+    )
 
 
 def _set_zone(turn: Turn, location: str) -> None:

@@ -20,26 +20,30 @@ from codemojex.texts.buttons import menu
 )
 def give_up(turn: Turn) -> None:
     """Give up, or vote to give up. Buttons pass ``yes``, ``no``, the game id, or ``yes`` and the game id."""
-    confirmed, game_id = False, None
+    is_confirmed, game_id = False, None
     match [] if turn.ctx.actor.person is None else turn.words:
         case ["no"]:
             turn.show(turn.texts.give_up_cancelled())
             return
         case ["yes"]:
-            confirmed = True
+            is_confirmed = True
         case [number] if number.isascii() and number.isdigit():
             game_id = int(number)
         case ["yes", number] if number.isascii() and number.isdigit():
-            confirmed, game_id = True, int(number)
+            is_confirmed, game_id = True, int(number)
         case [_, *_]:
             raise UnknownArgument("/giveup", turn.args[0])
     result = endings.give_up(
-        turn.ctx, confirmed=confirmed, game_id=game_id, replaces=turn.pressed_message, reply_to=turn.reply_to
+        turn.ctx,
+        confirmed=is_confirmed,
+        game_id=game_id,
+        replaces=turn.pressed_message,
+        reply_to=turn.reply_to,
     )
     if result is GiveUp.NEEDS_CONFIRMATION:
-        yes, no = turn.texts.give_up_buttons()
-        confirm = "/giveup yes" if game_id is None else f"/giveup yes {game_id}"
-        turn.show(turn.texts.give_up_prompt(), menu([(yes, confirm), (no, "/giveup no")]))
+        yes_label, no_label = turn.texts.give_up_buttons()
+        confirm_command = "/giveup yes" if game_id is None else f"/giveup yes {game_id}"
+        turn.show(turn.texts.give_up_prompt(), menu([(yes_label, confirm_command), (no_label, "/giveup no")]))
     elif result is GiveUp.ENDED and turn.pressed is not None:
         turn.show(turn.texts.given_up())
 
@@ -47,5 +51,5 @@ def give_up(turn: Turn) -> None:
 @command("verify", order=160, senders=ANYONE, takes_arguments=False)
 def verify(turn: Turn) -> None:
     """Prove that the last finished game's code never changed, and show the open game's commitment."""
-    last = endings.last_game(turn.ctx)
-    turn.reply(turn.texts.verify(last.game, last.running))
+    last_game = endings.last_game(turn.ctx)
+    turn.reply(turn.texts.verify(last_game.game, last_game.running))

@@ -58,20 +58,20 @@ def join(turn: Turn) -> None:
 @command("leave", order=120, in_groups=only_in_private)
 def leave(turn: Turn) -> None:
     """Leave the daily puzzle or the friends' room."""
-    left = friend_rooms.leave(turn.ctx)
-    if left.daily:
+    result = friend_rooms.leave(turn.ctx)
+    if result.daily:
         turn.reply(turn.texts.daily_paused(), turn.texts.daily_paused_button())
-    elif left.room is None:
+    elif result.room is None:
         turn.reply(turn.texts.leave_confirmation(None), turn.texts.step_buttons("invite"))
     else:
-        turn.show(turn.texts.leave_confirmation(left.room), turn.texts.step_buttons("new", "daily"))
+        turn.show(turn.texts.leave_confirmation(result.room), turn.texts.step_buttons("new", "daily"))
 
 
 def enter(turn: Turn, code: str) -> None:
     """Join a room, and reply with its members."""
-    joined = friend_rooms.join(turn.ctx, code)
-    text = turn.texts.joined(joined.room, joined.others, playing=joined.playing)
-    turn.reply(text, turn.texts.joined_buttons(playing=joined.playing))
+    result = friend_rooms.join(turn.ctx, code)
+    text = turn.texts.joined(result.room, result.others, playing=result.playing)
+    turn.reply(text, turn.texts.joined_buttons(playing=result.playing))
 
 
 def _show_lobby(turn: Turn, lobby: Lobby) -> None:

@@ -45,15 +45,15 @@ _INTEGER = re.compile(r"0*([0-9]{1,4})")
 def new(turn: Turn) -> None:
     """Start a game with the given options. With ``?``, offer the levels and modes instead."""
     words = [word for word in turn.args if word not in (_CHOOSER_ARGUMENT, INSTEAD, NEXT)]
-    requested = read_options(words)
+    requested_options = read_options(words)
     if _CHOOSER_ARGUMENT in turn.args:
-        options = games.preview(turn.ctx, requested)
+        options = games.preview(turn.ctx, requested_options)
         # Edit the message in place only if it is the level chooser, whose buttons are the only ones that pass options
         # with "?". Any other message with a "/new ?" button must not be overwritten.
-        answer = turn.show if words else turn.reply
-        answer(turn.texts.levels(options), _chooser_buttons(turn.texts, options))
+        send_answer = turn.show if words else turn.reply
+        send_answer(turn.texts.levels(options), _chooser_buttons(turn.texts, options))
         return
-    match games.start(turn.ctx, requested, _running_game_policy(turn)):
+    match games.start(turn.ctx, requested_options, _running_game_policy(turn)):
         case Queued(options):
             turn.show(turn.texts.next_level_queued(options.level))
         case Resumed(left_daily=True):
@@ -70,9 +70,9 @@ def new(turn: Turn) -> None:
 @command("board", menu=Menu.GROUPS, order=40, senders=ANYONE, takes_arguments=False)
 def board(turn: Turn) -> None:
     """Move the open game's card to the bottom of the chat, or show how the last game ended."""
-    finished = games.show_board(turn.ctx)
-    if finished is not None:
-        for part in turn.texts.board(finished, turn.ctx.now):
+    finished_board = games.show_board(turn.ctx)
+    if finished_board is not None:
+        for part in turn.texts.board(finished_board, turn.ctx.now):
             turn.reply(part)
 
 

@@ -27,9 +27,9 @@ def _greet_group(turn: Turn) -> None:
     An argument comes from the link that adds the bot to a group, and the bot already sent a greeting when it joined.
     """
     if not turn.args:
-        sees_all = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
+        sees_all_messages = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
         turn.reply(
-            turn.texts.greet_group(turn.bot.username, sees_all),
+            turn.texts.greet_group(turn.bot.username, sees_all_messages),
             turn.texts.step_buttons("new", "settings", "help"),
         )
 
@@ -64,18 +64,18 @@ def help_(turn: Turn) -> None:
     """Show a page of the help, by default how to play."""
     word = turn.words[0] if turn.args else ""
     tab = closest_match(word, _HELP_PAGES) or HelpTab.START
-    playing = turn.private and games.current(turn.ctx) is not None
-    buttons = turn.texts.help_buttons(tab, private=turn.private, playing=playing)
+    is_playing = turn.private and games.current(turn.ctx) is not None
+    buttons = turn.texts.help_buttons(tab, private=turn.private, playing=is_playing)
     turn.show(turn.texts.help(tab, turn.menu), buttons)
 
 
 @command("rules", order=170, senders=ANYONE)
 def rules(turn: Turn) -> None:
     """Show the rules, with the names of the symbols in the given theme or the current game."""
-    named = option(closest_name(turn.args[0]) or turn.args[0]) if turn.args else None
+    named_option = option(closest_name(turn.args[0]) or turn.args[0]) if turn.args else None
     game = games.current(turn.ctx)
-    if named is not None and named[1] in THEMES:
-        text = turn.texts.rules(theme=named[1])
+    if named_option is not None and named_option[1] in THEMES:
+        text = turn.texts.rules(theme=named_option[1])
     else:
         text = turn.texts.rules(None if game is None else game.keyboard)
     turn.show(text, turn.texts.rules_buttons(playing=turn.private and game is not None))

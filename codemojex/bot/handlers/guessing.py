@@ -34,9 +34,9 @@ def guess(turn: Turn) -> None:
     """Submit the text after the command. This reaches the bot even in groups with privacy mode on."""
     # Telegram measures the command in UTF-16 units. The command is ASCII and starts the message, so that length is also
     # the number of Python characters to skip.
-    submitted = guesses.submit(turn.ctx, _typed_input(turn, skip=turn.message.entities[0].length))
+    submission = guesses.submit(turn.ctx, _typed_input(turn, prefix_length=turn.message.entities[0].length))
     if turn.pressed is not None:
-        turn.show(turn.texts.guess_accepted(submitted.symbols))
+        turn.show(turn.texts.guess_accepted(submission.symbols))
 
 
 def handle_private_text(turn: Turn) -> None:
@@ -56,13 +56,15 @@ def handle_group_text(turn: Turn) -> None:
     if turn.text.startswith("/"):
         return
     text, is_reply = without_bot_mention(turn.message), is_reply_to_bot(turn.message)
-    typed = replace(_typed_input(turn), text=text)
+    typed_text = replace(_typed_input(turn), text=text)
     if looks_like_guess(text):
-        addressed = is_reply or text != turn.text
-        (guesses.submit if addressed else guesses.submit_overheard)(turn.ctx, typed)
+        is_addressed_to_bot = is_reply or text != turn.text
+        (guesses.submit if is_addressed_to_bot else guesses.submit_overheard)(turn.ctx, typed_text)
         return
-    submitted = may_contain_guess(text, typed.vocabulary) and guesses.submit_overheard(turn.ctx, typed)
-    if is_reply and not submitted:
+    was_submitted = may_contain_guess(text, typed_text.vocabulary) and guesses.submit_overheard(
+        turn.ctx, typed_text
+    )
+    if is_reply and not was_submitted:
         _submit_words(turn)
 
 
@@ -72,10 +74,12 @@ def handle_attachment(turn: Turn) -> None:
         turn.reply(turn.texts.only_text())
 
 
-def _typed_input(turn: Turn, skip: int = 0) -> TypedText:
+def _typed_input(turn: Turn, prefix_length: int = 0) -> TypedText:
     message = turn.message
-    forwarded = message.forward_origin is not None
-    return TypedText(turn.text[skip:], message.message_id, turn.update.update_id, forwarded, vocabulary())
+    is_forwarded = message.forward_origin is not None
+    return TypedText(
+        turn.text[prefix_length:], message.message_id, turn.update.update_id, is_forwarded, vocabulary()
+    )
 
 
 def _reply_to_unknown_command(turn: Turn) -> None:

@@ -36,8 +36,8 @@ def privacy_(turn: Turn) -> None:
         case ["forget", "no"]:
             turn.show(turn.texts.forget_cancelled())
         case ["forget", *_]:
-            forget, keep = turn.texts.privacy_buttons()
-            buttons = menu([(forget, "/privacy forget yes"), (keep, "/privacy forget no")])
+            forget_label, keep_label = turn.texts.privacy_buttons()
+            buttons = menu([(forget_label, "/privacy forget yes"), (keep_label, "/privacy forget no")])
             turn.show(turn.texts.forget_prompt(), buttons)
         case _:
             turn.reply(turn.texts.privacy())

@@ -28,8 +28,8 @@ def stats(turn: Turn) -> None:
         case ["games", page] if _NUMBER.fullmatch(page):
             _show_history(turn, int(page))
         case ["game", game_id] if _NUMBER.fullmatch(game_id):
-            found = records.replay(turn.ctx, int(game_id))
-            turn.show(texts.no_replay() if found is None else texts.replay(*found), texts.replay_buttons())
+            replay = records.replay(turn.ctx, int(game_id))
+            turn.show(texts.no_replay() if replay is None else texts.replay(*replay), texts.replay_buttons())
         case _:
             level = _read_level(turn)
             view = records.statistics(turn.ctx)
@@ -50,21 +50,21 @@ def stats(turn: Turn) -> None:
 def top(turn: Turn) -> None:
     """Show the leaderboard of the group, or the global one. The arguments may come in any order."""
     in_group = not turn.private
-    period, of_chat, name = Period.MONTH, in_group, None
-    for typed, word in zip(turn.args, turn.words, strict=True):
+    period, is_chat_only, name = Period.MONTH, in_group, None
+    for argument, word in zip(turn.args, turn.words, strict=True):
         if word in (_CHAT, _GLOBAL):
-            of_chat = in_group and word == _CHAT
+            is_chat_only = in_group and word == _CHAT
         elif word in set(Period):
             period = Period(word)
         elif word in PERSONAL["name"].words:
-            of_chat, name = False, word
+            is_chat_only, name = False, word
         else:
-            raise UnknownArgument(turn.command, typed, (*Period, _CHAT, _GLOBAL))
-    leaders = records.leaderboard(turn.ctx, period, of_chat=of_chat, name=name)
+            raise UnknownArgument(turn.command, argument, (*Period, _CHAT, _GLOBAL))
+    leaders = records.leaderboard(turn.ctx, period, of_chat=is_chat_only, name=name)
     text = turn.texts.top(
-        leaders.ratings, turn.message.chat.title if of_chat else None, period, leaders.points
+        leaders.ratings, turn.message.chat.title if is_chat_only else None, period, leaders.points
     )
-    turn.show(text, turn.texts.top_buttons(period, in_group=in_group, group_only=of_chat))
+    turn.show(text, turn.texts.top_buttons(period, in_group=in_group, group_only=is_chat_only))
 
 
 def _show_history(turn: Turn, page: int) -> None:
@@ -77,10 +77,10 @@ def _read_level(turn: Turn) -> Level | None:
     words = turn.words
     if not words:
         return None
-    found = options.option(words[0])
-    if len(words) > 1 or found is None or found[0] != "level":
+    option = options.option(words[0])
+    if len(words) > 1 or option is None or option[0] != "level":
         raise UnknownArgument(turn.command, words[-1], (*Level, "games"))
-    return Level(found[1])
+    return Level(option[1])
 
 
 def _sender_name(turn: Turn) -> Html | None:

@@ -43,13 +43,15 @@ def settings_(turn: Turn) -> None:
     elif word is None:
         _show_choices(turn, setting, settings.show_one(turn.ctx, setting.name))
     else:
-        changed = settings.change(turn.ctx, setting.name, word)
-        texts = texts_in(changed.language)
+        change = settings.change(turn.ctx, setting.name, word)
+        texts = texts_in(change.language)
         turn.toast(to_plain_text(texts.setting_changed(setting.name, word)))
-        _show_all(turn, texts, changed.current, more=_is_on_more_page(turn, setting.name))
+        _show_all(turn, texts, change.current, more=_is_on_more_page(turn, setting.name))
 
 
-def read_setting(words: Sequence[str], known: Mapping[str, Setting]) -> tuple[Setting | None, str | None]:
+def read_setting(
+    words: Sequence[str], settings_by_name: Mapping[str, Setting]
+) -> tuple[Setting | None, str | None]:
     """Parse arguments such as ``level hard`` into a setting and a value. A missing part is None.
 
     Raises:
@@ -57,19 +59,19 @@ def read_setting(words: Sequence[str], known: Mapping[str, Setting]) -> tuple[Se
     """
     if not words:
         return None, None
-    setting = known.get(words[0].lower())
+    setting = settings_by_name.get(words[0].lower())
     if setting is None:
-        raise NotASetting(words[0], tuple(known))
+        raise NotASetting(words[0], tuple(settings_by_name))
     word = _read_value(setting, " ".join(words[1:])) if words[1:] else None
     if words[1:] and word is None:
         raise NotASetting(words[1], tuple(setting.words))
     return setting, word
 
 
-def _read_value(setting: Setting, typed: str) -> str | None:
+def _read_value(setting: Setting, text: str) -> str | None:
     """Return the stored form of a value. Levels, modes and themes may be named in any language."""
-    kind, value = option(typed) or ("", typed)
-    return setting.word(value if kind == setting.name else typed)
+    kind, value = option(text) or ("", text)
+    return setting.word(value if kind == setting.name else text)
 
 
 def _is_on_more_page(turn: Turn, name: str) -> bool:
@@ -101,8 +103,8 @@ def _show_choices(turn: Turn, setting: Setting, value: str) -> None:
         for word in dict.fromkeys([*setting.words, value])
     ]
     local_time = format_clock(minute_of_day(turn.ctx.now, turn.ctx.rules.tz))
-    back = (
+    back_button = (
         texts.back(),
         f"/settings {_MORE_ARGUMENT}" if _is_on_more_page(turn, setting.name) else "/settings",
     )
-    turn.show(texts.setting(setting.name, local_time), menu(*arrange_in_rows(buttons), [back]))
+    turn.show(texts.setting(setting.name, local_time), menu(*arrange_in_rows(buttons), [back_button]))

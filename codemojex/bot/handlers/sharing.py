@@ -24,18 +24,18 @@ def share(turn: Turn) -> None:
     """Show a result with a button that sends it to a friend. The arguments are a format, and a game id or a date."""
     share_format: ShareFormat | None = None
     game: int | str | None = None
-    for typed, word in zip(turn.args, turn.words, strict=True):
+    for argument, word in zip(turn.args, turn.words, strict=True):
         if word in set(ShareFormat):
             share_format = ShareFormat(word)
-        elif found := _GAME_ID_OR_DATE.fullmatch(word):
-            game = int(word) if found["id"] else word
+        elif match := _GAME_ID_OR_DATE.fullmatch(word):
+            game = int(word) if match["id"] else word
         else:
-            raise UnknownArgument("/share", typed, tuple(ShareFormat))
-    shared = sharing.share(turn.ctx, game)
-    if shared is None:
+            raise UnknownArgument("/share", argument, tuple(ShareFormat))
+    result = sharing.share(turn.ctx, game)
+    if result is None:
         turn.reply(turn.texts.share_not_yet())
     else:
-        _show_result(turn, shared, share_format)
+        _show_result(turn, result, share_format)
 
 
 def inline_query(turn: Turn) -> None:
@@ -43,31 +43,33 @@ def inline_query(turn: Turn) -> None:
     query, texts = turn.update.inline_query, turn.texts
     if query is None:
         return
-    offers = [texts.offer_result(each.card, _link(turn, each)) for each in sharing.shareable(turn.ctx)]
+    offers = [texts.offer_result(result.card, _link(turn, result)) for result in sharing.shareable(turn.ctx)]
     turn.answer(InlineAnswer(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
 
 
-def _show_result(turn: Turn, shared: SharedResult, requested: ShareFormat | None) -> None:
+def _show_result(turn: Turn, result: SharedResult, requested_format: ShareFormat | None) -> None:
     texts, card, link, share_format = (
         turn.texts,
-        shared.card,
-        _link(turn, shared),
-        requested or ShareFormat.MARKS,
+        result.card,
+        _link(turn, result),
+        requested_format or ShareFormat.MARKS,
     )
-    summary = partial(texts.shared, card, challenge=shared.challenge_code is not None)
+    summary = partial(texts.shared, card, challenge=result.challenge_code is not None)
     text = rows(summary(words=share_format is not ShareFormat.MARKS), link)
     # A share link can carry only text, so the Send button under a picture shares the marks as text.
     markup = texts.share_menu(card, summary(words=share_format is ShareFormat.WORDS), link, share_format)
     if share_format is ShareFormat.PICTURE:
         turn.send_picture({"text": text, "card": texts.picture(card), "markup": markup})
-    elif requested is None:  # no format: the button is on another message, which must not be overwritten
+    elif (
+        requested_format is None
+    ):  # no format: the button is on another message, which must not be overwritten
         turn.reply(text, markup)
     else:
         turn.show(text, markup)
 
 
-def _link(turn: Turn, shared: SharedResult) -> str:
-    return share_link(turn.bot, shared.challenge_code, shared.card.day)
+def _link(turn: Turn, result: SharedResult) -> str:
+    return share_link(turn.bot, result.challenge_code, result.card.day)
 
 
 def handlers() -> list[Handler]:

@@ -103,9 +103,9 @@ class Hub:
             raise
         if not isinstance(snapshot, Snapshot):
             raise snapshot
-        if stream.registered and not snapshot.outline.version.registered:
+        if stream.is_registered and not snapshot.outline.version.registered:
             raise ApiError("forgotten")
-        stream.outline, stream.registered = snapshot.outline, snapshot.outline.version.registered
+        stream.outline, stream.is_registered = snapshot.outline, snapshot.outline.version.registered
         topics = _topics(stream)
         if not topics <= stream.topics:
             stream.wake(urgent=False)  # the room may have changed between the read and the subscription
@@ -133,15 +133,15 @@ class Hub:
     async def _poll(self) -> None:
         """Wake each idle stream whose state differs from the database or whose launch data has expired."""
         idle_since, now = time.monotonic() - POLL_S, self._runner.rules.clock()
-        idle = [stream for stream in self._streams if stream.checked_at <= idle_since]
-        for start in range(0, len(idle), _OUTLINE_BATCH_SIZE):
-            batch = idle[start : start + _OUTLINE_BATCH_SIZE]
-            began = time.monotonic()
-            found = await self._runner.read(
-                partial(reads.read_outlines, watches=[each.watch for each in batch])
+        idle_streams = [stream for stream in self._streams if stream.checked_at <= idle_since]
+        for start in range(0, len(idle_streams), _OUTLINE_BATCH_SIZE):
+            batch = idle_streams[start : start + _OUTLINE_BATCH_SIZE]
+            started_at = time.monotonic()
+            outlines = await self._runner.read(
+                partial(reads.read_outlines, watches=[stream.watch for stream in batch])
             )
-            for stream, outline in zip(batch, found, strict=True):
-                stream.checked_at = began
+            for stream, outline in zip(batch, outlines, strict=True):
+                stream.checked_at = started_at
                 if outline != stream.outline or stream.expires_at < now:
                     stream.wake(urgent=False)
             await asyncio.sleep(0)
@@ -151,7 +151,7 @@ class Hub:
 
     def _ensure_capacity(self, player_id: int) -> None:
         player_streams = [
-            each for each in self._by_topic.get(changes.player(player_id), ()) if not each.closed
+            stream for stream in self._by_topic.get(changes.player(player_id), ()) if not stream.closed
         ]
         if self._stop.is_set():
             raise ApiError("unavailable", "the server is shutting down")

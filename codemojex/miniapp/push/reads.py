@@ -48,11 +48,11 @@ def read_outlines(session: Session, watches: Sequence[Watch]) -> list[Outline | 
 def snapshots(session: Session, watches: Sequence[Watch]) -> list[Snapshot | GameRefused]:
     """Return a `Snapshot` for each `Watch`, or the refusal if its actor has no access."""
     games = iter(views.game_snapshots(session, [(actor, id) for actor, id in watches if id is not None]))
-    found: list[Snapshot | GameRefused] = []
+    results: list[Snapshot | GameRefused] = []
     for watch, outline in zip(watches, read_outlines(session, watches), strict=True):
         game = None if watch.game_id is None else next(games)
         if isinstance(outline, GameRefused):
-            found.append(outline)
+            results.append(outline)
         else:
-            found.append(game if isinstance(game, GameRefused) else Snapshot(outline, game))
-    return found
+            results.append(game if isinstance(game, GameRefused) else Snapshot(outline, game))
+    return results

@@ -23,7 +23,7 @@ class Stream:
         expires_at: when the client's launch data expires.
         topics: the change topics that wake the stream.
         outline: the outline of the last snapshot; None if the last read failed.
-        registered: whether the last snapshot showed that the player exists in the database.
+        is_registered: whether the last snapshot showed that the player exists in the database.
         checked_at: when ``outline`` was last known to be current. Like ``opened_at``, in monotonic seconds.
         closed: the server is ending the stream, and the client should reconnect.
     """
@@ -32,19 +32,19 @@ class Stream:
     expires_at: datetime
     topics: frozenset[Topic] = frozenset()
     outline: Outline | None = None
-    registered: bool = False
+    is_registered: bool = False
     opened_at: float = field(default_factory=time.monotonic)
     checked_at: float = field(default_factory=time.monotonic)
     closed: bool = False
-    _woken: asyncio.Event = field(default_factory=asyncio.Event)
-    _urgent: asyncio.Event = field(default_factory=asyncio.Event)
+    _wake_event: asyncio.Event = field(default_factory=asyncio.Event)
+    _urgent_wake_event: asyncio.Event = field(default_factory=asyncio.Event)
     _read_at: float = 0.0
 
     def wake(self, *, urgent: bool) -> None:
         """Make `wait` return: immediately if ``urgent``, otherwise `BACKGROUND_GAP_S` after the previous read."""
-        self._woken.set()
+        self._wake_event.set()
         if urgent:
-            self._urgent.set()
+            self._urgent_wake_event.set()
 
     def close(self) -> None:
         """End the stream."""
@@ -53,15 +53,17 @@ class Stream:
 
     async def wait(self, timeout_s: float) -> bool:
         """Wait for a wake-up, and return False if there was none in time."""
-        await sleep_unless_stopped(self._woken, timeout_s)
-        if self._woken.is_set() and not self._urgent.is_set():
-            await sleep_unless_stopped(self._urgent, self._read_at + BACKGROUND_GAP_S - time.monotonic())
-        return self._woken.is_set()
+        await sleep_unless_stopped(self._wake_event, timeout_s)
+        if self._wake_event.is_set() and not self._urgent_wake_event.is_set():
+            await sleep_unless_stopped(
+                self._urgent_wake_event, self._read_at + BACKGROUND_GAP_S - time.monotonic()
+            )
+        return self._wake_event.is_set()
 
     def begin_read(self) -> bool:
         """Clear the pending wake-ups and return whether any was urgent. A later wake-up causes another read."""
-        urgent = self._urgent.is_set()
-        self._woken.clear()
-        self._urgent.clear()
+        is_urgent = self._urgent_wake_event.is_set()
+        self._wake_event.clear()
+        self._urgent_wake_event.clear()
         self._read_at = self.checked_at = time.monotonic()
-        return urgent
+        return is_urgent

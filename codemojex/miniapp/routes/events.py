@@ -40,11 +40,11 @@ async def stream_events(call: Call) -> web.StreamResponse:
     watch = Watch(call.actor, game_id)
     with services.hub.open(watch, call.launch.expires_at) as stream:
         sender = _Sender(call, stream)
-        first = await sender.changes()
+        first_chunk = await sender.changes()
         response = web.StreamResponse(headers=_HEADERS)
         try:
             await response.prepare(call.request)
-            await sender.run(response, first)
+            await sender.run(response, first_chunk)
         except (ConnectionError, TimeoutError):
             if call.request.transport is not None:
                 call.request.transport.abort()  # closing would wait for the client to read the buffer
@@ -57,7 +57,7 @@ class _Sender:
     def __init__(self, call: Call, stream: Stream) -> None:
         self._call = call
         self._stream = stream
-        self._sent: dict[str, bytes] = {}
+        self._sent_events: dict[str, bytes] = {}
 
     async def run(self, response: web.StreamResponse, data: bytes) -> None:
         """Write ``data`` and then every change, until the stream is closed or the player loses access."""
@@ -74,29 +74,31 @@ class _Sender:
         call = self._call
         snapshot = await call.services.hub.read(self._stream)
         room = snapshot.outline.room
-        current = {
+        current_events = {
             "room": _encode_event("room", room and serializers.room(room, call.language, call.services.bot))
         }
         if snapshot.game is not None:
-            current = {
+            current_events = {
                 "game": _encode_event("game", serializers.game(snapshot.game, call.language)),
-                **current,
+                **current_events,
             }
-        changed = [event for name, event in current.items() if event != self._sent.get(name)]
-        self._sent = current
-        call.services.stats.events += len(changed)
-        return b"".join(changed)
+        changed_events = [
+            event for name, event in current_events.items() if event != self._sent_events.get(name)
+        ]
+        self._sent_events = current_events
+        call.services.stats.events += len(changed_events)
+        return b"".join(changed_events)
 
     async def _next_chunk(self) -> bytes:
         """Wait for the next events or ping. Return empty bytes once the stream is closed."""
         ping_at = time.monotonic() + PING_INTERVAL_S
         while (remaining_s := ping_at - time.monotonic()) > 0:
-            woken = await self._stream.wait(remaining_s)
+            was_woken = await self._stream.wait(remaining_s)
             if self._stream.closed:
                 return b""
             await self._check_launch()
             try:
-                if woken and (data := await self.changes()):
+                if was_woken and (data := await self.changes()):
                     return data
             except StoreDown:
                 continue  # the hub wakes the stream when the database is back

@@ -114,6 +114,6 @@ def game_response(call: Call, game: GameSnapshot) -> web.Response:
     return json_response({"game": serializers.game(game, call.language)})
 
 
-def _challenge_response(call: Call, entered: Entered) -> web.Response:
-    game = entered.game and serializers.game(entered.game, call.language)
-    return json_response({"game": game, "status": entered.status})
+def _challenge_response(call: Call, entry: Entered) -> web.Response:
+    game = entry.game and serializers.game(entry.game, call.language)
+    return json_response({"game": game, "status": entry.status})

@@ -37,7 +37,7 @@ async def get_session(call: Call) -> web.Response:
             "learning": session.learning,
             "game": session.game and serializers.game(session.game, player_language),
             "room": session.room and serializers.room(session.room, player_language, call.services.bot),
-            "rivals": [serializers.rivalry(each, player_language) for each in session.rivals],
+            "rivals": [serializers.rivalry(standing, player_language) for standing in session.rivals],
             "group": None if call.actor.private else {"title": call.actor.chat.title or ""},
             "daily": {"day": session.day, "state": session.daily},
             "levels": [{"name": level, "places": level.places, "keys": level.size} for level in Level],

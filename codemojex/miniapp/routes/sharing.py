@@ -24,17 +24,21 @@ _PREPARE_TIMEOUT_S = 1.5
 
 async def share(call: Call) -> web.Response:
     """Return a game's result as text, with the id of a prepared Telegram message that the player can share."""
-    shared = await call.run(games.share, call.number("id"))
-    texts, card, challenge = texts_in(call.language.code), shared.card, shared.challenge_code is not None
+    shared_result = await call.run(games.share, call.number("id"))
+    texts, card, is_challenge = (
+        texts_in(call.language.code),
+        shared_result.card,
+        shared_result.challenge_code is not None,
+    )
     bot = call.services.bot
-    link = share_link(bot, shared.challenge_code, card.day, app=links_open_app(bot))
+    link = share_link(bot, shared_result.challenge_code, card.day, app=links_open_app(bot))
     return json_response(
         {
-            "text": to_plain_text(texts.shared(card, challenge=challenge)),
+            "text": to_plain_text(texts.shared(card, challenge=is_challenge)),
             "link": link,
-            "challenge": challenge,
+            "challenge": is_challenge,
             "prepared_id": await _prepare_inline_message(
-                call, texts.offer_result(card, link, challenge=challenge)
+                call, texts.offer_result(card, link, challenge=is_challenge)
             ),
         }
     )
@@ -44,7 +48,7 @@ async def _prepare_inline_message(call: Call, result: Json) -> str | None:
     """Store an inline result at Telegram and return its id, or None if that fails."""
     try:
         async with asyncio.timeout(_PREPARE_TIMEOUT_S):
-            prepared = await call.services.bot.save_prepared_inline_message(
+            prepared_message = await call.services.bot.save_prepared_inline_message(
                 call.launch.person.id,
                 result,  # type: ignore[arg-type]  # already in the Bot API's form
                 allow_user_chats=True,
@@ -59,4 +63,4 @@ async def _prepare_inline_message(call: Call, result: Json) -> str | None:
             error=describe_error(error),
         )
         return None
-    return prepared.id
+    return prepared_message.id
