@@ -22,9 +22,12 @@ local group = ARGV[1]
 local can_serve = redis.call('ZCARD', lane) > 0
   and in_flight_of(base, group) < limit_of(base, group)
   and not redis.call('LPOS', base .. 'ring', group)
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory. PERSIST allocates
+-- nothing, and changes nothing here because the key has no expiry, so the writes after it are allowed.
 redis.call('PERSIST', paused)
--- Update the ring first, so that a missing permission cannot leave a lane that is never served.
+-- Workers claim only from lanes in the ring (the round-robin list), so add the lane to it before clearing the pause.
+-- A script that fails, for example on a command that the user's ACL denies, is not rolled back. In the opposite order,
+-- such a failure would leave the lane unpaused but outside the ring, where no worker would claim its jobs.
 if can_serve then
   ring_add(base, group)
 end

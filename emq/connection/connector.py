@@ -89,10 +89,10 @@ class Connecting(Coroutine[Any, Any, "Connector"]):
 
 def _returns_connecting(connect: Callable[P, Coroutine[Any, Any, Connector]]) -> Callable[P, Connecting]:
     @functools.wraps(connect)
-    def begin(*args: P.args, **kwargs: P.kwargs) -> Connecting:
+    def wrapper(*args: P.args, **kwargs: P.kwargs) -> Connecting:
         return Connecting(connect(*args, **kwargs))
 
-    return begin
+    return wrapper
 
 
 @_returns_connecting
@@ -132,8 +132,8 @@ async def connect(
     """
     if node is not None:
         set_node(node)
-    opening = functools.partial(open_connector, url, wire, remember_ms, check_eviction=True)
-    conn = await until_reached(opening, f"the queue server at {parse_url(url).shown}", log, within_s)
+    open_connection = functools.partial(open_connector, url, wire, remember_ms, check_eviction=True)
+    conn = await until_reached(open_connection, f"the queue server at {parse_url(url).shown}", log, within_s)
     try:
         await conn._keep_node_leased()
     except BaseException:
@@ -234,11 +234,11 @@ class Connector:
         self._check_usable()
         if self._topology.clustered:
             await self._topology.refresh()  # SCAN is never redirected, so look for new primaries first
-        seen: set[str] = set()
+        seen_names: set[str] = set()
         async for keys in scan(self._topology, QUEUE_KEYS_PATTERN, self._timeout_s):
-            for name in {queue_name_from_key(key) for key in keys} - seen:
+            for name in {queue_name_from_key(key) for key in keys} - seen_names:
                 if name is not None:
-                    seen.add(name)
+                    seen_names.add(name)
                     yield name
 
     @property
@@ -287,8 +287,8 @@ class Connector:
         Raises:
             ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
         """
-        (time,) = await self._delivery([pack(("TIME",))], slot(key), None).run()
-        seconds, microseconds = checked(time)
+        (time_reply,) = await self._delivery([pack(("TIME",))], slot(key), None).run()
+        seconds, microseconds = checked(time_reply)
         return int(seconds) * 1_000 + int(microseconds) // 1_000
 
     async def on_each_primary(self, *words: Word) -> list[tuple[str, Reply]]:
@@ -338,11 +338,11 @@ class Connector:
         """
         cursor, issuer = b"0", None
 
-        def frame(_: int) -> bytes:
+        def build_frame(_: int) -> bytes:
             return pack_script(script.sha, keys, (cursor if step.server is issuer else b"0", *args))
 
         while True:
-            step: Delivery = self._delivery(LazySequence(1, frame), slot(keys[0]), script)
+            step: Delivery = self._delivery(LazySequence(1, build_frame), slot(keys[0]), script)
             (reply,) = await step.run()
             cursor, issuer = checked(reply)[0], step.server
             yield reply
@@ -381,15 +381,15 @@ class Connector:
             self._executors.last = "scripts"
             return await self._flush_scripts(script, calls, unanswered)
         self._executors.last = "native"
-        packed = [pack_items((script.twin,), *call) for call in calls]
-        frames = LazySequence(len(packed), packed.__getitem__, unanswered)
+        packed_calls = [pack_items((script.twin,), *call) for call in calls]
+        frames = LazySequence(len(packed_calls), packed_calls.__getitem__, unanswered)
         replies = await self._delivery(frames, slot(calls[0][0][0]), None).run()
         indexes = [index for index, reply in enumerate(replies) if is_missing(script.twin, reply)]
         if indexes:
             self._executors.fall_back_to_scripts()
-            missing = [calls[index] for index in indexes]
+            missing_calls = [calls[index] for index in indexes]
             await resend_missing_calls(
-                replies, indexes, lambda: self._flush_scripts(script, missing, unanswered)
+                replies, indexes, lambda: self._flush_scripts(script, missing_calls, unanswered)
             )
         return replies
 
@@ -397,10 +397,10 @@ class Connector:
         self,
         script: Script,
         calls: Sequence[Call],
-        unanswered: int | None,
+        max_unanswered: int | None,
     ) -> list[Reply]:
         frames = LazySequence(
-            len(calls), lambda index: pack_items(("EVALSHA", script.sha), *calls[index]), unanswered
+            len(calls), lambda index: pack_items(("EVALSHA", script.sha), *calls[index]), max_unanswered
         )
         return await self.flush_frames(script, calls[0][0][0] if calls else "", frames)
 
@@ -419,8 +419,8 @@ class Connector:
         """
         return await self._delivery(frames, slot(key), script).run()
 
-    async def block_pop(self, key: str, timeout_s: float, *more: str) -> bytes | None:
-        """Pop an element from the list ``key`` or a list in ``more``.
+    async def block_pop(self, key: str, timeout_s: float, *other_keys: str) -> bytes | None:
+        """Pop an element from the list ``key`` or a list in ``other_keys``.
 
         Wait up to ``timeout_s`` seconds (at least 0.01) for an element to arrive.
 
@@ -431,13 +431,13 @@ class Connector:
             NotSent, Uncertain: the connection failed. With ``Uncertain``, an element may be lost.
         """
         self._check_usable()
-        frame = pack(("BLPOP", key, *more, f"{max(timeout_s, 0.01):.3f}"))
+        frame = pack(("BLPOP", key, *other_keys, f"{max(timeout_s, 0.01):.3f}"))
         read_timeout_s = timeout_s + max(_BLOCK_MARGIN_S, self._timeout_s)
         (reply,) = await Delivery(self._topology, slot(key), [frame], None, read_timeout_s, timeout_s).run()
         if isinstance(reply, ServerError) and reply.code == "TRYAGAIN":
             return None  # the slot was migrating for the whole wait
-        popped = checked(reply)
-        return None if popped is None else bytes(popped[1])
+        key_and_value = checked(reply)
+        return None if key_and_value is None else bytes(key_and_value[1])
 
     async def listen(self, channel: str) -> Subscription:
         """Subscribe to ``channel`` on a dedicated connection.

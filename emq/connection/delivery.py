@@ -35,14 +35,14 @@ class LazySequence(Sequence[T], Generic[T]):
 
     Args:
         count: its length.
-        make: returns the nth item. It must not raise, because earlier items may already have been sent.
+        make_item: returns the nth item. It must not raise, because earlier items may already have been sent.
         unanswered: the maximum number of items awaiting a reply. A server processes everything it has received
             before it serves other clients, so this bounds their latency.
     """
 
-    def __init__(self, count: int, make: Callable[[int], T], unanswered: int | None = None) -> None:
+    def __init__(self, count: int, make_item: Callable[[int], T], unanswered: int | None = None) -> None:
         self._indexes = range(count)
-        self._make = make
+        self._make_item = make_item
         self.unanswered = unanswered
 
     def __len__(self) -> int:
@@ -54,8 +54,8 @@ class LazySequence(Sequence[T], Generic[T]):
     def __getitem__(self, index: slice) -> list[T]: ...
     def __getitem__(self, index: int | slice) -> T | list[T]:
         if isinstance(index, slice):
-            return [self._make(at) for at in self._indexes[index]]
-        return self._make(self._indexes[index])
+            return [self._make_item(position) for position in self._indexes[index]]
+        return self._make_item(self._indexes[index])
 
 
 def max_unanswered(frames: Frames) -> int | None:
@@ -77,11 +77,11 @@ def chunk_frames(frames: Frames) -> Iterator[bytes]:
         start, size = start + size, min(2 * size, _MAX_CHUNK_GROWTH * _FIRST_CHUNK_FRAMES)
 
 
-_ASKING = pack(("ASKING",))
+_ASKING_COMMAND = pack(("ASKING",))
 _MAX_RESENDS = 60  # the limit on consecutive NOSCRIPT replies and redirections, which ends a redirection loop
 _IMMEDIATE_RESENDS = 4  # further resends pause first, to let the nodes agree on the slot's owner
 _UNAVAILABLE_WAIT_S = 2.0  # how long to wait for a slot that no node serves
-_PAUSE_S = 0.02
+_PAUSE_STEP_S = 0.02
 _MAX_PAUSE_S = 0.2
 _UNAVAILABLE_CODES = ("TRYAGAIN", "CLUSTERDOWN")
 
@@ -94,14 +94,14 @@ class _Attempt:
         resends: the number of consecutive NOSCRIPT replies and redirections that these commands have received.
         cause: the error code that caused the resend, or ``held`` for commands that were held back.
         server: where to send them; by default the owner of the slot.
-        held: commands held back until these are answered. While a slot migrates, only one command of a batch retries.
+        held_indexes: commands to send after these are answered. While a slot migrates, only one command retries.
     """
 
     indexes: Sequence[int]
     resends: int = 0
     cause: str = ""
     server: Server | None = None
-    held: Sequence[int] = ()
+    held_indexes: Sequence[int] = ()
 
 
 class Delivery:
@@ -111,7 +111,7 @@ class Delivery:
         topology: finds the server for each slot.
         slot: the slot of every command's keys.
         frames: the packed commands.
-        load: the packed SCRIPT LOAD that fixes NOSCRIPT, if the commands are scripts.
+        load_command: the packed SCRIPT LOAD that fixes NOSCRIPT, if the commands are scripts.
         timeout_s: a request fails if no data arrives for this many seconds.
         migration_timeout_s: seconds to wait for a migrating slot; after that, TRYAGAIN is the reply.
         gate: returns a context manager that is entered for each exchange, but not for the pauses between exchanges.
@@ -125,7 +125,7 @@ class Delivery:
         topology: Topology,
         slot: int,
         frames: Frames,
-        load: bytes | None,
+        load_command: bytes | None,
         timeout_s: float,
         migration_timeout_s: float = _UNAVAILABLE_WAIT_S,
         gate: Callable[[], contextlib.AbstractAsyncContextManager[None]] = contextlib.nullcontext,
@@ -133,14 +133,14 @@ class Delivery:
         self._topology = topology
         self._slot = slot
         self._frames = frames
-        self._load = load
+        self._load_command = load_command
         self._timeout_s = timeout_s
         self._migration_timeout_s = migration_timeout_s
         self._gate = gate
         self._replies: list[Reply] = [None] * len(frames)
         self._started_at = time.monotonic()
-        self._sent = False
-        self._demoted = False
+        self._was_sent = False
+        self._saw_readonly = False
         self.server: Server | None = None
 
     async def run(self) -> list[Reply]:
@@ -154,23 +154,23 @@ class Delivery:
         while attempts:
             attempt = attempts.popleft()
             if attempt.cause in _UNAVAILABLE_CODES or attempt.resends > _IMMEDIATE_RESENDS:
-                pause_s = min(pause_s + _PAUSE_S, _MAX_PAUSE_S)
-                await asyncio.sleep(pause_s if attempt.cause in _UNAVAILABLE_CODES else _PAUSE_S)
+                pause_s = min(pause_s + _PAUSE_STEP_S, _MAX_PAUSE_S)
+                await asyncio.sleep(pause_s if attempt.cause in _UNAVAILABLE_CODES else _PAUSE_STEP_S)
             try:
                 async with self._gate():
                     attempts.extend(await self._send(attempt))
             except NotSent as error:
-                if not self._sent:
+                if not self._was_sent:
                     raise
                 raise self._uncertain_error(error) from error
         return self._replies
 
     async def _send(self, attempt: _Attempt) -> list[_Attempt]:
         server, wire = await self._take_connection(attempt.server or await self._topology.server(self._slot))
-        self.server, self._sent = server, True
+        self.server, self._was_sent = server, True
         try:
-            parts, expected = self._pack_attempt(attempt)
-            replies = await wire.exchange(parts, expected, self._timeout_s, max_unanswered(self._frames))
+            parts, reply_count = self._pack_attempt(attempt)
+            replies = await wire.exchange(parts, reply_count, self._timeout_s, max_unanswered(self._frames))
         except ConnectionBroken as error:
             self._store_replies(attempt, error.replies)
             # Close the idle connections too: whatever broke this one, such as a firewall timeout, may have broken them.
@@ -179,13 +179,13 @@ class Delivery:
         finally:
             await server.give_back(wire)
         to_resend = self._store_replies(attempt, replies)
-        if self._demoted:
+        if self._saw_readonly:
             # The server replied READONLY, so it is no longer the primary. Refresh the topology, because behind
             # Sentinel, a proxy or DNS, a new connection may reach the new primary.
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
-        if attempt.held and not to_resend:
-            return [_Attempt(attempt.held, cause="held")]
+        if attempt.held_indexes and not to_resend:
+            return [_Attempt(attempt.held_indexes, cause="held")]
         return [
             await self._next_attempt(attempt, server, error, indexes) for error, indexes in to_resend.items()
         ]
@@ -206,9 +206,9 @@ class Delivery:
             return chunk_frames(self._frames), len(self._frames)
         commands = [self._frames[index] for index in attempt.indexes]
         if attempt.cause == "ASK":
-            commands = [command for frame in commands for command in (_ASKING, frame)]
-        elif attempt.cause == "NOSCRIPT" and self._load:
-            commands = [self._load, *commands]
+            commands = [command for frame in commands for command in (_ASKING_COMMAND, frame)]
+        elif attempt.cause == "NOSCRIPT" and self._load_command:
+            commands = [self._load_command, *commands]
         return commands if max_unanswered(self._frames) else [b"".join(commands)], len(commands)
 
     def _store_replies(self, attempt: _Attempt, replies: list[Reply]) -> dict[ServerError, list[int]]:
@@ -216,10 +216,10 @@ class Delivery:
         if attempt.cause == "ASK":
             replies = replies[1::2]
         elif attempt.cause == "NOSCRIPT":
-            loaded, *replies = replies or [None]
-            if isinstance(loaded, ServerError):
-                replies = [loaded] * len(replies)
-        self._demoted |= any(map(_is_readonly_error, replies))
+            load_reply, *replies = replies or [None]
+            if isinstance(load_reply, ServerError):
+                replies = [load_reply] * len(replies)
+        self._saw_readonly |= any(map(_is_readonly_error, replies))
         if not attempt.cause and len(replies) == len(self._frames) and ServerError not in map(type, replies):
             self._replies = replies
             return {}
@@ -248,7 +248,7 @@ class Delivery:
 
     def _is_retryable(self, error: ServerError) -> bool:
         if error.code == "NOSCRIPT":
-            return self._load is not None
+            return self._load_command is not None
         # Retry TRYAGAIN in any mode, because a cluster proxy forwards it. The other codes need a cluster-aware client.
         if error.code == "TRYAGAIN":
             return time.monotonic() < self._started_at + self._migration_timeout_s
@@ -261,7 +261,7 @@ class Delivery:
     ) -> _Attempt:
         if error.code == "TRYAGAIN":
             # Retry at the slot's owner, because the migration may finish or be cancelled in the meantime.
-            return _Attempt(indexes[:1], cause=error.code, held=attempt.held or indexes[1:])
+            return _Attempt(indexes[:1], cause=error.code, held_indexes=attempt.held_indexes or indexes[1:])
         server = redirecting_server
         if error.code in ("MOVED", "ASK"):
             server = self._topology.at(error.message.split()[1], redirecting_server)
@@ -271,7 +271,7 @@ class Delivery:
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
                 server = await self._topology.server(self._slot)
-        return _Attempt(indexes, attempt.resends + 1, error.code, server, attempt.held)
+        return _Attempt(indexes, attempt.resends + 1, error.code, server, attempt.held_indexes)
 
     def _uncertain_error(self, error: Exception) -> Uncertain:
         return Uncertain(f"the connection failed after the command was sent: {error}", replies=self._replies)

@@ -34,15 +34,15 @@ async def _check_server(server: Server) -> None:
     with contextlib.suppress(EmqError, TimeoutError):
         async with asyncio.timeout(TIMEOUT_S):
             policy = await _read_policy(server)
-    if not policy or policy == "noeviction" or (server.shown, policy) in _warned:
+    if not policy or policy == "noeviction" or (server.address, policy) in _warned:
         return
-    _warned.add((server.shown, policy))
+    _warned.add((server.address, policy))
     # A volatile-* policy evicts only keys with an expiry: completed ids, results, rate limits and node ids, but not
     # jobs.
     risk = "forget completed ids, so resent jobs run twice" if policy.startswith("volatile-") else "lose jobs"
     log.warning(
         "the queue server at %s has maxmemory-policy %s: when full, it can %s. Set maxmemory-policy to noeviction",
-        server.shown,
+        server.address,
         policy,
         risk,
         extra={"event_key": "emq.server.eviction_enabled"},
@@ -52,8 +52,8 @@ async def _check_server(server: Server) -> None:
 async def _read_policy(server: Server) -> str | None:
     """Return the eviction policy, if this user may read it. Managed services often allow INFO but not CONFIG."""
     info = await exchange(server, pack(("INFO", "memory")), TIMEOUT_S)
-    if isinstance(info, bytes) and (found := re.search(rb"\bmaxmemory_policy:([\w-]+)", info)):
-        return found[1].decode()
+    if isinstance(info, bytes) and (match := re.search(rb"\bmaxmemory_policy:([\w-]+)", info)):
+        return match[1].decode()
     config = await exchange(server, pack(("CONFIG", "GET", "maxmemory-policy")), TIMEOUT_S)
     if isinstance(config, list | dict):
         return pairs(config).get("maxmemory-policy", b"").decode(errors="replace")

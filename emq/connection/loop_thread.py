@@ -21,7 +21,7 @@ T = TypeVar("T")
 CLOSED_MESSAGE = "this producer is closed; make another one"
 
 
-_running: set[LoopThread] = set()
+_running_threads: set[LoopThread] = set()
 
 
 class _Loop(asyncio.SelectorEventLoop):
@@ -49,10 +49,10 @@ class LoopThread:
         self._close_waiters: list[greenlets.Signal] | None = []  # None once the thread has ended
         self._loop: asyncio.AbstractEventLoop
         # gevent ties a socket to the thread that created it, so the loop is created in its own thread.
-        created, errors = greenlets.get_original("_thread", "allocate_lock")(), list[Exception]()
-        created.acquire()
-        greenlets.start_thread(lambda: self._main(created, errors), "emq-producer")
-        created.acquire()
+        startup_lock, errors = greenlets.get_original("_thread", "allocate_lock")(), list[Exception]()
+        startup_lock.acquire()
+        greenlets.start_thread(lambda: self._main(startup_lock, errors), "emq-producer")
+        startup_lock.acquire()
         if errors:
             raise errors[0]
 
@@ -69,24 +69,24 @@ class LoopThread:
             Closed: the thread was closed before the call.
             Uncertain: the thread was closed during the call.
         """
-        done = greenlets.new_signal()
-        started: list[asyncio.Task[T]] = []
+        done_signal = greenlets.new_signal()
+        tasks: list[asyncio.Task[T]] = []
 
         def start() -> None:
-            started.append(self._loop.create_task(work))
-            started[0].add_done_callback(lambda _: done.set())
+            tasks.append(self._loop.create_task(work))
+            tasks[0].add_done_callback(lambda _: done_signal.set())
 
         if not self._call_soon(start):
             work.close()
             raise Closed(CLOSED_MESSAGE)
         try:
-            done.wait()
+            done_signal.wait()
         except BaseException:
-            self._call_soon(lambda: started[0].cancel())
+            self._call_soon(lambda: tasks[0].cancel())
             raise
-        if started[0].cancelled():
+        if tasks[0].cancelled():
             raise Uncertain("the producer was closed before the reply arrived; retry with a new producer")
-        return started[0].result()
+        return tasks[0].result()
 
     def leave(self) -> None:
         """Start closing without waiting. The garbage collector may call this on any thread, including the loop's
@@ -98,12 +98,12 @@ class LoopThread:
     def close(self) -> None:
         """Cancel the running calls, close the connector, and wait until the loop has stopped."""
         self.leave()
-        ended = greenlets.new_signal()
+        exit_signal = greenlets.new_signal()
         with self._lock:
             if self._close_waiters is None:
                 return
-            self._close_waiters.append(ended)
-        ended.wait()
+            self._close_waiters.append(exit_signal)
+        exit_signal.wait()
 
     def _call_soon(self, callback: Callable[[], object]) -> bool:
         """Schedule a callback and return true. Once closing has begun, schedule nothing and return false."""
@@ -112,32 +112,32 @@ class LoopThread:
                 self._loop.call_soon_threadsafe(callback)
             return not self._closing
 
-    def _main(self, created: threading.Lock, errors: list[Exception]) -> None:
+    def _main(self, startup_lock: threading.Lock, errors: list[Exception]) -> None:
         try:
             self._loop = _Loop()
-            _running.add(self)
+            _running_threads.add(self)
         except Exception as error:  # no file descriptors are left, for example
             errors.append(error)
             return
         finally:
-            created.release()
+            startup_lock.release()
         try:
             self._loop.run_until_complete(self._serve())
         finally:
             self._loop.close()
             greenlets.destroy_hub()
-            _running.discard(self)
+            _running_threads.discard(self)
             with self._lock:
-                closers, self._close_waiters = self._close_waiters or [], None
-            for ended in closers:
-                ended.set()
+                waiters, self._close_waiters = self._close_waiters or [], None
+            for exit_signal in waiters:
+                exit_signal.set()
 
     async def _serve(self) -> None:
         await self._close_requested.wait()
-        others = asyncio.all_tasks() - {asyncio.current_task()}
-        for task in others:
+        other_tasks = asyncio.all_tasks() - {asyncio.current_task()}
+        for task in other_tasks:
             task.cancel()
-        await asyncio.gather(*others, return_exceptions=True)
+        await asyncio.gather(*other_tasks, return_exceptions=True)
         if self._conn is not None:
             await self._conn.close()
 
@@ -145,17 +145,17 @@ class LoopThread:
 @atexit.register
 def _close_all() -> None:
     """Close every loop thread and wait for it. A thread still inside a gevent hub can crash the exiting interpreter."""
-    for thread in list(_running):
+    for thread in list(_running_threads):
         thread.close()
 
 
-_inherited: list[LoopThread] = []
+_inherited_threads: list[LoopThread] = []
 
 
 def _after_fork() -> None:
     # The threads do not exist in the child, and their sockets are shared with the parent, so they must not be freed.
-    _inherited.extend(_running)
-    _running.clear()
+    _inherited_threads.extend(_running_threads)
+    _running_threads.clear()
 
 
 if hasattr(os, "register_at_fork"):

@@ -27,7 +27,7 @@ _PROBE_TIMEOUT_S = 1.0
 _PROBE_RETRY_S = 5.0  # the delay before probing again, after a primary did not respond
 
 _MISSING_MESSAGE = (
-    "wire=6 requires native commands, and {shown} does not have them: load the module there "
+    "wire=6 requires native commands, and {address} does not have them: load the module there "
     "(see `emq native load`), or use wire=4 (scripts) or wire='auto'"
 )
 
@@ -53,8 +53,8 @@ class NativeSupport:
     def __init__(self, topology: Topology, wire: Wire, timeout_s: float) -> None:
         self._topology = topology
         self._timeout_s = timeout_s
-        self._native = wire == 6
-        self._probed: list[tuple[Server, int]] = []
+        self._is_native = wire == 6
+        self._probed_primaries: list[tuple[Server, int]] = []
         self._next_probe_at = -math.inf
         self._lock = asyncio.Lock()
         self.wire: Wire = wire
@@ -69,14 +69,14 @@ class NativeSupport:
         """
         if self.wire != 6:
             return
-        for shown, reply in await on_each_primary(self._topology, _PROBE_COMMAND, self._timeout_s):
+        for address, reply in await on_each_primary(self._topology, _PROBE_COMMAND, self._timeout_s):
             if not has_native_commands(reply):
-                raise NoNative(_MISSING_MESSAGE.format(shown=shown))
+                raise NoNative(_MISSING_MESSAGE.format(address=address))
 
     async def native(self) -> bool:
         """Return whether to use native commands now, checking the primaries if that is not known."""
         if self.wire != "auto":
-            return self._native
+            return self._is_native
         async with self._lock:
             if time.monotonic() >= self._next_probe_at:
                 try:
@@ -85,9 +85,9 @@ class NativeSupport:
                 except (EmqError, OSError):
                     # A primary could not be checked. Use scripts instead of failing, because the command may be bound
                     # for another primary that is working.
-                    self._native, self._probed = False, []
+                    self._is_native, self._probed_primaries = False, []
                     self._next_probe_at = time.monotonic() + _PROBE_RETRY_S
-            return self._native
+            return self._is_native
 
     def fall_back_to_scripts(self) -> None:
         """Fall back to scripts, until the next reconnect, because a primary lacks a native command.
@@ -96,22 +96,22 @@ class NativeSupport:
             NoNative: ``wire=6`` does not allow a fallback.
         """
         if self.wire == 6:
-            raise NoNative(_MISSING_MESSAGE.format(shown="a primary"))
-        if self._native:
+            raise NoNative(_MISSING_MESSAGE.format(address="a primary"))
+        if self._is_native:
             log.warning(
                 "native commands are unavailable on a server; using Lua scripts",
                 extra={"event_key": "emq.native.unavailable"},
             )
-        self._native, self.last = False, "scripts"
+        self._is_native, self.last = False, "scripts"
 
     async def _probe(self) -> None:
         primaries = await self._topology.primaries()
-        if [(server, server.lost) for server in primaries] == self._probed:
+        if [(server, server.lost) for server in primaries] == self._probed_primaries:
             return
         replies = await on_each_primary(self._topology, _PROBE_COMMAND, self._timeout_s)
-        self._native = all(has_native_commands(reply) for _, reply in replies)
+        self._is_native = all(has_native_commands(reply) for _, reply in replies)
         # Read `lost` after the replies, because the probe itself may have found and replaced a dead connection.
-        self._probed = [(server, server.lost) for server in primaries]
+        self._probed_primaries = [(server, server.lost) for server in primaries]
 
 
 async def resend_missing_calls(
@@ -142,8 +142,8 @@ def has_native_commands(reply: Reply) -> bool:
     return isinstance(reply, list) and len(reply) == len(NATIVE_COMMANDS) and all(reply)
 
 
-def is_missing(twin: str, reply: Reply) -> bool:
-    """Return whether a reply means that ``twin`` is missing or not permitted, so that nothing ran.
+def is_missing(native_command: str, reply: Reply) -> bool:
+    """Return whether a reply means that ``native_command`` is missing or not permitted, so that nothing ran.
 
     An older module replies EMQARG to arguments it does not know. The script then decides whether they are valid.
     """
@@ -151,7 +151,7 @@ def is_missing(twin: str, reply: Reply) -> bool:
         return False
     message = reply.message.lower()
     if reply.code == "NOPERM":
-        return f"'{twin.lower()}' command" in message
+        return f"'{native_command.lower()}' command" in message
     return reply.code == "EMQARG" or (reply.code == "ERR" and message.startswith("unknown command"))
 
 
@@ -164,7 +164,7 @@ async def on_each_primary(topology: Topology, frame: bytes, timeout_s: float) ->
     """
     servers = await topology.primaries()
     replies = await asyncio.gather(*(exchange(server, frame, timeout_s) for server in servers))
-    return [(server.shown, reply) for server, reply in zip(servers, replies, strict=True)]
+    return [(server.address, reply) for server, reply in zip(servers, replies, strict=True)]
 
 
 async def scan(topology: Topology, pattern: str, timeout_s: float) -> AsyncIterator[list[bytes]]:
@@ -176,8 +176,8 @@ async def scan(topology: Topology, pattern: str, timeout_s: float) -> AsyncItera
     for server in await topology.primaries():
         cursor = b"0"
         while True:
-            step = pack(("SCAN", cursor, "MATCH", pattern, "COUNT", _SCAN_COUNT))
-            cursor, keys = checked(await exchange(server, step, timeout_s))
+            scan_command = pack(("SCAN", cursor, "MATCH", pattern, "COUNT", _SCAN_COUNT))
+            cursor, keys = checked(await exchange(server, scan_command, timeout_s))
             yield keys
             if cursor == b"0":
                 break
@@ -190,6 +190,6 @@ async def exchange(server: Server, frame: bytes, timeout_s: float) -> Reply:
         (reply,) = await wire.exchange([frame], 1, timeout_s)
         return reply
     except ConnectionBroken as error:
-        raise Uncertain(f"{server.shown} did not reply: {error}") from error
+        raise Uncertain(f"{server.address} did not reply: {error}") from error
     finally:
         await server.give_back(wire)

@@ -25,17 +25,17 @@ class Parser(DefaultParser):  # type: ignore[misc,valid-type]  # redis-py choose
 @cache
 def connection_options() -> dict[str, Any]:
     """Return the options that disable retries, ``CLIENT SETINFO`` and maintenance notifications."""
-    accepted = inspect.signature(AbstractConnection.__init__).parameters
+    init_parameters = inspect.signature(AbstractConnection.__init__).parameters
     # Each queue method decides whether it is safe to resend; redis-py would resend everything.
     options: dict[str, Any] = {"retry": Retry(NoBackoff(), 0), "parser_class": Parser}
-    if "driver_info" in accepted:
+    if "driver_info" in init_parameters:
         from redis.driver_info import DriverInfo
 
         # Pass empty strings, because redis-py 7.2 and 7.3 replace None with their default values.
         options["driver_info"] = DriverInfo(name="", lib_version="")
     else:
         options |= {"lib_name": None, "lib_version": None}
-    if "maint_notifications_config" in accepted:
+    if "maint_notifications_config" in init_parameters:
         from redis.maint_notifications import MaintNotificationsConfig
 
         options["maint_notifications_config"] = MaintNotificationsConfig(enabled=False)

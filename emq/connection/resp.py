@@ -60,8 +60,10 @@ class ServerError:
 def reader() -> Any:
     """Return a hiredis reader that leaves strings as bytes and returns errors as :class:`ServerError`."""
     # hiredis only calls replyError; the result need not be an exception.
-    as_value: Any = ServerError.read
-    return hiredis.Reader(protocolError=hiredis.ProtocolError, replyError=as_value, notEnoughData=INCOMPLETE)
+    read_error: Any = ServerError.read
+    return hiredis.Reader(
+        protocolError=hiredis.ProtocolError, replyError=read_error, notEnoughData=INCOMPLETE
+    )
 
 
 def pack(words: Sequence[Word]) -> bytes:
@@ -75,30 +77,30 @@ def pack_script(sha: str, keys: Sequence[str], args: Iterable[Word]) -> bytes:
 
 
 def pack_items(
-    verb: Sequence[str], keys: Sequence[str], first: Sequence[Any], columns: Sequence[Column] = ()
+    command: Sequence[str], keys: Sequence[str], leading_args: Sequence[Any], columns: Sequence[Column] = ()
 ) -> bytes:
     """Encode one call with many items. The arguments are the first value of each column, then the second, and so on.
 
     For large batches this takes half the time of :func:`pack`, because it only needs each word's length.
 
     Args:
-        verb: ``EVALSHA`` and a script, or a native command.
-        first: the arguments before those of the items.
+        command: ``EVALSHA`` and a script, or a native command.
+        leading_args: the arguments before those of the items.
         columns: of equal length. Each column is either all ASCII strings or all bytes.
     """
     count, width = len(columns[0]) if columns else 0, 2 * len(columns)
     if count < 2:
-        return _pack((*verb, len(keys), *keys, *first, *(column[0] for column in columns)))
+        return _pack((*command, len(keys), *keys, *leading_args, *(column[0] for column in columns)))
     is_text = all(isinstance(column[0], str) for column in columns)
-    length_format, end = ("$%d", "\r\n") if is_text else (b"$%d", b"\r\n")
-    words: list[Any] = [end[:0]] * (count * width + 1)  # the extra element adds the final line break
+    length_format, line_break = ("$%d", "\r\n") if is_text else (b"$%d", b"\r\n")
+    words: list[Any] = [line_break[:0]] * (count * width + 1)  # the extra element adds the final line break
     for index, column in enumerate(columns):
-        packed = column if is_text else _encode_column(column)
-        words[2 * index : -1 : width] = _length_prefixes(packed, length_format)
-        words[1 + 2 * index : -1 : width] = packed
-    items: str | bytes = cast(Any, end).join(words)
-    head = pack_words(*verb, len(keys), *keys, *first)
-    total = len(verb) + 1 + len(keys) + len(first) + count * len(columns)
+        values = column if is_text else _encode_column(column)
+        words[2 * index : -1 : width] = _length_prefixes(values, length_format)
+        words[1 + 2 * index : -1 : width] = values
+    items: str | bytes = cast(Any, line_break).join(words)
+    head = pack_words(*command, len(keys), *keys, *leading_args)
+    total = len(command) + 1 + len(keys) + len(leading_args) + count * len(columns)
     return f"*{total}\r\n{head}".encode() + (items.encode() if isinstance(items, str) else items)
 
 
@@ -113,8 +115,8 @@ def _length_prefixes(words: Column, length_format: Any) -> list[Any]:
     lengths = list(map(len, words))
     if lengths.count(lengths[0]) == len(lengths):
         return [length_format % lengths[0]] * len(lengths)
-    sizes = {length: length_format % length for length in set(lengths)}
-    return list(map(sizes.__getitem__, lengths))
+    prefixes = {length: length_format % length for length in set(lengths)}
+    return list(map(prefixes.__getitem__, lengths))
 
 
 def pack_words(*words: str | int) -> str:

@@ -31,20 +31,20 @@ class Server:
     Args:
         pool: used only to open connections. Its ``get_connection`` holds a lock while connecting in
             redis-py 6.4, so the timeouts of concurrent callers would add up.
-        shown: the address, for messages.
+        address: the server address to show in messages.
         timeout_s: a request fails if no data arrives for this many seconds.
 
     Attributes:
         lost: the number of broken or discarded connections. After a loss, the address may lead to another server.
     """
 
-    def __init__(self, pool: ConnectionPool, shown: str, timeout_s: float) -> None:
+    def __init__(self, pool: ConnectionPool, address: str, timeout_s: float) -> None:
         self._pool = pool
         self._timeout_s = timeout_s
         self._connections: set[AbstractConnection] = set()
         self._idle: list[Wire] = []
         self._closed = False
-        self.shown = shown
+        self.address = address
         self.lost: int = 0
 
     async def take(self) -> Wire:
@@ -97,12 +97,12 @@ class Server:
 
     async def _connect(self, connection: AbstractConnection) -> None:
         task = asyncio.current_task()
-        cancels = task.cancelling() if task else 0
+        cancel_count = task.cancelling() if task else 0
         try:
             await self._pool.ensure_connection(connection)
         except (redis_errors.RedisError, OSError, ValueError) as error:
             raise self._connect_error(error) from error
-        if task and task.cancelling() > cancels:
+        if task and task.cancelling() > cancel_count:
             # Python 3.11's wait_for, which redis-py sends its handshake with, may swallow a cancellation.
             raise asyncio.CancelledError
 
@@ -110,32 +110,32 @@ class Server:
         for cause in _causes(error):
             if reply := getattr(cause, "reply", None):
                 code, _, message = reply.partition(" ")
-                return HandshakeRefused(code, f"{message} (at {self.shown})")
+                return HandshakeRefused(code, f"{message} (at {self.address})")
         reason = str(error).rstrip(".")
         if isinstance(error, MasterNotFoundError):
             reason = "no reachable sentinel knows a master of that name"  # redis-py's own text is unreadable
         return Unreachable(
-            f"cannot connect to the queue server at {self.shown}: {reason}. "
+            f"cannot connect to the queue server at {self.address}: {reason}. "
             "Check that it is running and that the address is correct. Nothing was sent."
         )
 
     async def _check_version(self, wire: Wire) -> None:
         try:
             await check_version(
-                lambda frames: wire.exchange([b"".join(frames)], len(frames), self._timeout_s), self.shown
+                lambda frames: wire.exchange([b"".join(frames)], len(frames), self._timeout_s), self.address
             )
         except ConnectionBroken as error:
             raise Unreachable(
-                f"{self.shown} accepted a connection and dropped it: {error}. Nothing was sent."
+                f"{self.address} accepted a connection and dropped it: {error}. Nothing was sent."
             ) from error
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:
     # redis-py wraps the errors of a Unix socket's handshake in its own ConnectionError.
-    seen: BaseException | None = error
-    while seen is not None:
-        yield seen
-        seen = seen.__cause__
+    cause: BaseException | None = error
+    while cause is not None:
+        yield cause
+        cause = cause.__cause__
 
 
 def _settings(endpoint: Endpoint) -> dict[str, Any]:
@@ -158,8 +158,8 @@ def server_at_address(endpoint: Endpoint, host: str, port: int) -> Server:
     pool: ConnectionPool = ConnectionPool(
         connection_class=connection_class, host=host, port=port, **_settings(endpoint)
     )
-    shown = endpoint.shown if endpoint.kind is Kind.TCP else f"{host}:{port}"
-    return Server(pool, shown, endpoint.socket_timeout_s)
+    address = endpoint.shown if endpoint.kind is Kind.TCP else f"{host}:{port}"
+    return Server(pool, address, endpoint.socket_timeout_s)
 
 
 class SentinelServer(Server):

@@ -34,8 +34,8 @@ class Subscription(asyncio.Protocol):
         server: the pool that the connection belongs to.
         wire: an open, idle connection.
         ping_interval_s: seconds between pings. After two intervals without data, the connection counts as broken.
-        moved: on a cluster, returns whether the channel's slot has left ``server``. That ends the subscription,
-            because workers publish only while the slot's owner has a subscriber.
+        slot_has_moved: on a cluster, returns whether the channel's slot has left ``server``. That ends the
+            subscription, because workers publish only while the slot's owner has a subscriber.
     """
 
     def __init__(
@@ -44,9 +44,9 @@ class Subscription(asyncio.Protocol):
         wire: Wire,
         *,
         ping_interval_s: float = PING_INTERVAL_S,
-        moved: Callable[[], Awaitable[bool]] | None = None,
+        slot_has_moved: Callable[[], Awaitable[bool]] | None = None,
     ) -> None:
-        self._slot_has_moved = moved
+        self._slot_has_moved = slot_has_moved
         self._next_owner_check_at = self._now() + OWNER_CHECK_INTERVAL_S
         self._server = server
         self._wire = wire
@@ -57,7 +57,7 @@ class Subscription(asyncio.Protocol):
         self._messages: deque[bytes] = deque(maxlen=MAX_BUFFERED_MESSAGES)
         self._wakeup = asyncio.Event()
         self._subscribed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._broken = False
+        self._is_broken = False
         self._ping_interval_s = ping_interval_s
         self._received_at = self._now()
         self._timer: asyncio.TimerHandle | None = None
@@ -81,7 +81,7 @@ class Subscription(asyncio.Protocol):
     async def next(self) -> bytes | None:
         """Return the next message, or ``None`` if the connection is broken."""
         while not self._messages:
-            if self._broken:
+            if self._is_broken:
                 return None
             self._wakeup.clear()
             with contextlib.suppress(TimeoutError):
@@ -143,7 +143,7 @@ class Subscription(asyncio.Protocol):
             self._timer.cancel()
         if not self._subscribed.done():
             self._subscribed.set_exception(Unreachable(f"the subscription failed: {reason}"))
-        self._broken = True
+        self._is_broken = True
         self._wakeup.set()
         self._wire.abort()
 
@@ -169,7 +169,7 @@ async def subscribe(topology: Topology, channel: str, timeout_s: float) -> Subsc
         server = await topology.server(slot(channel))
         wire = await server.take()
 
-    async def moved() -> bool:
+    async def slot_has_moved() -> bool:
         try:
             # A MOVED reply updates the topology.
             await Delivery(topology, slot(channel), [pack(("EXISTS", channel))], None, timeout_s).run()
@@ -177,7 +177,7 @@ async def subscribe(topology: Topology, channel: str, timeout_s: float) -> Subsc
         except (NotSent, Uncertain):
             return False
 
-    subscription = Subscription(server, wire, moved=moved if topology.clustered else None)
+    subscription = Subscription(server, wire, slot_has_moved=slot_has_moved if topology.clustered else None)
     try:
         await subscription.subscribe(channel, timeout_s)
     except BaseException:

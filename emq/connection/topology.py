@@ -28,8 +28,8 @@ class Topology(Protocol):
     async def server(self, slot: int) -> Server:
         """Return the primary for ``slot``."""
 
-    def at(self, address: str, asked: Server) -> Server:
-        """Return the target of a redirection. An address without a host refers to the host of ``asked``."""
+    def at(self, address: str, redirecting_server: Server) -> Server:
+        """Return the target of a redirection. An address without a host refers to the redirecting server's host."""
 
     def moved(self, slot: int, server: Server) -> None:
         """Record a MOVED redirection."""
@@ -56,9 +56,9 @@ class Single:
         """Return the server."""
         return self._server
 
-    def at(self, address: str, asked: Server) -> Server:
+    def at(self, address: str, redirecting_server: Server) -> Server:
         """Return the server; redirections are not followed outside a cluster."""
-        return asked
+        return redirecting_server
 
     def moved(self, slot: int, server: Server) -> None:
         """Do nothing; slots never move."""
@@ -93,7 +93,7 @@ class Cluster:
         self._servers: dict[tuple[str, int], Server] = {}
         self._addresses: dict[Server, tuple[str, int]] = {}
         self._owners: list[_SlotRange] = []
-        self._moved: dict[int, Server] = {}
+        self._moved_slots: dict[int, Server] = {}
         self._lock = asyncio.Lock()
 
     async def server(self, slot: int) -> Server:
@@ -102,7 +102,7 @@ class Cluster:
         Raises:
             Unreachable: no node answered, or no node owns the slot.
         """
-        owner = self._moved.get(slot) or self._owner(slot)
+        owner = self._moved_slots.get(slot) or self._owner(slot)
         if owner is None:
             await self.refresh()
             owner = self._owner(slot)
@@ -112,14 +112,14 @@ class Cluster:
             )
         return owner
 
-    def at(self, address: str, asked: Server) -> Server:
+    def at(self, address: str, redirecting_server: Server) -> Server:
         """Return the server at ``host:port``. An empty host means the host of the node that answered."""
         host, _, port = address.rpartition(":")
-        return self._server_at(host or self._addresses[asked][0], int(port))
+        return self._server_at(host or self._addresses[redirecting_server][0], int(port))
 
     def moved(self, slot: int, server: Server) -> None:
         """Record that ``server`` now owns ``slot``."""
-        self._moved[slot] = server
+        self._moved_slots[slot] = server
 
     async def primaries(self) -> list[Server]:
         """Return the slot owners in slot order, followed by the targets of redirections.
@@ -129,7 +129,7 @@ class Cluster:
         """
         if not self._owners:
             await self.refresh()
-        return list(dict.fromkeys([*(owner.server for owner in self._owners), *self._moved.values()]))
+        return list(dict.fromkeys([*(owner.server for owner in self._owners), *self._moved_slots.values()]))
 
     async def refresh(self) -> None:
         """Ask the known nodes and the seeds, in turn, for the slot map.
@@ -172,14 +172,14 @@ class Cluster:
         owner = self._owners[index] if index >= 0 else None
         return owner.server if owner and slot <= owner.last else None
 
-    def _update_slot_map(self, ranges: list[Any], asked_host: str) -> None:
+    def _update_slot_map(self, ranges: list[Any], queried_host: str) -> None:
         owners = []
         for first, last, primary, *_replicas in ranges:
             # An empty host or "?" means the node that was asked.
-            host = primary[0].decode() if primary[0] not in (None, b"", b"?") else asked_host
+            host = primary[0].decode() if primary[0] not in (None, b"", b"?") else queried_host
             owners.append(_SlotRange(first, last, self._server_at(host, primary[1])))
         self._owners = sorted(owners, key=lambda owner: owner.first)
-        self._moved.clear()
+        self._moved_slots.clear()
 
     def _server_at(self, host: str, port: int) -> Server:
         server = self._servers.get((host, port))

@@ -166,11 +166,11 @@ def parse_url(url: str) -> Endpoint:
         options["username"] = unquote(user)
     if colon and password:
         options["password"] = unquote(password)
-    shown = f"{scheme.lower()}://{authority}{parts.path}"
+    display_url = f"{scheme.lower()}://{authority}{parts.path}"
     if kind is Kind.UNIX:
-        return _unix_endpoint(shown, parts.path, authority, options)
+        return _unix_endpoint(display_url, parts.path, authority, options)
     return _tcp_endpoint(
-        kind, tls, shown, authority, [part for part in parts.path.split("/") if part], options
+        kind, tls, display_url, authority, [part for part in parts.path.split("/") if part], options
     )
 
 
@@ -180,43 +180,43 @@ def _read_options(query: str) -> dict[str, Any]:
         if name not in _OPTIONS:
             # Keep the name out of the message: a stray ? in a password makes the rest look like an option.
             raise MalformedUrl(f"the URL has an unknown option; the valid ones are {', '.join(_OPTIONS)}")
-        read, expected = _OPTIONS[name]
+        parse, expected_format = _OPTIONS[name]
         try:
-            options[name] = read(text)
+            options[name] = parse(text)
         except (ValueError, KeyError):
-            raise MalformedUrl(f"the URL option {name!r} must be {expected}") from None
+            raise MalformedUrl(f"the URL option {name!r} must be {expected_format}") from None
     return options
 
 
-def _unix_endpoint(shown: str, path: str, authority: str, options: dict[str, Any]) -> Endpoint:
+def _unix_endpoint(display_url: str, path: str, authority: str, options: dict[str, Any]) -> Endpoint:
     if authority or not path.startswith("/") or path == "/":
         raise MalformedUrl(
             "a unix URL must have three slashes and an absolute path: unix:///run/valkey.sock?db=0"
         )
     if not hasattr(asyncio, "open_unix_connection"):
         raise MalformedUrl("asyncio has no unix sockets on this system: use redis://host:port")
-    return _build_endpoint(Kind.UNIX, shown, options | {"path": unquote(path)})
+    return _build_endpoint(Kind.UNIX, display_url, options | {"path": unquote(path)})
 
 
 def _tcp_endpoint(
-    kind: Kind, tls: bool, shown: str, authority: str, path: list[str], options: dict[str, Any]
+    kind: Kind, tls: bool, display_url: str, authority: str, path: list[str], options: dict[str, Any]
 ) -> Endpoint:
     default_port = 26379 if kind is Kind.SENTINEL else 6379
     hosts = tuple(_parse_host(text, default_port) for text in authority.split(","))
     if kind is Kind.TCP and len(hosts) > 1:
-        raise MalformedUrl(f"{shown} has several hosts: use redis+cluster:// or redis+sentinel://")
+        raise MalformedUrl(f"{display_url} has several hosts: use redis+cluster:// or redis+sentinel://")
     service = ""
     if kind is Kind.SENTINEL:
         if not path:
-            raise MalformedUrl(f"{shown} has no service name: write redis+sentinel://host:port/service")
+            raise MalformedUrl(f"{display_url} has no service name: write redis+sentinel://host:port/service")
         service, *path = path
     if path:
         if len(path) > 1 or (db := read_number(path[0])) is None:
-            raise MalformedUrl(f"the path of {shown} must be empty or a database number, such as /0")
+            raise MalformedUrl(f"the path of {display_url} must be empty or a database number, such as /0")
         options.setdefault("db", db)
     if kind is Kind.CLUSTER and options.pop("db", 0):
-        raise MalformedUrl(f"{shown} is a cluster, which has only database 0: remove the number")
-    return _build_endpoint(kind, shown, options, tls=tls, hosts=hosts, service=unquote(service))
+        raise MalformedUrl(f"{display_url} is a cluster, which has only database 0: remove the number")
+    return _build_endpoint(kind, display_url, options, tls=tls, hosts=hosts, service=unquote(service))
 
 
 def _parse_host(text: str, default_port: int) -> tuple[str, int]:
@@ -235,7 +235,7 @@ def _parse_host(text: str, default_port: int) -> tuple[str, int]:
 
 def _build_endpoint(
     kind: Kind,
-    shown: str,
+    display_url: str,
     options: dict[str, Any],
     *,
     tls: bool = False,
@@ -243,17 +243,17 @@ def _build_endpoint(
     service: str = "",
 ) -> Endpoint:
     if not tls and any(name.startswith("ssl_") for name in options):
-        raise MalformedUrl(f"{shown} has ssl_ options but no TLS: use a TLS scheme such as rediss://")
+        raise MalformedUrl(f"{display_url} has ssl_ options but no TLS: use a TLS scheme such as rediss://")
     sentinel = {
         name.removeprefix("sentinel_"): options.pop(name)
         for name in ("sentinel_username", "sentinel_password")
         if name in options
     }
     if sentinel and kind is not Kind.SENTINEL:
-        raise MalformedUrl(f"{shown} has sentinel_ options, which require redis+sentinel://")
+        raise MalformedUrl(f"{display_url} has sentinel_ options, which require redis+sentinel://")
     limit = options.pop("max_connections", MAX_CONNECTIONS)
     migration_timeout_s = options.pop("migration_timeout", MIGRATION_TIMEOUT_S)
     options.setdefault("protocol", 3)
     options.setdefault("socket_timeout", SOCKET_TIMEOUT_S)
     options.setdefault("socket_connect_timeout", CONNECT_TIMEOUT_S)
-    return Endpoint(kind, shown, tls, hosts, service, limit, options, sentinel, migration_timeout_s)
+    return Endpoint(kind, display_url, tls, hosts, service, limit, options, sentinel, migration_timeout_s)

@@ -51,65 +51,65 @@ class Wire(asyncio.Protocol):
         self._stream_protocol = self._transport.get_protocol()
         self._reader = reader()
         self._replies: list[Reply] = []
-        self._expected = 0
-        self._done: asyncio.Future[list[Reply]] | None = None
+        self._expected_replies = 0
+        self._replies_future: asyncio.Future[list[Reply]] | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._last_activity_at = 0.0
-        self._unwritten = memoryview(b"")
+        self._unwritten_bytes = memoryview(b"")
         self._parts: Iterator[bytes] = iter(())
-        self._unanswered: int | None = None
+        self._max_unanswered: int | None = None
         self._parts_started = 0
         self._bytes_written = self._bytes_sent = 0
         self._write_paused = False
-        self._lost = False
+        self._is_lost = False
         self._hangup_poller = _create_hangup_poller(self._transport)
         self._transport.set_protocol(self)
 
     @property
     def dead(self) -> bool:
         """Whether the connection is unusable. This polls the socket, since the event loop notices a close later."""
-        if self._lost or self._transport.is_closing():
+        if self._is_lost or self._transport.is_closing():
             return True
         return self._hangup_poller is not None and bool(self._hangup_poller.poll(0))
 
     async def exchange(
-        self, parts: Iterable[bytes], expected: int, timeout: float, unanswered: int | None = None
+        self, parts: Iterable[bytes], reply_count: int, timeout: float, max_unanswered: int | None = None
     ) -> list[Reply]:
-        """Write ``parts`` and read ``expected`` replies. Fail if no data moves for ``timeout`` seconds.
+        """Write ``parts`` and read ``reply_count`` replies. Fail if no data moves for ``timeout`` seconds.
 
         Each part is fetched after the previous one is written, so later commands are encoded while the server runs
         the first.
 
         Args:
-            unanswered: the maximum number of parts awaiting a reply. If it is set, each part must be one command.
+            max_unanswered: the maximum number of parts awaiting a reply. If it is set, each part must be one command.
 
         Raises:
             ConnectionBroken: the connection failed or timed out; the wire is closed.
         """
-        self._replies, self._expected, self._last_activity_at = [], expected, self._loop.time()
-        self._done = done = self._loop.create_future()
-        self._parts, self._unanswered, self._parts_started = iter(parts), unanswered, 0
+        self._replies, self._expected_replies, self._last_activity_at = [], reply_count, self._loop.time()
+        self._replies_future = future = self._loop.create_future()
+        self._parts, self._max_unanswered, self._parts_started = iter(parts), max_unanswered, 0
         try:
             # Do not wait for the write to finish, because replies must be read in the meantime.
             self._write()
             self._bytes_sent = self._bytes_accepted()
             self._timer = self._loop.call_later(timeout / 4, self._check_timeout, timeout)
-            replies: list[Reply] = await done
-            if self._unwritten or next(self._parts, None) is not None:
+            replies: list[Reply] = await future
+            if self._unwritten_bytes or next(self._parts, None) is not None:
                 raise ConnectionBroken("the server sent more replies than expected", replies)
             return replies
         except BaseException:
             self.abort()
             raise
         finally:
-            self._done, self._replies = None, []
+            self._replies_future, self._replies = None, []
             if self._timer is not None:
                 self._timer.cancel()
 
     def abort(self) -> None:
         """Close the connection immediately, discarding unsent data."""
-        self._lost = True
-        self._unwritten, self._parts = memoryview(b""), iter(())
+        self._is_lost = True
+        self._unwritten_bytes, self._parts = memoryview(b""), iter(())
         self._transport.abort()
 
     def pause_writing(self) -> None:
@@ -133,15 +133,15 @@ class Wire(asyncio.Protocol):
         except hiredis.ProtocolError as error:
             self._fail(f"the server sent something that is not RESP ({error})")
             return
-        if self._unwritten and self._unanswered is not None:
+        if self._unwritten_bytes and self._max_unanswered is not None:
             self._write()
-        if self._done is None:
+        if self._replies_future is None:
             if self._replies:
                 self.abort()  # an unsolicited reply must not reach the next exchange
-        elif len(self._replies) == self._expected:
-            if not self._done.done():
-                self._done.set_result(self._replies)
-        elif len(self._replies) > self._expected:
+        elif len(self._replies) == self._expected_replies:
+            if not self._replies_future.done():
+                self._replies_future.set_result(self._replies)
+        elif len(self._replies) > self._expected_replies:
             self._fail("the server sent more replies than there were commands")
 
     def eof_received(self) -> None:
@@ -150,21 +150,27 @@ class Wire(asyncio.Protocol):
 
     def connection_lost(self, exc: Exception | None) -> None:
         """Handle a lost connection, and forward the event to redis-py's streams, which wait for it when they close."""
-        self._lost = True
+        self._is_lost = True
         self._stream_protocol.connection_lost(exc)
         self._fail(f"the connection was lost ({exc or 'closed'})")
 
     def _write(self) -> None:
-        while not self._write_paused and not self._lost:
-            if not self._unwritten:
+        while not self._write_paused and not self._is_lost:
+            if not self._unwritten_bytes:
                 part = next(self._parts, None)
                 if part is None:
                     return
-                self._unwritten = memoryview(part)
+                self._unwritten_bytes = memoryview(part)
                 self._parts_started += 1
-            if self._unanswered is not None and self._parts_started > len(self._replies) + self._unanswered:
+            if (
+                self._max_unanswered is not None
+                and self._parts_started > len(self._replies) + self._max_unanswered
+            ):
                 return  # hold back this part until another reply arrives
-            chunk, self._unwritten = self._unwritten[:_MAX_WRITE_BYTES], self._unwritten[_MAX_WRITE_BYTES:]
+            chunk, self._unwritten_bytes = (
+                self._unwritten_bytes[:_MAX_WRITE_BYTES],
+                self._unwritten_bytes[_MAX_WRITE_BYTES:],
+            )
             self._bytes_written += len(chunk)
             self._transport.write(chunk)
 
@@ -173,10 +179,10 @@ class Wire(asyncio.Protocol):
         return self._bytes_written - int(self._transport.get_write_buffer_size())
 
     def _check_timeout(self, timeout: float) -> None:
-        accepted = self._bytes_accepted()
-        if accepted > self._bytes_sent:  # progress in sending also resets the timeout
+        accepted_bytes = self._bytes_accepted()
+        if accepted_bytes > self._bytes_sent:  # progress in sending also resets the timeout
             self._last_activity_at = self._loop.time()
-        self._bytes_sent = accepted
+        self._bytes_sent = accepted_bytes
         idle_s = self._loop.time() - self._last_activity_at
         if idle_s >= timeout:
             self._fail(f"no reply within {timeout:g} s")
@@ -186,9 +192,9 @@ class Wire(asyncio.Protocol):
             )
 
     def _fail(self, reason: str) -> None:
-        if self._done is not None and not self._done.done():
-            self._done.set_exception(ConnectionBroken(reason, self._replies))
-        if not self._lost:
+        if self._replies_future is not None and not self._replies_future.done():
+            self._replies_future.set_exception(ConnectionBroken(reason, self._replies))
+        if not self._is_lost:
             self.abort()
 
 
@@ -197,6 +203,6 @@ def _create_hangup_poller(transport: Any) -> select.poll | None:
     sock = transport.get_extra_info("socket")
     if sock is None or not hasattr(select, "poll"):
         return None
-    watch = select.poll()
-    watch.register(sock.fileno(), _HANGUP_EVENTS)
-    return watch
+    poller = select.poll()
+    poller.register(sock.fileno(), _HANGUP_EVENTS)
+    return poller

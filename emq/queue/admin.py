@@ -76,8 +76,8 @@ class Admin:
 
     async def steering(self) -> tuple[bool, Rate | None]:
         """Return whether the queue is paused, and its rate limit."""
-        paused, rate = await self._conn.command("HMGET", self._keys.meta, "paused", "rate")
-        return paused is not None, rate_of(rate)
+        paused_flag, rate = await self._conn.command("HMGET", self._keys.meta, "paused", "rate")
+        return paused_flag is not None, rate_of(rate)
 
     async def rate(self, jobs: int, *, per_ms: int = 1_000) -> None:
         """Allow at most ``jobs`` claims in any ``per_ms`` milliseconds; 0 removes the limit.
@@ -115,7 +115,16 @@ class Admin:
     async def ages(self) -> Ages:
         """Return the age of the oldest job in each state."""
         k = self._keys
-        pending, dead, active, due, time, ring, resting, parents = await self._pipeline(
+        (
+            pending_head,
+            dead_head,
+            active_head,
+            schedule_head,
+            time_reply,
+            ring,
+            resting_groups,
+            parents,
+        ) = await self._pipeline(
             ("ZRANGE", k.pending, 0, 0),
             ("ZRANGE", k.dead, 0, 0),
             ("ZRANGE", k.active, 0, SAMPLE_SIZE - 1, "WITHSCORES"),
@@ -125,9 +134,9 @@ class Admin:
             ("ZRANGE", k.resting, 0, SAMPLE_SIZE - 1),
             ("ZRANGE", k.parents, 0, 0),
         )
-        now = int(time[0]) * 1_000 + int(time[1]) // 1_000
-        lease_deadlines, scheduled = parse_scores(active), parse_scores(due)
-        ring = [*ring, *resting]
+        now = int(time_reply[0]) * 1_000 + int(time_reply[1]) // 1_000
+        lease_deadlines, due_times = parse_scores(active_head), parse_scores(schedule_head)
+        ring = [*ring, *resting_groups]
         heads: list[bytes] = []
         for start in range(0, len(ring), LANES_SLICE):
             lanes = [k.lane(group.decode()) for group in ring[start : start + LANES_SLICE]]
@@ -137,12 +146,12 @@ class Admin:
                 for id in batch
             ]
         return Ages(
-            pending=_oldest_age_ms(pending, now),
+            pending=_oldest_age_ms(pending_head, now),
             in_lanes=_oldest_age_ms(heads, now),
             active=_oldest_age_ms(list(lease_deadlines), now),
-            scheduled=_oldest_age_ms(list(scheduled), now),
-            dead=_oldest_age_ms(dead, now),
-            overdue=_ms_since_earliest(scheduled.values(), now),
+            scheduled=_oldest_age_ms(list(due_times), now),
+            dead=_oldest_age_ms(dead_head, now),
+            overdue=_ms_since_earliest(due_times.values(), now),
             lapsed=_ms_since_earliest(lease_deadlines.values(), now),
             parents=_oldest_age_ms(parents, now),
         )
@@ -187,32 +196,34 @@ class Admin:
                 f"state must be 'pending', 'active', 'scheduled', 'dead' or 'parents', not {state!r:.40}"
             )
         start = f"({gate(before)}" if before else "+"
-        due: dict[bytes, int] = {}
+        due_times: dict[bytes, int] = {}
         if state in ("scheduled", "active"):
-            due = await self._page_by_score(k.active if state == "active" else k.schedule, limit, before)
-            found = list(due)
+            due_times = await self._page_by_score(
+                k.active if state == "active" else k.schedule, limit, before
+            )
+            ids = list(due_times)
         elif state != "pending":
-            (found,) = await self._newest_ids([k.dead if state == "dead" else k.parents], limit, start)
+            (ids,) = await self._newest_ids([k.dead if state == "dead" else k.parents], limit, start)
         else:
-            found = await self._newest_pending(limit, start)
-        return {id.decode(): due.get(id) for id in found if is_valid(id.decode(errors="replace"))}
+            ids = await self._newest_pending(limit, start)
+        return {id.decode(): due_times.get(id) for id in ids if is_valid(id.decode(errors="replace"))}
 
     async def browse_lanes(self, limit: int = 50) -> list[LaneRow]:
         """Return the lanes that have jobs, have a limit or are paused, largest backlog first."""
         k = self._keys
         depths = await self._lanes.depths()
-        paused_groups, ordered, rates, *numeric_hashes = await self._pipeline(
+        paused_groups, ordered_members, rates, *numeric_hashes = await self._pipeline(
             ("SMEMBERS", k.paused),
             ("HKEYS", k.gordered),
             *(("HGETALL", key) for key in (k.grate, k.glimit, k.gactive, k.gweight)),
         )
-        ordered_groups = {group.decode() for group in ordered}
-        paused, rate = {group.decode() for group in paused_groups}, pairs(rates)
+        ordered_groups = {group.decode() for group in ordered_members}
+        paused_names, rate_by_group = {group.decode() for group in paused_groups}, pairs(rates)
         limits, in_flight, weights = (
             {group: int(n) for group, n in pairs(batch).items()} for batch in numeric_hashes
         )
         groups = sorted(
-            {*depths, *paused, *limits, *in_flight}, key=lambda group: (-depths.get(group, 0), group)
+            {*depths, *paused_names, *limits, *in_flight}, key=lambda group: (-depths.get(group, 0), group)
         )
         return [
             LaneRow(
@@ -220,9 +231,9 @@ class Admin:
                 depths.get(group, 0),
                 in_flight.get(group, 0),
                 limits.get(group),
-                rate_of(rate.get(group)),
+                rate_of(rate_by_group.get(group)),
                 weights.get(group, 1),
-                group in paused,
+                group in paused_names,
                 group in ordered_groups,
             )
             for group in groups[: require_positive(limit, "limit")]
@@ -232,11 +243,14 @@ class Admin:
         """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
         if not 0 < seconds <= 3_600:
             raise MalformedArgument(f"seconds must be above 0 and at most 3,600, not {short_repr(seconds)}")
-        before, started_at = await self.counts(), asyncio.get_running_loop().time()
+        counts_before, started_at = await self.counts(), asyncio.get_running_loop().time()
         await asyncio.sleep(seconds)
-        after, elapsed_s = await self.counts(), asyncio.get_running_loop().time() - started_at
-        completed, failed = after.completed - before.completed, after.failed - before.failed
-        return Throughput(completed / elapsed_s, failed / elapsed_s, elapsed_s)
+        counts_after, elapsed_s = await self.counts(), asyncio.get_running_loop().time() - started_at
+        completed_count, failed_count = (
+            counts_after.completed - counts_before.completed,
+            counts_after.failed - counts_before.failed,
+        )
+        return Throughput(completed_count / elapsed_s, failed_count / elapsed_s, elapsed_s)
 
     async def drain(
         self, *, scheduled: bool = False, lanes: bool = False, progress: Progress | None = None
@@ -256,10 +270,10 @@ class Admin:
         sources = [(k.pending, ""), *([(k.schedule, "")] if scheduled else [])]
         if lanes:
             sources += [(k.lane(group), group) for group in await self._lanes.groups()]
-        removed = 0
+        removed_count = 0
         for source, group in sources:
-            removed = await drain(self._conn, k, source, group, progress, removed)
-        return removed
+            removed_count = await drain(self._conn, k, source, group, progress, removed_count)
+        return removed_count
 
     async def obliterate(
         self, *, force: bool = False, budget: int | None = None, progress: Progress | None = None
@@ -287,12 +301,12 @@ class Admin:
         k = self._keys
         args = (_SCAN_COUNT, "force" if force else "")
         steps = self._conn.scan_with(script("obliterate"), (k.meta, k.active, k.base), args)
-        removed = 0
-        while budget is None or removed < budget:
-            cursor, deleted, outboxes = await anext(steps)
-            removed += int(deleted)
+        removed_count = 0
+        while budget is None or removed_count < budget:
+            cursor, deleted_count, outboxes = await anext(steps)
+            removed_count += int(deleted_count)
             if progress is not None:
-                progress(removed)
+                progress(removed_count)
             if cursor == b"0":
                 if outboxes:
                     await empty_outboxes(self._conn, k.queue)
@@ -430,28 +444,28 @@ class Admin:
         # Only the `limit` sets with the newest first entries can contribute jobs to the page.
         heads = zip(await self._newest_ids(sets, 1, start), sets, strict=True)
         newest_sets = sorted(((ids[0], name) for ids, name in heads if ids), reverse=True)[:limit]
-        found = await self._newest_ids([name for _, name in newest_sets], limit, start)
-        return sorted((id for ids in found for id in ids), reverse=True)[:limit]
+        id_lists = await self._newest_ids([name for _, name in newest_sets], limit, start)
+        return sorted((id for ids in id_lists for id in ids), reverse=True)[:limit]
 
     async def _newest_ids(self, sets: list[str], limit: int, start: str) -> list[list[bytes]]:
         """Return the newest ids in each sorted set, in descending order from ``start``."""
-        found: list[list[bytes]] = []
+        id_lists: list[list[bytes]] = []
         for offset in range(0, len(sets), LANES_SLICE):
             batch = sets[offset : offset + LANES_SLICE]
-            found += await self._pipeline(
+            id_lists += await self._pipeline(
                 *(("ZREVRANGEBYLEX", key, start, "-", "LIMIT", 0, limit) for key in batch)
             )
-        return found
+        return id_lists
 
     async def _page_by_score(self, source: str, limit: int, before: str) -> dict[bytes, int]:
         """Return the ids and scores that follow ``before`` in a sorted set, highest score first."""
-        first = 0
+        first_rank = 0
         if before:
             rank = await self._conn.command("ZREVRANK", source, before)
             if rank is None:
                 raise Gone(f"{before} is no longer in this state: start again from the first page")
-            first = int(rank) + 1
-        request = ("ZREVRANGE", source, first, first + limit - 1, "WITHSCORES")
+            first_rank = int(rank) + 1
+        request = ("ZREVRANGE", source, first_rank, first_rank + limit - 1, "WITHSCORES")
         return parse_scores(await self._conn.command(*request))
 
     @property
@@ -474,8 +488,8 @@ def require_row(reply: Reply, id: str) -> None:
 
 
 def _oldest_age_ms(ids: list[bytes], now: int) -> int | None:
-    minted = [parse(id.decode()).unix_ms for id in ids if is_valid(id.decode(errors="replace"))]
-    return max(0, now - min(minted)) if minted else None
+    mint_times = [parse(id.decode()).unix_ms for id in ids if is_valid(id.decode(errors="replace"))]
+    return max(0, now - min(mint_times)) if mint_times else None
 
 
 def _ms_since_earliest(moments: Iterable[int], now: int) -> int | None:
@@ -486,7 +500,7 @@ def _ms_since_earliest(moments: Iterable[int], now: int) -> int | None:
 
 def parse_scores(reply: list[Any]) -> dict[bytes, int]:
     """Convert a RESP2 or RESP3 ``WITHSCORES`` reply to a dict that maps each member to its score."""
-    flat = not reply or not isinstance(reply[0], list)
-    scored = zip(reply[::2], reply[1::2], strict=True) if flat else reply
+    is_flat = not reply or not isinstance(reply[0], list)
+    score_pairs = zip(reply[::2], reply[1::2], strict=True) if is_flat else reply
     # Another client may have stored an infinite score.
-    return {id: int(max(-_MAX_SCORE, min(float(score), _MAX_SCORE))) for id, score in scored}
+    return {id: int(max(-_MAX_SCORE, min(float(score), _MAX_SCORE))) for id, score in score_pairs}

@@ -54,7 +54,7 @@ async def flush_each(
     conn: Connector,
     lua_script: Script,
     key: str,
-    frame: Callable[[int], bytes],
+    build_frame: Callable[[int], bytes],
     outcomes: list[T | None],
     read: Callable[[Reply], T],
 ) -> list[T]:
@@ -62,14 +62,14 @@ async def flush_each(
 
     Args:
         key: one of the queue's keys.
-        frame: encodes the call for an index. It runs while earlier calls are being sent, so it must not raise.
+        build_frame: encodes the call for an index. It runs while earlier calls are being sent, so it must not raise.
 
     Raises:
         NotSent: nothing was sent.
         Uncertain: some replies were lost; ``.verdicts`` has the known outcomes.
     """
     indexes = _unresolved_indexes(outcomes)
-    frames = LazySequence(len(indexes), lambda at: frame(indexes[at]))
+    frames = LazySequence(len(indexes), lambda position: build_frame(indexes[position]))
     return await _flush(partial(conn.flush_frames, lua_script, key), frames, indexes, outcomes, read)
 
 
@@ -81,28 +81,31 @@ async def flush_chunks(
     outcomes: list[T | None],
     read: Callable[[Reply], T],
     *,
-    most: int = CHUNK,
+    max_items: int = CHUNK,
     payloads: Sequence[bytes] = (),
-    first: Sequence[int] = (),
+    leading_args: Sequence[int] = (),
 ) -> list[T]:
     """Like :func:`flush_each`, for a script that takes many items and returns a list with one reply per item.
 
     Args:
         keys: the KEYS of every call.
         columns: one sequence per argument of an item, each either all text or all bytes.
-        most: the maximum number of items per call.
+        max_items: the maximum number of items per call.
         payloads: the column that counts towards `CHUNK_BYTES`, if any.
-        first: arguments that precede the items in every call.
+        leading_args: arguments that precede the items in every call.
     """
     indexes = _unresolved_indexes(outcomes)
     if len(indexes) < len(outcomes):
         columns = [cast("Sequence[str]", [column[index] for index in indexes]) for column in columns]
         payloads = [payloads[index] for index in indexes] if payloads else ()
-    chunks = list(_chunks(len(indexes), most, payloads))
+    chunks = list(_chunks(len(indexes), max_items, payloads))
 
-    def frame(at: int) -> bytes:
+    def build_frame(chunk_index: int) -> bytes:
         return pack_items(
-            ("EVALSHA", lua_script.sha), keys, first, [column[chunks[at]] for column in columns]
+            ("EVALSHA", lua_script.sha),
+            keys,
+            leading_args,
+            [column[chunks[chunk_index]] for column in columns],
         )
 
     async def send_all(frames: Frames) -> list[Reply]:
@@ -112,7 +115,7 @@ async def flush_chunks(
             error.replies = _replies_per_item(error.replies, chunks)
             raise
 
-    frames = LazySequence(len(chunks), frame, MAX_UNANSWERED_CALLS if most > 1 else None)
+    frames = LazySequence(len(chunks), build_frame, MAX_UNANSWERED_CALLS if max_items > 1 else None)
     return await _flush(send_all, frames, indexes, outcomes, read)
 
 
@@ -134,9 +137,9 @@ async def _flush(
 
 def _read_all(replies: list[Reply], read: Callable[[Reply], T]) -> list[T]:
     """Convert each reply with ``read``. If all replies are equal, as is usual, convert the first and reuse it."""
-    first = replies[0]
-    if type(first) is int and replies.count(first) == len(replies):
-        return [read(first)] * len(replies)
+    first_reply = replies[0]
+    if type(first_reply) is int and replies.count(first_reply) == len(replies):
+        return [read(first_reply)] * len(replies)
     return [read(reply) for reply in replies]
 
 
@@ -157,11 +160,11 @@ def _chunks(count: int, max_items: int, payloads: Sequence[bytes]) -> Iterator[s
 
 def _replies_per_item(replies: Sequence[Reply], chunks: Sequence[slice]) -> list[Reply]:
     """Return one reply per item. The error or missing reply of a whole call applies to each of its items."""
-    spread: list[Reply] = []
+    item_replies: list[Reply] = []
     for reply, chunk in zip(replies, chunks, strict=True):
         applies_to_all = reply is None or isinstance(reply, ServerError)
-        spread += [reply] * (chunk.stop - chunk.start) if applies_to_all else reply
-    return spread
+        item_replies += [reply] * (chunk.stop - chunk.start) if applies_to_all else reply
+    return item_replies
 
 
 _REFUSAL_CODES = {"EMQKIND": "kind", "EMQFLOW": "children"}
@@ -180,8 +183,8 @@ def read_key_verdict(reply: Reply) -> KeyVerdict:
     """Convert the reply for one item that was enqueued with a deduplication key."""
     if isinstance(reply, ServerError):
         return KeyVerdict(read_verdict(reply), "")
-    new, holder = reply
-    return KeyVerdict(read_verdict(new), holder.decode())
+    verdict_reply, holder = reply
+    return KeyVerdict(read_verdict(verdict_reply), holder.decode())
 
 
 def read_settlement(reply: Reply) -> Settlement | Refused:
@@ -228,15 +231,15 @@ async def claim_from(
     claims: list[Claim] = []
     wait_ms = None
     while len(claims) < size:
-        wanted = min(size - len(claims), CLAIM_SLICE[source])
+        slice_size = min(size - len(claims), CLAIM_SLICE[source])
         try:
-            claimed, wait_ms = await _claim_slice(conn, keys, source, wanted, lease_ms, review)
+            new_claims, wait_ms = await _claim_slice(conn, keys, source, slice_size, lease_ms, review)
         except EmqError:
             if not claims:
                 raise
             break
-        claims += claimed
-        if len(claimed) < min(wanted, MAX_LANE_JOBS):
+        claims += new_claims
+        if len(new_claims) < min(slice_size, MAX_LANE_JOBS):
             break
     return claims, wait_ms
 
@@ -265,8 +268,8 @@ def _read_claim(reply_fields: Sequence[bytes]) -> Claim:
     if len(reply_fields) == 3:
         id, payload, token = reply_fields
         return _new_tuple(Claim, (id.decode(), payload, int(token), None, 0))
-    id, payload, token, group, uncounted, *expiries = reply_fields
-    fields = (id.decode(), payload, int(token), group.decode() or None, int(uncounted or 0))
+    id, payload, token, group, uncounted_claims, *expiries = reply_fields
+    fields = (id.decode(), payload, int(token), group.decode() or None, int(uncounted_claims or 0))
     if not expiries:
         return _new_tuple(Claim, fields)
     suspect = Suspect(*fields)
@@ -284,7 +287,7 @@ IdsAndTokens = tuple[Sequence[str], Sequence[str]]
 """Two parallel sequences: job ids and their fencing tokens."""
 
 
-async def extend_all(conn: Connector, keys: Keyspace, held: IdsAndTokens, lease_ms: int) -> list[str]:
+async def extend_all(conn: Connector, keys: Keyspace, held_jobs: IdsAndTokens, lease_ms: int) -> list[str]:
     """Extend leases to one deadline, and return the ids that were not extended, in input order.
 
     If several calls are needed, they all compute the deadline from a single reading of the server's clock.
@@ -295,25 +298,25 @@ async def extend_all(conn: Connector, keys: Keyspace, held: IdsAndTokens, lease_
     Raises:
         ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
     """
-    batch_size, count = EXTEND_SLICE, len(held[0])
+    batch_size, count = EXTEND_SLICE, len(held_jobs[0])
     if count > batch_size and await conn.look_for_native():
         batch_size = NATIVE_EXTEND_SLICE
-    slices = [_slice_pairs(held, at, at + batch_size) for at in range(0, count, batch_size)]
+    slices = [_slice_pairs(held_jobs, start, start + batch_size) for start in range(0, count, batch_size)]
     lease = str(lease_ms) if len(slices) < 2 else await _shared_deadline(conn, keys, lease_ms)
-    failed: list[str] = []
+    failed_ids: list[str] = []
     for pairs, reply in zip(slices, await _send_extensions(conn, keys, slices, lease), strict=True):
         if isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
             if len(slices) == 1:
                 lease = await _shared_deadline(conn, keys, lease_ms)
-            failed += await _extend_valid_rows(conn, keys, pairs, lease, reply)
+            failed_ids += await _extend_valid_rows(conn, keys, pairs, lease, reply)
         else:
-            failed += _decode_ids(reply)
-    return failed
+            failed_ids += _decode_ids(reply)
+    return failed_ids
 
 
-def _slice_pairs(pairs: IdsAndTokens, begin: int, end: int) -> IdsAndTokens:
+def _slice_pairs(pairs: IdsAndTokens, start: int, end: int) -> IdsAndTokens:
     ids, tokens = pairs
-    return ids[begin:end], tokens[begin:end]
+    return ids[start:end], tokens[start:end]
 
 
 async def _shared_deadline(conn: Connector, keys: Keyspace, lease_ms: int) -> str:
@@ -344,16 +347,16 @@ async def _extend_valid_rows(
         if not wrong_type_indexes:
             checked(refusal)  # no job hash has the wrong type, so the error is about another key
         ends = [*wrong_type_indexes, len(ids)]
-        begins = [0, *(index + 1 for index in wrong_type_indexes)]
-        valid_runs = [_slice_pairs(pairs, *run) for run in zip(begins, ends, strict=True)]
+        starts = [0, *(index + 1 for index in wrong_type_indexes)]
+        valid_runs = [_slice_pairs(pairs, *run) for run in zip(starts, ends, strict=True)]
         replies = iter(await _send_extensions(conn, keys, [run for run in valid_runs if run[0]], lease))
     except NotSent as error:
         raise Uncertain(f"some leases may have been extended before this: {error}") from error
-    failed: list[str] = []
+    failed_ids: list[str] = []
     for (run_ids, _), end in zip(valid_runs, ends, strict=True):
-        failed += _decode_ids(next(replies)) if run_ids else []
-        failed += ids[end : end + 1]
-    return failed
+        failed_ids += _decode_ids(next(replies)) if run_ids else []
+        failed_ids += ids[end : end + 1]
+    return failed_ids
 
 
 def _decode_ids(reply: Reply) -> list[str]:

@@ -109,11 +109,13 @@ class DeadLetters:
         valid_ids = [gate(id) for id in ids]
         outcomes: list[Requeued | Refused | None] = [None] * len(valid_ids)
 
-        def frame(index: int) -> bytes:
+        def build_frame(index: int) -> bytes:
             id = valid_ids[index]
             return pack_script(requeue_script.sha, (k.dead, k.row + id, k.base), (id,))
 
-        return await flush_each(self._conn, requeue_script, k.base, frame, outcomes, _read_requeue_reply)
+        return await flush_each(
+            self._conn, requeue_script, k.base, build_frame, outcomes, _read_requeue_reply
+        )
 
     async def remove(self, id: str) -> None:
         """Delete a dead letter.
@@ -145,15 +147,17 @@ class DeadLetters:
         """
         before_ms = to_unix_ms(before)
         first = encode("JOB", max(0, before_ms - EPOCH_MS) << 22)[3:]
-        k, removed, after = self._keys, 0, ""
+        k, removed_count, cursor = self._keys, 0, ""
         while True:
-            args = (max(0, before_ms), first, after, _PURGE_BATCH_SIZE)
-            deleted, examined, last = await self._conn.run(script("dead_purge"), (k.dead, k.base), args)
-            removed, after = removed + int(deleted), last.decode()
+            args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE)
+            deleted_count, examined_count, last_id = await self._conn.run(
+                script("dead_purge"), (k.dead, k.base), args
+            )
+            removed_count, cursor = removed_count + int(deleted_count), last_id.decode()
             if progress is not None:
-                progress(removed)
-            if examined < _PURGE_BATCH_SIZE:
-                return removed
+                progress(removed_count)
+            if examined_count < _PURGE_BATCH_SIZE:
+                return removed_count
 
 
 def _read_requeue_reply(reply: Reply) -> Requeued | Refused:

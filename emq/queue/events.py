@@ -56,14 +56,14 @@ def decode_event(data: bytes) -> Event | None:
     """Decode an event, or return ``None``. If another client sent invalid JSON, extract only the name and job id."""
     text = data.decode(errors="replace")
     try:
-        decoded = json.loads(text)
+        message = json.loads(text)
     except ValueError:
         name, job = _NAME_FIELD.search(text), _JOB_FIELD.search(text)
         return Event(name[1], job[1] if job else "") if name else None
-    if not isinstance(decoded, dict) or not isinstance(decoded.get("event"), str):
+    if not isinstance(message, dict) or not isinstance(message.get("event"), str):
         return None
-    rest = {name: str(value) for name, value in decoded.items() if name not in ("event", "job")}
-    return Event(decoded["event"], str(decoded.get("job", "")), rest)
+    extra_fields = {name: str(value) for name, value in message.items() if name not in ("event", "job")}
+    return Event(message["event"], str(message.get("job", "")), extra_fields)
 
 
 class Events:
@@ -186,7 +186,7 @@ class EventPublisher:
         self._enabled = on
         self._buffer: deque[tuple[str, Sequence[str], Mapping[str, str]]] = deque()
         self._buffered_count = 0
-        self._added = asyncio.Event()
+        self._has_events = asyncio.Event()
         self._flush_lock = asyncio.Lock()  # makes a shutdown wait for any flush that is in progress
 
     def publish(self, name: str, job: str, **fields: str) -> None:
@@ -200,14 +200,14 @@ class EventPublisher:
     async def run(self) -> None:
         """Publish buffered events until cancelled."""
         while True:
-            await self._added.wait()
+            await self._has_events.wait()
             await self.flush()
             await asyncio.sleep(FLUSH_INTERVAL_S)
 
     async def flush(self) -> None:
         """Publish the buffered events now."""
         async with self._flush_lock:
-            self._added.clear()
+            self._has_events.clear()
             batch, self._buffer, self._buffered_count = self._buffer, deque(), 0
             if batch and await self._events.heard():
                 await self._events.publish_many(
@@ -220,9 +220,9 @@ class EventPublisher:
         self._buffer.append((name, jobs, fields))
         self._buffered_count += len(jobs)
         while self._buffered_count > MAX_BUFFERED_EVENTS and len(self._buffer) > 1:
-            _, lost, _ = self._buffer.popleft()
-            self._buffered_count -= len(lost)
-        self._added.set()
+            _, dropped_jobs, _ = self._buffer.popleft()
+            self._buffered_count -= len(dropped_jobs)
+        self._has_events.set()
 
     async def finish(self, within_s: float) -> None:
         """Publish the remaining events, waiting at most ``within_s`` seconds."""

@@ -72,8 +72,8 @@ class Signal(NamedTuple):
 
 
 def _split(raw: bytes, parts: int) -> list[bytes]:
-    found = raw.split(b"\0", parts - 1)
-    return found if len(found) == parts else [b""] * parts
+    fields = raw.split(b"\0", parts - 1)
+    return fields if len(fields) == parts else [b""] * parts
 
 
 class _Receipt(NamedTuple):
@@ -104,7 +104,7 @@ class Outbox:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._max_wait_s = max_wait_s
-        self._sending: dict[str, asyncio.Task[_Receipt]] = {}
+        self._send_tasks: dict[str, asyncio.Task[_Receipt]] = {}
         self.blocked: set[str] = set()
         self.reached: set[str] = set()
 
@@ -128,14 +128,17 @@ class Outbox:
         """
         self.blocked = set()
         receipts = self._collect_receipts()
-        offset = removed = 0
-        while removed < limit:
+        offset = removed_count = 0
+        while removed_count < limit:
             page: list[bytes] = await self._conn.command("LRANGE", self._key, offset, offset + PAGE_SIZE - 1)
-            malformed = await self._dispatch(page)
+            malformed_count = await self._dispatch(page)
             page_receipts = self._collect_receipts()
             receipts += page_receipts
-            removed_from_page = malformed + sum(receipt.removed for receipt in page_receipts)
-            offset, removed = max(0, offset + len(page) - removed_from_page), removed + removed_from_page
+            removed_from_page = malformed_count + sum(receipt.removed for receipt in page_receipts)
+            offset, removed_count = (
+                max(0, offset + len(page) - removed_from_page),
+                removed_count + removed_from_page,
+            )
             if len(page) < PAGE_SIZE and not (removed_from_page and self._may_add_signals(page)):
                 break
         for receipt in receipts:
@@ -145,35 +148,35 @@ class Outbox:
 
     async def aclose(self) -> None:
         """Cancel the deliveries in flight. Their signals stay in the outbox."""
-        for task in self._sending.values():
+        for task in self._send_tasks.values():
             task.cancel()
-        await asyncio.gather(*self._sending.values(), return_exceptions=True)
+        await asyncio.gather(*self._send_tasks.values(), return_exceptions=True)
 
     async def _dispatch(self, page: Sequence[bytes]) -> int:
         """Send a page to its parent queues concurrently. Return how many malformed signals were quarantined."""
         by_queue: dict[str, list[tuple[bytes, Signal]]] = {}
-        malformed = []
+        malformed_entries = []
         for raw in page:
             if (signal := Signal.read(raw)) is None:
-                malformed.append(raw)
+                malformed_entries.append(raw)
             elif signal.queue not in self.blocked:
                 by_queue.setdefault(signal.queue, []).append((raw, signal))
-        await self._remove([], malformed)
+        await self._remove([], malformed_entries)
         for queue, entries in by_queue.items():
-            self._sending[queue] = asyncio.create_task(self._send(queue, entries))
+            self._send_tasks[queue] = asyncio.create_task(self._send(queue, entries))
         if by_queue:
-            await asyncio.wait([self._sending[queue] for queue in by_queue], timeout=self._max_wait_s)
-        return len(malformed)
+            await asyncio.wait([self._send_tasks[queue] for queue in by_queue], timeout=self._max_wait_s)
+        return len(malformed_entries)
 
     def _collect_receipts(self) -> list[_Receipt]:
         """Return the receipts of finished deliveries. Add each queue with a failed or unfinished one to ``blocked``."""
-        finished = [queue for queue, task in self._sending.items() if task.done()]
-        receipts = {queue: self._sending.pop(queue).result() for queue in finished}
-        self.blocked.update(self._sending, (queue for queue, receipt in receipts.items() if receipt.error))
+        finished_queues = [queue for queue, task in self._send_tasks.items() if task.done()]
+        receipts = {queue: self._send_tasks.pop(queue).result() for queue in finished_queues}
+        self.blocked.update(self._send_tasks, (queue for queue, receipt in receipts.items() if receipt.error))
         return list(receipts.values())
 
     async def _send(self, queue: str, entries: Sequence[tuple[bytes, Signal]]) -> _Receipt:
-        raws, signals = zip(*entries, strict=True)
+        raw_signals, signals = zip(*entries, strict=True)
         _, parents, children, policies, text = map(list, zip(*signals, strict=True))
         columns: Any = (parents, children, policies, text)
         outcomes: list[Reply] = [None] * len(signals)
@@ -186,24 +189,24 @@ class Outbox:
                 )
         except EmqError as error:
             return _Receipt(0, 0, error)
-        delivered, poison, refusal = [], [], None
-        for raw, reply in zip(raws, replies, strict=True):
+        delivered_signals, poison_signals, refusal = [], [], None
+        for raw, reply in zip(raw_signals, replies, strict=True):
             if not isinstance(reply, ServerError):
-                delivered.append(raw)
+                delivered_signals.append(raw)
             elif reply.code == "NOPERM" or Refused(reply.code).transient:
                 refusal = ServerRefused(reply.code, f"{reply.message} (queue {queue})")
             else:
-                poison.append(raw)
-        await self._remove(delivered, poison)
-        if delivered:
+                poison_signals.append(raw)
+        await self._remove(delivered_signals, poison_signals)
+        if delivered_signals:
             self.reached.add(queue)
-        return _Receipt(len(delivered), len(delivered) + len(poison), refusal)
+        return _Receipt(len(delivered_signals), len(delivered_signals) + len(poison_signals), refusal)
 
-    async def _remove(self, delivered: Sequence[bytes], poison: Sequence[bytes]) -> None:
+    async def _remove(self, delivered_signals: Sequence[bytes], poison_signals: Sequence[bytes]) -> None:
         """Remove signals from the outbox. Undeliverable ones are quarantined first, so a crash loses nothing."""
         k = self._keys
         quarantine_commands: list[tuple[Word, ...]] = []
-        for raw in poison:
+        for raw in poison_signals:
             log.error(
                 "cannot deliver a flow signal; it is kept in %s: %.200r",
                 k.poison,
@@ -211,7 +214,10 @@ class Outbox:
                 extra={"event_key": "emq.flows.delivery_failed"},
             )
             quarantine_commands += [("RPUSH", k.poison, raw), ("LTRIM", k.poison, -MAX_POISON_SIGNALS, -1)]
-        for commands in (quarantine_commands, [("LREM", self._key, 1, raw) for raw in (*delivered, *poison)]):
+        for commands in (
+            quarantine_commands,
+            [("LREM", self._key, 1, raw) for raw in (*delivered_signals, *poison_signals)],
+        ):
             for reply in await self._conn.pipeline(commands) if commands else ():
                 checked(reply)
 

@@ -21,9 +21,9 @@ async def sweep_page(
 
 async def sweep(conn: Connector, keys: Keyspace, *, apply: bool) -> int:
     """Check every parent. Return the number of problems, and correct them if ``apply`` is true."""
-    after, total = b"", 0
+    cursor, total = b"", 0
     while True:
-        after, problems = await sweep_page(conn, keys, after, apply=apply)
+        cursor, problems = await sweep_page(conn, keys, cursor, apply=apply)
         total += problems
-        if not after:
+        if not cursor:
             return total

@@ -168,8 +168,8 @@ class Flows:
             if failure:
                 if isinstance(failure, NotSent) and calls[0].is_first:
                     raise failure
-                unknown = [call for call, reply in zip(calls, replies, strict=True) if reply is None]
-                for call in (*unknown, *next_calls):
+                unanswered_calls = [call for call, reply in zip(calls, replies, strict=True) if reply is None]
+                for call in (*unanswered_calls, *next_calls):
                     verdicts[call.flow] = None
                 raise Uncertain(
                     f"not all parts were sent: {reason_of(failure)}", verdicts=verdicts
@@ -199,9 +199,9 @@ class Flows:
         Source: lua/flow_cancel.lua
         """
         async with contextlib.aclosing(Outbox(self._conn, self._keys.queue)) as outbox:
-            delivered = await outbox.deliver(require_positive(limit, "limit"))
+            delivered_count = await outbox.deliver(require_positive(limit, "limit"))
         await finish_cancellations(self._conn, self._keys.queue)
-        return delivered
+        return delivered_count
 
     async def _send(self, calls: Sequence[_Call]) -> tuple[list[Reply], EmqError | None]:
         """Send the calls. Return their replies, with ``None`` for each missing reply, and the error, if any."""
@@ -212,34 +212,41 @@ class Flows:
             indexes = [
                 index for index, call in enumerate(calls) if call.queue == queue and call.script == name
             ]
-            packed = [
+            packed_calls = [
                 pack_script(flow_script.sha, calls[index].keys(keys), calls[index].args())
                 for index in indexes
             ]
-            longest = max(len(calls[index].jobs) for index in indexes)
+            max_call_jobs = max(len(calls[index].jobs) for index in indexes)
             frames = LazySequence(
-                len(packed),
-                packed.__getitem__,
-                max(MAX_UNANSWERED_CALLS, MAX_UNANSWERED_CALLS * MAX_CALL_JOBS // longest),
+                len(packed_calls),
+                packed_calls.__getitem__,
+                max(MAX_UNANSWERED_CALLS, MAX_UNANSWERED_CALLS * MAX_CALL_JOBS // max_call_jobs),
             )
             try:
-                received = await self._conn.flush_frames(flow_script, keys.base, frames)
+                batch_replies = await self._conn.flush_frames(flow_script, keys.base, frames)
             except Uncertain as error:
-                received, failure = error.replies, error
+                batch_replies, failure = error.replies, error
             except EmqError as error:
-                received, failure = [None] * len(indexes), error
-            for index, reply in zip(indexes, received, strict=True):
+                batch_replies, failure = [None] * len(indexes), error
+            for index, reply in zip(indexes, batch_replies, strict=True):
                 replies[index] = reply
         return replies, failure
 
 
 def read_children(
-    done: Mapping[str, bytes], ignored: Mapping[str, bytes], fatal: Mapping[str, bytes]
+    child_results: Mapping[str, bytes], ignored_errors: Mapping[str, bytes], fatal_errors: Mapping[str, bytes]
 ) -> Children:
     """Build the results and failures of a parent's children from the three hashes named in `CHILD_OUTCOMES`."""
     # For a child without a result, EchoMQ stores the child's id as the value.
-    results = {child: b"" if done[child] == child.encode() else done[child] for child in sorted(done)}
-    failures = {child: error for child, error in {**ignored, **fatal}.items() if error and child not in done}
+    results = {
+        child: b"" if child_results[child] == child.encode() else child_results[child]
+        for child in sorted(child_results)
+    }
+    failures = {
+        child: error
+        for child, error in {**ignored_errors, **fatal_errors}.items()
+        if error and child not in child_results
+    }
     return Children(results, {child: failures[child].decode(errors="replace") for child in sorted(failures)})
 
 
@@ -298,8 +305,8 @@ class _Call:
         children = self.jobs[0].children
         if len(self.jobs) > 1 or reply is None or reply == 0 or isinstance(reply, ServerError):
             return []
-        finished = {child.decode() for child in reply} if isinstance(reply, list) else set()
-        return [child for child in children if child.id not in finished]
+        finished_ids = {child.decode() for child in reply} if isinstance(reply, list) else set()
+        return [child for child in children if child.id not in finished_ids]
 
 
 class _LinkCall(_Call):
@@ -331,7 +338,8 @@ def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
         raise MalformedArgument(
             f"the topmost job of a flow must be in the queue it is enqueued on, {queue}, not in {flow.queue}"
         )
-    for part, parent in parts:  # the loop appends to this list
+    # Walk the tree breadth first: the loop also visits the children that it appends to the list.
+    for part, parent in parts:
         item, children = (part.job, part.children) if isinstance(part, Flow) else (part, ())
         try:
             id, payload = item
@@ -370,11 +378,11 @@ def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
     verdicts: list[Verdict | None] = [None] * len(jobs)
     for job, body in zip(jobs.values(), encode_payloads(payloads, verdicts), strict=True):
         job.payload = body
-    refused = next((verdict for verdict in verdicts if isinstance(verdict, Refused)), None)
-    return refused or jobs[flow.job[0]]
+    refusal = next((verdict for verdict in verdicts if isinstance(verdict, Refused)), None)
+    return refusal or jobs[flow.job[0]]
 
 
-def _plan_calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
+def _plan_calls(flow_index: int, siblings: Sequence[_Job]) -> list[_Call]:
     """Return the calls that enqueue ``siblings``. A job is sent with all its descendants if they fit in one call."""
     calls: list[_Call] = []
     open_calls: dict[str, _Call] = {}
@@ -382,18 +390,18 @@ def _plan_calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
         if job.parent and job.parent.queue != job.queue and not job.linked:
             link = open_calls.get("")
             if link is None or len(link.jobs) == MAX_CALL_JOBS:
-                link = open_calls[""] = _LinkCall(flow, job.parent.queue, [])
+                link = open_calls[""] = _LinkCall(flow_index, job.parent.queue, [])
                 calls.append(link)
             link.jobs.append(job)
             continue
         subtree = _subtree(job)
         size = sum(len(member.payload) for member in subtree)
         if len(subtree) == 1 and job.children:
-            calls.append(_Call(flow, job.queue, subtree))
+            calls.append(_Call(flow_index, job.queue, subtree))
             continue
         call = open_calls.get(job.queue)
         if call is None or len(call.jobs) + len(subtree) > MAX_CALL_JOBS or call.size + size > MAX_CALL_BYTES:
-            call = open_calls[job.queue] = _Call(flow, job.queue, [])
+            call = open_calls[job.queue] = _Call(flow_index, job.queue, [])
             calls.append(call)
         call.jobs += subtree
         call.size += size
@@ -401,9 +409,14 @@ def _plan_calls(flow: int, siblings: Sequence[_Job]) -> list[_Call]:
 
 
 def _subtree(job: _Job) -> list[_Job]:
-    """Return a job and its descendants, parents first. Return only the job if they span queues or exceed one call."""
+    """Return ``job`` and its descendants, parents first, if one script call can enqueue them all.
+
+    A call writes to one queue, and is limited by `MAX_CALL_JOBS` and `MAX_CALL_BYTES`. If the subtree does not fit,
+    return only ``job``; later calls enqueue its children.
+    """
     subtree = [job]
-    for member in subtree:  # the loop appends to this list
+    # Walk the tree breadth first: the loop also visits the children that it appends to the list.
+    for member in subtree:
         subtree += member.children
         if len(subtree) > MAX_CALL_JOBS or any(child.queue != job.queue for child in member.children):
             return [job]

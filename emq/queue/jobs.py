@@ -164,10 +164,10 @@ class Queue(QueueBase):
         Source: lua/enqueue.lua
         Source: lua/key_enqueue.lua, with a key
         """
-        keyed = not (key is None and ttl_ms is None and debounce_ms is None)
-        if payload is None and (isinstance(id, tuple) or not (keyed or is_valid(id, "JOB"))):
+        is_keyed = not (key is None and ttl_ms is None and debounce_ms is None)
+        if payload is None and (isinstance(id, tuple) or not (is_keyed or is_valid(id, "JOB"))):
             raise incomplete_item_error(id)
-        if not keyed:
+        if not is_keyed:
             (verdict,) = await self.enqueue_many([(id, payload)])
             return raise_if_refused(id, verdict)
         if payload is None:
@@ -414,13 +414,13 @@ class _RetriedBatch(Generic[Item]):
         self.verdicts: list[Verdict | None] = [None] * len(items)
         self.last_error: Exception = NotSent("no server has answered")
         self._queue = queue
-        self._sent = False
+        self._was_sent = False
 
     async def send(self) -> bool:
         """Send the unresolved items. Return whether all are resolved; if not, ``last_error`` says why."""
         indexes = self._unresolved_indexes()
-        known = [self.verdicts[index] for index in indexes]
-        was_sent, self._sent = self._sent, True
+        known_verdicts = [self.verdicts[index] for index in indexes]
+        was_sent, self._was_sent = self._was_sent, True
         self._record(indexes, [None] * len(indexes))  # if the call is cancelled, the outcomes are unknown
         try:
             answers: Sequence[Verdict | None] = await self._queue.enqueue_many(
@@ -429,7 +429,7 @@ class _RetriedBatch(Generic[Item]):
         except Closed:
             raise
         except NotSent as error:
-            answers, self._sent, self.last_error = known, was_sent, error
+            answers, self._was_sent, self.last_error = known_verdicts, was_sent, error
         except Uncertain as error:
             answers, self.last_error = error.verdicts, error
         else:
@@ -442,7 +442,7 @@ class _RetriedBatch(Generic[Item]):
     def timeout_error(self, when: str) -> NotSent | Uncertain:
         """Return the error to raise when the time limit has expired."""
         reason = reason_of(self.last_error)
-        if not self._sent:
+        if not self._was_sent:
             return NotSent(f"{when}, nothing has been sent: {reason}; send the same items again")
         cause = (
             f"{when}, {len(self._unresolved_indexes())} of {len(self.items)} items are unconfirmed: {reason}"

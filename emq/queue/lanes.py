@@ -48,22 +48,22 @@ async def drain(
     source: str,
     group: str = "",
     progress: Progress | None = None,
-    before: int = 0,
+    initial_count: int = 0,
 ) -> int:
-    """Delete the jobs in the set ``source``, and return the number deleted plus ``before``.
+    """Delete the jobs in the set ``source``, and return the number deleted plus ``initial_count``.
 
     Pass ``group`` if ``source`` is that group's lane.
     """
-    removed, kept = before, 0
+    removed_count, kept_count = initial_count, 0
     while True:
-        args = (group, kept, DRAIN_SLICE)
-        deleted, skipped = await conn.run(script("drain"), (source, keys.base), args)
-        removed += int(deleted)
-        kept += int(skipped)
+        args = (group, kept_count, DRAIN_SLICE)
+        deleted_count, skipped_count = await conn.run(script("drain"), (source, keys.base), args)
+        removed_count += int(deleted_count)
+        kept_count += int(skipped_count)
         if progress is not None:
-            progress(removed)
-        if deleted + skipped < DRAIN_SLICE:
-            return removed
+            progress(removed_count)
+        if deleted_count + skipped_count < DRAIN_SLICE:
+            return removed_count
 
 
 async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: int) -> None:
@@ -77,8 +77,8 @@ def _refuse_invalid_items(groups: Sequence[str], ids: Sequence[str]) -> list[Ver
     verdicts = refuse_invalid_ids(ids)
     if surely_valid(groups):
         return verdicts
-    known = zip(groups, verdicts, strict=True)
-    return [answer if is_valid(group) else NOT_A_GROUP for group, answer in known]
+    group_verdicts = zip(groups, verdicts, strict=True)
+    return [answer if is_valid(group) else NOT_A_GROUP for group, answer in group_verdicts]
 
 
 class Lanes(QueueBase):
@@ -424,17 +424,17 @@ class Lanes(QueueBase):
         Source: lua/lane_reap.lua
         """
         k = self._keys
-        left, skip = require_positive(limit, "limit"), 0
-        while left > 0:
-            args = (group, skip, min(left, MOVE_SLICE))
-            moved, examined = await self._conn.run(
+        remaining, offset = require_positive(limit, "limit"), 0
+        while remaining > 0:
+            args = (group, offset, min(remaining, MOVE_SLICE))
+            moved_count, examined_count = await self._conn.run(
                 script("lane_reap"), (k.active, k.lane(group), k.base), args
             )
-            left -= int(moved)
-            skip += int(examined - moved)
-            if examined < args[-1]:
+            remaining -= int(moved_count)
+            offset += int(examined_count - moved_count)
+            if examined_count < args[-1]:
                 break
-        return limit - left
+        return limit - remaining
 
     async def recount(self, *, apply: bool = True) -> int:
         """Rebuild the round-robin ring, the in-flight counts and the list of waiting parents from the stored jobs.
@@ -459,7 +459,7 @@ class Lanes(QueueBase):
         steps = self._conn.scan_with(
             script("recount"), (k.active, k.ring, k.base), (_RECOUNT_SCAN_COUNT, "" if apply else "dry")
         )
-        problems = sum([int(corrected) async for _, corrected in steps])
+        problems = sum([int(correction_count) async for _, correction_count in steps])
         return problems + await sweep(self._conn, k, apply=apply)
 
     async def depth(self, group: str) -> int:
@@ -492,7 +492,7 @@ class Lanes(QueueBase):
             ("LRANGE", k.ring, 0, -1), ("SMEMBERS", k.groups), ("SMEMBERS", k.paused), ("HKEYS", k.gactive),
             ("HKEYS", k.glimit),
         )  # fmt: skip
-        found: dict[str, None] = {}
+        groups: dict[str, None] = {}
         for reply in await self._conn.pipeline(commands):
-            found |= dict.fromkeys(group.decode() for group in checked(reply))
-        return list(found)
+            groups |= dict.fromkeys(group.decode() for group in checked(reply))
+        return list(groups)

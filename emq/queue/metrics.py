@@ -72,14 +72,17 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
     """Return a worker's metrics without contacting the server. Sum them across processes."""
     leases = stats.leases
     jobs_by_outcome = {outcome: getattr(stats, outcome) for outcome in _OUTCOMES}
-    moved = {"reaped": stats.reaped, "promoted": stats.promoted}
+    jobs_by_move = {"reaped": stats.reaped, "promoted": stats.promoted}
     calls_by_executor = {"native": leases.native, "scripts": leases.scripts}
     age = {} if stats.claimed_at is None else {"": time.monotonic() - stats.claimed_at}
-    count, gauge = _MetricFactory(queue, "counter"), _MetricFactory(queue, "gauge")
+    counter, gauge = _MetricFactory(queue, "counter"), _MetricFactory(queue, "gauge")
     return [
-        count("emq_worker_jobs", "Jobs handled by this worker, by outcome.", jobs_by_outcome, "outcome"),
-        count(
-            "emq_worker_moved", "Jobs reaped after their lease expired, or promoted when due.", moved, "how"
+        counter("emq_worker_jobs", "Jobs handled by this worker, by outcome.", jobs_by_outcome, "outcome"),
+        counter(
+            "emq_worker_moved",
+            "Jobs reaped after their lease expired, or promoted when due.",
+            jobs_by_move,
+            "how",
         ),
         gauge("emq_worker_held", "Jobs that this worker currently holds.", {"": stats.held}),
         gauge(
@@ -87,34 +90,36 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
             "Time since the server last answered a claim, even an empty one.",
             age,
         ),
-        count("emq_lease_extensions", "Lease extension calls, by executor.", calls_by_executor, "executor"),
-        count("emq_lease_extensions_failed", "Lease extension calls that got no reply.", {"": leases.failed}),
-        count("emq_leases_extended", "Individual lease extensions.", {"": leases.extended}),
-        count("emq_leases_lost", "Leases lost while the worker held their job.", {"": leases.lost}),
+        counter("emq_lease_extensions", "Lease extension calls, by executor.", calls_by_executor, "executor"),
+        counter(
+            "emq_lease_extensions_failed", "Lease extension calls that got no reply.", {"": leases.failed}
+        ),
+        counter("emq_leases_extended", "Individual lease extensions.", {"": leases.extended}),
+        counter("emq_leases_lost", "Leases lost while the worker held their job.", {"": leases.lost}),
         gauge("emq_leases_held", "Leases currently being extended.", {"": leases.tracked}),
     ]
 
 
 def _queue_metrics(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[Metric]:
     jobs = {state: getattr(counts, state) for state in _STATES}
-    oldest = {state: age / 1_000 for state in _STATES if (age := getattr(ages, state)) is not None}
-    finished = {how: getattr(counts, how) for how in ("completed", "failed", "dropped")}
+    oldest_age_s = {state: age / 1_000 for state in _STATES if (age := getattr(ages, state)) is not None}
+    jobs_by_outcome = {outcome: getattr(counts, outcome) for outcome in ("completed", "failed", "dropped")}
     overdue_s = (ages.overdue or 0) / 1_000
-    count, gauge = _MetricFactory(queue, "counter"), _MetricFactory(queue, "gauge")
+    counter, gauge = _MetricFactory(queue, "counter"), _MetricFactory(queue, "gauge")
     return [
         gauge("emq_jobs", "Jobs in each state. Both pending and in_lanes jobs are waiting.", jobs, "state"),
         gauge(
             "emq_oldest_job_seconds",
             "Age of the oldest job in each non-empty state, based on the timestamp in its ID.",
-            oldest,
+            oldest_age_s,
             "state",
         ),
         gauge("emq_overdue_seconds", "How overdue the earliest scheduled job is.", {"": overdue_s}),
         gauge("emq_paused", "1 while the queue is paused.", {"": float(paused)}),
-        count(
+        counter(
             "emq_jobs_finished",
             "Jobs completed, failed permanently, or dropped because their data was missing.",
-            finished,
+            jobs_by_outcome,
             "how",
         ),
     ]

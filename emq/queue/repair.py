@@ -39,15 +39,15 @@ async def repair_orphans(
     conn: Connector, keys: Keyspace, apply: bool, progress: Progress | None
 ) -> list[Orphan]:
     """Return a queue's orphaned jobs, sorted by id. If ``apply`` is true, also return them to the queue."""
-    found: dict[str, Orphan] = {}  # SCAN may return a key twice
+    orphans: dict[str, Orphan] = {}  # SCAN may return a key twice
     args = (SCAN_COUNT, "apply" if apply else "")
     async for _, rows in conn.scan_with(script("repair"), (keys.pending, keys.base), args):
         for row in rows:
             id, old_state, new_state, group = (field.decode(errors="replace") for field in row)
-            found[id] = Orphan(id, old_state, State(new_state), group or None)
+            orphans[id] = Orphan(id, old_state, State(new_state), group or None)
         if progress is not None:
-            progress(len(found))
-    return [found[id] for id in sorted(found)]
+            progress(len(orphans))
+    return [orphans[id] for id in sorted(orphans)]
 
 
 async def repair_lanes(conn: Connector, keys: Keyspace, apply: bool) -> int:

@@ -71,10 +71,10 @@ class Repeat:
         Raises:
             MalformedArgument, EmqError: as for :meth:`after`.
         """
-        found = [self.next_ms]
-        while len(found) < count:
-            found.append(self.after(found[-1]))
-        return [datetime.fromtimestamp(ms / 1_000, UTC) for ms in found[:count]]
+        times_ms = [self.next_ms]
+        while len(times_ms) < count:
+            times_ms.append(self.after(times_ms[-1]))
+        return [datetime.fromtimestamp(ms / 1_000, UTC) for ms in times_ms[:count]]
 
 
 class Repeats:
@@ -128,8 +128,8 @@ class Repeats:
         Source: lua/repeat_register.lua
         """
         interval_ms = _interval_ms(every_ms)
-        first = interval_ms + await self._now()
-        return await self._register(name, "every_ms", str(interval_ms), first, payload, group, overlap)
+        first_due_ms = interval_ms + await self._now()
+        return await self._register(name, "every_ms", str(interval_ms), first_due_ms, payload, group, overlap)
 
     async def cron(
         self,
@@ -163,15 +163,15 @@ class Repeats:
         """
         require_length(expression, REPEAT_CHARS, "a cron expression")
         schedule = " ".join([*expression.split(), tz])
-        first = _next_cron_time(schedule, await self._now())
-        return await self._register(name, "cron", schedule, first, payload, group, overlap)
+        first_due_ms = _next_cron_time(schedule, await self._now())
+        return await self._register(name, "cron", schedule, first_due_ms, payload, group, overlap)
 
     async def cancel(self, name: str) -> bool:
         """Delete a repeat and return whether it existed. Jobs that it has already enqueued remain in the queue."""
         k = self._keys
         commands = [("ZREM", k.repeat, name), ("ZREM", k.cron, name), ("DEL", k.record(name))]
-        removed = [checked(reply) for reply in await self._conn.pipeline(commands)]
-        return any(removed)
+        removed_counts = [checked(reply) for reply in await self._conn.pipeline(commands)]
+        return any(removed_counts)
 
     async def browse(self) -> list[Repeat]:
         """Return all repeats of the queue, soonest first."""
@@ -216,26 +216,26 @@ class Repeats:
                 continue
             calls.append(((self._keys.pending, self._keys.base), (name, due_ms, next_due_ms, mint("JOB"))))
         replies = await self._conn.flush(script("repeat_fire"), calls) if calls else []
-        fired = 0
+        fired_count = 0
         for (_, args), reply in zip(calls, replies, strict=True):
             try:
                 checked(reply)
-                fired += 1
+                fired_count += 1
             except ServerRefused as error:
                 if Refused(error.code).transient:
                     raise
                 self._warn_once(args[0], error)
-        return fired
+        return fired_count
 
     def _warn_once(self, name: Word, error: EmqError) -> None:
         """Warn once about a repeat that cannot be fired. It stays due, so the same error recurs on every tick."""
         if name not in self._warned_names:
             self._warned_names.add(name)
-            shown = name.decode(errors="replace") if isinstance(name, bytes) else name
+            display_name = name.decode(errors="replace") if isinstance(name, bytes) else name
             log.warning(
                 "%s: cannot fire the repeat %s: %s",
                 self._keys.queue,
-                shown,
+                display_name,
                 error,
                 extra={"event_key": "emq.repeats.fire_failed"},
             )
@@ -248,14 +248,14 @@ class Repeats:
         name: str,
         field: str,
         schedule: str,
-        first: int,
+        first_due_ms: int,
         payload: str | bytes,
         group: str | None,
         overlap: bool,
     ) -> bool:
         require_length(str(name), REPEAT_CHARS, "the name of a repeat")
         lane = "" if group is None else gate_group(group)
-        args = (name, field, schedule, first, encode_payload(payload), lane, int(bool(overlap)))
+        args = (name, field, schedule, first_due_ms, encode_payload(payload), lane, int(bool(overlap)))
         return bool(await self._conn.run(script("repeat_register"), (self._keys.cron, self._keys.base), args))
 
     async def _due_repeats(self) -> tuple[int, list[_Entry]]:
@@ -281,12 +281,12 @@ _Entry: TypeAlias = tuple[bytes, int, Reply]
 
 def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Repeat:
     """Build a repeat from the values of `REPEAT_FIELDS`."""
-    every, cron, payload, group, overlap = (field or b"" for field in record)
+    interval, cron, payload, group, overlap = (field or b"" for field in record)
     return Repeat(
         name.decode(errors="replace"),
         payload,
         next_ms,
-        read_number(every, max_digits=4_000) or 0,
+        read_number(interval, max_digits=4_000) or 0,
         cron.decode(errors="replace"),
         group.decode(errors="replace"),
         overlap != b"0",
@@ -322,8 +322,8 @@ def _next_cron_time(cron: str, now_ms: int) -> int:
         ) from error
     try:
         # During the hour that repeats when clocks go back, cronsim also yields times that are already past.
-        found = (int(time.timestamp() * 1_000) for time in CronSim(" ".join(fields), now))
-        return next(ms for ms in found if ms > now_ms)
+        times_ms = (int(time.timestamp() * 1_000) for time in CronSim(" ".join(fields), now))
+        return next(ms for ms in times_ms if ms > now_ms)
     except (CronSimError, ValueError) as error:  # cronsim passes a field of any length to int()
         raise MalformedArgument(
             f"{' '.join(fields)!r:.60} is not a valid cron expression ({error!s:.60}): "

@@ -29,19 +29,19 @@ class ResultWaiter:
         self._events = Events(conn, queue)
         self._listening = asyncio.Event()
         self._listener: asyncio.Task[None] | None = None
-        self._waiting: dict[str, set[asyncio.Event]] = {}
+        self._wakeups_by_job: dict[str, set[asyncio.Event]] = {}
 
     async def result(self, id: str) -> bytes:
         """Wait for a job to end and return its result. See :meth:`emq.Queue.result`."""
-        ended = await self._read_result(id)
-        if ended is not None:
-            return ended
-        async with self._subscribed(id) as notified:
+        result = await self._read_result(id)
+        if result is not None:
+            return result
+        async with self._subscribed(id) as wakeup:
             await _wait_at_most(POLL_INTERVAL_S, self._listening)
-            while (ended := await self._read_result(id)) is None:
-                await _wait_at_most(POLL_INTERVAL_S, notified)
-                notified.clear()
-        return ended
+            while (result := await self._read_result(id)) is None:
+                await _wait_at_most(POLL_INTERVAL_S, wakeup)
+                wakeup.clear()
+        return result
 
     async def _read_result(self, id: str) -> bytes | None:
         """Return a job's stored result, or ``None`` if the job has not ended."""
@@ -58,26 +58,26 @@ class ResultWaiter:
     @contextlib.asynccontextmanager
     async def _subscribed(self, id: str) -> AsyncIterator[asyncio.Event]:
         """Yield a flag that is set on each event for job ``id``. The first waiter subscribes; the last unsubscribes."""
-        notified = asyncio.Event()
-        self._waiting.setdefault(id, set()).add(notified)
+        wakeup = asyncio.Event()
+        self._wakeups_by_job.setdefault(id, set()).add(wakeup)
         if self._listener is None:
             self._listening = asyncio.Event()
             self._listener = asyncio.create_task(self._listen(self._listening))
         try:
-            yield notified
+            yield wakeup
         finally:
-            self._waiting[id].remove(notified)
-            if not self._waiting[id]:
-                del self._waiting[id]
-            if not self._waiting:
+            self._wakeups_by_job[id].remove(wakeup)
+            if not self._wakeups_by_job[id]:
+                del self._wakeups_by_job[id]
+            if not self._wakeups_by_job:
                 listener, self._listener = self._listener, None
                 listener.cancel()
                 await asyncio.gather(listener, return_exceptions=True)
 
     async def _listen(self, ready: asyncio.Event) -> None:
         async for event in self._events.listen(ready=ready):
-            for notified in self._waiting.get(event.job, ()):
-                notified.set()
+            for wakeup in self._wakeups_by_job.get(event.job, ()):
+                wakeup.set()
 
 
 async def _wait_at_most(seconds: float, event: asyncio.Event) -> None:

@@ -21,25 +21,25 @@ from ..results import (
 )
 
 
-def require_positive(number: int, what: str) -> int:
+def require_positive(number: int, name: str) -> int:
     """Return ``number``, which must be an integer above 0."""
     if type(number) is not int or not 0 < number < 10**15:
         raise MalformedArgument(
-            f"{what} must be an integer above 0 and below 10**15, not {short_repr(number)}"
+            f"{name} must be an integer above 0 and below 10**15, not {short_repr(number)}"
         )
     return number
 
 
-def require_non_negative(number: int, what: str) -> int:
+def require_non_negative(number: int, name: str) -> int:
     """Return ``number``, which must be an integer of at least 0."""
     if type(number) is not int or not 0 <= number < 10**15:
         raise MalformedArgument(
-            f"{what} must be an integer of at least 0 and below 10**15, not {short_repr(number)}"
+            f"{name} must be an integer of at least 0 and below 10**15, not {short_repr(number)}"
         )
     return number
 
 
-_LIKELY_SECONDS = range(
+_LIKELY_SECONDS_RANGE = range(
     10**9, 10**11
 )  # likely seconds (2001 or later); as milliseconds, these are in the 1970s
 
@@ -54,7 +54,7 @@ def to_unix_ms(moment: int | datetime) -> int:
         if moment.tzinfo is None:
             raise MalformedArgument("a datetime must have a time zone, as datetime.now(UTC) does")
         return int(moment.timestamp() * 1_000)
-    if isinstance(moment, float) or moment in _LIKELY_SECONDS:
+    if isinstance(moment, float) or moment in _LIKELY_SECONDS_RANGE:
         raise MalformedArgument(
             f"{moment!r:.40} looks like seconds: give whole milliseconds, int(seconds * 1000), or a datetime"
         )
@@ -103,12 +103,15 @@ def encode_payloads(payloads: Sequence[object], verdicts: list[Verdict | None]) 
                 bodies[index] = _as_bytes(payload)
             except MalformedPayload as error:
                 bodies[index], verdicts[index] = b"", verdicts[index] or Refused("payload", str(error))
-    valid = cast("list[bytes]", bodies)
-    if max(map(len, valid)) > VALUE_BYTES:
-        for index, body in enumerate(valid):
+    encoded_bodies = cast("list[bytes]", bodies)
+    if max(map(len, encoded_bodies)) > VALUE_BYTES:
+        for index, body in enumerate(encoded_bodies):
             if len(body) > VALUE_BYTES:
-                valid[index], verdicts[index] = b"", verdicts[index] or Refused("size", TOO_LARGE_MESSAGE)
-    return valid
+                encoded_bodies[index], verdicts[index] = (
+                    b"",
+                    verdicts[index] or Refused("size", TOO_LARGE_MESSAGE),
+                )
+    return encoded_bodies
 
 
 TOO_LARGE_MESSAGE = (
@@ -128,14 +131,14 @@ def item_shape_error(item: object, shape: str) -> MalformedArgument:
     return MalformedArgument(f"an item to enqueue must be {shape}, not {item!r:.80}; nothing was sent")
 
 
-def incomplete_item_error(given: object) -> MalformedArgument:
+def incomplete_item_error(argument: object) -> MalformedArgument:
     """Return the error for a call that passed only the id or the payload, or both in one tuple."""
-    if isinstance(given, tuple):
+    if isinstance(argument, tuple):
         return MalformedArgument(
-            f"{given!r:.60} holds both the id and the payload: write enqueue(*task.job(...)), with a star"
+            f"{argument!r:.60} holds both the id and the payload: write enqueue(*task.job(...)), with a star"
         )
     return MalformedArgument(
-        f"a job must have an id and a payload, but only {given!r:.40} was given: "
+        f"a job must have an id and a payload, but only {argument!r:.40} was given: "
         "write enqueue(emq.mint('JOB'), payload), or pass key=... to omit the id"
     )
 

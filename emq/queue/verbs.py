@@ -150,14 +150,18 @@ class QueueBase:
         Source: lua/complete.lua
         """
         ids, tokens, outcomes = _split_held_jobs(held, "complete")
-        keys, first = (self._keys.active, self._keys.base), (self._remember_ms,)
+        keys, leading_args = (self._keys.active, self._keys.base), (self._remember_ms,)
         if not results:
-            return await self._flush("complete", keys, (ids, tokens), outcomes, read_settlement, first=first)
+            return await self._flush(
+                "complete", keys, (ids, tokens), outcomes, read_settlement, leading_args=leading_args
+            )
         words = [
             _with_result(token, encode_payload(results.get(id, b"")))
             for id, token in zip(ids, tokens, strict=True)
         ]
-        return await self._flush("complete", keys, (ids, words), outcomes, read_settlement, words, first)
+        return await self._flush(
+            "complete", keys, (ids, words), outcomes, read_settlement, words, leading_args
+        )
 
     async def retry(
         self,
@@ -238,8 +242,10 @@ class QueueBase:
         Source: lua/release.lua
         """
         ids, tokens, outcomes = _split_held_jobs(held, "release")
-        keys, first = (self._keys.active, self._keys.pending, self._keys.base), (int(bool(started)),)
-        return await self._flush("release", keys, (ids, tokens), outcomes, _read_release, first=first)
+        keys, leading_args = (self._keys.active, self._keys.pending, self._keys.base), (int(bool(started)),)
+        return await self._flush(
+            "release", keys, (ids, tokens), outcomes, _read_release, leading_args=leading_args
+        )
 
     async def isolate(self, id: str, token: int) -> None:
         """Record that a claimed job will run alone in its process, so that a lease expiry counts as a failure.
@@ -340,8 +346,8 @@ class QueueBase:
 
         Source: lua/promote.lua
         """
-        moved, _ = await self.promote_and_look(limit)
-        return moved
+        moved_count, _ = await self.promote_and_look(limit)
+        return moved_count
 
     async def promote_and_look(self, limit: int = 100) -> tuple[int, int | None]:
         """Like :meth:`promote`, but also return the milliseconds until the next job or repeat is due, or ``None``.
@@ -351,8 +357,8 @@ class QueueBase:
 
         Source: lua/promote.lua
         """
-        moved, next_due_ms = await self._move(script("promote"), self._keys.schedule, limit)
-        return moved, next_due_ms if next_due_ms >= 0 else None
+        moved_count, next_due_ms = await self._move(script("promote"), self._keys.schedule, limit)
+        return moved_count, next_due_ms if next_due_ms >= 0 else None
 
     async def reap(self, limit: int = 100) -> int:
         """Requeue up to ``limit`` jobs whose leases have expired, and return the number requeued.
@@ -365,8 +371,8 @@ class QueueBase:
 
         Source: lua/reap.lua
         """
-        moved, _ = await self._move(script("reap"), self._keys.active, limit)
-        return moved
+        moved_count, _ = await self._move(script("reap"), self._keys.active, limit)
+        return moved_count
 
     async def _flush(
         self,
@@ -376,12 +382,20 @@ class QueueBase:
         outcomes: list[T | None],
         read: Callable[[Reply], T],
         payloads: Sequence[bytes] = (),
-        first: Sequence[int] = (),
+        leading_args: Sequence[int] = (),
     ) -> list[T]:
         """Call :func:`flush_chunks` with this queue's chunk size."""
         lua_script, chunk = script(script_name), self._chunk
         return await flush_chunks(
-            self._conn, lua_script, keys, columns, outcomes, read, most=chunk, payloads=payloads, first=first
+            self._conn,
+            lua_script,
+            keys,
+            columns,
+            outcomes,
+            read,
+            max_items=chunk,
+            payloads=payloads,
+            leading_args=leading_args,
         )
 
     async def _claim(self, source: Source, size: int, lease_ms: int) -> list[Claim]:
@@ -397,12 +411,12 @@ class QueueBase:
         (body,) = encode_payloads([payload], verdicts)
         k, lua_script = self._keys, script("schedule")
 
-        def frame(_: int) -> bytes:
+        def build_frame(_: int) -> bytes:
             return pack_script(
                 lua_script.sha, (k.row + id, k.schedule, k.base), (id, body, *(group or ("",)), mode, ms)
             )
 
-        (verdict,) = await flush_each(self._conn, lua_script, k.base, frame, verdicts, read_verdict)
+        (verdict,) = await flush_each(self._conn, lua_script, k.base, build_frame, verdicts, read_verdict)
         return raise_if_refused(id, verdict)
 
     async def _enqueue_keyed(
@@ -433,12 +447,12 @@ class QueueBase:
         bodies, names = encode_payloads(payloads, verdicts), list(map(encode_payload, keys))
         k, lua_script, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
 
-        def frame(index: int) -> bytes:
+        def build_frame(index: int) -> bytes:
             args = (ids[index], bodies[index], names[index], ttl, debounce, self._remember_ms, lanes[index])
             return pack_script(lua_script.sha, (k.row + ids[index], k.pending, k.schedule, k.base), args)
 
         answers = [None if verdict is None else KeyVerdict(verdict, "") for verdict in verdicts]
-        return await flush_each(self._conn, lua_script, k.base, frame, answers, read_key_verdict)
+        return await flush_each(self._conn, lua_script, k.base, build_frame, answers, read_key_verdict)
 
     async def _move(self, lua_script: Script, source: str, limit: int) -> tuple[int, int]:
         """Run the reap or promote script until ``limit`` jobs are handled or none are left.
@@ -447,14 +461,14 @@ class QueueBase:
         """
         remaining, total, next_due_ms = require_positive(limit, "limit"), 0, -1
         while remaining > 0:
-            wanted = min(remaining, MOVE_SLICE)
-            moved, dropped, *rest = await self._conn.run(
-                lua_script, (source, self._keys.pending, self._keys.base), (wanted,)
+            slice_size = min(remaining, MOVE_SLICE)
+            moved_count, dropped_count, *rest = await self._conn.run(
+                lua_script, (source, self._keys.pending, self._keys.base), (slice_size,)
             )
-            total += moved
-            remaining -= moved + dropped
+            total += moved_count
+            remaining -= moved_count + dropped_count
             next_due_ms = rest[0] if rest else -1
-            if moved + dropped < wanted:
+            if moved_count + dropped_count < slice_size:
                 break
         return total, next_due_ms
 
@@ -476,10 +490,10 @@ def about(id: str) -> Iterator[None]:
 
 
 def _split_held_jobs(
-    held: Iterable[tuple[str, int] | Held], action: str
+    held_jobs: Iterable[tuple[str, int] | Held], action: str
 ) -> tuple[list[str], list[str], list[Settlement | Refused | None]]:
     """Split held jobs into ids, tokens and initial outcomes: a refusal for a malformed id, otherwise ``None``."""
-    pairs = _id_token_pairs(held)
+    pairs = _id_token_pairs(held_jobs)
     if not pairs:
         raise EmptyPipeline(f"there is nothing to {action}")
     ids = [id for id, _ in pairs]
@@ -487,7 +501,7 @@ def _split_held_jobs(
     if not surely_valid(ids):
         outcomes = [None if is_valid(id) else NOT_AN_ID for id in ids]
     tokens = [
-        "" if refused else _format_token(token) for (_, token), refused in zip(pairs, outcomes, strict=True)
+        "" if refusal else _format_token(token) for (_, token), refusal in zip(pairs, outcomes, strict=True)
     ]
     return ids, tokens, outcomes
 
@@ -496,16 +510,16 @@ def _read_release(reply: Reply) -> Settlement | Refused:
     return Settlement.RELEASED if reply == 1 else read_settlement(reply)
 
 
-def _id_token_pairs(held: Iterable[tuple[str, int] | Held]) -> list[tuple[str, int]]:
-    return [item if type(item) is tuple else _id_token_pair(item) for item in held]
+def _id_token_pairs(held_jobs: Iterable[tuple[str, int] | Held]) -> list[tuple[str, int]]:
+    return [item if type(item) is tuple else _id_token_pair(item) for item in held_jobs]
 
 
-def _id_token_pair(held: Any) -> tuple[str, int]:
+def _id_token_pair(job: Any) -> tuple[str, int]:
     try:
-        return (held.id, held.token) if hasattr(held, "token") else tuple(held)
+        return (job.id, job.token) if hasattr(job, "token") else tuple(job)
     except TypeError as error:
         raise MalformedArgument(
-            f"each item must be a claim or a (job id, fencing token) pair, not {held!r:.80}"
+            f"each item must be a claim or a (job id, fencing token) pair, not {job!r:.80}"
         ) from error
 
 

@@ -72,9 +72,9 @@ class Rate:
     per_ms: int
 
 
-def rate_of(kept: bytes | None) -> Rate | None:
+def rate_of(stored_rate: bytes | None) -> Rate | None:
     """Parse a stored rate limit, which has the form 'jobs ms'."""
-    jobs, _, per_ms = map(read_number, (kept or b"").partition(b" "))
+    jobs, _, per_ms = map(read_number, (stored_rate or b"").partition(b" "))
     return None if jobs is None or per_ms is None else Rate(jobs, per_ms)
 
 
@@ -217,9 +217,9 @@ def history(lines: bytes) -> tuple[Failure, ...]:
     """Parse the ``history`` field of a job's hash."""
     failures = []
     for line in _text(lines).split("\n"):
-        at, _, rest = line.partition(" ")
+        timestamp, _, rest = line.partition(" ")
         token, _, reason = rest.partition(" ")
-        if (at_ms := read_number(at)) is not None and (claim := read_number(token)) is not None:
+        if (at_ms := read_number(timestamp)) is not None and (claim := read_number(token)) is not None:
             failures.append(Failure(at_ms, claim, reason))
     return tuple(failures)
 

@@ -30,17 +30,19 @@ async def watch_cancellations(queue: Queue, dispatcher: Dispatcher) -> None:
 
 
 async def _check_running_jobs(queue: Queue, dispatcher: Dispatcher) -> None:
-    started_by, active = time.monotonic() - POLL_INTERVAL_S, Keyspace(queue.name).active
+    start_cutoff, active_key = time.monotonic() - POLL_INTERVAL_S, Keyspace(queue.name).active
     calls = [
-        call for call in (*dispatcher.running, dispatcher.suspect) if call and call.started_at <= started_by
+        call for call in (*dispatcher.running, dispatcher.suspect) if call and call.started_at <= start_cutoff
     ]
     jobs = [(call, job) for call in calls for job in call.jobs if job.lease.held]
     for start in range(0, len(jobs), BATCH_SIZE):
         batch = jobs[start : start + BATCH_SIZE]
-        deadlines = await queue.conn.command("ZMSCORE", active, *(job.id for _, job in batch))
-        if missing := [entry for entry, deadline in zip(batch, deadlines, strict=True) if deadline is None]:
-            states = await queue.admin.states([job.id for _, job in missing])
-            for (call, job), state in zip(missing, states, strict=True):
+        deadlines = await queue.conn.command("ZMSCORE", active_key, *(job.id for _, job in batch))
+        if missing_jobs := [
+            entry for entry, deadline in zip(batch, deadlines, strict=True) if deadline is None
+        ]:
+            states = await queue.admin.states([job.id for _, job in missing_jobs])
+            for (call, job), state in zip(missing_jobs, states, strict=True):
                 if call.jobs and state in ("cancelled", "absent"):  # no jobs means that the call has ended
                     job.lease.cancelled = state == "cancelled"
                     job.lease.lose()

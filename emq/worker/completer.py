@@ -89,34 +89,39 @@ async def settle_unfinished(jobs: QueueBase, ending: Ending) -> Literal["schedul
 
 async def _send(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
     """Send completions, releases and retries. Return each ending paired with the server's reply or an error."""
-    answered: list[tuple[Ending, Answer]] = []
-    if done := [ending for ending in endings if isinstance(ending.outcome, Done | Result)]:
-        results = {ending.id: ending.outcome.value for ending in done if isinstance(ending.outcome, Result)}
-        answered += zip(
-            done,
-            await _await_answers(jobs.complete_many(_id_token_pairs(done), results), len(done)),
+    answers: list[tuple[Ending, Answer]] = []
+    if completions := [ending for ending in endings if isinstance(ending.outcome, Done | Result)]:
+        results = {
+            ending.id: ending.outcome.value for ending in completions if isinstance(ending.outcome, Result)
+        }
+        answers += zip(
+            completions,
+            await _await_answers(jobs.complete_many(_id_token_pairs(completions), results), len(completions)),
             strict=True,
         )
-    if len(done) == len(endings):
-        return answered
+    if len(completions) == len(endings):
+        return answers
     for kind in Release:
-        if released := [ending for ending in endings if ending.outcome is kind]:
-            sending = jobs.release_many(_id_token_pairs(released), started=kind is Release.INTERRUPTED)
-            answered += zip(released, await _await_answers(sending, len(released)), strict=True)
-    unfinished = [ending for ending in endings if isinstance(ending.outcome, Again | Later | Dead)]
+        if releases := [ending for ending in endings if ending.outcome is kind]:
+            request = jobs.release_many(_id_token_pairs(releases), started=kind is Release.INTERRUPTED)
+            answers += zip(releases, await _await_answers(request, len(releases)), strict=True)
+    unfinished_endings = [ending for ending in endings if isinstance(ending.outcome, Again | Later | Dead)]
     semaphore = asyncio.Semaphore(MAX_CONCURRENT_RETRIES)
-    return [*answered, *await asyncio.gather(*(_send_one(jobs, ending, semaphore) for ending in unfinished))]
+    return [
+        *answers,
+        *await asyncio.gather(*(_send_one(jobs, ending, semaphore) for ending in unfinished_endings)),
+    ]
 
 
-def _id_token_pairs(held: Sequence[Ending] | Sequence[HeldJob]) -> list[tuple[str, int]]:
-    return [(job.id, job.token) for job in held]
+def _id_token_pairs(jobs: Sequence[Ending] | Sequence[HeldJob]) -> list[tuple[str, int]]:
+    return [(job.id, job.token) for job in jobs]
 
 
-async def _await_answers(sending: Awaitable[list[Settlement | Refused]], count: int) -> list[Answer]:
+async def _await_answers(request: Awaitable[list[Settlement | Refused]], count: int) -> list[Answer]:
     try:
-        return list(await sending)
+        return list(await request)
     except Uncertain as error:
-        return [error if known is None else known for known in error.settlements]
+        return [error if settlement is None else settlement for settlement in error.settlements]
     except Exception as error:
         return [error] * count
 
@@ -168,9 +173,9 @@ class Completer:
         self._pause = pause
         self._on_settled = on_settled
         self._publisher = publisher
-        self._waiting: list[Ending] = []
+        self._queued_endings: list[Ending] = []
         self._in_flight: list[Ending] = []
-        self._done: list[HeldJob] = []
+        self._done_jobs: list[HeldJob] = []
         self._done_in_flight: list[HeldJob] = []
         self._releases: deque[Ending] = deque()  # another thread may append
         self._releases_in_flight = False
@@ -182,8 +187,8 @@ class Completer:
 
     def __len__(self) -> int:
         """Return the number of unsettled jobs."""
-        endings = len(self._waiting) + len(self._in_flight) + len(self._releases)
-        return endings + len(self._done) + len(self._done_in_flight)
+        endings = len(self._queued_endings) + len(self._in_flight) + len(self._releases)
+        return endings + len(self._done_jobs) + len(self._done_in_flight)
 
     @property
     def releasing(self) -> bool:
@@ -192,12 +197,12 @@ class Completer:
 
     def settle(self, endings: Sequence[Ending]) -> None:
         """Settle jobs in the next flush."""
-        self._waiting += endings
+        self._queued_endings += endings
         self._wakeup.set()
 
     def complete(self, jobs: Sequence[HeldJob]) -> None:
         """Complete jobs in the next flush. This is the common case, so it creates no ``Ending``."""
-        self._done += jobs
+        self._done_jobs += jobs
         self._wakeup.set()
 
     def release(self, endings: Sequence[Ending]) -> None:
@@ -224,10 +229,10 @@ class Completer:
                 continue
             releases = [self._releases.popleft() for _ in range(len(self._releases))]
             self._releases_in_flight = bool(releases)
-            self._in_flight, self._waiting = self._waiting + releases, []
-            self._done_in_flight, self._done = self._done, []
+            self._in_flight, self._queued_endings = self._queued_endings + releases, []
+            self._done_in_flight, self._done_jobs = self._done_jobs, []
             to_resend, delay_s = await self._flush(self._done_in_flight, self._in_flight)
-            self._waiting = to_resend + self._waiting
+            self._queued_endings = to_resend + self._queued_endings
             self._in_flight, self._done_in_flight, self._releases_in_flight = [], [], False
             self._flushed.set()
             if to_resend:
@@ -240,37 +245,39 @@ class Completer:
 
         The replies are saved, so that the worker's loop can count them and publish their events when it resumes.
         """
-        done = map(_done_ending, [*self._done_in_flight, *self._done])
-        unsettled = [*done, *self._in_flight, *self._waiting, *self._releases]
-        unsent = [ending for ending in unsettled if ending[:2] not in self._guard_answers]
-        for ending, answer in await _send(jobs, unsent):
+        completions = map(_done_ending, [*self._done_in_flight, *self._done_jobs])
+        unsettled_endings = [*completions, *self._in_flight, *self._queued_endings, *self._releases]
+        unsent_endings = [ending for ending in unsettled_endings if ending[:2] not in self._guard_answers]
+        for ending, answer in await _send(jobs, unsent_endings):
             if not isinstance(answer, Exception | Refused):
                 self._guard_answers[ending[:2]] = answer
 
     async def _flush(self, jobs: Sequence[HeldJob], endings: Sequence[Ending]) -> tuple[list[Ending], float]:
         """Complete ``jobs`` and send ``endings``. Return the endings to resend, and the seconds to wait first."""
         guard_answers = self._guard_answers
-        answered: list[tuple[Ending, Answer]]
+        answered_endings: list[tuple[Ending, Answer]]
         if endings or guard_answers:
             endings = [*map(_done_ending, jobs), *endings]
-            answered = [
+            answered_endings = [
                 (ending, Settlement.GONE)
                 for ending in endings
                 if guard_answers and ending[:2] in guard_answers
             ]
-            unsent = (
-                [ending for ending in endings if ending[:2] not in guard_answers] if answered else endings
+            unsent_endings = (
+                [ending for ending in endings if ending[:2] not in guard_answers]
+                if answered_endings
+                else endings
             )
-            answered += await _send(self._jobs, unsent)
+            answered_endings += await _send(self._jobs, unsent_endings)
         else:
             answers = await _await_answers(self._jobs.complete_many(_id_token_pairs(jobs)), len(jobs))
             if answers.count(Settlement.COMPLETED) == len(jobs):
                 return self._record_all_completed(jobs)
-            answered = list(zip(map(_done_ending, jobs), answers, strict=True))
+            answered_endings = list(zip(map(_done_ending, jobs), answers, strict=True))
         first_error: Exception | None = None
         to_resend: list[Ending] = []
         leases: list[Lease] = []
-        for ending, own_answer in answered:
+        for ending, own_answer in answered_endings:
             answer = self._best_answer(ending, own_answer) if guard_answers else own_answer
             reason = self._count(ending, answer)
             if reason is not None:
@@ -287,13 +294,17 @@ class Completer:
             return [], 0.0
         return to_resend, self._outage.failed("settling", first_error)
 
-    def _best_answer(self, ending: Ending, own: Answer) -> Answer:
+    def _best_answer(self, ending: Ending, own_answer: Answer) -> Answer:
         """Choose between the worker's own reply and the loop guard's reply, if both of them sent this ending.
 
         The request that reached the server second gets ``GONE`` or ``STALE``, so the other reply is the real result.
         """
-        other = self._guard_answers.pop(ending[:2], own)
-        return other if own in (Settlement.GONE, Settlement.STALE) or isinstance(own, Exception) else own
+        guard_answer = self._guard_answers.pop(ending[:2], own_answer)
+        return (
+            guard_answer
+            if own_answer in (Settlement.GONE, Settlement.STALE) or isinstance(own_answer, Exception)
+            else own_answer
+        )
 
     def _record_all_completed(self, jobs: Sequence[HeldJob]) -> tuple[list[Ending], float]:
         self.counts.completed += len(jobs)

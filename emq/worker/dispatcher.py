@@ -88,7 +88,7 @@ class Call:
 
 
 class Dispatcher:
-    """Runs a bounded number of handler calls concurrently, each with at most ``per_call`` jobs.
+    """Runs a bounded number of handler calls concurrently, each with at most ``jobs_per_call`` jobs.
 
     While handlers are fast it prefetches jobs, so that they do not wait for claims. A job that does not start promptly
     is released, because another worker may be idle.
@@ -98,7 +98,7 @@ class Dispatcher:
 
     Args:
         work: runs the handler and returns an outcome for each job.
-        per_call: the most jobs in one call.
+        jobs_per_call: the most jobs in one call.
         keeper: extends the leases of held jobs.
         completer: settles jobs.
         options: the worker's options.
@@ -113,7 +113,7 @@ class Dispatcher:
     def __init__(
         self,
         work: Work,
-        per_call: int,
+        jobs_per_call: int,
         keeper: LeaseKeeper,
         completer: Completer,
         options: WorkerOptions,
@@ -121,22 +121,24 @@ class Dispatcher:
         policies: Policies,
     ) -> None:
         self._work = work
-        self._per_call = per_call
+        self._jobs_per_call = jobs_per_call
         self._keeper = keeper
         self._completer = completer
         self._options = options
         self._records = records
         self._policies = policies
         self._max_prefetched = (
-            max(1, MAX_PREFETCHED // per_call) if options.prefetch is None else options.prefetch // per_call
+            max(1, MAX_PREFETCHED // jobs_per_call)
+            if options.prefetch is None
+            else options.prefetch // jobs_per_call
         )
         # A job with this attempt limit runs at most once. No job has a limit of 0, so 0 turns that rule off.
         self._at_most_once_limit = 0 if options.rerun_interrupted else 1
         self._may_prefetch = True
         # The loop guard's thread also takes calls from this deque. The thread that pops a call owns it.
-        self._waiting: deque[Call] = deque()
-        self._running: dict[Slot, Call] = {}
-        self._starting: set[Slot] = set()
+        self._waiting_calls: deque[Call] = deque()
+        self._running_calls: dict[Slot, Call] = {}
+        self._starting_slots: set[Slot] = set()
         self._context = copy_context()
         self._call_duration_s = math.inf
         self._allowed_wait_s = MAX_WAIT_S
@@ -153,30 +155,31 @@ class Dispatcher:
     def capacity(self) -> int:
         """How many jobs the worker may claim now."""
         prefetch = self._prefetch_calls
-        free = self.slots.free + len(self._starting) - len(self._waiting) + prefetch
+        free_calls = self.slots.free + len(self._starting_slots) - len(self._waiting_calls) + prefetch
         if (
-            free <= prefetch // 2  # claim in bulk: a claim per free slot takes longer than a fast handler
-            or len(self._completer) >= 2 * (self.slots.size + prefetch) * self._per_call
+            free_calls
+            <= prefetch // 2  # claim in bulk: a claim per free slot takes longer than a fast handler
+            or len(self._completer) >= 2 * (self.slots.size + prefetch) * self._jobs_per_call
             or self._completer.releasing  # a claim now would overtake the jobs being released
         ):
             return 0
-        limit = max(self._options.batch, min(prefetch * self._per_call, CLAIM_BATCH_SIZE))
-        return min(free * self._per_call, limit)
+        limit = max(self._options.batch, min(prefetch * self._jobs_per_call, CLAIM_BATCH_SIZE))
+        return min(free_calls * self._jobs_per_call, limit)
 
     @property
     def held(self) -> int:
         """The number of jobs that are running or waiting to start."""
-        return sum(len(call.jobs) for call in (*self.running, *self._waiting, self.suspect) if call)
+        return sum(len(call.jobs) for call in (*self.running, *self._waiting_calls, self.suspect) if call)
 
     @property
     def busy(self) -> bool:
         """Whether any job other than the suspect is waiting, running or unsettled."""
-        return bool(self._waiting or self._running or len(self._completer))
+        return bool(self._waiting_calls or self._running_calls or len(self._completer))
 
     @property
     def running(self) -> list[Call]:
         """The calls that have started. Thread-safe."""
-        return list(self._running.values())
+        return list(self._running_calls.values())
 
     def dispatch(self, claims: Sequence[Claim], leased_at: float, *, start: bool = True) -> None:
         """Track the leases of claimed jobs, and queue the jobs for the handler.
@@ -202,10 +205,12 @@ class Dispatcher:
                 [claims[index]], [limits[index]], [timeouts[index]], leased_at
             )
             self.suspect.start_by = math.inf
-            others = [*claims[:index], *claims[index + 1 :]]
-            self._completer.release([Ending(claim.id, claim.token, Release.UNSTARTED) for claim in others])
+            other_claims = [*claims[:index], *claims[index + 1 :]]
+            self._completer.release(
+                [Ending(claim.id, claim.token, Release.UNSTARTED) for claim in other_claims]
+            )
             return
-        self._waiting += self._build_calls(claims, limits, timeouts, leased_at)
+        self._waiting_calls += self._build_calls(claims, limits, timeouts, leased_at)
         if self.slots.free:
             # Double the allowed wait until a call starts, which resets it. Otherwise a loop that lags by more than
             # MAX_WAIT_S would never start a job.
@@ -218,7 +223,7 @@ class Dispatcher:
         """Start the call that was waiting to run alone."""
         call, self.suspect = self.suspect, None
         if call is not None:
-            self._waiting.append(call)
+            self._waiting_calls.append(call)
             self._fill_slots()
 
     def return_suspect(self, outcome: Later | Release) -> None:
@@ -234,7 +239,7 @@ class Dispatcher:
         jobs: list[HeldJob] = []
         with contextlib.suppress(IndexError):
             while True:
-                jobs += self._waiting.popleft().jobs
+                jobs += self._waiting_calls.popleft().jobs
         if jobs:
             self._released_at = time.monotonic()
             # Stop prefetching until handlers are fast again.
@@ -244,12 +249,12 @@ class Dispatcher:
     def release_overdue(self) -> None:
         """If the first waiting job is overdue, release all waiting jobs, to preserve their order. Thread-safe."""
         with contextlib.suppress(IndexError):
-            if time.monotonic() >= self._waiting[0].start_by:
+            if time.monotonic() >= self._waiting_calls[0].start_by:
                 self.release_waiting()
 
     async def idle(self) -> None:
         """Wait until no job is running or waiting to start."""
-        while self._running or self._waiting:
+        while self._running_calls or self._waiting_calls:
             self.changed.clear()
             await self.changed.wait()
 
@@ -262,14 +267,14 @@ class Dispatcher:
         for call in self.running:
             self._cancel_timer(call)
             call.override = call.override or Release.INTERRUPTED
-        tasks = [slot.task for slot in (*self._running, *self._starting)]
+        tasks = [slot.task for slot in (*self._running_calls, *self._starting_slots)]
         for task in tasks:
             task.cancel()
         try:
             if tasks:
                 await asyncio.wait(tasks, timeout=CANCEL_TIMEOUT_S)
         finally:
-            for slot in [slot for slot in self._running if not slot.task.done()]:
+            for slot in [slot for slot in self._running_calls if not slot.task.done()]:
                 self._abandon(slot)
 
     def ending(self, job: HeldJob, outcome: Outcome) -> Ending:
@@ -293,25 +298,25 @@ class Dispatcher:
     ) -> tuple[Sequence[Claim], list[int], list[float]]:
         """Dead-letter the claims that have no attempt left. Return the others, with their limits and timeouts."""
         limits, timeouts = self._policies.limits(claims)
-        runnable = [
+        is_runnable = [
             claim.token - claim.uncounted <= limit for claim, limit in zip(claims, limits, strict=True)
         ]
-        if all(runnable) and Suspect not in map(type, claims):
+        if all(is_runnable) and Suspect not in map(type, claims):
             return claims, limits, timeouts
         for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
             if limit == self._at_most_once_limit and isinstance(claim, Suspect) and claim.excused:
-                runnable[index] = False
+                is_runnable[index] = False
                 self._dead_letter(claim, LEASE_EXPIRED_REASON)
-            elif not runnable[index]:
+            elif not is_runnable[index]:
                 self._dead_letter(
                     claim,
                     f"no attempts left ({claim.attempt - 1} of {limit} used): "
                     "its lease expired, so it may be crashing its workers",
                 )
         return (
-            list(compress(claims, runnable)),
-            list(compress(limits, runnable)),
-            list(compress(timeouts, runnable)),
+            list(compress(claims, is_runnable)),
+            list(compress(limits, is_runnable)),
+            list(compress(timeouts, is_runnable)),
         )
 
     def _dead_letter(self, job: Claim | HeldJob, reason: str) -> None:
@@ -334,7 +339,7 @@ class Dispatcher:
         self, claims: Sequence[Claim], limits: Sequence[int], timeouts: Sequence[float], leased_at: float
     ) -> list[Call]:
         size, start_by = (
-            self._per_call,
+            self._jobs_per_call,
             min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._allowed_wait_s,
         )
         starts = range(0, len(claims), size)
@@ -354,13 +359,13 @@ class Dispatcher:
         self._overdue_timer = None
         self.release_overdue()
         with contextlib.suppress(IndexError):
-            wait_s = min(self._waiting[0].start_by - time.monotonic(), MAX_WAIT_S)
+            wait_s = min(self._waiting_calls[0].start_by - time.monotonic(), MAX_WAIT_S)
             self._overdue_timer = asyncio.get_running_loop().call_later(wait_s, self._watch_waiting)
 
     def _fill_slots(self) -> None:
-        for _ in range(min(self.slots.free, len(self._waiting) - len(self._starting))):
+        for _ in range(min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))):
             slot = self.slots.take()
-            self._starting.add(slot)
+            self._starting_slots.add(slot)
             slot.task = asyncio.create_task(self._run(slot), context=self._context.copy())
             slot.task.add_done_callback(partial(self._on_task_done, slot))
 
@@ -370,32 +375,32 @@ class Dispatcher:
         Creating a task per call is expensive, so this task runs further calls as long as they are fast and leave no
         threads or context variables behind.
         """
-        self._starting.discard(slot)
+        self._starting_slots.discard(slot)
         slot.enter()
-        context, until = copy_context(), time.monotonic() + YIELD_AFTER_S
+        context, yield_at = copy_context(), time.monotonic() + YIELD_AFTER_S
         while (call := self._start_next(slot)) is not None:
-            held = (
+            held_jobs = (
                 call.jobs
                 if len(call.jobs) == 1 and call.jobs[0].lease.held
                 else self._startable_jobs(call.jobs)
             )
-            outcomes = await self._work(held) if held else {}
+            outcomes = await self._work(held_jobs) if held_jobs else {}
             self._end_call(slot, outcomes)
             if (
                 slot.task.cancelling()
                 or slot.threads
                 or not slot.open
-                or time.monotonic() > until
+                or time.monotonic() > yield_at
                 or not _same_context(copy_context(), context)
             ):
                 return
 
     def _startable_jobs(self, jobs: Sequence[HeldJob]) -> list[HeldJob]:
         """Return the jobs whose leases are still held. The other jobs are not started."""
-        held = held_flags([job.lease for job in jobs])
-        if not all(held):
-            self._release_lost([job for job, is_held in zip(jobs, held, strict=True) if not is_held])
-        return list(compress(jobs, held))
+        lease_flags = held_flags([job.lease for job in jobs])
+        if not all(lease_flags):
+            self._release_lost([job for job, is_held in zip(jobs, lease_flags, strict=True) if not is_held])
+        return list(compress(jobs, lease_flags))
 
     def _start_next(self, slot: Slot) -> Call | None:
         """Start the next waiting call and return it, or return ``None`` if there is none to start.
@@ -403,22 +408,22 @@ class Dispatcher:
         If the call has waited too long, as when an earlier handler blocked the loop, release all waiting jobs instead.
         """
         try:
-            call = self._waiting.popleft()
+            call = self._waiting_calls.popleft()
         except IndexError:
             return None
         call.started_at = time.monotonic()
         if call.started_at > call.start_by:
-            self._waiting.appendleft(call)
+            self._waiting_calls.appendleft(call)
             self.release_waiting()
             return None
-        call.slot, self._running[slot], self._allowed_wait_s = slot, call, MAX_WAIT_S
+        call.slot, self._running_calls[slot], self._allowed_wait_s = slot, call, MAX_WAIT_S
         slot.task.set_name(f"emq-{call.jobs[0].id}")
         if call.timeout_s < math.inf:
             self._set_timer(slot, call.timeout_s, self._time_out)
         return call
 
     def _set_timer(self, slot: Slot, seconds: float, callback: Callable[[Slot], None]) -> None:
-        call = self._running[slot]
+        call = self._running_calls[slot]
         self._cancel_timer(call)
         call.timer = asyncio.get_running_loop().call_later(seconds, callback, slot)
 
@@ -427,11 +432,11 @@ class Dispatcher:
             call.timer.cancel()
 
     def _time_out(self, slot: Slot) -> None:
-        call = self._running[slot]
+        call = self._running_calls[slot]
         if slot.task.done():
             return
-        if (left_s := call.time_left_s) > 0:
-            self._set_timer(slot, left_s, self._time_out)
+        if (remaining_s := call.time_left_s) > 0:
+            self._set_timer(slot, remaining_s, self._time_out)
             return
         reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
         stack = format_task_stack(slot.task)
@@ -451,7 +456,7 @@ class Dispatcher:
 
     def _abandon(self, slot: Slot) -> None:
         """Stop waiting for a handler that ignores its cancellation: end its call and close its slot."""
-        jobs = self._running[slot].jobs
+        jobs = self._running_calls[slot].jobs
         log.error(
             "the handler of %s ignored its cancellation and was abandoned",
             describe_jobs(jobs),
@@ -470,7 +475,7 @@ class Dispatcher:
                 exc_info=error,
                 extra={"event_key": "emq.worker.internal_error"},
             )
-        self._starting.discard(slot)
+        self._starting_slots.discard(slot)
         try:
             self._end_call(slot, {})
         finally:
@@ -482,17 +487,17 @@ class Dispatcher:
 
     def _end_call(self, slot: Slot, outcomes: Outcomes) -> None:
         """Settle the jobs of the slot's call, if it still has one."""
-        if (call := self._running.pop(slot, None)) is None:
+        if (call := self._running_calls.pop(slot, None)) is None:
             return
         if call.timer is not None:
             call.timer.cancel()
         # Update the duration estimate that controls prefetching. It rises immediately after one slow call, but falls
         # only gradually after fast calls.
-        took_s = time.monotonic() - call.started_at
+        duration_s = time.monotonic() - call.started_at
         self._call_duration_s = (
-            0.8 * self._call_duration_s + 0.2 * took_s
-            if took_s < self._call_duration_s < math.inf
-            else took_s
+            0.8 * self._call_duration_s + 0.2 * duration_s
+            if duration_s < self._call_duration_s < math.inf
+            else duration_s
         )
         # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.
         jobs, call.jobs, call.slot = call.jobs, (), None
@@ -524,32 +529,32 @@ class Dispatcher:
         if len(jobs) == 1 and outcomes.get(jobs[0].id) is DONE and jobs[0].lease.held:
             self._completer.complete(jobs)
             return
-        still_held = held_flags([job.lease for job in jobs])
-        if all(still_held) and list(outcomes.values()).count(DONE) == len(jobs):
+        lease_flags = held_flags([job.lease for job in jobs])
+        if all(lease_flags) and list(outcomes.values()).count(DONE) == len(jobs):
             self._completer.complete(jobs)
             return
         endings: list[Ending] = []
-        for job, held in zip(jobs, still_held, strict=True):
-            if held and job.id in outcomes:
+        for job, is_held in zip(jobs, lease_flags, strict=True):
+            if is_held and job.id in outcomes:
                 endings.append(self.ending(job, outcomes[job.id]))
             else:
-                self._drop(job, held)
+                self._drop(job, is_held)
         if endings:
             self._completer.settle(endings)
 
     def _release(self, jobs: Sequence[HeldJob], reason: Release) -> None:
         endings: list[Ending] = []
-        for job, held in zip(jobs, held_flags([job.lease for job in jobs]), strict=True):
-            self._drop(job, held)
-            if held and reason is Release.INTERRUPTED and job.max_attempts == self._at_most_once_limit:
+        for job, is_held in zip(jobs, held_flags([job.lease for job in jobs]), strict=True):
+            self._drop(job, is_held)
+            if is_held and reason is Release.INTERRUPTED and job.max_attempts == self._at_most_once_limit:
                 self._dead_letter(job, INTERRUPTED)
-            elif held:
+            elif is_held:
                 endings.append(Ending(job.id, job.token, reason))
             elif reason is Release.UNSTARTED:
                 self._release_lost([job])
         self._completer.release(endings)
 
-    def _release_lost(self, unstarted: Sequence[HeldJob]) -> None:
+    def _release_lost(self, unstarted_jobs: Sequence[HeldJob]) -> None:
         """Release unstarted at-most-once jobs whose leases were lost, so that they are not dead-lettered.
 
         This works after a lease has expired, because a fencing token stays valid until the job's next claim.
@@ -557,30 +562,32 @@ class Dispatcher:
         self._completer.release(
             [
                 Ending(job.id, job.token, Release.UNSTARTED)
-                for job in unstarted
+                for job in unstarted_jobs
                 if job.max_attempts == self._at_most_once_limit and not job.lease.cancelled
             ]
         )
 
-    def _drop(self, job: HeldJob, held: bool) -> None:
+    def _drop(self, job: HeldJob, is_held: bool) -> None:
         self.cancelled += job.lease.cancelled
-        self.lost += not held and not job.lease.cancelled
+        self.lost += not is_held and not job.lease.cancelled
         self._keeper.untrack(job.lease)
 
 
-def _same_context(one: Context, other: Context) -> bool:
+def _same_context(first: Context, second: Context) -> bool:
     """Return whether two contexts hold the same objects. Compare by identity, because ``==`` could run user code."""
-    if (size := len(one)) != len(other):
+    if (size := len(first)) != len(second):
         return False
     # A context of size 1 holds only the worker's own slot variable, so there is nothing to compare.
-    return size == 1 or all(other.get(var) is value for var, value in one.items())
+    return size == 1 or all(second.get(var) is value for var, value in first.items())
 
 
 def _held_jobs(
     claims: Sequence[Claim], limits: Sequence[int], leases: Sequence[Lease], records: JobRecords
 ) -> list[HeldJob]:
-    new = tuple.__new__  # a named tuple's own constructor takes twice as long
+    new_tuple = tuple.__new__  # a named tuple's own constructor takes twice as long
     return [
-        new(HeldJob, (id, payload, token, token - uncounted, group, lease, limit, records))
-        for (id, payload, token, group, uncounted), limit, lease in zip(claims, limits, leases, strict=True)
+        new_tuple(HeldJob, (id, payload, token, token - uncounted_claims, group, lease, limit, records))
+        for (id, payload, token, group, uncounted_claims), limit, lease in zip(
+            claims, limits, leases, strict=True
+        )
     ]

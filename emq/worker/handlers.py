@@ -36,7 +36,7 @@ class _OutcomeReader:
     """Interprets a handler's return value. Any value other than an outcome means that the job is done."""
 
     def __init__(self) -> None:
-        self._warned = False
+        self._has_warned = False
 
     def outcome(self, answer: object) -> Outcome:
         """Return the outcome of one job."""
@@ -55,10 +55,10 @@ class _OutcomeReader:
             return dict.fromkeys([job.id for job in jobs], self.outcome(answer or None))
         job_ids = {job.id for job in jobs}
         default: Outcome = DONE
-        if unknown := [id for id in answer if id not in job_ids]:
+        if unknown_ids := [id for id in answer if id not in job_ids]:
             # An unknown id may be a misspelling of a real one, so retry the jobs that are missing from the result.
             message = (
-                f"the handler returned {len(unknown)} ids that it was not given, such as {unknown[0]!r:.80}; "
+                f"the handler returned {len(unknown_ids)} ids that it was not given, such as {unknown_ids[0]!r:.80}; "
                 "the jobs missing from its result are retried"
             )
             log.error("invalid batch result: %s", message, extra={"event_key": "emq.worker.unknown_ids"})
@@ -66,8 +66,8 @@ class _OutcomeReader:
         return {job.id: self.outcome(answer.get(job.id, default)) for job in jobs}
 
     def _warn_once(self, answer: object) -> None:
-        if not self._warned:
-            self._warned = True
+        if not self._has_warned:
+            self._has_warned = True
             log.warning(
                 "the handler returned a value that is not an outcome (%s), so its jobs are done; the outcomes are "
                 "emq.DONE, emq.Result, emq.Again, emq.Later and emq.Dead",
@@ -131,24 +131,24 @@ def _with_middleware(
     handler: Callable[[Any], Awaitable[object]], middleware: Sequence[Middleware]
 ) -> Callable[[Any], Awaitable[object]]:
     """Wrap the handler in its middleware. The first middleware is the outermost."""
-    for outer in reversed(middleware):
-        require_async(outer, "middleware")
-        handler = partial(_call_middleware, outer, handler)
+    for layer in reversed(middleware):
+        require_async(layer, "middleware")
+        handler = partial(_call_middleware, layer, handler)
     return handler
 
 
 def _call_middleware(
-    outer: Middleware, inner: Callable[[Any], Awaitable[object]], job_or_jobs: Any
+    middleware: Middleware, call_next: Callable[[Any], Awaitable[object]], job_or_jobs: Any
 ) -> Awaitable[object]:
-    return outer(job_or_jobs, inner)
+    return middleware(job_or_jobs, call_next)
 
 
 def require_async(handler: object, name: str) -> None:
     function = handler
     while isinstance(function, partial):
         function = function.func
-    calls_async = callable(function) and iscoroutinefunction(type(function).__call__)
-    if not calls_async and not iscoroutinefunction(function):
+    has_async_call = callable(function) and iscoroutinefunction(type(function).__call__)
+    if not has_async_call and not iscoroutinefunction(function):
         raise MalformedArgument(
             f"{name} must be an async function, not {handler!r:.80}: define it with `async def`, "
             "and run blocking code with `await asyncio.to_thread(...)`"
@@ -212,10 +212,10 @@ def describe_jobs(jobs: Sequence[HeldJob]) -> str:
 def format_task_stack(task: asyncio.Task[Any]) -> str:
     """Format the stack of a suspended task as a traceback."""
     frames: list[tuple[FrameType, int]] = []
-    awaited: object = task.get_coro()
-    while (frame := getattr(awaited, "cr_frame", None)) is not None:
+    awaitable: object = task.get_coro()
+    while (frame := getattr(awaitable, "cr_frame", None)) is not None:
         frames.append((frame, frame.f_lineno))
-        awaited = getattr(awaited, "cr_await", None)
+        awaitable = getattr(awaitable, "cr_await", None)
     return "".join(traceback.StackSummary.extract(frames).format())
 
 

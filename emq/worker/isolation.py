@@ -65,11 +65,11 @@ class Isolator:
     async def run(self, job: HeldJob) -> None:
         """Run the suspect job once no other job is running in this process, or else return it to the queue."""
         deadline = time.monotonic() + self._max_wait_ms / 1000
-        with contextlib.ExitStack() as locked:
+        with contextlib.ExitStack() as lock_stack:
             has_lock = False
             while not (has_lock and self._process_is_idle()):
                 if not has_lock and (has_lock := _lock.acquire(blocking=False)):
-                    locked.callback(_lock.release)
+                    lock_stack.callback(_lock.release)
                 elif self._stopping.is_set() or not job.lease.held:
                     self._dispatcher.return_suspect(Release.UNSTARTED)
                     return
@@ -82,7 +82,9 @@ class Isolator:
             await self._run_alone(job)
 
     def _process_is_idle(self) -> bool:
-        return self._dispatcher.slots.free > 0 and not any(other.busy for other in list(_dispatchers))
+        return self._dispatcher.slots.free > 0 and not any(
+            dispatcher.busy for dispatcher in list(_dispatchers)
+        )
 
     def _postpone(self, job: HeldJob) -> None:
         """Postpone the suspect job, and double how long the next suspect may wait for running jobs to finish.

@@ -42,12 +42,12 @@ class Lease:
     """
 
     __slots__ = (
+        "_is_lost",
         "_loop",
-        "_lost",
-        "_notified",
         "_on_lost",
         "_until",
-        "_waiting",
+        "_waiters",
+        "_was_notified",
         "cancelled",
         "id",
         "renew_at",
@@ -72,9 +72,9 @@ class Lease:
         self._until = until
         self._on_lost = on_lost
         self._loop = loop or home
-        self._lost = False
-        self._notified = False
-        self._waiting: list[_Waiter] | None = None
+        self._is_lost = False
+        self._was_notified = False
+        self._waiters: list[_Waiter] | None = None
 
     def __repr__(self) -> str:
         return f"<Lease {self.id} token {self.token} {'held' if self.held else 'lost'}>"
@@ -82,13 +82,13 @@ class Lease:
     @property
     def held(self) -> bool:
         """Whether the worker is certain to still hold the job. Once ``False``, it stays ``False``."""
-        if self._lost:
+        if self._is_lost:
             return False
         if now() < self._until:
             return True
         with _lock:  # check again under the lock, because the keeper may have just renewed the lease
-            self._lost = self._lost or now() >= self._until
-            return not self._lost
+            self._is_lost = self._is_lost or now() >= self._until
+            return not self._is_lost
 
     @property
     def until(self) -> float:
@@ -113,19 +113,19 @@ class Lease:
             future: asyncio.Future[None] = loop.create_future()
             entry = (loop, future)
             with _lock:
-                waiting = self._waiting = self._waiting or []
-                waiting.append(entry)
+                waiters = self._waiters = self._waiters or []
+                waiters.append(entry)
             try:
                 await asyncio.wait([future], timeout=max(0.0, self._until - now()) + 0.001)
             finally:
                 with _lock, contextlib.suppress(ValueError):
-                    waiting.remove(entry)
+                    waiters.remove(entry)
 
     def renew(self, until: float, renew_at: float) -> bool:
         """Extend the deadline. Return false if the lease is already lost."""
         with _lock:
-            if self._lost or now() >= self._until:
-                self._lost = True
+            if self._is_lost or now() >= self._until:
+                self._is_lost = True
                 return False
             self._until = until
             self.renew_at = renew_at
@@ -134,12 +134,12 @@ class Lease:
     def lose(self) -> None:
         """Mark the lease as lost, and notify its waiters and its callback once."""
         with _lock:
-            self._lost = True
-            if self._notified:
+            self._is_lost = True
+            if self._was_notified:
                 return
-            self._notified = True
-            waiting = list(self._waiting or ())
-        for loop, future in waiting:
+            self._was_notified = True
+            waiters = list(self._waiters or ())
+        for loop, future in waiters:
             with contextlib.suppress(RuntimeError):  # that loop is closed
                 loop.call_soon_threadsafe(_wake, future)
         if self._on_lost is None:
@@ -172,7 +172,7 @@ class Lease:
 def held_flags(leases: Sequence[Lease]) -> list[bool]:
     """Return whether each lease is still held, reading the clock once."""
     moment = now()
-    return [(moment < lease._until and not lease._lost) or lease.held for lease in leases]
+    return [(moment < lease._until and not lease._is_lost) or lease.held for lease in leases]
 
 
 def _wake(future: asyncio.Future[None]) -> None:

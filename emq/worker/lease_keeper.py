@@ -75,19 +75,19 @@ class LeaseTable:
         with self._lock:
             self._wake_at = -math.inf  # the keeper is running, so `add` need not wake it
             leases = list(self._leases)
-        held = [lease for lease in leases if lease.held]
-        if len(held) < len(leases):
+        held_leases = [lease for lease in leases if lease.held]
+        if len(held_leases) < len(leases):
             self.lose([lease for lease in leases if not lease.held])
-        return held
+        return held_leases
 
-    def apply_reply(self, asked: Sequence[Lease], failed: Sequence[str], sent_at: float) -> None:
-        """Renew the leases in ``asked``, counting from ``sent_at``. Mark those with an id in ``failed`` as lost."""
-        refused = Counter(failed)
+    def apply_reply(self, leases: Sequence[Lease], failed_ids: Sequence[str], sent_at: float) -> None:
+        """Renew ``leases``, counting from ``sent_at``. Mark those with an id in ``failed_ids`` as lost."""
+        refusal_counts = Counter(failed_ids)
         lost_leases = []
         # A job may be tracked under two tokens. In that case, a refusal applies to the older token.
-        for lease in sorted(asked, key=lambda lease: lease.token):
-            if refused[lease.id] > 0:
-                refused[lease.id] -= 1
+        for lease in sorted(leases, key=lambda lease: lease.token):
+            if refusal_counts[lease.id] > 0:
+                refusal_counts[lease.id] -= 1
                 lost_leases.append(lease)
             elif lease.renew(sent_at + self._lease_s, sent_at + self._lease_s / 3):
                 self.extended += 1
@@ -100,9 +100,9 @@ class LeaseTable:
         for lease in leases:
             with self._lock:
                 # A lease that was dropped during the extension call belongs to a settled job, so a refusal is expected.
-                tracked = lease in self._leases
+                is_tracked = lease in self._leases
                 self._leases.pop(lease, None)
-            if tracked:
+            if is_tracked:
                 self.lost += 1
                 lease.lose()
 
@@ -143,7 +143,7 @@ class LeaseKeeper:
         self._queue = queue
         self._wire: Wire = wire
         self._lease_ms = lease_ms
-        self._tracked = LeaseTable(lease_ms / 1000)
+        self._lease_table = LeaseTable(lease_ms / 1000)
         self._renewer: _RenewalThread | None = None
         self._calls_by_executor: dict[Executor, int] = {"native": 0, "scripts": 0}
         self.failed: int = 0
@@ -154,7 +154,7 @@ class LeaseKeeper:
 
     def __len__(self) -> int:
         """How many leases are tracked."""
-        return len(self._tracked)
+        return len(self._lease_table)
 
     @property
     def beats(self) -> int:
@@ -165,23 +165,23 @@ class LeaseKeeper:
     def stats(self) -> LeaseStats:
         """The counters since the keeper was created."""
         return LeaseStats(
-            tracked=len(self._tracked),
+            tracked=len(self._lease_table),
             native=self._calls_by_executor["native"],
             scripts=self._calls_by_executor["scripts"],
             failed=self.failed,
-            extended=self._tracked.extended,
-            lost=self._tracked.lost,
+            extended=self._lease_table.extended,
+            lost=self._lease_table.lost,
         )
 
     @property
     def lost(self) -> int:
         """How many leases were lost while they were tracked."""
-        return self._tracked.lost
+        return self._lease_table.lost
 
     def start(self, guard: Guard | None = None, watch: Watch | None = None) -> None:
         """Start the thread, unless it is already running. If ``guard`` is omitted, every tracked lease is extended."""
         if self._renewer is None:
-            self._renewer = _RenewalThread(self, self._tracked, self._lease_ms, guard, watch)
+            self._renewer = _RenewalThread(self, self._lease_table, self._lease_ms, guard, watch)
 
     def stop(self) -> None:
         """Stop the thread and close its connection, blocking briefly. Tracked leases then expire."""
@@ -217,17 +217,17 @@ class LeaseKeeper:
 
     def track_many(self, held: Iterable[tuple[str, int, OnLost | None]], leased_at: float) -> list[Lease]:
         """Like :meth:`track`, for several jobs that were claimed together, each passed as (id, token, callback)."""
-        leased = now() - (time.monotonic() - leased_at)
-        until, renew_at = leased + self._lease_ms / 1000, leased + self._lease_ms / 3000
+        lease_start = now() - (time.monotonic() - leased_at)
+        expires_at, renew_at = lease_start + self._lease_ms / 1000, lease_start + self._lease_ms / 3000
         loop = current_loop()
-        leases = [Lease(id, token, until, renew_at, on_lost, loop) for id, token, on_lost in held]
-        if self._tracked.add(leases) and self._renewer is not None:
+        leases = [Lease(id, token, expires_at, renew_at, on_lost, loop) for id, token, on_lost in held]
+        if self._lease_table.add(leases) and self._renewer is not None:
             self._renewer.wake()
         return leases
 
     def untrack(self, *leases: Lease) -> None:
         """Stop extending leases, without reporting them as lost. Thread-safe and non-blocking."""
-        self._tracked.drop(leases)
+        self._lease_table.drop(leases)
 
     async def connect(self) -> tuple[Connector, Jobs]:
         """Open a connection for the keeper's thread."""
@@ -253,12 +253,12 @@ class LeaseKeeper:
             return
         self.failed += 1
         if failures == 0:
-            expected = isinstance(failure, EmqError | OSError)  # a TimeoutError is an OSError
+            is_expected = isinstance(failure, EmqError | OSError)  # a TimeoutError is an OSError
             log.warning(
                 "the leases of %s could not be renewed (%s); trying again",
                 self._queue,
                 reason_of(failure),
-                exc_info=not expected,
+                exc_info=not is_expected,
                 extra={"event_key": "emq.leases.extension_failed"},
             )
 
@@ -269,22 +269,22 @@ class _RenewalThread:
     def __init__(
         self,
         keeper: LeaseKeeper,
-        tracked: LeaseTable,
+        lease_table: LeaseTable,
         lease_ms: int,
         guard: Guard | None,
         watch: Watch | None,
     ) -> None:
         self._keeper = keeper
-        self._tracked = tracked
+        self._lease_table = lease_table
         self._lease_ms = lease_ms
         self._guard = guard
         self._watch = watch
         self._backoff = exponential(max(lease_ms // 30, 1), max(lease_ms // 10, 1))
         self._loop = asyncio.new_event_loop()
-        self._woken = asyncio.Event()
+        self._wakeup = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
         self._stopping = False
-        self._connecting: asyncio.Task[tuple[Connector, Jobs]] | None = None
+        self._connect_task: asyncio.Task[tuple[Connector, Jobs]] | None = None
         self._failures = 0
         self.thread = threading.Thread(target=self._main, name="emq-leases", daemon=True)
         self.thread.start()
@@ -295,7 +295,7 @@ class _RenewalThread:
 
     def wake(self) -> None:
         with contextlib.suppress(RuntimeError):
-            self._loop.call_soon_threadsafe(self._woken.set)
+            self._loop.call_soon_threadsafe(self._wakeup.set)
 
     def _cancel(self) -> None:
         # Set the flag and cancel in one step on the loop's thread. A task that saw the flag first would be cancelled
@@ -314,22 +314,22 @@ class _RenewalThread:
     async def _run(self) -> None:
         self._task = asyncio.current_task()
         not_before = -math.inf
-        watching = [] if self._watch is None else [asyncio.create_task(self._watch(self._queue))]
+        watch_tasks = [] if self._watch is None else [asyncio.create_task(self._watch(self._queue))]
         try:
             while not self._stopping:
-                await self._sleep_until(self._tracked.next_wake(not_before))
-                leases = self._tracked.collect_held_leases()
+                await self._sleep_until(self._lease_table.next_wake(not_before))
+                leases = self._lease_table.collect_held_leases()
                 if leases:
                     self._connection()  # connect now, so that a slow connection is ready when a renewal is due
-                due = min((lease.renew_at for lease in leases), default=math.inf)
-                if max(due, not_before) <= now():
+                renew_at = min((lease.renew_at for lease in leases), default=math.inf)
+                if max(renew_at, not_before) <= now():
                     await self._renew(leases)
                     not_before = now() + self._backoff(self._failures) / 1000 if self._failures else -math.inf
         finally:
-            for task in watching:
+            for task in watch_tasks:
                 task.cancel()
-            await asyncio.gather(*watching, return_exceptions=True)
-            await self._disconnect(self._connecting)
+            await asyncio.gather(*watch_tasks, return_exceptions=True)
+            await self._disconnect(self._connect_task)
 
     async def _queue(self) -> Jobs:
         _, jobs = await asyncio.shield(self._connection())
@@ -337,57 +337,57 @@ class _RenewalThread:
 
     def _connection(self) -> asyncio.Task[tuple[Connector, Jobs]]:
         """Return the task that opens the connection. Connecting may outlast one extension call."""
-        connecting = self._connecting
-        if connecting is None or (
-            connecting.done() and (connecting.cancelled() or connecting.exception() is not None)
+        connect_task = self._connect_task
+        if connect_task is None or (
+            connect_task.done() and (connect_task.cancelled() or connect_task.exception() is not None)
         ):
-            connecting = self._connecting = asyncio.create_task(self._keeper.connect())
-        return connecting
+            connect_task = self._connect_task = asyncio.create_task(self._keeper.connect())
+        return connect_task
 
-    async def _disconnect(self, connecting: asyncio.Task[tuple[Connector, Jobs]] | None) -> None:
-        if connecting is None:
+    async def _disconnect(self, connect_task: asyncio.Task[tuple[Connector, Jobs]] | None) -> None:
+        if connect_task is None:
             return
-        connecting.cancel()
-        (opened,) = await asyncio.gather(connecting, return_exceptions=True)
-        if not isinstance(opened, BaseException):
-            await opened[0].close()
+        connect_task.cancel()
+        (connect_result,) = await asyncio.gather(connect_task, return_exceptions=True)
+        if not isinstance(connect_result, BaseException):
+            await connect_result[0].close()
 
-    async def _reconnect(self, connecting: asyncio.Task[tuple[Connector, Jobs]]) -> tuple[Connector, Jobs]:
-        await self._disconnect(connecting)
+    async def _reconnect(self, connect_task: asyncio.Task[tuple[Connector, Jobs]]) -> tuple[Connector, Jobs]:
+        await self._disconnect(connect_task)
         return await self._keeper.connect()
 
     async def _sleep_until(self, moment: float) -> None:
-        self._woken.clear()
+        self._wakeup.clear()
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(None if moment == math.inf else max(0.0, moment - now())):
-                await self._woken.wait()
+                await self._wakeup.wait()
 
     async def _renew(self, leases: Sequence[Lease]) -> None:
         """Try once to extend all leases. The timeout is a quarter of the lease duration, leaving time to retry."""
         sent_at = 0.0
         try:
-            connecting = self._connection()
+            connect_task = self._connection()
             expiry = min(lease.until for lease in leases)
             async with asyncio.timeout(expiry - now()):
-                conn, jobs = await asyncio.shield(connecting)
+                conn, jobs = await asyncio.shield(connect_task)
             async with asyncio.timeout(self._lease_ms / 4000):
                 sent_at = now()
                 if self._guard is not None and (abandoned_leases := await self._guard(jobs, leases)):
-                    self._tracked.lose(abandoned_leases)
+                    self._lease_table.lose(abandoned_leases)
                     leases = [lease for lease in leases if lease.held]
-                failed = await jobs.extend_locks(
+                failed_ids = await jobs.extend_locks(
                     [(lease.id, lease.token) for lease in leases], self._lease_ms
                 )
                 self._keeper.executor = conn.executor
-                if failed:
-                    await mark_cancelled(jobs, [lease for lease in leases if lease.id in failed])
+                if failed_ids:
+                    await mark_cancelled(jobs, [lease for lease in leases if lease.id in failed_ids])
         except Exception as error:  # catch everything: if this thread ended, every lease would expire
             self._keeper.note(error, self._failures)
             self._failures += 1
             if sent_at and not isinstance(error, ServerRefused):
                 # Reconnect in the background: a slow network may need longer than one call allows.
-                self._connecting = asyncio.create_task(self._reconnect(connecting))
+                self._connect_task = asyncio.create_task(self._reconnect(connect_task))
         else:
             self._keeper.note(None, self._failures)
             self._failures = 0
-            self._tracked.apply_reply(leases, failed, sent_at)
+            self._lease_table.apply_reply(leases, failed_ids, sent_at)

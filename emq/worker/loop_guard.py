@@ -50,7 +50,7 @@ class LoopGuard:
         self._pinged_at: float | None = None
         self._sampled_at = self._blocker_since = time.monotonic()
         self._blocker: tuple[object, Call | None] = (None, None)
-        self._logged = False
+        self._has_logged = False
 
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Sample the loop until cancelled. ``connect`` returns the queue on the keeper's connection."""
@@ -81,8 +81,8 @@ class LoopGuard:
             reason = f"the event loop of its worker was blocked for at least {blocked_s * 1000:.0f} ms"
             failure = Again(error=reason, traceback=stack)
             endings = [self._dispatcher.ending(job, failure) for job in call.jobs if job.lease.held]
-        if endings or (blocked_s >= self._lease_s and not self._logged):
-            self._logged = True
+        if endings or (blocked_s >= self._lease_s and not self._has_logged):
+            self._has_logged = True
             log.error(
                 "the event loop of the worker of %s has been blocked for at least %d ms; %d jobs were failed. "
                 "Run blocking code with `await asyncio.to_thread(...)`. The loop is here:\n%s",
@@ -99,7 +99,7 @@ class LoopGuard:
 
     def _sample(self) -> float:
         """Return how long the loop has been blocked, and extend the timeouts of the calls that are not blocking it."""
-        previous, self._sampled_at = self._sampled_at, time.monotonic()
+        previous_sample_at, self._sampled_at = self._sampled_at, time.monotonic()
         if (pinged_at := self._pinged_at) is None:
             self._pinged_at = self._blocker_since = self._sampled_at
             with contextlib.suppress(RuntimeError):  # the loop is closed, and the keeper is about to stop
@@ -114,12 +114,12 @@ class LoopGuard:
             self._blocker, self._blocker_since = (task, culprit), self._sampled_at
         for call in calls:
             if call is not culprit:
-                call.blocked_s += max(0.0, self._sampled_at - max(previous, call.started_at))
+                call.blocked_s += max(0.0, self._sampled_at - max(previous_sample_at, call.started_at))
         return self._sampled_at - pinged_at
 
     def _pong(self) -> None:
         self._pinged_at = None
-        self._logged = False
+        self._has_logged = False
 
     async def _fail(self, jobs: Queue, ending: Ending) -> None:
         try:

@@ -60,16 +60,16 @@ class Maintenance:
         """Run until cancelled."""
         tick_at = -math.inf
         while True:
-            reaped, retry_s = 0, 0.0
-            if on_tick := time.monotonic() >= tick_at:
-                reaped, retry_s = await self._reap()
-            promoted, promote_retry_s = await self._promote()
+            reaped_count, retry_s = 0, 0.0
+            if is_tick := time.monotonic() >= tick_at:
+                reaped_count, retry_s = await self._reap()
+            promoted_count, promote_retry_s = await self._promote()
             if retry_s := max(retry_s, promote_retry_s):
                 await self._pause(retry_s)
                 continue
-            if max(reaped, promoted) >= BATCH_SIZE:
+            if max(reaped_count, promoted_count) >= BATCH_SIZE:
                 continue
-            if on_tick:
+            if is_tick:
                 if await self._sweep():
                     continue
                 tick_at = time.monotonic() + self.tick_interval_s()
@@ -83,11 +83,11 @@ class Maintenance:
 
     async def promote_now(self) -> bool:
         """Promote without waiting for the next tick. Return whether any job became ready."""
-        promoted, retry_s = await self._promote()
+        promoted_count, retry_s = await self._promote()
         self._rescheduled.set()
         if retry_s:
             await self._pause(retry_s)
-        return promoted > 0
+        return promoted_count > 0
 
     def tick_interval_s(self) -> float:
         """Return the interval between ticks in seconds, with jitter."""
@@ -124,23 +124,23 @@ class Maintenance:
     async def _reap(self) -> tuple[int, float]:
         """Return the number of jobs reaped, and the seconds to wait after a failure."""
         try:
-            reaped = await self._jobs.reap(BATCH_SIZE)
+            reaped_count = await self._jobs.reap(BATCH_SIZE)
         except Exception as error:  # an error here must not stop the worker
             return 0, self._outage.failed("reaping", error)
         self._outage.succeeded("reaping")
-        self.reaped += reaped
-        return reaped, 0.0
+        self.reaped += reaped_count
+        return reaped_count, 0.0
 
     async def _promote(self) -> tuple[int, float]:
         """Promote due jobs and record the next due time. Return the number promoted and the retry delay in seconds."""
         try:
-            promoted, left_ms = await self._jobs.promote_and_look(BATCH_SIZE)
-            if left_ms == 0 and promoted < BATCH_SIZE and not await self._repeats.fire():
-                left_ms = None  # this worker cannot fire the due repeat; the next tick checks again
+            promoted_count, next_due_ms = await self._jobs.promote_and_look(BATCH_SIZE)
+            if next_due_ms == 0 and promoted_count < BATCH_SIZE and not await self._repeats.fire():
+                next_due_ms = None  # this worker cannot fire the due repeat; the next tick checks again
         except Exception as error:  # an error here must not stop the worker
             return 0, self._outage.failed("promoting", error)
         self._outage.succeeded("promoting")
         # Add 1 ms, because server time is in whole milliseconds, and waking slightly early would find no job due.
-        self._due_at = math.inf if left_ms is None else time.monotonic() + (left_ms + 1) / 1000
-        self.promoted += promoted
-        return promoted, 0.0
+        self._due_at = math.inf if next_due_ms is None else time.monotonic() + (next_due_ms + 1) / 1000
+        self.promoted += promoted_count
+        return promoted_count, 0.0

@@ -27,10 +27,10 @@ log: logging.Logger = logging.getLogger("emq.worker")
 Lifespan: TypeAlias = Callable[[], AbstractAsyncContextManager[object]]
 
 
-def require_count(name: str, value: object, least: int = 1) -> None:
-    """Raise ``MalformedArgument`` unless ``value`` is an integer of at least ``least``."""
-    if type(value) is not int or value < least:
-        raise MalformedArgument(f"{name} must be an integer of at least {least}, not {short_repr(value)}")
+def require_count(name: str, value: object, minimum: int = 1) -> None:
+    """Raise ``MalformedArgument`` unless ``value`` is an integer of at least ``minimum``."""
+    if type(value) is not int or value < minimum:
+        raise MalformedArgument(f"{name} must be an integer of at least {minimum}, not {short_repr(value)}")
 
 
 def require_backoff(backoff: object) -> None:
@@ -121,7 +121,7 @@ class WorkerOptions:
             if value is not None:
                 require_count(name, value)
         if self.prefetch is not None:
-            require_count("prefetch", self.prefetch, least=0)
+            require_count("prefetch", self.prefetch, minimum=0)
         if type(self.rerun_interrupted) is not bool:
             raise MalformedArgument(
                 f"rerun_interrupted must be True or False, not {short_repr(self.rerun_interrupted)}"
@@ -149,10 +149,10 @@ class WorkerOptions:
 
     def timeout_of(self, claims: Sequence[Claim]) -> float:
         """Return the timeout for a call with these jobs in seconds, or ``inf`` if the ``timeout_ms`` function fails."""
-        longest = 0.0
+        longest_timeout = 0.0
         for claim in claims:
-            longest = max(longest, (self._option_for("timeout_ms", claim) or math.inf) / 1000)
-        return longest
+            longest_timeout = max(longest_timeout, (self._option_for("timeout_ms", claim) or math.inf) / 1000)
+        return longest_timeout
 
     def _option_for(self, name: str, claim: Claim) -> int | None:
         """Return an option's value for a job. If its function fails, log that and return ``None``."""

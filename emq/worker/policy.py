@@ -46,9 +46,11 @@ class Policies:
     def __init__(self, options: WorkerOptions, handler: object) -> None:
         self._options = options
         # Look at the class and the instance dict, because hasattr() on a mock handler is always true.
-        declared = hasattr(type(handler), "job_policy") or "job_policy" in getattr(handler, "__dict__", ())
+        has_job_policy = hasattr(type(handler), "job_policy") or "job_policy" in getattr(
+            handler, "__dict__", ()
+        )
         self._job_policy: Callable[[Claim], object] | None = (
-            getattr(handler, "job_policy", None) if declared else None
+            getattr(handler, "job_policy", None) if has_job_policy else None
         )
 
     def limits(self, claims: Sequence[Claim]) -> tuple[list[int], list[float]]:

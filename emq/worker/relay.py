@@ -34,40 +34,44 @@ class Relay:
     """
 
     def __init__(self, queue: Queue, interval_s: Callable[[], float], outage: Outage) -> None:
-        self._results = Outbox(queue.conn, queue.name, DELIVERY_WAIT_S)
-        self._cancels = CancelOutbox(queue.conn, queue.name, DELIVERY_WAIT_S)
+        self._result_outbox = Outbox(queue.conn, queue.name, DELIVERY_WAIT_S)
+        self._cancel_outbox = CancelOutbox(queue.conn, queue.name, DELIVERY_WAIT_S)
         self._interval_s = interval_s
         self._outage = outage
         self._refusal_outage = Outage(f"the worker of {queue.name}", log)
-        self._woken = asyncio.Event()
+        self._wakeup = asyncio.Event()
         self._lock = asyncio.Lock()
 
     async def run(self) -> None:
         """Deliver until cancelled."""
-        async with contextlib.aclosing(self._results), contextlib.aclosing(self._cancels):
+        async with contextlib.aclosing(self._result_outbox), contextlib.aclosing(self._cancel_outbox):
             while True:
-                self._woken.clear()
+                self._wakeup.clear()
                 started_at = time.monotonic()
-                finished = await self.deliver()
-                if self._results.blocked or self._cancels.blocked:
+                is_drained = await self.deliver()
+                if self._result_outbox.blocked or self._cancel_outbox.blocked:
                     # Every pass rereads the blocked signals, so pause longer after a pass that took longer.
                     await asyncio.sleep(_RETRY_DELAY_S + time.monotonic() - started_at)
-                    if not finished:
+                    if not is_drained:
                         continue
                 with contextlib.suppress(TimeoutError):
                     async with asyncio.timeout(self._interval_s()):
-                        await self._woken.wait()
+                        await self._wakeup.wait()
 
     def wake(self) -> None:
         """Ask :meth:`run` to deliver the outboxes now, without waiting for the delivery."""
-        self._woken.set()
+        self._wakeup.set()
 
     async def deliver(self) -> bool:
         """Deliver both outboxes once. Return whether every signal that this worker is permitted to send was sent."""
         async with self._lock:
-            cancels = await self._drain(self._cancels, "cancelling the descendants of cancelled jobs")
-            results = await self._drain(self._results, "delivering child results to parent queues")
-        return cancels and results
+            cancels_drained = await self._drain(
+                self._cancel_outbox, "cancelling the descendants of cancelled jobs"
+            )
+            results_drained = await self._drain(
+                self._result_outbox, "delivering child results to parent queues"
+            )
+        return cancels_drained and results_drained
 
     async def _drain(self, outbox: Outbox, action: str) -> bool:
         try:

@@ -55,7 +55,7 @@ class SlotPool:
     def __init__(self, size: int, on_free: Callable[[], None]) -> None:
         self.size = size
         self._on_free = on_free
-        self._occupied: set[Slot] = set()
+        self._occupied_slots: set[Slot] = set()
         self._threads = ThreadPoolExecutor(size, "emq-job")
         # A slot's additional concurrent threads come from a separate pool, so that they never use up the threads
         # reserved for other slots.
@@ -64,12 +64,12 @@ class SlotPool:
     @property
     def free(self) -> int:
         """The number of free slots."""
-        return self.size - len(self._occupied)
+        return self.size - len(self._occupied_slots)
 
     def take(self) -> Slot:
         """Occupy a slot."""
         slot = Slot(self)
-        self._occupied.add(slot)
+        self._occupied_slots.add(slot)
         return slot
 
     def close(self, slot: Slot) -> None:
@@ -82,13 +82,13 @@ class SlotPool:
         """Run a function in a thread that counts against ``slot``."""
         loop = asyncio.get_running_loop()
 
-        def finished(thread: Future[Any]) -> None:
+        def on_done(thread: Future[Any]) -> None:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 loop.call_soon_threadsafe(self._on_thread_done, slot, thread)
 
         thread = (self._extra_threads if slot.threads else self._threads).submit(function, *args)
         slot.threads.add(thread)
-        thread.add_done_callback(finished)
+        thread.add_done_callback(on_done)
         return asyncio.wrap_future(thread)
 
     @contextlib.contextmanager
@@ -106,8 +106,8 @@ class SlotPool:
         self._free_if_unused(slot)
 
     def _free_if_unused(self, slot: Slot) -> None:
-        if not slot.open and not slot.threads and slot in self._occupied:
-            self._occupied.remove(slot)
+        if not slot.open and not slot.threads and slot in self._occupied_slots:
+            self._occupied_slots.remove(slot)
             self._on_free()
 
 
@@ -116,7 +116,7 @@ class _ExecutorRouter:
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self._loop = loop
-        self._original = loop.run_in_executor
+        self._original_run_in_executor = loop.run_in_executor
         self._workers = 0
 
     def __call__(
@@ -125,7 +125,7 @@ class _ExecutorRouter:
         slot = _current_slot.get()
         if executor is None and slot is not None and slot.open and slot.task.get_loop() is self._loop:
             return slot.pool.submit(slot, func, *args)
-        return self._original(executor, func, *args)
+        return self._original_run_in_executor(executor, func, *args)
 
     @classmethod
     @contextlib.contextmanager
@@ -138,4 +138,4 @@ class _ExecutorRouter:
         finally:
             router._workers -= 1
             if not router._workers and loop.run_in_executor is router:
-                loop.run_in_executor = router._original
+                loop.run_in_executor = router._original_run_in_executor

@@ -29,9 +29,9 @@ def die_with_parent(lifeline: int) -> None:
         fcntl.fcntl(lifeline, fcntl.F_SETOWN, -os.getpid())
         fcntl.fcntl(lifeline, fcntl.F_SETSIG, signal.SIGKILL)
         fcntl.fcntl(lifeline, fcntl.F_SETFL, os.O_ASYNC)
-        closed = select.poll()
-        closed.register(lifeline, select.POLLIN)
-        if closed.poll(0):  # the parent has died already
+        poller = select.poll()
+        poller.register(lifeline, select.POLLIN)
+        if poller.poll(0):  # the parent has died already
             watch()
     else:
         threading.Thread(target=watch, name="emq-lifeline", daemon=True).start()

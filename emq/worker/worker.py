@@ -117,20 +117,20 @@ class Worker:
         self._completer = Completer(self._jobs, self._outage, self._pause, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
         if handler is not None and batch is None:
-            work, per_call = handlers.each(handler, options.middleware, policies.delay_of), 1
+            work, jobs_per_call = handlers.each(handler, options.middleware, policies.delay_of), 1
         elif batch is not None and handler is None:
-            work, per_call = handlers.batch(batch, options.middleware), self._options.batch
+            work, jobs_per_call = handlers.batch(batch, options.middleware), self._options.batch
         else:
             raise MalformedArgument(
                 "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
             )
         self._records = JobRecords(queue, self._options.lease_ms)
         self._dispatcher = Dispatcher(
-            work, per_call, self._keeper, self._completer, self._options, self._records, policies
+            work, jobs_per_call, self._keeper, self._completer, self._options, self._records, policies
         )
         # A handler that owns resources, such as child processes, provides an `on_worker_stop` callback to free them.
         self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
-        self._started = False
+        self._has_started = False
         self._claim_reply_lost = False
         self._after_suspect = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
@@ -177,9 +177,9 @@ class Worker:
             Closed: the connector was closed.
             EmqError: the worker has already run.
         """
-        if self._started:
+        if self._has_started:
             raise EmqError("a worker can run only once: create a new one")
-        self._started = True
+        self._has_started = True
         try:
             async with (self._options.lifespan or contextlib.nullcontext)() as self._records.state:
                 try:
@@ -248,15 +248,15 @@ class Worker:
             self._grace_timeout = None
 
     async def _claim_until_stopped(self, until_empty: bool) -> None:
-        woken = False
+        was_woken = False
         while not self._stopping.is_set():
             self._dispatcher.changed.clear()
             # Decide whether the worker is idle before claiming. A job that fails while the claim is in flight may be
             # due for retry immediately, so an empty claim alone does not prove that no work remains.
-            idle = until_empty and not self._dispatcher.held and not len(self._completer)
-            if idle:
+            is_idle = until_empty and not self._dispatcher.held and not len(self._completer)
+            if is_idle:
                 await self._maintenance.reap_now()
-                idle = await self._relay.deliver()
+                is_idle = await self._relay.deliver()
                 await self._maintenance.promote_now()
             capacity = self._dispatcher.capacity
             if (suspect := self._dispatcher.suspect) is not None:
@@ -266,21 +266,21 @@ class Worker:
             elif not capacity:
                 # Threads that outlived their jobs may occupy every slot. The worker cannot claim then, so it checks the
                 # job counts to find out whether the queue is empty.
-                if idle and not self._dispatcher.slots.free and await self._is_empty():
+                if is_idle and not self._dispatcher.slots.free and await self._is_empty():
                     return
                 await self._dispatcher.changed.wait()
-            elif await self._claim(capacity) or (woken and await self._promote_due_work()):
-                woken = False
+            elif await self._claim(capacity) or (was_woken and await self._promote_due_work()):
+                was_woken = False
             elif self._rate_limit_wait_s is not None:
-                if woken:  # the wake token came from a rate-limited job, and more may follow
+                if was_woken:  # the wake token came from a rate-limited job, and more may follow
                     await self._pause(min(self._rate_limit_wait_s, SHORT_WAIT_S))
-                woken = await self._wait_for_work(self._rate_limit_wait_s)
-            elif idle and not self._outage.lasts:
+                was_woken = await self._wait_for_work(self._rate_limit_wait_s)
+            elif is_idle and not self._outage.lasts:
                 return
             elif until_empty:
                 await self._wait_for_settlement()
             else:
-                woken = await self._wait_for_work()
+                was_woken = await self._wait_for_work()
 
     async def _is_empty(self) -> bool:
         try:
@@ -300,9 +300,11 @@ class Worker:
             # If a claim's reply is lost, its jobs are stuck until their leases expire. After a lost reply, therefore,
             # claim one job at a time until a claim succeeds.
             size = 1 if self._claim_reply_lost or self._after_suspect else capacity
-            first, self._first_source = self._first_source, _OTHER_SOURCE[self._first_source]
+            first_source, self._first_source = self._first_source, _OTHER_SOURCE[self._first_source]
             self._claiming = asyncio.create_task(
-                self._jobs.claim_any_and_look(size, lease_ms=self._options.lease_ms, first=first, review=True)
+                self._jobs.claim_any_and_look(
+                    size, lease_ms=self._options.lease_ms, first=first_source, review=True
+                )
             )
             # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.
             claims, wait_ms = await asyncio.shield(self._claiming)
@@ -317,8 +319,8 @@ class Worker:
         self._claim_reply_lost = False
         self._claimed_at = time.monotonic()
         self._outage.succeeded("claiming")
-        start = not self._stopping.is_set() and not isolation.in_progress()
-        self._dispatcher.dispatch(claims, leased_at, start=start)
+        should_start = not self._stopping.is_set() and not isolation.in_progress()
+        self._dispatcher.dispatch(claims, leased_at, start=should_start)
         self._after_suspect = self._dispatcher.suspect is not None  # the next job is likely a suspect too
         return bool(claims)
 
@@ -334,9 +336,9 @@ class Worker:
         try:
             await asyncio.wait([self._waiting])
         finally:
-            waiting, self._waiting = self._waiting, None
-            waiting.cancel()
-            (result,) = await asyncio.gather(waiting, return_exceptions=True)
+            wait_future, self._waiting = self._waiting, None
+            wait_future.cancel()
+            (result,) = await asyncio.gather(wait_future, return_exceptions=True)
         if isinstance(result, Exception):
             await self._pause(self._outage.failed("waiting for work", result))
             return False
@@ -358,10 +360,10 @@ class Worker:
                     await self._release_interrupted_claim()
                     await self._completer.drained()
                     await self._publisher.finish(SHORT_WAIT_S)
-        if left := len(self._completer):
+        if unsettled_count := len(self._completer):
             log.warning(
                 "%d jobs were left unsettled; they return to the queue when their leases expire",
-                left,
+                unsettled_count,
                 extra={"event_key": "emq.worker.left_unsettled"},
             )
         if self._claiming is not None and not self._claiming.done():

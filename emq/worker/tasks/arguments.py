@@ -66,7 +66,7 @@ class Arguments:
         self._full_signature = inspect.signature(function)
         self._codecs: dict[str, Codec] = {}
         self.job_parameters: list[str] = []
-        serialized_params, required = [], set()
+        serialized_params, required_names = [], set()
         for param in self._full_signature.parameters.values():
             subject = f"argument {param.name!r} of task {name}"
             try:
@@ -83,19 +83,19 @@ class Arguments:
             elif param.kind is Parameter.VAR_KEYWORD:
                 hint = GenericAlias(dict, (str, hint))
             elif param.default is Parameter.empty:
-                required.add(param.name)
-            self._codecs[param.name] = self._codec(hint, subject, param.name in required)
+                required_names.add(param.name)
+            self._codecs[param.name] = self._codec(hint, subject, param.name in required_names)
             serialized_params.append(param)
         self._signature = self._full_signature.replace(parameters=serialized_params)
         self._by_keyword = all(
             param.kind in (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
             for param in self._full_signature.parameters.values()
         )
-        self._positional = [
+        self._positional_names = [
             param.name for param in serialized_params if param.kind is Parameter.POSITIONAL_OR_KEYWORD
         ]
         readers = {parameter: codec.reader for parameter, codec in self._codecs.items()}
-        self.parameters: Parameters = Parameters(readers, frozenset(required))
+        self.parameters: Parameters = Parameters(readers, frozenset(required_names))
 
     def _codec(self, hint: Any, subject: str, is_required: bool) -> Codec:
         if self._strict:
@@ -136,8 +136,8 @@ class Arguments:
     def _bind(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Iterable[tuple[str, object]]:
         """Pair the arguments with their parameters. `Signature.bind` is slow, so simple calls bypass it."""
         if self._by_keyword:
-            if not kwargs and len(args) == len(self._positional) == len(self._codecs):
-                return zip(self._positional, args, strict=True)
+            if not kwargs and len(args) == len(self._positional_names) == len(self._codecs):
+                return zip(self._positional_names, args, strict=True)
             if not args and kwargs.keys() == self._codecs.keys():
                 return [(name, kwargs[name]) for name in self._codecs]
         try:
@@ -151,7 +151,7 @@ class Arguments:
             values = {**values, **dict.fromkeys(self.job_parameters, job)}
         if self._by_keyword:
             return self._function(**values)
-        bound = self._full_signature.bind_partial()
-        bound.arguments.update(values)
-        bound.apply_defaults()
-        return self._function(*bound.args, **bound.kwargs)
+        bound_arguments = self._full_signature.bind_partial()
+        bound_arguments.arguments.update(values)
+        bound_arguments.apply_defaults()
+        return self._function(*bound_arguments.args, **bound_arguments.kwargs)

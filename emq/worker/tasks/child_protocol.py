@@ -45,8 +45,8 @@ def encode_returned(outcome: object) -> bytes:
 
 def encode_raised(error: BaseException) -> bytes:
     """Return the reply for an exception that a task raised."""
-    deliberate = isinstance(error, Again | Later | Dead) and not (error.__cause__ or error.__context__)
-    trace = "" if deliberate else "".join(traceback.format_exception(error, limit=-20))
+    is_deliberate = isinstance(error, Again | Later | Dead) and not (error.__cause__ or error.__context__)
+    trace = "" if is_deliberate else "".join(traceback.format_exception(error, limit=-20))
     return json.dumps([_to_fields(error), trace]).encode() + b"\n"
 
 
@@ -102,10 +102,10 @@ def _from_fields(fields: list[Any], body: bytes) -> Any:
 def _rebuild_exception(description: str, module: str, name: str, arguments: str | None) -> Exception:
     """Rebuild an exception if its class is loaded and the copy has the same message. Otherwise use `RuntimeError`."""
     with contextlib.suppress(Exception):
-        kind: Any = reduce(getattr, name.split("."), sys.modules[module])
+        error_class: Any = reduce(getattr, name.split("."), sys.modules[module])
         # The worker must not receive KeyboardInterrupt or SystemExit, and a coroutine cannot raise StopIteration.
-        if arguments and issubclass(kind, Exception) and not issubclass(kind, StopIteration):
-            error: Exception = kind(*json.loads(arguments))
+        if arguments and issubclass(error_class, Exception) and not issubclass(error_class, StopIteration):
+            error: Exception = error_class(*json.loads(arguments))
             if described(error) == description:
                 return error
     return RuntimeError(description)

@@ -79,9 +79,9 @@ class Codec:
         try:
             text = dumps(value if self._dump is None else self._dump(value))
             text.encode()  # raises an error if the text contains a lone surrogate
-            decoded = self.reader(json.loads(text))
+            decoded_value = self.reader(json.loads(text))
             try:
-                if _equal(value, decoded):
+                if _equal(value, decoded_value):
                     return text
             except Exception:  # a custom __eq__ failed, or the value is too deep to compare
                 if self._on_change is None:
@@ -96,38 +96,46 @@ class Codec:
         except Exception as error:  # includes errors from validators and from too deep nesting
             raise MalformedArgument(f"{self._subject}: {error}") from error
         raise MalformedArgument(
-            f"{self._subject} would arrive as {_short_repr(decoded)}, which is not equal to {_short_repr(value)}; "
+            f"{self._subject} would arrive as {_short_repr(decoded_value)}, "
+            f"which is not equal to {_short_repr(value)}; "
             "pass a value of the annotated type, or change the annotation"
         )
 
 
-def _equal(sent: Any, decoded: Any) -> bool:
+def _equal(sent_value: Any, decoded_value: Any) -> bool:
     """Compare by content, because ``==`` gives both false positives and false negatives.
 
     ``==`` skips dataclass fields with ``compare=False``. It also reports a difference for ``eq=False``, and for two
     representations of the same instant during the hour that repeats when daylight saving time ends.
     """
-    kind = type(decoded)
+    kind = type(decoded_value)
     if kind in (list, tuple, DecodedSequence):
-        comparable = isinstance(sent, (list, tuple) if kind is DecodedSequence else kind)
-        return comparable and len(sent) == len(decoded) and all(map(_equal, sent, decoded))
+        is_comparable = isinstance(sent_value, (list, tuple) if kind is DecodedSequence else kind)
+        return (
+            is_comparable
+            and len(sent_value) == len(decoded_value)
+            and all(map(_equal, sent_value, decoded_value))
+        )
     if kind is dict:
-        comparable = isinstance(sent, dict) and sent.keys() == decoded.keys()
-        return comparable and all(_equal(sent[key], value) for key, value in decoded.items())
-    if kind is datetime and isinstance(sent, datetime) and sent.tzinfo and decoded.tzinfo:
-        return not sent - decoded
-    if kind is type(sent) and is_dataclass(kind):
+        is_comparable = isinstance(sent_value, dict) and sent_value.keys() == decoded_value.keys()
+        return is_comparable and all(_equal(sent_value[key], value) for key, value in decoded_value.items())
+    if kind is datetime and isinstance(sent_value, datetime) and sent_value.tzinfo and decoded_value.tzinfo:
+        return not sent_value - decoded_value
+    if kind is type(sent_value) and is_dataclass(kind):
         names = [field.name for field in fields(kind) if field.init or field.compare]
-        return all(_equal(getattr(sent, name, None), getattr(decoded, name, None)) for name in names)
-    if sent == decoded:
+        return all(
+            _equal(getattr(sent_value, name, None), getattr(decoded_value, name, None)) for name in names
+        )
+    if sent_value == decoded_value:
         return True
-    is_model = kind is type(sent) and hasattr(kind, "__pydantic_private__")
+    is_model = kind is type(sent_value) and hasattr(kind, "__pydantic_private__")
     return is_model and _equal(
-        [dict(sent), sent.__pydantic_private__], [dict(decoded), decoded.__pydantic_private__]
+        [dict(sent_value), sent_value.__pydantic_private__],
+        [dict(decoded_value), decoded_value.__pydantic_private__],
     )
 
 
 def _short_repr(value: object) -> str:
-    shown = reprlib.Repr()
-    shown.maxother = shown.maxstring = 80
-    return f"{shown.repr(value):.200}"
+    formatter = reprlib.Repr()
+    formatter.maxother = formatter.maxstring = 80
+    return f"{formatter.repr(value):.200}"

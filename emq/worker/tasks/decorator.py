@@ -96,8 +96,8 @@ def task(
     """
 
     def decorate(function: Callable[..., Any]) -> Task[..., ..., Any]:
-        kind = Task if is_async(function) else SyncTask
-        return kind(
+        task_class = Task if is_async(function) else SyncTask
+        return task_class(
             function,
             name=name,
             attempts=attempts,

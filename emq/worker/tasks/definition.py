@@ -89,8 +89,8 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
 
     def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> Awaitable[R]:
         """Call the function directly, without a queue."""
-        called: Awaitable[R] = self.function(*args, **kwargs)
-        return called
+        awaitable: Awaitable[R] = self.function(*args, **kwargs)
+        return awaitable
 
     def using(
         self,

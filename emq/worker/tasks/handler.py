@@ -33,20 +33,27 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
             supported, or a child process could not import a task with ``process=True``.
     """
     by_name: dict[str, Task[..., ..., Any]] = {}
-    for one in _iter_tasks(known):
-        if by_name.setdefault(one.name, one) is not one:
-            raise MalformedArgument(f"two tasks are named {one.name!r}; rename one with @emq.task(name=...)")
+    for known_task in _iter_tasks(known):
+        if by_name.setdefault(known_task.name, known_task) is not known_task:
+            raise MalformedArgument(
+                f"two tasks are named {known_task.name!r}; rename one with @emq.task(name=...)"
+            )
     # Build everything now, so that an invalid task raises an error when the worker starts.
     entries = {
-        name: (one, one.parameters, one.returns, locate(one) if one.process else None)
-        for name, one in by_name.items()
+        name: (
+            known_task,
+            known_task.parameters,
+            known_task.returns,
+            locate(known_task) if known_task.process else None,
+        )
+        for name, known_task in by_name.items()
     }
     processes = ProcessPool()
-    logged: set[str] = set()
+    logged_problems: set[str] = set()
 
     def log_once(problem: str, consequence: str) -> None:
-        if problem not in logged and len(logged) < _MAX_LOGGED_PROBLEMS:
-            logged.add(problem)
+        if problem not in logged_problems and len(logged_problems) < _MAX_LOGGED_PROBLEMS:
+            logged_problems.add(problem)
             log.error("task error: %s. %s", problem, consequence, extra={"event_key": "emq.tasks.error"})
 
     def retry_elsewhere(reason: str) -> Again:
@@ -74,7 +81,9 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
 
     # The handler is a function with attributes, not an object, so that `functools.wraps` copies them to a wrapper.
     vars(handle)["on_worker_stop"] = processes.close
-    if policies := {name: policy for name, one in by_name.items() if (policy := _policy(one)) != JobPolicy()}:
+    if policies := {
+        name: policy for name, known_task in by_name.items() if (policy := _policy(known_task)) != JobPolicy()
+    }:
         vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_for
     return handle
 
@@ -86,8 +95,8 @@ def _iter_tasks(items: Iterable[object]) -> Iterator[Task[..., ..., Any]]:
         elif not isinstance(item, ModuleType):
             raise MalformedArgument(f"{item!r:.80} is not a task; decorate it with @emq.task")
         # Check type(value), because isinstance() would evaluate lazy proxies, such as Django's settings.
-        elif found := [value for value in vars(item).values() if issubclass(type(value), Task)]:
-            yield from found
+        elif module_tasks := [value for value in vars(item).values() if issubclass(type(value), Task)]:
+            yield from module_tasks
         else:
             raise MalformedArgument(f"module {item.__name__} has no tasks")
 

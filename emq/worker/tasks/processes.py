@@ -44,8 +44,12 @@ def locate(task: Task[..., ..., Any]) -> Location:
         raise MalformedArgument(f"task {task.name} has process=True, so it cannot take an emq.HeldJob")
     function = task.function
     module, attribute = sys.modules.get(function.__module__), getattr(function, "__qualname__", "")
-    found = getattr(module, attribute, None)
-    if module is not None and (found.function if isinstance(found, Task) else found) is function:
+    module_attribute = getattr(module, attribute, None)
+    if (
+        module is not None
+        and (module_attribute.function if isinstance(module_attribute, Task) else module_attribute)
+        is function
+    ):
         if module.__spec__ is not None:
             return Location(task.name, module.__spec__.name, attribute, None)
         if os.path.isfile(script := getattr(module, "__file__", "")):
@@ -59,7 +63,7 @@ class ProcessPool:
     """Starts child processes on demand. The worker's concurrency limits their number."""
 
     def __init__(self) -> None:
-        self._idle: list[_Child] = []
+        self._idle_children: list[_Child] = []
 
     async def run(self, location: Location, payload: bytes, timeout_ms: int | None) -> object:
         """Run a job in a child and return its outcome, or raise what the task raised. Cancelling kills the child.
@@ -80,19 +84,19 @@ class ProcessPool:
                     error=f"the task took longer than {timeout_ms} ms, so its process was killed"
                 ) from None
             raise
-        self._idle.append(child)
+        self._idle_children.append(child)
         return decode_reply(reply)
 
     async def close(self) -> None:
         """Kill the idle children. The pool stays usable."""
-        idle, self._idle = self._idle, []
-        await asyncio.gather(*(child.kill() for child in idle))
+        idle_children, self._idle_children = self._idle_children, []
+        await asyncio.gather(*(child.kill() for child in idle_children))
 
     async def _get_ready_child(self, location: Location) -> _Child:
         """Return a child that has imported the task."""
-        while self._idle:
+        while self._idle_children:
             with contextlib.suppress(ProcessDied):  # an idle child died; try the next without failing the job
-                return await self._idle.pop().prepare(location)
+                return await self._idle_children.pop().prepare(location)
         return await _Child().prepare(location)
 
 

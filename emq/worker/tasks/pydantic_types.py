@@ -36,12 +36,12 @@ class PydanticType:
             (value,), mode="json", by_alias=False, round_trip=True, warnings=False
         )[0]
 
-    def read(self, loaded: object) -> Any:
+    def read(self, json_value: object) -> Any:
         """Return the validated value of parsed JSON, or raise ``ValueError``."""
         try:
             # Strict models accept dates, UUIDs and tuples in their JSON form only when they parse the text themselves.
-            return self._adapter.validate_json(to_json([loaded]), by_alias=False, by_name=True)[0]
+            return self._adapter.validate_json(to_json([json_value]), by_alias=False, by_name=True)[0]
         except ValidationError as error:
-            first = error.errors(include_url=False, include_input=False)[0]
-            field = ".".join(map(str, first["loc"][1:]))
-            raise ValueError(f"{field}: {first['msg']}" if field else first["msg"]) from None
+            first_error = error.errors(include_url=False, include_input=False)[0]
+            field = ".".join(map(str, first_error["loc"][1:]))
+            raise ValueError(f"{field}: {first_error['msg']}" if field else first_error["msg"]) from None

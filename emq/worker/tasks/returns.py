@@ -48,7 +48,7 @@ class Returns:
             member for member in members if member not in (*_OUTCOME_TYPES, typing.Literal[Done.DONE])
         )
         self._allows_raw_result = Result in members or hint in (Any, object)
-        self._optional = len(value_types) < len(members) or hint in (Any, object) or type(None) in members
+        self._is_optional = len(value_types) < len(members) or hint in (Any, object) or type(None) in members
         self._codec: Codec | str  # a string says why there is no codec
         try:
             self._codec = Codec(typing.Union[value_types or None], self._subject)  # noqa: UP007
@@ -57,7 +57,7 @@ class Returns:
 
     def outcome(self, value: object) -> object:
         """Return the handler's outcome for a return value. ``None`` stores nothing, and outcomes pass through."""
-        if value is None and self._optional:
+        if value is None and self._is_optional:
             return DONE
         if isinstance(value, _OUTCOME_TYPES):
             return value
@@ -68,23 +68,25 @@ class Returns:
         except (TypeError, ValueError) as error:
             return RefusedResult(str(error))
 
-    def decode(self, stored: bytes) -> Any:
+    def decode(self, stored_result: bytes) -> Any:
         """Return the value of a stored result.
 
         Raises:
             ResultError: the worker refused the value, or it does not match the return annotation.
         """
-        if stored.startswith(_REFUSED_PREFIX):
+        if stored_result.startswith(_REFUSED_PREFIX):
             raise ResultError(
-                f"the job completed without a result: {stored.removeprefix(_REFUSED_PREFIX).decode()}"
+                f"the job completed without a result: {stored_result.removeprefix(_REFUSED_PREFIX).decode()}"
             )
-        if not stored and self._optional:
+        if not stored_result and self._is_optional:
             return None
         if isinstance(self._codec, str):
             raise ResultError(self._codec)
         try:
-            return self._codec.reader(json.loads(stored))
+            return self._codec.reader(json.loads(stored_result))
         except Exception as error:
             if self._allows_raw_result:
-                return Result(stored)
-            raise ResultError(f"{self._subject} cannot be decoded from {brief(stored)}: {error}") from error
+                return Result(stored_result)
+            raise ResultError(
+                f"{self._subject} cannot be decoded from {brief(stored_result)}: {error}"
+            ) from error

@@ -106,9 +106,9 @@ class Sender(Generic[EnqueueParams, R]):
         """
         if isinstance(queue, Queue):
             return self._enqueue(queue, self._encode(*args, **kwargs))
-        blocking, payload = require_sync(queue), self._encode(*args, **kwargs)
-        id, duplicate = blocking.call(lambda queue: self._options.send(queue, payload))
-        return SyncTaskHandle(blocking, id, self._decode, duplicate)
+        sync_queue, payload = require_sync(queue), self._encode(*args, **kwargs)
+        id, duplicate = sync_queue.call(lambda queue: self._options.send(queue, payload))
+        return SyncTaskHandle(sync_queue, id, self._decode, duplicate)
 
     async def _enqueue(self, queue: Queue, payload: str) -> TaskHandle[R]:
         id, duplicate = await self._options.send(queue, payload)

@@ -31,21 +31,21 @@ class Reader(NamedTuple):
     """Converts parsed JSON to a value of one annotated type.
 
     Attributes:
-        takes: the JSON types that it accepts. A union chooses its member by these.
+        json_types: the JSON types that it accepts. A union chooses its member by these.
         read: the conversion, which is only called with those types.
         part: returns the reader of a list's item by its index, of a dict's value by its key, or of a dict's `KEYS`.
     """
 
-    takes: Collection[type]
+    json_types: Collection[type]
     read: Callable[[Any], Any]
     part: Callable[[Any], Reader] = lambda _: ANY_READER
 
-    def __call__(self, loaded: object) -> Any:
+    def __call__(self, json_value: object) -> Any:
         """Return the converted value. A mismatch can raise any exception, because dataclasses may validate."""
-        if type(loaded) not in self.takes:
-            kinds = " or ".join(sorted(kind.__name__ for kind in self.takes))
-            raise ValueError(f"must be {kinds}, not {json.dumps(loaded, ensure_ascii=False):.60}")
-        return self.read(loaded)
+        if type(json_value) not in self.json_types:
+            kinds = " or ".join(sorted(kind.__name__ for kind in self.json_types))
+            raise ValueError(f"must be {kinds}, not {json.dumps(json_value, ensure_ascii=False):.60}")
+        return self.read(json_value)
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,20 +55,20 @@ class Parameters:
     readers: Mapping[str, Reader]
     required: frozenset[str]
 
-    def read(self, loaded: Mapping[str, object]) -> dict[str, Any]:
+    def read(self, json_object: Mapping[str, object]) -> dict[str, Any]:
         """Convert a parsed JSON object.
 
         Raises:
             ValueError: a name is unknown or missing, or a value does not match its annotation.
         """
         readers, values = self.readers, {}
-        for name, value in loaded.items():
+        for name, value in json_object.items():
             if name not in readers:
                 raise ValueError(f"{name!r:.60} is unexpected")
-            takes, read, _ = readers[name]
+            json_types, read, _ = readers[name]
             try:
                 # This runs for every argument of every job, so skip `Reader.__call__` unless the type is wrong.
-                values[name] = read(value) if type(value) in takes else readers[name](value)
+                values[name] = read(value) if type(value) in json_types else readers[name](value)
             except Exception as error:
                 raise ValueError(f"{name!r}: {error}") from error
         if len(values) < len(readers) and (missing := self.required - values.keys()):
@@ -108,11 +108,11 @@ def to_json(value: object) -> object:
     )
 
 
-ANY_READER: Reader = Reader(JSON_TYPES, lambda loaded: loaded)
+ANY_READER: Reader = Reader(JSON_TYPES, lambda json_value: json_value)
 _SCALARS: dict[object, Reader] = {
     Any: ANY_READER,
     object: ANY_READER,
-    type(None): Reader([type(None)], lambda loaded: loaded),
+    type(None): Reader([type(None)], lambda json_value: json_value),
     bool: Reader([bool], bool),
     int: Reader([int], int),
     float: Reader([float, int], float),
@@ -150,27 +150,36 @@ def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
     lazy reader.
     """
     annotation = getattr(annotation, "__supertype__", annotation)  # NewType
-    inner = get_args(annotation)
+    type_args = get_args(annotation)
     origin = get_origin(annotation) or annotation
     if origin is typing.Annotated:
-        return _reader(inner[0], records)
+        return _reader(type_args[0], records)
     if origin in _SCALARS:
         return _SCALARS[origin]
     if origin in (typing.Union, types.UnionType):
-        return _union_reader([_reader(one, records) for one in inner])
+        return _union_reader([_reader(element, records) for element in type_args])
     if origin is typing.Literal or isinstance(annotation, EnumType):
-        return _choice_reader(list(inner or annotation))
-    if origin in _COLLECTIONS or (origin is tuple and (not inner or inner[1:] == (...,))):
-        make, item = _COLLECTIONS.get(origin, tuple), _reader(inner[0] if inner else Any, records)
-        return Reader([list], lambda loaded: make([item(one) for one in loaded]), lambda _: item)
+        return _choice_reader(list(type_args or annotation))
+    if origin in _COLLECTIONS or (origin is tuple and (not type_args or type_args[1:] == (...,))):
+        make_collection, item_reader = (
+            _COLLECTIONS.get(origin, tuple),
+            _reader(type_args[0] if type_args else Any, records),
+        )
+        return Reader(
+            [list],
+            lambda json_value: make_collection([item_reader(element) for element in json_value]),
+            lambda _: item_reader,
+        )
     if origin is tuple:
-        return _tuple_reader([_reader(one, records) for one in inner])
-    if origin in (dict, abc.Mapping) and (not inner or inner[0] is str):
-        key, value = (_SCALARS[str], _reader(inner[1], records)) if inner else (ANY_READER, ANY_READER)
+        return _tuple_reader([_reader(element, records) for element in type_args])
+    if origin in (dict, abc.Mapping) and (not type_args or type_args[0] is str):
+        key_reader, value_reader = (
+            (_SCALARS[str], _reader(type_args[1], records)) if type_args else (ANY_READER, ANY_READER)
+        )
         return Reader(
             [dict],
-            lambda loaded: {name: value(one) for name, one in loaded.items()},
-            lambda name: key if name is KEYS else value,
+            lambda json_value: {name: value_reader(element) for name, element in json_value.items()},
+            lambda name: key_reader if name is KEYS else value_reader,
         )
     if isinstance(annotation, type) and (is_dataclass(annotation) or typing.is_typeddict(annotation)):
         return _lazy_record_reader(annotation) if records is None else _record_reader(annotation, records)
@@ -179,7 +188,7 @@ def _reader(annotation: Any, records: dict[type, Parameters] | None) -> Reader:
 
 def _lazy_record_reader(kind: Any) -> Reader:
     record = cache(lambda: _record_reader(kind, {}, lazy=True))
-    return Reader([dict], lambda loaded: record().read(loaded), lambda name: record().part(name))
+    return Reader([dict], lambda json_object: record().read(json_object), lambda name: record().part(name))
 
 
 def _record_reader(kind: Any, records: dict[type, Parameters], *, lazy: bool = False) -> Reader:
@@ -188,22 +197,24 @@ def _record_reader(kind: Any, records: dict[type, Parameters], *, lazy: bool = F
         if is_dataclass(kind):
             init_fields = [field for field in fields(kind) if field.init]
             hints = {field.name: hints[field.name] for field in init_fields}
-            required = {
+            required_names = {
                 field.name for field in init_fields if field.default is field.default_factory is MISSING
             }
         else:  # __required_keys__ overlooks Required and NotRequired in postponed annotations
             qualifiers = {
                 name: get_origin(hint) for name, hint in get_type_hints(kind, include_extras=True).items()
             }
-            required = {name for name in kind.__required_keys__ if qualifiers[name] is not typing.NotRequired}
-            required |= {name for name in qualifiers if qualifiers[name] is typing.Required}
+            required_names = {
+                name for name in kind.__required_keys__ if qualifiers[name] is not typing.NotRequired
+            }
+            required_names |= {name for name in qualifiers if qualifiers[name] is typing.Required}
         readers: dict[str, Reader] = {}
-        records[kind] = Parameters(readers, frozenset(required))
+        records[kind] = Parameters(readers, frozenset(required_names))
         readers.update({name: _reader(hint, None if lazy else records) for name, hint in hints.items()})
     parameters = records[kind]
     return Reader(
         [dict],
-        lambda loaded: kind(**parameters.read(loaded)),
+        lambda json_object: kind(**parameters.read(json_object)),
         lambda name: _SCALARS[str] if name is KEYS else parameters.readers[name],
     )
 
@@ -211,15 +222,15 @@ def _record_reader(kind: Any, records: dict[type, Parameters], *, lazy: bool = F
 def _union_reader(readers: Collection[Reader]) -> Reader:
     by_type: dict[type, Reader] = {}
     # A JSON integer goes to the int member if there is one, although float and timedelta accept it too.
-    integer, fractional = _SCALARS[int], (_SCALARS[float], _SCALARS[timedelta])
-    for member in sorted(readers, key=lambda member: member is not integer):
-        for kind in member.takes:
-            if kind in by_type and not (by_type[kind] is integer and member in fractional):
+    int_reader, float_readers = _SCALARS[int], (_SCALARS[float], _SCALARS[timedelta])
+    for member in sorted(readers, key=lambda member: member is not int_reader):
+        for kind in member.json_types:
+            if kind in by_type and not (by_type[kind] is int_reader and member in float_readers):
                 raise UnsupportedType(f"two members of the union have the same JSON type, {kind.__name__}")
             by_type.setdefault(kind, member)
     return Reader(
         by_type.keys(),
-        lambda loaded: by_type[type(loaded)].read(loaded),
+        lambda json_value: by_type[type(json_value)].read(json_value),
         lambda key: by_type[list if type(key) is int else dict].part(key),
     )
 
@@ -230,18 +241,20 @@ def _choice_reader(members: list[object]) -> Reader:
         raise UnsupportedType("an enum has unhashable values")
     by_value = {(type(value), value): member for value, member in zip(json_values, members, strict=True)}
 
-    def read(loaded: object) -> object:
-        if (type(loaded), loaded) not in by_value:
-            raise ValueError(f"must be one of {', '.join(map(repr, json_values)):.200}, not {loaded!r:.60}")
-        return by_value[type(loaded), loaded]
+    def read(json_value: object) -> object:
+        if (type(json_value), json_value) not in by_value:
+            raise ValueError(
+                f"must be one of {', '.join(map(repr, json_values)):.200}, not {json_value!r:.60}"
+            )
+        return by_value[type(json_value), json_value]
 
     return Reader({kind for kind, _ in by_value}, read)
 
 
-def _tuple_reader(items: list[Reader]) -> Reader:
-    def read(loaded: list[object]) -> tuple[Any, ...]:
-        if len(loaded) != len(items):
-            raise ValueError(f"must have {len(items)} items, not {len(loaded)}")
-        return tuple(item(value) for item, value in zip(items, loaded, strict=True))
+def _tuple_reader(item_readers: list[Reader]) -> Reader:
+    def read(json_array: list[object]) -> tuple[Any, ...]:
+        if len(json_array) != len(item_readers):
+            raise ValueError(f"must have {len(item_readers)} items, not {len(json_array)}")
+        return tuple(item_reader(value) for item_reader, value in zip(item_readers, json_array, strict=True))
 
-    return Reader([list], read, items.__getitem__)
+    return Reader([list], read, item_readers.__getitem__)
