@@ -23,28 +23,28 @@ def main() -> int:
     """Measure the chosen sections, saving each result as its section finishes. Return 1 if any failed."""
     options = _options()
     folder = ROOT / ("build/bench-smoke" if options.smoke else "bench")
-    results = folder / "results"
-    results.mkdir(parents=True, exist_ok=True)
-    failed = False
+    results_folder = folder / "results"
+    results_folder.mkdir(parents=True, exist_ok=True)
+    has_failed = False
     for name in options.sections:
         print(f"{name} ...", flush=True)
-        commit, began = records.commit(), time.monotonic()
+        commit, started_at = records.commit(), time.monotonic()
         try:
-            data = _section(name, options, results)()
+            data = _section(name, options, results_folder)()
         except (game.RunFailed, NotInstalled, CommandError) as error:
             print(f"{name} failed: {error}", file=sys.stderr, flush=True)
-            failed = True
+            has_failed = True
             continue
-        took_s = round(time.monotonic() - began)
-        Record(commit, records.machine(), options.smoke, took_s, data).save(results, name)
+        took_s = round(time.monotonic() - started_at)
+        Record(commit, records.machine(), options.smoke, took_s, data).save(results_folder, name)
         print(f"{name} took {took_s} s", flush=True)
-    saved = records.load(results)
-    page.write(folder, saved)
-    print(f"Wrote {folder / 'README.md'}. {page.describe_provenance(saved)}")
-    return int(failed)
+    saved_records = records.load(results_folder)
+    page.write(folder, saved_records)
+    print(f"Wrote {folder / 'README.md'}. {page.describe_provenance(saved_records)}")
+    return int(has_failed)
 
 
-def _section(name: str, options: argparse.Namespace, results: Path) -> Callable[[], Raw]:
+def _section(name: str, options: argparse.Namespace, results_folder: Path) -> Callable[[], Raw]:
     plan = game.SMOKE if options.smoke else game.Plan()
     comparison = (
         comparing.ComparisonOptions(jobs=1_000, rounds=1) if options.smoke else comparing.ComparisonOptions()
@@ -56,7 +56,7 @@ def _section(name: str, options: argparse.Namespace, results: Path) -> Callable[
         "profile": lambda: game.cpu_profile(plan),
         "release": lambda: game.release(plan, options.release),
         "queues": lambda: runtime.run(
-            lambda: comparing.compare(comparison, "make bench", results / "peers.md")
+            lambda: comparing.compare(comparison, "make bench", results_folder / "peers.md")
         ),
         "soak": lambda: game.soak(plan),
         "groups": lambda: game.groups(plan),
@@ -75,9 +75,11 @@ def _options() -> argparse.Namespace:
     parser.add_argument("--smoke", action="store_true", help="run briefly and write to build/bench-smoke")
     parser.add_argument("--render", action="store_true", help="only write the page from the saved results")
     options = parser.parse_args()
-    if unknown := [name for name in options.sections if name not in (*DEFAULT_SECTIONS, *LONG_SECTIONS)]:
+    if unknown_sections := [
+        name for name in options.sections if name not in (*DEFAULT_SECTIONS, *LONG_SECTIONS)
+    ]:
         parser.error(
-            f"a section must be one of {', '.join((*DEFAULT_SECTIONS, *LONG_SECTIONS))}, not {unknown[0]}"
+            f"a section must be one of {', '.join((*DEFAULT_SECTIONS, *LONG_SECTIONS))}, not {unknown_sections[0]}"
         )
     if options.render and options.sections:
         parser.error("--render measures nothing, so it takes no sections")

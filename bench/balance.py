@@ -43,9 +43,9 @@ class Puzzle:
         """Return the feedback on a guess."""
         offsets = distances(secret, guess)  # type: ignore[arg-type]  # the symbols are only compared
         if ANSWER_TYPES[self.mode] is Total:
-            return Total(sum(points(each) for each in offsets))
-        exact = offsets.count(0)
-        return Pegs(exact, len(offsets) - offsets.count(None) - exact)
+            return Total(sum(points(offset) for offset in offsets))
+        exact_count = offsets.count(0)
+        return Pegs(exact_count, len(offsets) - offsets.count(None) - exact_count)
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,21 +128,21 @@ def play(player: Player, pool: CodePool, limit: int = MAX_GUESSES) -> int | None
 
 def count_wins_by_guess(player: Player, pool: CodePool, games: int, limit: int = MAX_GUESSES) -> list[int]:
     """Play ``games`` games and count those won on the first guess, the second, and so on up to ``limit``."""
-    needed = [play(player, pool, limit) for _ in range(games)]
-    return [needed.count(number) for number in range(1, limit + 1)]
+    guess_counts = [play(player, pool, limit) for _ in range(games)]
+    return [guess_counts.count(number) for number in range(1, limit + 1)]
 
 
 @dataclass(frozen=True, slots=True)
 class PuzzleResults:
-    """The results for one puzzle. For each player, ``needed`` counts the games won on guess 1, guess 2, and so on."""
+    """The results for one puzzle. For each player, ``wins`` counts the games won on guess 1, guess 2, and so on."""
 
     puzzle: Puzzle
     games: int
-    needed: Mapping[str, Sequence[int]]
+    wins: Mapping[str, Sequence[int]]
 
-    def won(self, player: Player, guesses: int) -> float:
+    def win_rate(self, player: Player, guesses: int) -> float:
         """Return the share of games that a player cracked within this many guesses."""
-        return sum(self.needed[player.name][:guesses]) / self.games
+        return sum(self.wins[player.name][:guesses]) / self.games
 
 
 def measure(puzzle: Puzzle, games: int) -> PuzzleResults:
@@ -206,45 +206,46 @@ The first row is for a careful player, who remembers the last three results. The
 '''
 
 
-def _table(mode: Mode, measured: Mapping[Puzzle, PuzzleResults]) -> Iterator[str]:
+def _table(mode: Mode, results_by_puzzle: Mapping[Puzzle, PuzzleResults]) -> Iterator[str]:
     """Yield the lines of the page's table of win rates for one mode."""
     yield f"## {_TITLES[mode]} mode"
     yield ""
     yield ("| Level | Code | Guesses | " + " | ".join(player.name for player in PLAYERS) + " | Median |")
     yield "|---|---|---:|" + "---:|" * (len(PLAYERS) + 1)
     for level in Level:
-        found = measured[Puzzle(level.places, level.size, mode)]
-        shares = " | ".join(f"{found.won(player, level.guesses):.0%}" for player in PLAYERS)
+        results = results_by_puzzle[Puzzle(level.places, level.size, mode)]
+        shares = " | ".join(f"{results.win_rate(player, level.guesses):.0%}" for player in PLAYERS)
         median_guesses = next(
-            (n for n in range(1, MAX_GUESSES + 1) if found.won(CAREFUL, n) >= 0.5), f"over {MAX_GUESSES}"
+            (n for n in range(1, MAX_GUESSES + 1) if results.win_rate(CAREFUL, n) >= 0.5),
+            f"over {MAX_GUESSES}",
         )
         yield f"| `{level}` | {level.places} of {level.size} | {level.guesses} | {shares} | {median_guesses} |"
     yield ""
 
 
-def _row(found: PuzzleResults) -> str:
+def _row(results: PuzzleResults) -> str:
     """Return a puzzle's line of the `MEASURED` table in the generated difficulty.py."""
-    puzzle = found.puzzle
-    careful, perfect = (
-        tuple(round(SAMPLE_SIZE * number / found.games) for number in found.needed[player.name])
+    puzzle = results.puzzle
+    careful_wins, perfect_wins = (
+        tuple(round(SAMPLE_SIZE * number / results.games) for number in results.wins[player.name])
         for player in (CAREFUL, PERFECT)
     )
-    return f"({puzzle.places}, {puzzle.symbols}, Mode.{puzzle.mode.name}): ({careful}, {perfect}),"
+    return f"({puzzle.places}, {puzzle.symbols}, Mode.{puzzle.mode.name}): ({careful_wins}, {perfect_wins}),"
 
 
 def main() -> None:
     """Simulate every level in every mode, then write balance.md and difficulty.py."""
-    measured = {}
+    results_by_puzzle = {}
     for mode in ANSWER_TYPES:
         for level in Level:
             puzzle = Puzzle(level.places, level.size, mode)
-            measured[puzzle] = measure(puzzle, _GAMES_BY_KEYBOARD_SIZE[level.size])
-            print(_row(measured[puzzle]), flush=True)
-    tables = "\n".join(line for mode in ANSWER_TYPES for line in _table(mode, measured)).rstrip()
+            results_by_puzzle[puzzle] = measure(puzzle, _GAMES_BY_KEYBOARD_SIZE[level.size])
+            print(_row(results_by_puzzle[puzzle]), flush=True)
+    tables = "\n".join(line for mode in ANSWER_TYPES for line in _table(mode, results_by_puzzle)).rstrip()
     (_ROOT / "docs/contributing/balance.md").write_text(
         _PAGE_TEMPLATE.format(tables=tables), encoding="utf-8"
     )
-    rows = "\n".join(map(_row, measured.values()))
+    rows = "\n".join(map(_row, results_by_puzzle.values()))
     module = _ROOT / "codemojex/game/difficulty.py"
     module.write_text(_MODULE_TEMPLATE.format(of=SAMPLE_SIZE, rows=rows), encoding="utf-8")
     subprocess.run(["ruff", "format", str(module)], check=True)

@@ -47,10 +47,10 @@ def available_kinds() -> tuple[str, ...]:
 def databases() -> Iterator[dict[str, str]]:
     """Create one database of each available kind with the current schema, and yield their URLs by kind."""
     with contextlib.ExitStack() as stack:
-        found = {kind: stack.enter_context(empty_database(kind)) for kind in available_kinds()}
-        for url in found.values():
+        urls = {kind: stack.enter_context(empty_database(kind)) for kind in available_kinds()}
+        for url in urls.values():
             revision.upgrade(url)
-        yield found
+        yield urls
 
 
 def _server_url() -> str:

@@ -13,9 +13,12 @@ def measure() -> dict[str, int]:
     This is an upper bound, because the page may not need every asset at startup. Telegram's script is not included.
     """
     sizes = {path: _compressed_size(file) for path, file in Site("https://miniapp.invalid/").files.items()}
-    texts = [size for path, size in sizes.items() if path.startswith("texts/")]
-    loaded = [max(texts), *(size for path, size in sizes.items() if not path.startswith("texts/"))]
-    return {"files": len(loaded), "bytes": sum(loaded)}
+    catalog_sizes = [size for path, size in sizes.items() if path.startswith("texts/")]
+    loaded_sizes = [
+        max(catalog_sizes),
+        *(size for path, size in sizes.items() if not path.startswith("texts/")),
+    ]
+    return {"files": len(loaded_sizes), "bytes": sum(loaded_sizes)}
 
 
 def _compressed_size(file: File) -> int:

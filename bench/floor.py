@@ -54,9 +54,9 @@ class BareConnection:
     def exchange(self, calls: Sequence[bytes]) -> list[Reply]:
         """Send RESP-encoded commands and return their replies. Raise on an error reply."""
         replies: list[Reply] = []
-        for sent, call in enumerate(calls, 1):
+        for sent_count, call in enumerate(calls, 1):
             self._socket.sendall(call)
-            if sent >= MAX_CALLS_IN_FLIGHT:
+            if sent_count >= MAX_CALLS_IN_FLIGHT:
                 replies.append(self._read())
         return replies + [self._read() for _ in range(len(calls) - len(replies))]
 
@@ -82,13 +82,16 @@ def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
     with BareConnection(url) as server:
         server.exchange(_pack_enqueues(server, keys, ids, payload))
         claim_keys = (keys.pending, keys.ring, keys.active, keys.base)
-        claim = pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0))
-        complete, calls = server.load("complete"), []
+        claim_call = pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0))
+        complete_sha, calls = server.load("complete"), []
         # Jobs are claimed in id order and a first claim always gets lease token 1, so the calls that complete them can
         # also be encoded in advance.
-        for at in range(0, jobs, size):
-            held = [(id, 1) for id in ids[at : at + size]]
-            calls += [claim, *_pack_in_chunks(complete, (keys.active, keys.base), held, _REMEMBER_MS)]
+        for offset in range(0, jobs, size):
+            leases = [(id, 1) for id in ids[offset : offset + size]]
+            calls += [
+                claim_call,
+                *_pack_in_chunks(complete_sha, (keys.active, keys.base), leases, _REMEMBER_MS),
+            ]
         return _measure_rate(server, calls, jobs)
 
 
@@ -100,15 +103,17 @@ def _pack_in_chunks(
     sha: str, keys: Sequence[str], items: Sequence[Sequence[Word]], *leading_args: Word
 ) -> list[bytes]:
     return [
-        pack_script(sha, keys, (*leading_args, *(word for item in items[at : at + CHUNK] for word in item)))
-        for at in range(0, len(items), CHUNK)
+        pack_script(
+            sha, keys, (*leading_args, *(word for item in items[offset : offset + CHUNK] for word in item))
+        )
+        for offset in range(0, len(items), CHUNK)
     ]
 
 
 def _measure_rate(server: BareConnection, calls: Sequence[bytes], jobs: int) -> float:
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     replies = server.exchange(calls)
-    took = time.perf_counter() - began
-    if (succeeded := sum(reply.count(1) for reply in replies)) != jobs:
-        raise RuntimeError(f"only {succeeded} of {jobs} jobs succeeded")
-    return jobs / took
+    elapsed_s = time.perf_counter() - started_at
+    if (success_count := sum(reply.count(1) for reply in replies)) != jobs:
+        raise RuntimeError(f"only {success_count} of {jobs} jobs succeeded")
+    return jobs / elapsed_s

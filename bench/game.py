@@ -36,17 +36,17 @@ class Plan:
 
     Attributes:
         rates: the loads, in guesses per second, that the latency chart plots.
-        target: the rate used for the page's summary table and for the soak test; one of ``rates``.
+        target_rate: the rate used for the page's summary table and for the soak test; one of ``rates``.
         load_s: the length of each run for the latency chart. It must exceed the length of a game (about 48 s), so that
             the run includes the cost of starting new games.
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
-        steady, overload: the rates at which two versions' latency and peak throughput are compared.
-        crowd: the number of players in the overload runs and in the CPU profile, which uses the same rate.
+        steady_rate, overload_rate: the rates at which two versions' latency and peak throughput are compared.
+        overload_players: the number of players in the overload runs and in the CPU profile, which uses the same rate.
         app_players, app_rate, app_s: the Mini App's connected players, their guesses per second, and the run's length.
     """
 
     rates: tuple[int, ...] = (100, 300, 400, 500)
-    target: int = 500
+    target_rate: int = 500
     load_s: int = 60
     profile_s: int = 15
     scenario_s: int = 25
@@ -56,9 +56,9 @@ class Plan:
     audience: int = 800
     pairs: int = 3
     pair_s: int = 10
-    steady: int = 200
-    overload: int = 2_500
-    crowd: int = 1_500
+    steady_rate: int = 200
+    overload_rate: int = 2_500
+    overload_players: int = 1_500
     soak_s: int = 600
     group_s: int = 300
     app_players: int = 2_000
@@ -68,7 +68,7 @@ class Plan:
 
 SMOKE = Plan(
     rates=(10, 30),
-    target=30,
+    target_rate=30,
     load_s=3,
     profile_s=5,
     scenario_s=8,
@@ -78,9 +78,9 @@ SMOKE = Plan(
     audience=10,
     pairs=1,
     pair_s=2,
-    steady=20,
-    overload=100,
-    crowd=60,
+    steady_rate=20,
+    overload_rate=100,
+    overload_players=60,
     soak_s=6,
     group_s=8,
     app_players=40,
@@ -100,12 +100,12 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
     with empty_database(database) as url:
         command = [sys.executable, "-m", "codemojex", "swarm", "--json", f"--database={url}", *flags]
         command += [f"--python={python}"] if python else []
-        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
-    if not done.stdout.strip():
-        raise RunFailed(done.stderr.strip() or f"the swarm exited with {done.returncode}")
-    report = json.loads(done.stdout)
+        result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    if not result.stdout.strip():
+        raise RunFailed(result.stderr.strip() or f"the swarm exited with {result.returncode}")
+    report = json.loads(result.stdout)
     if "sent" not in report:
-        raise RunFailed(done.stdout.strip())
+        raise RunFailed(result.stdout.strip())
     if report["latencies"]["answer"] is None:
         raise RunFailed("no guess was answered")
     print(
@@ -118,26 +118,31 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
 
 def load(plan: Plan) -> Raw:
     """Measure latency at each load, with production defaults."""
-    available = available_kinds()
+    database_kinds = available_kinds()
     runs = [
         swarm(_typed_guess_options(rate, plan.load_s), database)
         for rate in plan.rates
-        for database in available
+        for database in database_kinds
     ]
-    return {"target": plan.target, "runs": runs}
+    return {"target": plan.target_rate, "runs": runs}
 
 
 def scenarios(plan: Plan) -> Raw:
     """Run the special scenarios: a bot-wide rate limit with one sender and with three, and guessing by button."""
     timing = {"seconds": plan.scenario_s, "settle": plan.settle_s}
-    capped = (
+    capped_options = (
         _PRIVATE_CHAT_OPTIONS
         | timing
         | {"global-limit": GLOBAL_LIMIT, "rate": 2 * GLOBAL_LIMIT, "players": 100}
     )
-    capped["seconds"] = plan.capped_s
-    tapping = _PRIVATE_CHAT_OPTIONS | timing | {"taps": True, "players": plan.tappers}
-    variants = (capped, capped | {"notifiers": 3}, tapping, tapping | {"broadcast": plan.audience})
+    capped_options["seconds"] = plan.capped_s
+    tap_options = _PRIVATE_CHAT_OPTIONS | timing | {"taps": True, "players": plan.tappers}
+    variants = (
+        capped_options,
+        capped_options | {"notifiers": 3},
+        tap_options,
+        tap_options | {"broadcast": plan.audience},
+    )
     return {"runs": [swarm(options) for options in variants]}
 
 
@@ -152,7 +157,7 @@ def miniapp(plan: Plan) -> Raw:
 
 def soak(plan: Plan) -> Raw:
     """Run a soak test at the target rate for ten minutes."""
-    return {"runs": [swarm(_typed_guess_options(plan.target, plan.soak_s))]}
+    return {"runs": [swarm(_typed_guess_options(plan.target_rate, plan.soak_s))]}
 
 
 def groups(plan: Plan) -> Raw:
@@ -173,27 +178,35 @@ def groups(plan: Plan) -> Raw:
 
 def release(plan: Plan, python: str) -> Raw:
     """Compare this version with the release installed for ``python``, in alternating runs with rate limits off."""
-    overload = {"rate": plan.overload, "players": plan.crowd, "seconds": plan.pair_s}
-    steady = {"rate": plan.steady, "seconds": plan.pair_s}
-    cases = [("peak", overload, SQLITE), *(("steady", steady, database) for database in available_kinds())]
+    overload_options = {"rate": plan.overload_rate, "players": plan.overload_players, "seconds": plan.pair_s}
+    steady_options = {"rate": plan.steady_rate, "seconds": plan.pair_s}
+    cases = [
+        ("peak", overload_options, SQLITE),
+        *(("steady", steady_options, database) for database in available_kinds()),
+    ]
     versions = [("release", python), ("current", None)]
     name, pairs = _release_name(python), []
     for _ in range(plan.pairs):
         for case, options, database in cases:
-            pairs.append({"case": case, **{key: swarm(options, database, each) for key, each in versions}})
+            pairs.append(
+                {
+                    "case": case,
+                    **{key: swarm(options, database, interpreter) for key, interpreter in versions},
+                }
+            )
         versions.reverse()
     return {"release": name, "pairs": pairs}
 
 
 def cpu_profile(plan: Plan) -> Raw:
     """Profile CPU time at the peak rate, with rate limits off."""
-    options = SwarmOptions(rate=plan.overload, seconds=plan.profile_s, players=plan.crowd)
+    options = SwarmOptions(rate=plan.overload_rate, seconds=plan.profile_s, players=plan.overload_players)
     report, costs = runtime.run(lambda: profile.play(options))
     return {
         "cores": os.cpu_count(),
         "report": report.as_dict(),
-        "us_by_function": {role: _round_costs(each.parts) for role, each in costs.items()},
-        "us_by_package": {role: _round_costs(each.codes) for role, each in costs.items()},
+        "us_by_function": {role: _round_costs(role_costs.parts) for role, role_costs in costs.items()},
+        "us_by_package": {role: _round_costs(role_costs.codes) for role, role_costs in costs.items()},
     }
 
 
@@ -209,9 +222,9 @@ def _release_name(python: str) -> str:
     """Name the release installed for ``python``: its commit if it is a Git checkout, or else its version."""
     code = "import codemojex, importlib.metadata as m; print(codemojex.__path__[0], m.version('codemojex'), sep='\\n')"
     try:
-        done = subprocess.run([python, "-I", "-c", code], capture_output=True, text=True, check=True)
+        result = subprocess.run([python, "-I", "-c", code], capture_output=True, text=True, check=True)
     except (OSError, subprocess.CalledProcessError):
         raise RunFailed(f"--release must be a Python with codemojex installed, not {python}") from None
-    package, version = done.stdout.splitlines()
+    package, version = result.stdout.splitlines()
     checkout = Path(package).parent
     return git(checkout, "rev-parse", "--short=7", "HEAD") if (checkout / ".git").exists() else version

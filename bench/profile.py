@@ -47,11 +47,11 @@ class Sampler:
     """Samples this process's stack at intervals of CPU time.
 
     Attributes:
-        spent: CPU seconds, keyed by (second on the monotonic clock, stack). A stack's innermost function is last.
+        cpu_s_by_stack: CPU seconds, keyed by (second on the monotonic clock, stack). Innermost function last.
     """
 
     def __init__(self) -> None:
-        self.spent: Counter[tuple[int, tuple[CodeType, ...]]] = Counter()
+        self.cpu_s_by_stack: Counter[tuple[int, tuple[CodeType, ...]]] = Counter()
         self._last_sample_at = time.process_time()
 
     def __enter__(self) -> Sampler:
@@ -68,14 +68,14 @@ class Sampler:
             codes.append(frame.f_code)
             frame = frame.f_back
         now = time.process_time()
-        self.spent[int(time.monotonic()), tuple(reversed(codes))] += now - self._last_sample_at  # type: ignore[assignment]
+        self.cpu_s_by_stack[int(time.monotonic()), tuple(reversed(codes))] += now - self._last_sample_at  # type: ignore[assignment]
         self._last_sample_at = now
 
     def stacks(self) -> list[tuple[int, float, Stack]]:
         """Return the samples with function names, as in ``codemojex/bot/intake.py::Intake.handle``."""
         return [
-            (second, spent, tuple(map(_function_name, codes)))
-            for (second, codes), spent in self.spent.items()
+            (second, cpu_s, tuple(map(_function_name, codes)))
+            for (second, codes), cpu_s in self.cpu_s_by_stack.items()
         ]
 
 
@@ -87,11 +87,11 @@ def _function_name(code: CodeType) -> str:
 def step_name(stack: Stack) -> str:
     """Return the step that a stack belongs to: its outermost project function that is not infrastructure."""
     project_frames = (
-        each
-        for each in stack
-        if each.startswith(("emq/", "codemojex/")) and not each.startswith(_INFRASTRUCTURE_PATHS)
+        frame
+        for frame in stack
+        if frame.startswith(("emq/", "codemojex/")) and not frame.startswith(_INFRASTRUCTURE_PATHS)
     )
-    in_transaction = any(each.startswith(_TRANSACTION_PATHS) for each in stack)
+    in_transaction = any(frame.startswith(_TRANSACTION_PATHS) for frame in stack)
     return next(project_frames, "begin and commit" if in_transaction else "the event loop")
 
 
@@ -121,9 +121,9 @@ class Costs(NamedTuple):
         """Sum up (seconds, stack) samples and divide them by ``guesses``."""
         parts: Counter[str] = Counter()
         codes: Counter[str] = Counter()
-        for spent, stack in stacks:
-            parts[step_name(stack)] += 1e6 * spent / guesses  # type: ignore[assignment]
-            codes[package_name(stack)] += 1e6 * spent / guesses  # type: ignore[assignment]
+        for cpu_s, stack in stacks:
+            parts[step_name(stack)] += 1e6 * cpu_s / guesses  # type: ignore[assignment]
+            codes[package_name(stack)] += 1e6 * cpu_s / guesses  # type: ignore[assignment]
         return cls(parts, codes)
 
 
@@ -131,14 +131,14 @@ class _ProgressRecorder:
     """A swarm display that records each time the number of answered guesses increases."""
 
     def __init__(self) -> None:
-        self.seen: list[tuple[int, int]] = []
+        self.progress: list[tuple[int, int]] = []
 
-    def say(self, words: str) -> None:
+    def say(self, text: str) -> None:
         """Ignore status messages."""
 
-    def show(self, now: Snapshot) -> None:
-        if not self.seen or now.answered > self.seen[-1][1]:
-            self.seen.append((int(time.monotonic()), now.answered))
+    def show(self, snapshot: Snapshot) -> None:
+        if not self.progress or snapshot.answered > self.progress[-1][1]:
+            self.progress.append((int(time.monotonic()), snapshot.answered))
 
 
 def _read_samples(folder: Path) -> dict[str, list[tuple[int, float, list[str]]]]:
@@ -154,14 +154,14 @@ async def play(options: SwarmOptions) -> tuple[Report, dict[str, Costs]]:
         patch.object(system, "PROGRAM", "bench.profile"),
     ):
         report = await swarm(options, recorder)
-        found = _read_samples(Path(folder))
-    (begin, before), (end, answered) = recorder.seen[0], recorder.seen[-1]
+        samples = _read_samples(Path(folder))
+    (begin, answered_before), (end, answered_after) = recorder.progress[0], recorder.progress[-1]
     return report, {
         name: Costs.of(
-            ((spent, tuple(stack)) for second, spent, stack in stacks if begin <= second < end),
-            answered - before,
+            ((cpu_s, tuple(stack)) for second, cpu_s, stack in stacks if begin <= second < end),
+            answered_after - answered_before,
         )
-        for name, stacks in found.items()
+        for name, stacks in samples.items()
     }
 
 
@@ -184,16 +184,23 @@ async def profile(options: SwarmOptions) -> str:
 def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
     """Return the table of costs and a paragraph on the bottleneck."""
     lines = ["| | µs per guess | share |", "|---|---:|---:|"]
-    for name, each in costs.items():
-        lines.append(f"| **{name}** | **{each.total:,.0f}** | |")
-        for kind in (each.parts, each.codes):
-            large = {what: spent for what, spent in kind.items() if spent >= _MIN_SHARE * each.total}
-            rows = sorted(large.items(), key=lambda row: -row[1])
-            rows.append(("the rest", each.total - sum(large.values())))
-            lines += [f"| {_label(what)} | {spent:,.0f} | {spent / each.total:.0%} |" for what, spent in rows]
-            lines += ["| *the same time, by package* | | |"] if kind is each.parts else []
-    name, busiest = max(costs.items(), key=lambda item: item[1].total)
-    part, spent = max(busiest.parts.items(), key=lambda item: item[1])
+    for name, role_costs in costs.items():
+        lines.append(f"| **{name}** | **{role_costs.total:,.0f}** | |")
+        for breakdown in (role_costs.parts, role_costs.codes):
+            large_costs = {
+                step: cost_us
+                for step, cost_us in breakdown.items()
+                if cost_us >= _MIN_SHARE * role_costs.total
+            }
+            rows = sorted(large_costs.items(), key=lambda row: -row[1])
+            rows.append(("the rest", role_costs.total - sum(large_costs.values())))
+            lines += [
+                f"| {_label(step)} | {cost_us:,.0f} | {cost_us / role_costs.total:.0%} |"
+                for step, cost_us in rows
+            ]
+            lines += ["| *the same time, by package* | | |"] if breakdown is role_costs.parts else []
+    name, busiest_costs = max(costs.items(), key=lambda item: item[1].total)
+    part, cost_us = max(busiest_costs.parts.items(), key=lambda item: item[1])
     others = ", ".join(
         f"{process} {us:,.0f}" for process, us in report.processor_us.items() if process not in costs
     )
@@ -201,8 +208,9 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
         [
             *lines,
             "",
-            f"The {name} is the bottleneck. At this load one core could run it at up to {1e6 / busiest.total:,.0f} "
-            f"guesses/s, or {1e6 / (busiest.total - spent):,.0f} guesses/s without {_label(part)}. "
+            f"The {name} is the bottleneck. At this load one core could run it "
+            f"at up to {1e6 / busiest_costs.total:,.0f} "
+            f"guesses/s, or {1e6 / (busiest_costs.total - cost_us):,.0f} guesses/s without {_label(part)}. "
             "At higher rates the batches are larger, which lowers the cost per guess. "
             "CPU time of the other processes, in µs per guess: "
             f"{others}.",
@@ -210,8 +218,8 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
     )
 
 
-def _label(what: str) -> str:
-    return f"`{what}`" if "/" in what else what
+def _label(step: str) -> str:
+    return f"`{step}`" if "/" in step else step
 
 
 def _run_as_member() -> None:

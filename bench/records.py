@@ -49,11 +49,11 @@ def load(folder: Path) -> dict[str, Record]:
 
 def commit() -> str:
     """Return the last commit that changed the measured code. Commits of results or docs are ignored."""
-    last = git(ROOT, "log", "-1", "--format=%h", "--", *_MEASURED_PATHS) or "unknown"
+    last_commit = git(ROOT, "log", "-1", "--format=%h", "--", *_MEASURED_PATHS) or "unknown"
     return (
-        f"{last} with uncommitted changes"
+        f"{last_commit} with uncommitted changes"
         if git(ROOT, "status", "--porcelain", "--", *_MEASURED_PATHS)
-        else last
+        else last_commit
     )
 
 
@@ -65,7 +65,7 @@ def machine() -> str:
 def git(folder: Path, *args: str) -> str:
     """Return the output of a Git command, or an empty string outside a checkout."""
     try:
-        done = subprocess.run(["git", *args], cwd=folder, capture_output=True, text=True, check=False)
+        result = subprocess.run(["git", *args], cwd=folder, capture_output=True, text=True, check=False)
     except OSError:
         return ""
-    return done.stdout.strip()
+    return result.stdout.strip()

@@ -16,11 +16,11 @@ from emq.embedded.server import EmbeddedServer
 async def server() -> AsyncIterator[str]:
     """Yield the URL of a new embedded server without persistence."""
     folder = Path(tempfile.mkdtemp(prefix="emq-bench-"))
-    started = await EmbeddedServer.start(folder, persist=False)
+    embedded_server = await EmbeddedServer.start(folder, persist=False)
     try:
-        yield started.url
+        yield embedded_server.url
     finally:
-        await started.stop()
+        await embedded_server.stop()
         shutil.rmtree(folder, ignore_errors=True)
 
 

@@ -48,15 +48,15 @@ async def measure(options: SwarmOptions, rounds: int) -> dict[str, list[Cost]]:
         while crowd.closed:
             await crowd.open(100)
             await asyncio.sleep(_POLL_INTERVAL_S)
-        found: dict[str, list[Cost]] = {role: [] for role in _STAGES}
+        costs_by_role: dict[str, list[Cost]] = {role: [] for role in _STAGES}
         for _ in range(rounds):
             while crowd.waiting or not await system.monitor.is_idle():  # noqa: ASYNC110  # there is no event to await
                 await asyncio.sleep(_POLL_INTERVAL_S)
             for role, cost in (await _measure_round(system, crowd)).items():
-                found[role].append(cost)
+                costs_by_role[role].append(cost)
         follow_task.cancel()
         await asyncio.gather(follow_task, return_exceptions=True)
-        return found
+        return costs_by_role
 
 
 async def _measure_round(system: System, crowd: Players) -> dict[str, Cost]:
@@ -64,22 +64,22 @@ async def _measure_round(system: System, crowd: Players) -> dict[str, Cost]:
     await system.monitor.begin()
     for role in ("worker", "notifier"):
         os.kill(pids[role], signal.SIGSTOP)
-    sent, costs = 0, {}
+    sent_count, costs = 0, {}
     for role, stage in _STAGES.items():
-        before = await system.cpu_s_by_role()
+        cpu_s_before = await system.cpu_s_by_role()
         if role == "bot":
             while await crowd.guess():
-                sent += 1
+                sent_count += 1
         else:
             os.kill(pids[role], signal.SIGCONT)
-        while getattr(await system.monitor.counts(), stage) < sent:  # noqa: ASYNC110
+        while getattr(await system.monitor.counts(), stage) < sent_count:  # noqa: ASYNC110
             await asyncio.sleep(_POLL_INTERVAL_S)
-        after = await system.cpu_s_by_role()
-        used = {
-            process: 1e6 * (after.get(process, 0) - before.get(process, 0)) / sent
+        cpu_s_after = await system.cpu_s_by_role()
+        cpu_by_process = {
+            process: 1e6 * (cpu_s_after.get(process, 0) - cpu_s_before.get(process, 0)) / sent_count
             for process in (role, *_SERVERS)
         }
-        costs[role] = {"own": used.pop(role), **used}
+        costs[role] = {"own": cpu_by_process.pop(role), **cpu_by_process}
     return costs
 
 
@@ -88,15 +88,18 @@ def main() -> None:
     parser = argparse.ArgumentParser("python -m bench.roles", description=(__doc__ or "").split("\n")[0])
     parser.add_argument("--players", type=int, default=PLAYERS)
     players: int = parser.parse_args().players
-    with databases() as found:
-        if "PostgreSQL" not in found:
+    with databases() as urls:
+        if "PostgreSQL" not in urls:
             parser.exit(1, "this needs a PostgreSQL server; set CODEMOJEX_TEST_POSTGRES to its URL\n")
-        url = found["PostgreSQL"]
+        url = urls["PostgreSQL"]
         options = SwarmOptions(players=players, shares=Shares(1, 0, 0), notifiers=1, database=url)
         costs = runtime.run(partial(measure, options, ROUNDS))
     print(f"| | own µs | {' µs | '.join(_SERVERS)} µs | guesses/s |\n|---|---:|---:|---:|---:|")
     for role, rounds in costs.items():
-        cost = {process: statistics.median(each[process] for each in rounds[1:]) for process in rounds[0]}
+        cost = {
+            process: statistics.median(round_cost[process] for round_cost in rounds[1:])
+            for process in rounds[0]
+        }
         print(f"| {role} | {' | '.join(f'{us:,.0f}' for us in cost.values())} | {rate(role, cost):,.0f} |")
 
 

@@ -132,9 +132,9 @@ def _message(
     *,
     chat: int = ADA,
     length: int = MAX_MESSAGE_CHARS,
-    **more: Any,
+    **extra_fields: Any,
 ) -> Raw:
-    return harness.message(ADA, start + fill(length - len(start)), chat, **more)
+    return harness.message(ADA, start + fill(length - len(start)), chat, **extra_fields)
 
 
 def _button(start: str, harness: IntakeHarness, fill: Fill) -> Raw:

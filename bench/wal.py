@@ -29,12 +29,12 @@ def main() -> int:
         if options.hog:
             start("-c", "while True: pass")
         swarm = start("-m", "codemojex", "swarm", "--database", f"sqlite:///{database}", *swarm_options)
-        peak = 0
+        peak_bytes = 0
         while swarm.poll() is None:
             with suppress(FileNotFoundError):
-                peak = max(peak, Path(f"{database}-wal").stat().st_size)
+                peak_bytes = max(peak_bytes, Path(f"{database}-wal").stat().st_size)
             time.sleep(_SAMPLE_INTERVAL_S)
-    print(f"Peak size of the write-ahead log: {peak / 2**20:.1f} MiB")
+    print(f"Peak size of the write-ahead log: {peak_bytes / 2**20:.1f} MiB")
     return swarm.returncode
 
 

@@ -42,12 +42,12 @@ Run = Callable[[Fill], Awaitable[float]]
 
 
 def _parsers() -> dict[str, Callable[[str], object]]:
-    keys, known, texts = keyboard(DEFAULT_THEME, Level.HARD), vocabulary(), texts_in("en")
+    keys, known_words, texts = keyboard(DEFAULT_THEME, Level.HARD), vocabulary(), texts_in("en")
     return {
         "parsing.emojis": parsing.extract_emojis,
-        "words.read": lambda text: words.read(text, keys.chars, [keys.places], known),
-        "words.symbol": lambda text: words.parse_symbol(text, keys.chars, known),
-        "overheard.overhear": lambda text: overheard.extract_group_guess(text[:256], keys, known),
+        "words.read": lambda text: words.read(text, keys.chars, [keys.places], known_words),
+        "words.symbol": lambda text: words.parse_symbol(text, keys.chars, known_words),
+        "overheard.overhear": lambda text: overheard.extract_group_guess(text[:256], keys, known_words),
         "calendar.read_clock": read_clock,
         "times.read_time": lambda text: times.read_time(times.translate_keywords(text.split())),
         "zones.find": zones.find,
@@ -66,16 +66,16 @@ def _parsers() -> dict[str, Callable[[str], object]]:
 
 async def _time_parser(parser: Callable[[str], object], fill: Fill) -> float:
     text = fill(MAX_MESSAGE_CHARS)
-    began = time.process_time()
+    started_at = time.process_time()
     parser(text)
-    return time.process_time() - began
+    return time.process_time() - started_at
 
 
 async def _time_update(harness: IntakeHarness, entry: Entry, fill: Fill) -> float:
     update = entry.update(harness, fill)
-    began = time.process_time()
+    started_at = time.process_time()
     await harness.take(update)
-    return time.process_time() - began
+    return time.process_time() - started_at
 
 
 async def _report(name: str, run: Run) -> float:
@@ -85,7 +85,9 @@ async def _report(name: str, run: Run) -> float:
         return 1_000 * min([await run(fill) for _ in range(_RUNS)])
 
     ordinary_ms = await best_ms(lambda _: TYPICAL_TEXT)
-    worst_ms, filler = max([(await best_ms(partial(filler_text, each)), each) for each in FILLERS])
+    worst_ms, filler = max(
+        [(await best_ms(partial(filler_text, candidate)), candidate) for candidate in FILLERS]
+    )
     print(f"{name:<36}{worst_ms:8.2f} ms {worst_ms / max(ordinary_ms, 0.001):8.1f}x  {filler}")
     return worst_ms
 

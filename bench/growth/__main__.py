@@ -66,8 +66,10 @@ async def main() -> None:
 
 async def _sections(rounds: int, limit: int) -> AsyncIterator[str]:
     async with server() as url:
-        where = f"{records.machine()}, {await server_name(url)} on a Unix socket, commit {records.commit()}"
-        yield HEAD.format(rounds=rounds, machine=f"Measured on {where}.")
+        environment = (
+            f"{records.machine()}, {await server_name(url)} on a Unix socket, commit {records.commit()}"
+        )
+        yield HEAD.format(rounds=rounds, machine=f"Measured on {environment}.")
         yield QUEUE_DEPTH_SECTION.format(jobs=queue.JOBS_PER_ROUND)
         yield format_depth_table(
             "by stored jobs", await queue.measure_depths(url, _sizes_up_to(limit, queue.DEPTHS), rounds)
@@ -76,15 +78,15 @@ async def _sections(rounds: int, limit: int) -> AsyncIterator[str]:
         yield format_batch_table(await queue.measure_batch_sizes(url, queue.BATCH_SIZES, rounds))
     with contextlib.ExitStack() as stack:
         sizes = _sizes_up_to(limit, game.DATABASE_SIZES)
-        found = {size: stack.enter_context(databases()) for size in sizes}
-        for name in found[sizes[0]]:
+        urls_by_size = {size: stack.enter_context(databases()) for size in sizes}
+        for name in urls_by_size[sizes[0]]:
             yield DATABASE_SIZE_SECTION.format(
                 name=name, batch=game.DEFAULT_BATCH_SIZE, ended=game.GAMES_ENDED_PER_ROUND
             )
-            urls = {size: each[name] for size, each in found.items()}
+            urls = {size: urls_by_kind[name] for size, urls_by_kind in urls_by_size.items()}
             yield format_depth_table("by stored guesses", await game.measure_database_sizes(urls, rounds))
-    with databases() as empty:
-        for name, url in empty.items():
+    with databases() as empty_urls:
+        for name, url in empty_urls.items():
             yield GUESS_BATCH_SECTION.format(name=name)
             yield format_batch_table(await game.measure_batch_sizes(url, game.BATCH_SIZES, rounds))
 

@@ -151,8 +151,8 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
     game_index = n // GUESSES_PER_GAME
     index = _player_index(game_index, owner)
     game, player, number = _MAX_GENERATED_ID - game_index, index + FIRST_PLAYER_ID, n % GUESSES_PER_GAME + 1
-    blocked = index % 10 == 9  # one player in ten has blocked the bot
-    played_at, scored = _timestamp(_PLAYED_AT), _timestamp(_PLAYED_AT + timedelta(seconds=1))
+    is_blocked = index % 10 == 9  # one player in ten has blocked the bot
+    played_at, scored_at = _timestamp(_PLAYED_AT), _timestamp(_PLAYED_AT + timedelta(seconds=1))
     if owner is None:
         update_row = {
             "update_id": n + _MAX_GENERATED_ID,
@@ -178,9 +178,9 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
         misplaced=_score_field(game_index, "misplaced"),
         admitted_at=played_at,
         enqueued_at=played_at,
-        scored_at=scored,
-        told_at=case((~blocked, scored), else_=null()),
-        dropped_at=case((blocked, scored), else_=null()),
+        scored_at=scored_at,
+        told_at=case((~is_blocked, scored_at), else_=null()),
+        dropped_at=case((is_blocked, scored_at), else_=null()),
     )
     _insert(
         tx,
@@ -193,12 +193,12 @@ def _insert_guesses(tx: Connection, first: int, end: int, owner: int | None) -> 
         guess_id=_job_id(n),
         reply_to=n + 1,
         data=literal(_RESULT_DATA),
-        created_at=scored,
+        created_at=scored_at,
         sends=literal(1),
-        sent_at=case((~blocked, scored), else_=null()),
-        message_id=case((~blocked, n + _MAX_GENERATED_ID), else_=null()),
-        failure=case((blocked, "blocked"), else_=null()),
-        failed_at=case((blocked, scored), else_=null()),
+        sent_at=case((~is_blocked, scored_at), else_=null()),
+        message_id=case((~is_blocked, n + _MAX_GENERATED_ID), else_=null()),
+        failure=case((is_blocked, "blocked"), else_=null()),
+        failed_at=case((is_blocked, scored_at), else_=null()),
     )
 
 
@@ -224,15 +224,15 @@ def _insert_seasons(tx: Connection, first: int, end: int) -> None:
 def _insert_points(tx: Connection, first: int, end: int) -> None:
     result, total = schema.finishes.c, schema.totals.c
     ids = first + FIRST_PLAYER_ID, end - 1 + FIRST_PLAYER_ID
-    earned = case((schema.games.c.closed_reason == "gave_up", 0), else_=result.points)
-    summed = (
+    earned_points = case((schema.games.c.closed_reason == "gave_up", 0), else_=result.points)
+    totals_query = (
         select(result.player_id, func.count(), literal(0), literal(0))
-        .add_columns(func.sum(result.guesses), func.sum(earned), func.max(earned))
+        .add_columns(func.sum(result.guesses), func.sum(earned_points), func.max(earned_points))
         .join_from(schema.finishes, schema.games)
         .where(result.player_id.between(*ids))
         .group_by(result.player_id)
     )
-    tx.execute(insert(schema.totals).from_select(list(total), summed))
+    tx.execute(insert(schema.totals).from_select(list(total), totals_query))
     for period in periods_of(local_day(_PLAYED_AT, "UTC")):
         rows = select(
             literal(GLOBAL_SCOPE), literal(period), total.player_id, total.points, total.wins, total.games
@@ -273,12 +273,12 @@ def _score_field(game: Sql, part: str) -> Sql:
 
 def _closed_at(tx: Connection, game: Sql) -> Sql:
     """Return a game's closing time. Games close one millisecond apart."""
-    first = _PLAYED_AT + timedelta(minutes=10)
+    first_closed_at = _PLAYED_AT + timedelta(minutes=10)
     if tx.dialect.name == "postgresql":
-        return _timestamp(first) + game * literal(timedelta(milliseconds=1))
-    after = func.printf("+%d.%03d seconds", game // 1_000, game % 1_000)
+        return _timestamp(first_closed_at) + game * literal(timedelta(milliseconds=1))
+    time_offset = func.printf("+%d.%03d seconds", game // 1_000, game % 1_000)
     # Match the text format in which `UtcDateTime` stores timestamps, which includes microseconds.
-    return func.strftime("%Y-%m-%d %H:%M:%f000", first.strftime("%Y-%m-%d %H:%M:%S"), after)
+    return func.strftime("%Y-%m-%d %H:%M:%f000", first_closed_at.strftime("%Y-%m-%d %H:%M:%S"), time_offset)
 
 
 def _timestamp(time: datetime) -> Sql:

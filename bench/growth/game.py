@@ -65,33 +65,33 @@ class Workload:
 
     async def guess(self, count: int) -> Timings:
         """Time admitting, scoring and delivering one batch of guesses."""
-        took = {"admission": count / await self._players.guess(count, count)}
+        timings = {"admission": count / await self._players.guess(count, count)}
         ids = [job.id for job in await self.store.read(lambda tx: enqueued.find_unqueued(tx, count))]
-        took["marking as queued"] = await self._write(
+        timings["marking as queued"] = await self._write(
             lambda tx: enqueued.mark_enqueued(tx, ids, datetime.now(UTC))
         )
-        took["scoring"] = await self._write(
+        timings["scoring"] = await self._write(
             lambda tx: scores.score(tx, ids, datetime.now(UTC), emq.mint, tz="UTC")
         )
-        began = time.perf_counter()
+        started_at = time.perf_counter()
         while await self._deliver():
             pass
-        took["sending"] = time.perf_counter() - began
-        return took
+        timings["sending"] = time.perf_counter() - started_at
+        return timings
 
     async def end_games(self, limit: int = GAMES_ENDED_PER_ROUND) -> Timings:
         """Time ending up to ``limit`` games that have guesses, as if their players gave up. Then open new games."""
-        played = exists().where(guesses.c.game_id == games.c.id)
-        query = select(games.c.id).where(games.c.state == IS_OPEN, played).limit(limit)
-        took = 0.0
+        has_guesses = exists().where(guesses.c.game_id == games.c.id)
+        query = select(games.c.id).where(games.c.state == IS_OPEN, has_guesses).limit(limit)
+        elapsed_s = 0.0
         for id in await self.store.read(lambda tx: _column(tx, query)):
-            took += await self._write(
+            elapsed_s += await self._write(
                 lambda tx, id=id: settlement.settle(  # type: ignore[misc]
                     tx, id, datetime.now(UTC), emq.mint, EndReason.GAVE_UP, tz="UTC"
                 )
             )
         await self.open_games()
-        return {f"ending {GAMES_ENDED_PER_ROUND} games": took}
+        return {f"ending {GAMES_ENDED_PER_ROUND} games": elapsed_s}
 
     async def time_reads(self) -> Timings:
         """Time each read that players and the sweep perform regularly."""
@@ -115,10 +115,10 @@ class Workload:
 
     async def time_cleanup(self) -> Timings:
         """Time the cleanup that the sweep runs every ten minutes."""
-        old = datetime.now(UTC) - timedelta(hours=72)
+        cutoff = datetime.now(UTC) - timedelta(hours=72)
         return {
             "the sweep: old update records": await self._write(
-                lambda tx: retention.delete_old_updates(tx, old, 200)
+                lambda tx: retention.delete_old_updates(tx, cutoff, 200)
             ),
             "the sweep: strangers among 100 people": await self._write(
                 lambda tx: sweep.forget_unregistered(tx, 100)
@@ -127,34 +127,34 @@ class Workload:
 
     async def audit(self) -> Timings:
         """Time the audit of the last hour and the full audit."""
-        now, took = datetime.now(UTC), {}
+        now, timings = datetime.now(UTC), {}
         for name, since in {
             "the audit of an hour": now - timedelta(hours=1),
             "the full audit": None,
         }.items():
-            began = time.perf_counter()
+            started_at = time.perf_counter()
             report = await self.store.read(lambda tx, since=since: audit.audit(tx, now, since=since))  # type: ignore[misc]
-            took[name] = time.perf_counter() - began
+            timings[name] = time.perf_counter() - started_at
             if not report.holds:
-                raise RuntimeError(f"the bench broke {[broken.name for broken in report.violations]}")
-        return took
+                raise RuntimeError(f"the bench broke {[violation.name for violation in report.violations]}")
+        return timings
 
     async def _deliver(self) -> int:
         chats = await self._outbox.pending_chats(1_000, None)
         claims = await asyncio.gather(*map(self._outbox.claim, chats))
-        messages = [each.message for each in claims if each.message is not None]
+        messages = [claim.message for claim in claims if claim.message is not None]
         await asyncio.gather(*(self._outbox.settle(message, Sent(1)) for message in messages))
         return len(messages)
 
     async def _write(self, step: Callable[[Connection], Any]) -> float:
-        began = time.perf_counter()
+        started_at = time.perf_counter()
         await self.store.transact(step)
-        return time.perf_counter() - began
+        return time.perf_counter() - started_at
 
     async def _read(self, read_step: Read) -> float:
-        began = time.perf_counter()
+        started_at = time.perf_counter()
         await self.store.read(read_step)
-        return time.perf_counter() - began
+        return time.perf_counter() - started_at
 
 
 async def measure_database_sizes(urls: Mapping[int, str], rounds: int) -> dict[int, Timings]:
@@ -168,18 +168,18 @@ async def measure_database_sizes(urls: Mapping[int, str], rounds: int) -> dict[i
         for size, url in urls.items():
             store = open_store(url)
             stack.push_async_callback(store.aclose)
-            began = time.perf_counter()
+            started_at = time.perf_counter()
             await fill(store, 0, size)
-            print(f"{store.kind}: {size:,} guesses ({time.perf_counter() - began:.1f} s)", flush=True)
+            print(f"{store.kind}: {size:,} guesses ({time.perf_counter() - started_at:.1f} s)", flush=True)
             workloads[size] = Workload(store)
             await workloads[size].open_games()
-        found = await measure_interleaved(
+        timings = await measure_interleaved(
             {size: workload.steps() for size, workload in workloads.items()}, rounds
         )
         audit_timings = await measure_interleaved(
             {size: [workload.audit] for size, workload in workloads.items()}, 1
         )
-        return {size: found[size] | audit_timings[size] for size in urls}
+        return {size: timings[size] | audit_timings[size] for size in urls}
 
 
 async def measure_batch_sizes(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
@@ -190,9 +190,9 @@ async def measure_batch_sizes(url: str, sizes: Sequence[int], rounds: int) -> di
         await workload.open_games()
 
         async def run_round(size: int) -> Timings:
-            took = await workload.guess(size)
+            timings = await workload.guess(size)
             await workload.end_games(size)
-            return took
+            return timings
 
         return await measure_interleaved({size: [partial(run_round, size)] for size in sizes}, rounds)
     finally:
@@ -201,7 +201,7 @@ async def measure_batch_sizes(url: str, sizes: Sequence[int], rounds: int) -> di
 
 def _read_steps(now: datetime) -> dict[str, Read]:
     day = now.date().isoformat()
-    old = now - timedelta(seconds=20)
+    cutoff = now - timedelta(seconds=20)
     pending_checks = [check for check in audit.checks() if check.name in PENDING_WORK_CHECKS]
 
     def audit_pending(tx: Connection) -> None:
@@ -220,7 +220,7 @@ def _read_steps(now: datetime) -> dict[str, Read]:
         ),
         "/stats": lambda tx: stats.stats(tx, player_id_at(0), day),
         "the sweep: not in the queue": lambda tx: enqueued.find_unqueued(tx, 1_000),
-        "the sweep: not scored": lambda tx: sweep.stuck_guesses(tx, old, 1_000),
+        "the sweep: not scored": lambda tx: sweep.stuck_guesses(tx, cutoff, 1_000),
         "the sweep: not sent": sweep.any_missing_notice,
         "the sweep: not settled": lambda tx: sweep.games_to_settle(tx, now, tz="UTC"),
         "the notifier: pending chats": lambda tx: outbox.pending_chats(tx, 1_000),

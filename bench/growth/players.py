@@ -36,18 +36,18 @@ class Players:
 
     Args:
         store: the database.
-        admitted: called with each batch of admitted guesses.
+        on_admitted: called with each batch of admitted guesses.
     """
 
-    def __init__(self, store: Store, admitted: Callable[[Sequence[GuessJob]], None] = _ignore) -> None:
+    def __init__(self, store: Store, on_admitted: Callable[[Sequence[GuessJob]], None] = _ignore) -> None:
         self._store = store
         bot = Bot("7000000001:noTokenOfAnyBotInTheWorld0000000000")
         bot._bot_user = User(7_000_000_001, "codemojex", True, username="codemojex_bot")
         limits = Limits(alone=1_000_000, per_second=1_000.0, burst=1_000)
         defaults = RequestedOptions(Level.HARD, Mode.CLASSIC)
         rules = Rules(limits, emq.mint, random.Random(1), defaults, acts_per_second=1.0, tz="UTC")
-        after = AfterCommit(admitted, _ignore, _ignore, lambda: None, lambda: None)
-        self._intake = Intake(Runner(store, rules, after), bot)
+        after_commit = AfterCommit(on_admitted, _ignore, _ignore, lambda: None, lambda: None)
+        self._intake = Intake(Runner(store, rules, after_commit), bot)
         self._numbers = itertools.count(1)
         self._rng = random.Random(2)
         self._ids = itertools.cycle(range(_FIRST_PLAYER_ID, _FIRST_PLAYER_ID + PLAYERS))
@@ -61,19 +61,19 @@ class Players:
         """Admit ``count`` guesses in batches of ``batch``, and return the guesses per second."""
         board = keyboard(level=Level.HARD)
         updates = [self._update("".join(self._rng.sample(board.chars, board.places))) for _ in range(count)]
-        began = time.perf_counter()
-        for at in range(0, count, batch):
-            await self._intake.handle(updates[at : at + batch])
-        return count / (time.perf_counter() - began)
+        started_at = time.perf_counter()
+        for offset in range(0, count, batch):
+            await self._intake.handle(updates[offset : offset + batch])
+        return count / (time.perf_counter() - started_at)
 
     def _update(self, text: str) -> Raw:
         number, player_id = next(self._numbers), next(self._ids)
-        name = {"id": player_id, "first_name": f"Player {player_id}"}
+        sender = {"id": player_id, "first_name": f"Player {player_id}"}
         message: Raw = {
             "message_id": number,
             "date": int(time.time()),
-            "chat": {**name, "type": "private"},
-            "from": {**name, "is_bot": False, "language_code": "en"},
+            "chat": {**sender, "type": "private"},
+            "from": {**sender, "is_bot": False, "language_code": "en"},
             "text": text,
         }
         if text.startswith("/"):

@@ -33,24 +33,24 @@ class PendingQueue:
 
     async def fill_to(self, depth: int) -> None:
         """Enqueue jobs until ``depth`` are pending."""
-        for at in range(self._depth, depth, _FILL_BATCH_SIZE):
-            await self._enqueue(min(_FILL_BATCH_SIZE, depth - at))
+        for offset in range(self._depth, depth, _FILL_BATCH_SIZE):
+            await self._enqueue(min(_FILL_BATCH_SIZE, depth - offset))
         self._depth = depth
 
     async def run_round(self) -> Timings:
         """Time enqueueing, claiming, extending and completing a batch of jobs."""
-        took = {"enqueue": 0.0, "claim": 0.0, "complete": 0.0}
+        timings = {"enqueue": 0.0, "claim": 0.0, "complete": 0.0}
         for _ in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
-            took["enqueue"] += await _time_step(lambda: self._enqueue(_CALL_BATCH_SIZE))
-        held: HeldLeases = []
-        took["claim"] = await _time_step(lambda: _claim(self._queue, JOBS_PER_ROUND, 100, held))
-        took["extend"] = await _time_step(lambda: self._queue.extend_locks(held[:1_000], LEASE_MS))
-        for at in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
-            took["complete"] += await _time_step(
-                lambda at=at: self._queue.complete_many(held[at : at + _CALL_BATCH_SIZE])
+            timings["enqueue"] += await _time_step(lambda: self._enqueue(_CALL_BATCH_SIZE))
+        leases: HeldLeases = []
+        timings["claim"] = await _time_step(lambda: _claim(self._queue, JOBS_PER_ROUND, 100, leases))
+        timings["extend"] = await _time_step(lambda: self._queue.extend_locks(leases[:1_000], LEASE_MS))
+        for offset in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
+            timings["complete"] += await _time_step(
+                lambda offset=offset: self._queue.complete_many(leases[offset : offset + _CALL_BATCH_SIZE])
             )  # type: ignore[misc]
-        took["stats"] = await _time_step(self._queue.counts)
-        return {f"{name}, others waiting": seconds for name, seconds in took.items()}
+        timings["stats"] = await _time_step(self._queue.counts)
+        return {f"{name}, others waiting": seconds for name, seconds in timings.items()}
 
     async def _enqueue(self, count: int) -> None:
         await self._queue.enqueue_many([(emq.mint("JOB"), _PAYLOAD) for _ in range(count)])
@@ -61,20 +61,20 @@ class ActiveQueue(PendingQueue):
 
     async def fill_to(self, depth: int) -> None:
         """Enqueue and claim jobs until ``depth`` are active."""
-        more = depth - self._depth
+        extra_jobs = depth - self._depth
         await super().fill_to(depth)
-        await _claim(self._queue, more, _FILL_BATCH_SIZE, [])
+        await _claim(self._queue, extra_jobs, _FILL_BATCH_SIZE, [])
 
     async def run_round(self) -> Timings:
         """Time claiming, extending and completing more jobs, and a reap that finds no expired lease."""
         for _ in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
             await self._enqueue(_CALL_BATCH_SIZE)
-        held: HeldLeases = []
-        took = {"claim": await _time_step(lambda: _claim(self._queue, JOBS_PER_ROUND, 100, held))}
-        took["extend"] = await _time_step(lambda: self._queue.extend_locks(held[:1_000], LEASE_MS))
-        took["complete"] = await _time_step(lambda: self._queue.complete_many(held))
-        took["reap"] = await _time_step(lambda: self._queue.reap(1_000))
-        return {f"{name}, others active": seconds for name, seconds in took.items()}
+        leases: HeldLeases = []
+        timings = {"claim": await _time_step(lambda: _claim(self._queue, JOBS_PER_ROUND, 100, leases))}
+        timings["extend"] = await _time_step(lambda: self._queue.extend_locks(leases[:1_000], LEASE_MS))
+        timings["complete"] = await _time_step(lambda: self._queue.complete_many(leases))
+        timings["reap"] = await _time_step(lambda: self._queue.reap(1_000))
+        return {f"{name}, others active": seconds for name, seconds in timings.items()}
 
 
 class LanedQueue:
@@ -88,23 +88,23 @@ class LanedQueue:
     async def fill_to(self, depth: int) -> None:
         """Enqueue jobs until ``depth`` are pending."""
         lanes = depth // _JOBS_PER_LANE
-        for at in range(self._depth, depth, _FILL_BATCH_SIZE):
-            await self._enqueue(_FILL_BATCH_SIZE, lanes, at)
+        for offset in range(self._depth, depth, _FILL_BATCH_SIZE):
+            await self._enqueue(_FILL_BATCH_SIZE, lanes, offset)
         self._depth = depth
 
     async def run_round(self) -> Timings:
         """Time enqueueing, claiming and completing a batch of jobs."""
         lanes = self._depth // _JOBS_PER_LANE
-        took = {"enqueue": 0.0}
-        for at in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
-            took["enqueue"] += await _time_step(
-                lambda at=at: self._enqueue(_CALL_BATCH_SIZE, lanes, self._lane_offset + at)
+        timings = {"enqueue": 0.0}
+        for offset in range(0, JOBS_PER_ROUND, _CALL_BATCH_SIZE):
+            timings["enqueue"] += await _time_step(
+                lambda offset=offset: self._enqueue(_CALL_BATCH_SIZE, lanes, self._lane_offset + offset)
             )  # type: ignore[misc]
         self._lane_offset += JOBS_PER_ROUND
-        held: HeldLeases = []
-        took["claim"] = await _time_step(lambda: _claim(self._lanes, JOBS_PER_ROUND, 100, held))
-        took["complete"] = await _time_step(lambda: self._lanes.complete_many(held))
-        return {f"{name}, others in lanes": seconds for name, seconds in took.items()}
+        leases: HeldLeases = []
+        timings["claim"] = await _time_step(lambda: _claim(self._lanes, JOBS_PER_ROUND, 100, leases))
+        timings["complete"] = await _time_step(lambda: self._lanes.complete_many(leases))
+        return {f"{name}, others in lanes": seconds for name, seconds in timings.items()}
 
     async def _enqueue(self, count: int, lanes: int, first: int) -> None:
         groups = [emq.group("PLR", 1 + (first + index) % lanes) for index in range(count)]
@@ -115,18 +115,18 @@ async def measure_depths(url: str, sizes: Sequence[int], rounds: int) -> dict[in
     """Time the same steps on queues of each size."""
     async with emq.connect(url) as conn:
         await conn.command("FLUSHALL")
-        works: dict[int, list[Work]] = {}
+        steps_by_size: dict[int, list[Work]] = {}
         for size in sizes:
-            began = time.perf_counter()
+            started_at = time.perf_counter()
             kinds = ("p", PendingQueue), ("a", ActiveQueue), ("l", LanedQueue)
             queues = [kind(conn, f"growth.{letter}.{size}") for letter, kind in kinds]
             for queue in queues:
                 await queue.fill_to(size)
-            print(f"queues: {size:,} jobs each ({time.perf_counter() - began:.1f} s)", flush=True)
-            works[size] = [queue.run_round for queue in queues]
-        found = await measure_interleaved(works, rounds)
+            print(f"queues: {size:,} jobs each ({time.perf_counter() - started_at:.1f} s)", flush=True)
+            steps_by_size[size] = [queue.run_round for queue in queues]
+        timings = await measure_interleaved(steps_by_size, rounds)
         await conn.command("FLUSHALL")
-        return found
+        return timings
 
 
 async def measure_batch_sizes(url: str, sizes: Sequence[int], rounds: int) -> dict[int, Timings]:
@@ -137,14 +137,14 @@ async def measure_batch_sizes(url: str, sizes: Sequence[int], rounds: int) -> di
         async def run_round(size: int) -> Timings:
             pairs = [(emq.mint("JOB"), _PAYLOAD) for _ in range(size)]
             verdicts: list[emq.Verdict] = []
-            took = {"`enqueue_many`": await _time_step(lambda: _enqueue(jobs, pairs, verdicts))}
-            if refused := {str(verdict) for verdict in verdicts} - {"enqueued"}:
-                raise RuntimeError(f"some jobs were not enqueued: {', '.join(sorted(refused))}")
-            held: HeldLeases = []
-            took["`claim_batch`"] = await _time_step(lambda: _claim(jobs, size, size, held))
-            took["`extend_locks`"] = await _time_step(lambda: jobs.extend_locks(held, LEASE_MS))
-            took["`complete_many`"] = await _time_step(lambda: jobs.complete_many(held))
-            return took
+            timings = {"`enqueue_many`": await _time_step(lambda: _enqueue(jobs, pairs, verdicts))}
+            if refusals := {str(verdict) for verdict in verdicts} - {"enqueued"}:
+                raise RuntimeError(f"some jobs were not enqueued: {', '.join(sorted(refusals))}")
+            leases: HeldLeases = []
+            timings["`claim_batch`"] = await _time_step(lambda: _claim(jobs, size, size, leases))
+            timings["`extend_locks`"] = await _time_step(lambda: jobs.extend_locks(leases, LEASE_MS))
+            timings["`complete_many`"] = await _time_step(lambda: jobs.complete_many(leases))
+            return timings
 
         # Small batches are repeated more often, because they are more sensitive to noise.
         return {
@@ -161,17 +161,17 @@ async def _enqueue(jobs: emq.Queue, pairs: list[tuple[str, bytes]], verdicts: li
     verdicts += await jobs.enqueue_many(pairs)
 
 
-async def _claim(jobs: emq.Queue | emq.Lanes, count: int, batch_size: int, held: HeldLeases) -> None:
-    while len(held) < count:
+async def _claim(jobs: emq.Queue | emq.Lanes, count: int, batch_size: int, leases: HeldLeases) -> None:
+    while len(leases) < count:
         # If `claim_batch` fails after claiming some jobs, it returns them instead of raising. If the error persists,
         # the next call raises it.
-        claims = await jobs.claim_batch(min(batch_size, count - len(held)), lease_ms=LEASE_MS)
+        claims = await jobs.claim_batch(min(batch_size, count - len(leases)), lease_ms=LEASE_MS)
         if not claims:
-            raise RuntimeError(f"the queue ran out after {len(held)} of {count} claims")
-        held += [(claim.id, claim.token) for claim in claims]
+            raise RuntimeError(f"the queue ran out after {len(leases)} of {count} claims")
+        leases += [(claim.id, claim.token) for claim in claims]
 
 
 async def _time_step(step: Callable[[], Awaitable[object]]) -> float:
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     await step()
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at

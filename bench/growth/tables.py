@@ -11,53 +11,59 @@ Work = Callable[[], Awaitable[dict[str, float]]]
 Timings = dict[str, float]
 
 
-async def measure(works: Sequence[Work], rounds: int) -> Timings:
+async def measure(workloads: Sequence[Work], rounds: int) -> Timings:
     """Run all steps once per round and return their median times. An extra first round is an unrecorded warm-up."""
-    return (await measure_interleaved({0: works}, rounds))[0]
+    return (await measure_interleaved({0: workloads}, rounds))[0]
 
 
-async def measure_interleaved(works: Mapping[int, Sequence[Work]], rounds: int) -> dict[int, Timings]:
+async def measure_interleaved(
+    workloads_by_size: Mapping[int, Sequence[Work]], rounds: int
+) -> dict[int, Timings]:
     """Return the median times for each size. Sizes are interleaved, so that noise affects all of them alike."""
-    found: dict[int, dict[str, list[float]]] = {size: {} for size in works}
+    samples: dict[int, dict[str, list[float]]] = {size: {} for size in workloads_by_size}
     for round_number in range(rounds + 1):
-        for size, each in works.items():
-            for work in each:
+        for size, workloads in workloads_by_size.items():
+            for work in workloads:
                 for name, seconds in (await work()).items():
-                    found[size].setdefault(name, [])
+                    samples[size].setdefault(name, [])
                     if round_number:
-                        found[size][name].append(seconds)
+                        samples[size][name].append(seconds)
     return {
         size: {name: statistics.median(seconds) for name, seconds in steps.items()}
-        for size, steps in found.items()
+        for size, steps in samples.items()
     }
 
 
-def format_depth_table(label: str, found: Mapping[int, Timings]) -> str:
+def format_depth_table(label: str, timings: Mapping[int, Timings]) -> str:
     """Return a table of each step's time in ms at each size, and its ratio to the time at the smallest size."""
-    sizes = sorted(found)
-    head = [f"{size:,}" for size in sizes] + [f"{size // sizes[0]}x" for size in sizes[1:]]
-    lines = [f"| ms, {label} | {' | '.join(head)} |", "|---|" + "---:|" * len(head)]
-    for name in found[sizes[0]]:
-        ms = [found[size][name] * 1000 for size in sizes]
-        cells = [_format(each) for each in ms] + [f"{each / ms[0]:.2f}" for each in ms[1:]]
+    sizes = sorted(timings)
+    headers = [f"{size:,}" for size in sizes] + [f"{size // sizes[0]}x" for size in sizes[1:]]
+    lines = [f"| ms, {label} | {' | '.join(headers)} |", "|---|" + "---:|" * len(headers)]
+    for name in timings[sizes[0]]:
+        times_ms = [timings[size][name] * 1000 for size in sizes]
+        cells = [_format(time_ms) for time_ms in times_ms] + [
+            f"{time_ms / times_ms[0]:.2f}" for time_ms in times_ms[1:]
+        ]
         lines.append(f"| {name} | {' | '.join(cells)} |")
     return "\n".join(lines)
 
 
-def format_batch_table(found: Mapping[int, Timings]) -> str:
+def format_batch_table(timings: Mapping[int, Timings]) -> str:
     """Return a table of microseconds per item at each batch size.
 
     The last column divides the cost at the largest batch size by the lowest cost in the row.
     """
-    sizes = sorted(found)
-    head = [f"{size:,}" for size in sizes]
+    sizes = sorted(timings)
+    headers = [f"{size:,}" for size in sizes]
     lines = [
-        f"| µs per item, by batch size | {' | '.join(head)} | last ÷ lowest |",
-        "|---|" + "---:|" * (len(head) + 1),
+        f"| µs per item, by batch size | {' | '.join(headers)} | last ÷ lowest |",
+        "|---|" + "---:|" * (len(headers) + 1),
     ]
-    for name in found[sizes[0]]:
-        us = [found[size][name] / size * 1_000_000 for size in sizes]
-        lines.append(f"| {name} | {' | '.join(map(_format, us))} | {us[-1] / min(us):.2f} |")
+    for name in timings[sizes[0]]:
+        times_us = [timings[size][name] / size * 1_000_000 for size in sizes]
+        lines.append(
+            f"| {name} | {' | '.join(map(_format, times_us))} | {times_us[-1] / min(times_us):.2f} |"
+        )
     return "\n".join(lines)
 
 

@@ -42,12 +42,14 @@ def describe_provenance(records: Mapping[str, Record]) -> str:
     sources: dict[str, list[str]] = {}
     for name, record in records.items():
         sources.setdefault(f"commit {record.commit} on {record.machine}", []).append(name)
-    smoke = (
+    smoke_warning = (
         "**This was a smoke run; its numbers mean nothing.** "
-        if any(r.smoke for r in records.values())
+        if any(record.smoke for record in records.values())
         else ""
     )
     if len(sources) <= 1:
-        return smoke + "".join(f"Measured at {source}." for source in sources)
-    listed = "; ".join(f"{', '.join(names)} at {source}" for source, names in sources.items())
-    return f"{smoke}**Warning: these results come from different commits or machines:** {listed}."
+        return smoke_warning + "".join(f"Measured at {source}." for source in sources)
+    source_list = "; ".join(f"{', '.join(names)} at {source}" for source, names in sources.items())
+    return (
+        f"{smoke_warning}**Warning: these results come from different commits or machines:** {source_list}."
+    )

@@ -10,7 +10,7 @@ _WIDTH, _HEIGHT = 640, 300
 _LEFT, _RIGHT, _TOP, _BOTTOM = 62, 620, 40, 252
 _TEXT_COLOUR = "#7d8590"
 _COLOURS = ("#2f81f7", "#d9730d")
-_DASHED = ' stroke-dasharray="5 4"'
+_DASH_ATTRIBUTE = ' stroke-dasharray="5 4"'
 
 
 class Point(NamedTuple):
@@ -23,7 +23,7 @@ class Point(NamedTuple):
 
 def render_svg(series: Mapping[str, Sequence[Point]]) -> str:
     """Return the chart, with a solid p99 line and a dashed median for each series, on a logarithmic scale."""
-    points = [point for each in series.values() for point in each]
+    points = [point for line_points in series.values() for point in line_points]
     rates = sorted({point.rate for point in points})
     ticks = _ticks(min(point.p50 for point in points), max(point.p99 for point in points))
 
@@ -52,12 +52,12 @@ def render_svg(series: Mapping[str, Sequence[Point]]) -> str:
 def _line(points: Sequence[tuple[float, float]], label: str, index: int, *, dashed: bool) -> Iterator[str]:
     """Yield a line, its dots and its legend entry."""
     colour = _COLOURS[index]
-    stroke = f'fill="none" stroke="{colour}" stroke-width="2"{_DASHED if dashed else ""}'
+    stroke = f'fill="none" stroke="{colour}" stroke-width="2"{_DASH_ATTRIBUTE if dashed else ""}'
     yield f'<polyline points="{" ".join(f"{x},{y}" for x, y in points)}" {stroke}/>'
     yield from (f'<circle cx="{x}" cy="{y}" r="3" fill="{colour}"/>' for x, y in points)
-    left = 110 + 230 * index + (115 + 25 * index) * dashed
-    yield f'<path d="M{left} 12h23" {stroke}/>'
-    yield _text(left + 28, 16, label, "start")
+    legend_x = 110 + 230 * index + (115 + 25 * index) * dashed
+    yield f'<path d="M{legend_x} 12h23" {stroke}/>'
+    yield _text(legend_x + 28, 16, label, "start")
 
 
 def _ticks(lowest: float, highest: float) -> list[float]:

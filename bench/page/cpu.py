@@ -56,8 +56,8 @@ def section(data: Raw | None) -> str:
 
 
 def _packages(costs: dict[str, float]) -> str:
-    largest = sorted(costs.items(), key=lambda item: -item[1])[:4]
-    return "; ".join(f"{name} ({us / sum(costs.values()):.0%})" for name, us in largest)
+    largest_costs = sorted(costs.items(), key=lambda item: -item[1])[:4]
+    return "; ".join(f"{name} ({us / sum(costs.values()):.0%})" for name, us in largest_costs)
 
 
 def _sum_by_step(costs: dict[str, float]) -> Counter[str]:

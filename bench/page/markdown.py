@@ -23,12 +23,12 @@ def format_rate(rate: float) -> str:
     return f"{float(f'{rate:.3g}'):,.0f}"
 
 
-def not_measured_note(what: str, arguments: str) -> str:
+def not_measured_note(subject: str, arguments: str) -> str:
     """Return the note for a section without a result."""
-    return f'{what} has not been measured. Run `make bench ARGS="{arguments}"`.'
+    return f'{subject} has not been measured. Run `make bench ARGS="{arguments}"`.'
 
 
 def format_failure_warning(runs: Iterable[Raw]) -> str:
     """Return a warning that lists what went wrong in these runs, or an empty string."""
-    found = [sentence.rstrip(".") for run in runs for sentence in run["report"]["broken"]]
-    return f"**Some runs failed their checks:** {'; '.join(found)}." if found else ""
+    failures = [sentence.rstrip(".") for run in runs for sentence in run["report"]["broken"]]
+    return f"**Some runs failed their checks:** {'; '.join(failures)}." if failures else ""

@@ -58,9 +58,13 @@ def _row(run: Raw) -> list[str]:
         report["lost"],
         app["doubled"],
     )
-    measured = app["bot_peak_mib"] is not None  # only on Linux
+    has_process_metrics = app["bot_peak_mib"] is not None  # only on Linux
     return [
         run["database"],
-        *(f"{each:,.0f}" for each in (app["connected"], *counts)),
-        *((f"{app['bot_peak_mib']:,.0f}", f"{app['cpu_share']['bot']:.0%}") if measured else ("", "")),
+        *(f"{count:,.0f}" for count in (app["connected"], *counts)),
+        *(
+            (f"{app['bot_peak_mib']:,.0f}", f"{app['cpu_share']['bot']:.0%}")
+            if has_process_metrics
+            else ("", "")
+        ),
     ]

@@ -20,11 +20,11 @@ def section(data: Mapping[str, Raw]) -> str:
         data[name]["runs"] if name in data else [] for name in ("load", "soak", "scenarios", "groups")
     )
     headline = [run for run in load if run["options"]["rate"] == data["load"]["target"]]
-    shown, all_runs = [*soak, *headline, *scenarios], [*soak, *load, *scenarios, *groups]
+    table_runs, all_runs = [*soak, *headline, *scenarios], [*soak, *load, *scenarios, *groups]
     return blocks(
         "## The game with production defaults",
-        _setup(shown) if shown else "",
-        table(_COLUMNS, map(_row, shown)) if shown else "",
+        _setup(table_runs) if table_runs else "",
+        table(_COLUMNS, map(_row, table_runs)) if table_runs else "",
         _checks(all_runs) if all_runs else "",
         _scenarios(scenarios)
         if scenarios
@@ -75,7 +75,7 @@ def _row(run: Raw) -> list[str]:
     numbers = (report["seconds"], report["rate_in_window"], latency["p50"], latency["p99"])
     return [
         _label(run),
-        *(f"{each:,.0f}" for each in numbers),
+        *(f"{number:,.0f}" for number in numbers),
         f"{calls['refused_share']:.1%}",
         f"{report['lost']:,}",
     ]
@@ -91,31 +91,31 @@ def _checks(runs: Sequence[Raw]) -> str:
 
 
 def _scenarios(runs: Sequence[Raw]) -> str:
-    capped = [run for run in runs if "global-limit" in run["options"]]
-    settled = [run["report"]["telegram"]["settled"] for run in capped]
-    accepted = " and ".join(f"{each['accepted_per_second']:.1f}" for each in settled)
-    refused = " and ".join(f"{each['refused_share']:.1%}" for each in settled)
+    capped_runs = [run for run in runs if "global-limit" in run["options"]]
+    settled_calls = [run["report"]["telegram"]["settled"] for run in capped_runs]
+    accepted_rates = " and ".join(f"{calls['accepted_per_second']:.1f}" for calls in settled_calls)
+    refused_shares = " and ".join(f"{calls['refused_share']:.1%}" for calls in settled_calls)
     broadcast = next(run["report"] for run in runs if "broadcast" in run["options"])
-    options = capped[0]["options"]
+    options = capped_runs[0]["options"]
     return blocks(
         f"**A bot-wide limit.** The bot is not told the limit, and players offer {options['rate']} "
         "guesses/s, so results "
-        f"queue up.\nAfter the first {options['settle']} s, Telegram accepted {accepted} messages/s in "
+        f"queue up.\nAfter the first {options['settle']} s, Telegram accepted {accepted_rates} messages/s in "
         "those two rows, "
-        f"and refused {refused} of the requests.",
+        f"and refused {refused_shares} of the requests.",
         "**Buttons.** A guess takes one tap per symbol and one to submit; latency runs from that last tap.\n"
         f"The broadcast reached {broadcast['broadcast_delivered']:,} people during its run.",
     )
 
 
 def _stages(report: Raw) -> str:
-    admit, score, send = (
+    admit_ms, score_ms, send_ms = (
         report["latencies"][stage]["p50"]
         for stage in ("sent to admitted", "admitted to scored", "scored to told")
     )
     return (
-        f"**Where the time goes.** In the longest run, the median guess took {admit:,.0f} ms to be polled and "
-        f"admitted, {score:,.0f} ms to be scored, and {send:,.0f} ms until Telegram confirmed its result."
+        f"**Where the time goes.** In the longest run, the median guess took {admit_ms:,.0f} ms to be polled and "
+        f"admitted, {score_ms:,.0f} ms to be scored, and {send_ms:,.0f} ms until Telegram confirmed its result."
     )
 
 
@@ -124,9 +124,9 @@ def _memory(report: Raw) -> str:
     if not samples:
         return ""
     moments = [samples[len(samples) // 5], samples[len(samples) // 2], samples[-1]]
-    times = ", ".join(f"{each['second']:.0f}" for each in moments)
+    times = ", ".join(f"{sample['second']:.0f}" for sample in moments)
     roles = "; ".join(
-        f"{role} " + ", ".join(f"{each['mib'][role]:.0f}" for each in moments)
+        f"{role} " + ", ".join(f"{sample['mib'][role]:.0f}" for sample in moments)
         for role in ("bot", "worker", "Valkey")
     )
     return f"**Memory.** Resident memory in MiB after {times} s of the longest run: {roles}."
@@ -138,8 +138,8 @@ def _groups(runs: Sequence[Raw]) -> str:
     return (
         f"**A lively group.** {options['members']} members chat and guess for {options['seconds']} s, "
         f"in {len(runs)} runs that cover privacy mode on and off. Of {sent:,} guesses, {lost} were lost.\n"
-        f"At most {max(each['distance_max'] or 0 for each in reports)} messages separated a guess from its result, "
-        f"and the bot sent, edited or pinned at most {max(each['most_per_minute'] for each in reports)} "
+        f"At most {max(report['distance_max'] or 0 for report in reports)} messages separated a guess from its result, "
+        f"and the bot sent, edited or pinned at most {max(report['most_per_minute'] for report in reports)} "
         "messages in any minute."
     )
 

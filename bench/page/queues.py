@@ -23,25 +23,26 @@ def section(data: Raw | None) -> str:
     if data is None:
         return blocks(_TITLE, not_measured_note("This", "queues"), _REPORT)
     results = {
-        operation: {name: runs for name, runs in found.items() if "times_s" in runs}
-        for operation, found in data["operations"].items()
+        operation: {name: runs for name, runs in runs_by_library.items() if "times_s" in runs}
+        for operation, runs_by_library in data["operations"].items()
     }
-    enqueue, drain = (
+    enqueue_rates, drain_rates = (
         {name: runs["jobs"] / median(runs["times_s"]) for name, runs in results[operation].items()}
         for operation in ("enqueue", "drain")
     )
-    extend = {name: 1_000 * median(runs["times_s"]) for name, runs in results["extend"].items()}
+    extend_ms = {name: 1_000 * median(runs["times_s"]) for name, runs in results["extend"].items()}
     names = sorted(
-        enqueue.keys() & drain.keys(), key=lambda name: (name in _TASK_FRAMEWORKS, -drain[name], name)
+        enqueue_rates.keys() & drain_rates.keys(),
+        key=lambda name: (name in _TASK_FRAMEWORKS, -drain_rates[name], name),
     )
     rows = [
         [
             name,
             "tasks" if name in _TASK_FRAMEWORKS else "payloads",
-            format_rate(enqueue[name]),
-            format_rate(drain[name]),
+            format_rate(enqueue_rates[name]),
+            format_rate(drain_rates[name]),
             f"{max(0, median(results['drain'][name]['bytes_left'])) / results['drain'][name]['jobs']:.0f}",
-            f"{extend[lease]:.1f}" if (lease := SCRIPT if name == RAW else name) in extend else "",
+            f"{extend_ms[lease]:.1f}" if (lease := SCRIPT if name == RAW else name) in extend_ms else "",
         ]
         for name in names
     ]
@@ -54,36 +55,39 @@ def section(data: Raw | None) -> str:
         f"{data['rounds']} runs "
         f"with {data['setup']}, without persistence.",
         table(columns, rows, labels=2),
-        _ratios(names, enqueue, drain),
+        _ratios(names, enqueue_rates, drain_rates),
         "**Bytes left** is server memory still in use after the drain. emq keeps a marker for each "
         "completed job for `remember_ms`, "
         "so that a repeated enqueue is recognized as a duplicate.\n"
         "Budget for that many bytes times the jobs completed in that period.",
-        _leases(data["leases"], extend),
+        _leases(data["leases"], extend_ms),
         *_absence_notes(data),
         _REPORT,
     )
 
 
-def _ratios(names: Sequence[str], enqueue: Mapping[str, float], drain: Mapping[str, float]) -> str:
+def _ratios(
+    names: Sequence[str], enqueue_rates: Mapping[str, float], drain_rates: Mapping[str, float]
+) -> str:
     peers = [name for name in names if name not in (BASELINE, RAW, TASKS)]
     frameworks = [name for name in peers if name in _TASK_FRAMEWORKS]
 
-    def speedup(ours: str, others: Sequence[str], rates: Mapping[str, float]) -> str:
-        fastest = max(others, key=rates.__getitem__)
-        return f"{rates[ours] / rates[fastest]:.2f}× as fast as {fastest}"
+    def speedup(emq_variant: str, others: Sequence[str], rates: Mapping[str, float]) -> str:
+        fastest_peer = max(others, key=rates.__getitem__)
+        return f"{rates[emq_variant] / rates[fastest_peer]:.2f}× as fast as {fastest_peer}"
 
     lines = []
     if RAW in names and peers:
         lines.append(
-            f"- Against the fastest peer of any kind, emq with raw payloads enqueues {speedup(RAW, peers, enqueue)} "
-            f"and drains {speedup(RAW, peers, drain)}."
+            f"- Against the fastest peer of any kind, emq with raw payloads "
+            f"enqueues {speedup(RAW, peers, enqueue_rates)} "
+            f"and drains {speedup(RAW, peers, drain_rates)}."
         )
     if TASKS in names and frameworks:
         lines.append(
             "- Task frameworks also encode arguments and dispatch by name. Against the fastest of them, "
             "emq's typed tasks "
-            f"enqueue {speedup(TASKS, frameworks, enqueue)} and drain {speedup(TASKS, frameworks, drain)}."
+            f"enqueue {speedup(TASKS, frameworks, enqueue_rates)} and drain {speedup(TASKS, frameworks, drain_rates)}."
         )
     if RAW in names:
         lines.append(
@@ -91,30 +95,30 @@ def _ratios(names: Sequence[str], enqueue: Mapping[str, float], drain: Mapping[s
             "enqueue calls for one column, "
             "claim and complete calls for the other.\n"
             "  It shows what the server can do when the client costs nothing. emq reaches "
-            f"{enqueue[RAW] / enqueue[BASELINE]:.0%} "
-            f"of it when enqueueing and {drain[RAW] / drain[BASELINE]:.0%} when draining.\n"
+            f"{enqueue_rates[RAW] / enqueue_rates[BASELINE]:.0%} "
+            f"of it when enqueueing and {drain_rates[RAW] / drain_rates[BASELINE]:.0%} when draining.\n"
             "  A worker is timed from its first handler call to its last, which leaves out the first claim and the "
             "last completions.\n  A share near 100%, or just above it, therefore means that the server is the limit."
         )
     return "\n".join(lines)
 
 
-def _leases(count: int, extend: Mapping[str, float]) -> str:
+def _leases(count: int, extend_ms: Mapping[str, float]) -> str:
     text = (
         f"**Extend leases** is the time to renew {count:,} leases with the library's own call, where it has one. "
         "pydocket does not check that the worker still owns the jobs."
     )
-    if NATIVE_FIRST not in extend or NATIVE_LATER not in extend:
+    if NATIVE_FIRST not in extend_ms or NATIVE_LATER not in extend_ms:
         return text
     return (
         f"{text}\nemq's row uses a Lua script. The optional [native module](../docs/contributing/emq/native.md) takes "
-        f"{extend[NATIVE_FIRST]:.1f} ms for the first extension, which writes to each job, and "
-        f"{extend[NATIVE_LATER]:.1f} ms after that."
+        f"{extend_ms[NATIVE_FIRST]:.1f} ms for the first extension, which writes to each job, and "
+        f"{extend_ms[NATIVE_LATER]:.1f} ms after that."
     )
 
 
 def _absence_notes(data: Raw) -> list[str]:
     reasons = dict(data["absent"])
-    for found in data["operations"].values():
-        reasons |= {name: runs["error"] for name, runs in found.items() if "error" in runs}
+    for runs_by_library in data["operations"].values():
+        reasons |= {name: runs["error"] for name, runs in runs_by_library.items() if "error" in runs}
     return [f"**{name} is missing or incomplete:** {reason}" for name, reason in reasons.items()]

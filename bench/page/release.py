@@ -15,20 +15,24 @@ def section(data: Raw | None, commit: str = "Current") -> str:
     """Render this section from the "release" benchmark's results and the commit at which they were measured."""
     if data is None:
         return blocks(_TITLE, not_measured_note("This", "release --release PYTHON"))
-    peak = [pair for pair in data["pairs"] if pair["case"] == "peak"]
-    steady: dict[str, list[Raw]] = {}
+    peak_pairs = [pair for pair in data["pairs"] if pair["case"] == "peak"]
+    steady_pairs: dict[str, list[Raw]] = {}
     for pair in data["pairs"]:
         if pair["case"] == "steady":
-            steady.setdefault(pair["current"]["database"], []).append(pair)
-    rows = [_row("Peak guesses/s, SQLite", peak, lambda report: report["rate_in_window"])]
-    for database, pairs in steady.items():
+            steady_pairs.setdefault(pair["current"]["database"], []).append(pair)
+    rows = [_row("Peak guesses/s, SQLite", peak_pairs, lambda report: report["rate_in_window"])]
+    for database, pairs in steady_pairs.items():
         label = f"p99 at {pairs[0]['current']['options']['rate']} guesses/s, {database}, ms"
         rows.append(_row(label, pairs, lambda report: report["latencies"]["answer"]["p99"]))
-    if peak[0]["current"]["report"]["memory"]:
+    if peak_pairs[0]["current"]["report"]["memory"]:
         rows += [
-            _row("Bot memory at the peak, MiB", peak, lambda report: report["memory"][-1]["mib"]["bot"]),
             _row(
-                "Worker memory at the peak, MiB", peak, lambda report: report["memory"][-1]["mib"]["worker"]
+                "Bot memory at the peak, MiB", peak_pairs, lambda report: report["memory"][-1]["mib"]["bot"]
+            ),
+            _row(
+                "Worker memory at the peak, MiB",
+                peak_pairs,
+                lambda report: report["memory"][-1]["mib"]["worker"],
             ),
         ]
     return blocks(
@@ -36,7 +40,8 @@ def section(data: Raw | None, commit: str = "Current") -> str:
         "**Rate limits are off here, and Telegram answers instantly,** so this table shows the cost of "
         "the code, not what players get.\n"
         "The same simulated players drive both versions, in private chats, groups and the daily puzzle.\n"
-        f"The versions alternate in {len(peak)} pairs of {peak[0]['current']['options']['seconds']} s runs, "
+        f"The versions alternate in {len(peak_pairs)} pairs "
+        f"of {peak_pairs[0]['current']['options']['seconds']} s runs, "
         "and each ratio is computed within a pair.",
         table(["", data["release"], commit, "Ratio", "Range of ratios"], rows),
         format_failure_warning(pair[version] for pair in data["pairs"] for version in ("release", "current")),
@@ -44,7 +49,15 @@ def section(data: Raw | None, commit: str = "Current") -> str:
 
 
 def _row(label: str, pairs: Sequence[Raw], metric: Callable[[Raw], float]) -> list[str]:
-    old, new = ([metric(pair[version]["report"]) for pair in pairs] for version in ("release", "current"))
-    ratios = [after / before for before, after in zip(old, new, strict=True)]
+    old_values, new_values = (
+        [metric(pair[version]["report"]) for pair in pairs] for version in ("release", "current")
+    )
+    ratios = [after / before for before, after in zip(old_values, new_values, strict=True)]
     spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
-    return [label, f"{median(old):,.0f}", f"{median(new):,.0f}", f"{median(ratios):.2f}", spread]
+    return [
+        label,
+        f"{median(old_values):,.0f}",
+        f"{median(new_values):,.0f}",
+        f"{median(ratios):.2f}",
+        spread,
+    ]

@@ -21,8 +21,10 @@ async def main() -> None:
     options = _options()
     peers = [peer for peer in PEERS if not options.only or peer.pins in options.only]
     command = "make bench-peers" + (f' ARGS="{shlex.join(sys.argv[1:])}"' if sys.argv[1:] else "")
-    choice = ComparisonOptions(peers, options.jobs, options.rounds, options.server, options.leases)
-    await compare(choice, command, REPORT if options.write else None)
+    comparison_options = ComparisonOptions(
+        peers, options.jobs, options.rounds, options.server, options.leases
+    )
+    await compare(comparison_options, command, REPORT if options.write else None)
 
 
 def _options() -> argparse.Namespace:

@@ -49,7 +49,7 @@ class ComparisonOptions:
     leases_only: bool = False
 
 
-async def compare(choice: ComparisonOptions, command: str, report: Path | None) -> Raw:
+async def compare(options: ComparisonOptions, command: str, report: Path | None) -> Raw:
     """Install and measure the peers, print the tables, and return every run's time.
 
     Args:
@@ -57,30 +57,33 @@ async def compare(choice: ComparisonOptions, command: str, report: Path | None) 
         report: where to write the tables, with each library's settings and guarantees.
     """
     operations, parts = {}, []
-    with _server(choice.server) as url:
+    with _server(options.server) as url:
         setup = f"Python {interpreter().version} and {await server_name(url)} on loopback TCP"
-        async with emq.connect(url) as conn, start_lineup(conn, choice.peers) as lineup:
-            for operation, title, text in () if choice.leases_only else _RATE_SECTIONS:
-                operations[operation] = await lineup.compare(operation, choice.jobs, choice.rounds)
+        async with emq.connect(url) as conn, start_lineup(conn, options.peers) as lineup:
+            for operation, title, text in () if options.leases_only else _RATE_SECTIONS:
+                operations[operation] = await lineup.compare(operation, options.jobs, options.rounds)
                 parts.append(
                     page.render_rates(title, text, operations[operation], memory=operation == "drain")
                 )
                 print(parts[-1], "\n", flush=True)
-            rounds = choice.rounds * _LEASE_ROUNDS_FACTOR
+            rounds = options.rounds * _LEASE_ROUNDS_FACTOR
             operations["extend"] = await lineup.compare("extend", LEASES, rounds)
             parts.append(page.render_leases(operations["extend"], rounds))
             print(parts[-1], "\n", flush=True)
     if report is not None:
-        head = page.head(f"{setup}, at commit {records.commit()}", command, choice.rounds)
-        parts = [head, *parts, page.settings(choice.peers, lineup.absent), page.guarantees()]
+        head = page.head(f"{setup}, at commit {records.commit()}", command, options.rounds)
+        parts = [head, *parts, page.settings(options.peers, lineup.absent), page.guarantees()]
         await asyncio.to_thread(report.write_text, blocks(*parts) + "\n", "utf-8")
     return {
         "setup": setup,
-        "rounds": choice.rounds,
+        "rounds": options.rounds,
         "payload_bytes": len(PAYLOAD),
         "leases": LEASES,
         "absent": lineup.absent,
-        "operations": {name: {one.name: one.raw() for one in found} for name, found in operations.items()},
+        "operations": {
+            name: {contender.name: contender.raw() for contender in contenders}
+            for name, contenders in operations.items()
+        },
     }
 
 

@@ -47,7 +47,7 @@ class Driver:
 
     async def __aenter__(self) -> Driver:
         pipe = asyncio.subprocess.PIPE
-        inherited = {name: os.environ[name] for name in _INHERITED_ENV_VARS if name in os.environ}
+        inherited_env = {name: os.environ[name] for name in _INHERITED_ENV_VARS if name in os.environ}
         with self._log.open("wb") as log:
             self._process = await asyncio.create_subprocess_exec(
                 *self._program.words,
@@ -55,7 +55,7 @@ class Driver:
                 stdin=pipe,
                 stdout=pipe,
                 stderr=log,
-                env=inherited | {"PYTHONUNBUFFERED": "1"} | self._program.env,
+                env=inherited_env | {"PYTHONUNBUFFERED": "1"} | self._program.env,
             )
         return self
 

@@ -62,13 +62,13 @@ def interpreter() -> Interpreter:
         NotInstalled: that interpreter cannot create virtual environments.
     """
     if PYTHON_ENV_VAR not in os.environ:
-        for found in map(_probe, _candidates()):
-            if found is not None and found.release >= (3, 12):
-                return found
+        for candidate in map(_probe, _candidates()):
+            if candidate is not None and candidate.release >= (3, 12):
+                return candidate
     program = os.environ.get(PYTHON_ENV_VAR, sys.executable)
-    if (found := _probe(program)) is None:
+    if (candidate := _probe(program)) is None:
         raise NotInstalled(f"{PYTHON_ENV_VAR} must be a Python with venv and ensurepip, not {program!r}")
-    return found
+    return candidate
 
 
 def install(peer: Peer) -> Program:
@@ -87,8 +87,8 @@ def install(peer: Peer) -> Program:
 def version(peer: Peer) -> str:
     """Return the pinned version of a peer's own package."""
     pins = _pins()[peer.pins]
-    first: str = pins.get("npm", pins.get("pypi"))[0]
-    return first.replace("==", "@").rpartition("@")[2]
+    first_pin: str = pins.get("npm", pins.get("pypi"))[0]
+    return first_pin.replace("==", "@").rpartition("@")[2]
 
 
 @cache
@@ -140,8 +140,8 @@ def _mark_installed(folder: Path, packages: list[str]) -> None:
 def _candidates() -> Iterator[str]:
     yield sys.executable
     for name in ("python3.12", "python3.13", "python3.14"):
-        if found := shutil.which(name):
-            yield found
+        if path := shutil.which(name):
+            yield path
         # Version managers keep one directory for each version.
         yield from map(str, sorted(Path(sys.base_prefix).parent.glob(f"*/bin/{name}")))
 
@@ -150,17 +150,17 @@ def _probe(program: str) -> Interpreter | None:
     """Return the interpreter at ``program``, if it runs and can create virtual environments."""
     code = "import ensurepip, platform, venv; print(platform.python_version())"
     try:
-        done = subprocess.run([program, "-c", code], capture_output=True, text=True, check=True)
+        result = subprocess.run([program, "-c", code], capture_output=True, text=True, check=True)
     except (OSError, subprocess.CalledProcessError):
         return None
-    return Interpreter(program, done.stdout.strip())
+    return Interpreter(program, result.stdout.strip())
 
 
 def _run(*argv: str) -> None:
     try:
-        done = subprocess.run(argv, capture_output=True, text=True, timeout=_INSTALL_TIMEOUT_S, check=False)
+        result = subprocess.run(argv, capture_output=True, text=True, timeout=_INSTALL_TIMEOUT_S, check=False)
     except subprocess.TimeoutExpired as error:
         raise NotInstalled(f"installing took more than {_INSTALL_TIMEOUT_S} s") from error
-    if done.returncode:
-        output = (done.stderr or done.stdout).strip().splitlines() or ["no reason given"]
+    if result.returncode:
+        output = (result.stderr or result.stdout).strip().splitlines() or ["no reason given"]
         raise NotInstalled(f"it cannot be installed: {output[-1]}")

@@ -82,7 +82,7 @@ class Contender:
             return {"error": str(self.error)} if isinstance(self.error, DriverError) else {}
         return {
             "jobs": self.jobs,
-            "times_s": [round(each, 6) for each in self.times_s],
+            "times_s": [round(time_s, 6) for time_s in self.times_s],
             "bytes_left": self.memory,
         }
 

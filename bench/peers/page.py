@@ -50,12 +50,17 @@ def head(machine: str, command: str, rounds: int) -> str:
 
 def render_rates(title: str, text: str, contenders: Sequence[Contender], *, memory: bool = False) -> str:
     """Return a table of jobs per second, fastest first, with the ratio of emq's rates to each contender's."""
-    measured = sorted(
+    ranking = sorted(
         (contender for contender in contenders if contender.error is None),
         key=lambda contender: -contender.rate,
     )
-    ours = [contender for name in (RAW, TASKS) for contender in measured if contender.name == name]
-    columns = ["Jobs per run", "Jobs/s", "Range", *(f"{contender.name} ÷ this" for contender in ours)]
+    emq_contenders = [contender for name in (RAW, TASKS) for contender in ranking if contender.name == name]
+    columns = [
+        "Jobs per run",
+        "Jobs/s",
+        "Range",
+        *(f"{contender.name} ÷ this" for contender in emq_contenders),
+    ]
     rows = [
         [
             contender.name,
@@ -63,10 +68,13 @@ def render_rates(title: str, text: str, contenders: Sequence[Contender], *, memo
             format_rate(contender.rate),
             f"{format_rate(contender.jobs / max(contender.times_s))} to "
             f"{format_rate(contender.jobs / min(contender.times_s))}",
-            *("" if our is contender else f"{our.rate / contender.rate:.2f}" for our in ours),
+            *(
+                "" if emq_contender is contender else f"{emq_contender.rate / contender.rate:.2f}"
+                for emq_contender in emq_contenders
+            ),
             *([f"{contender.bytes_per_job:.0f}"] if memory else []),
         ]
-        for contender in measured
+        for contender in ranking
     ]
     listing = _table([*columns, *(["Bytes left per job"] if memory else [])], rows)
     return _section(title, text, listing, *_failures(contenders))
@@ -74,7 +82,7 @@ def render_rates(title: str, text: str, contenders: Sequence[Contender], *, memo
 
 def render_leases(contenders: Sequence[Contender], rounds: int) -> str:
     """Return a table of the time to extend many leases, in milliseconds."""
-    measured = sorted(
+    ranking = sorted(
         (contender for contender in contenders if contender.error is None),
         key=lambda contender: contender.seconds,
     )
@@ -84,19 +92,19 @@ def render_leases(contenders: Sequence[Contender], rounds: int) -> str:
         "Their first extension writes to each job.\n"
         "pydocket does not check that the worker still owns the jobs."
     )
-    listing = _table(["ms"], [[contender.name, f"{contender.seconds * 1000:.2f}"] for contender in measured])
-    unsupported = ", ".join(
+    listing = _table(["ms"], [[contender.name, f"{contender.seconds * 1000:.2f}"] for contender in ranking])
+    unsupported_names = ", ".join(
         contender.name for contender in contenders if isinstance(contender.error, UnsupportedOperation)
     )
-    notes = [f"These have no such call: {unsupported}."] if unsupported else []
+    notes = [f"These have no such call: {unsupported_names}."] if unsupported_names else []
     return _section("Lease extension", text, listing, *notes, *_failures(contenders))
 
 
-def settings(peers: Sequence[Peer], absent: Mapping[str, str]) -> str:
+def settings(peers: Sequence[Peer], skip_reasons: Mapping[str, str]) -> str:
     """Return how each library was used, and why any was skipped."""
-    rows = [[peer.name, peer.enqueue, peer.worker] for peer in (EMQ, *peers) if peer.name not in absent]
-    skipped = [f"{name} was skipped: {reason}." for name, reason in absent.items()]
-    return _section("Settings", _table(["Enqueue", "Worker"], rows, labels=3), *skipped)
+    rows = [[peer.name, peer.enqueue, peer.worker] for peer in (EMQ, *peers) if peer.name not in skip_reasons]
+    skip_notes = [f"{name} was skipped: {reason}." for name, reason in skip_reasons.items()]
+    return _section("Settings", _table(["Enqueue", "Worker"], rows, labels=3), *skip_notes)
 
 
 def guarantees() -> str:

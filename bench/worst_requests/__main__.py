@@ -35,14 +35,14 @@ class Cost(NamedTuple):
 
 async def cpu_ms(request: Request) -> tuple[float, int]:
     """Return a request's CPU time and status. Repeat a slow request, because other tasks can inflate its time."""
-    data, best = request.encode(), float("inf")
+    data, best_ms = request.encode(), float("inf")
     for _ in range(_RUNS):
-        began = time.process_time()
+        started_at = time.process_time()
         status = await send_request(request.port, data)
-        best = min(best, (time.process_time() - began) * 1_000)
-        if best < _RERUN_THRESHOLD_MS:
+        best_ms = min(best_ms, (time.process_time() - started_at) * 1_000)
+        if best_ms < _RERUN_THRESHOLD_MS:
             break
-    return best, status
+    return best_ms, status
 
 
 async def measure(servers: Servers, listeners: list[str]) -> bool:
@@ -61,12 +61,12 @@ async def measure(servers: Servers, listeners: list[str]) -> bool:
                 costs[request.listener].append(Cost(ms, ms / ordinary_ms, name))
                 if status >= 500 and status != 503:
                     failures[f"{request.listener} {name}"] += 1
-    for listener, found in costs.items():
-        print(f"{listener}: {len(found):,} requests")
-        for cost in sorted(found, reverse=True)[:3]:
+    for listener, listener_costs in costs.items():
+        print(f"{listener}: {len(listener_costs):,} requests")
+        for cost in sorted(listener_costs, reverse=True)[:3]:
             print(f"  {cost.ms:5.1f} ms, {cost.ratio:5.1f} times the ordinary request: {cost.name}")
     print(*(f"server error: {name}" for name in failures), sep="\n")
-    return not failures and all(max(found).ms < TARGET_MS for found in costs.values())
+    return not failures and all(max(listener_costs).ms < TARGET_MS for listener_costs in costs.values())
 
 
 def main() -> int:

@@ -109,18 +109,18 @@ def worst_case_variants(request: Request) -> Iterator[tuple[str, Request]]:
             name, _, prefix = start.partition(": ")
             value = prefix + _repeat_to_limit(fill, _HEADER_LIMITS.get(name, HEADER_BYTES))
             yield f"{start}{fill}", replace(request, headers={**request.headers, name: value})
-        in_url = _repeat_to_limit(fill.strip(), MAX_URL_BYTES)
+        url_filler = _repeat_to_limit(fill.strip(), MAX_URL_BYTES)
         for name in request.segments:
-            yield f"path {name} {fill}", replace(request, segments={**request.segments, name: in_url})
+            yield f"path {name} {fill}", replace(request, segments={**request.segments, name: url_filler})
         for name in (*request.query, "other"):
-            yield f"query {name} {fill}", replace(request, query={**request.query, name: in_url})
+            yield f"query {name} {fill}", replace(request, query={**request.query, name: url_filler})
     if request.fields is not None:
         for part, body in _bodies(request, request.fields):
             yield part, replace(request, raw_body=body.encode(errors="surrogateescape"))
         for chunks in (1_999, request.body_bytes):
             body = b"1\r\n \r\n" * chunks + b"0\r\n\r\n"
-            chunked = {**request.headers, "Transfer-Encoding": "chunked"}
-            yield f"{chunks} chunks", replace(request, headers=chunked, raw_body=body)
+            chunked_headers = {**request.headers, "Transfer-Encoding": "chunked"}
+            yield f"{chunks} chunks", replace(request, headers=chunked_headers, raw_body=body)
 
 
 def _bodies(request: Request, fields: Mapping[str, object]) -> Iterator[tuple[str, str]]:

@@ -112,8 +112,8 @@ async def _webhook_request(stack: contextlib.AsyncExitStack, game: Game) -> Requ
     port = int(free_address().rpartition(":")[2])
     address = WebhookAddress("https://bot.invalid/hook", "127.0.0.1", port, "secret")
     webhook = Webhook(UnregisteredBot(game.telegram.token), discard, address)
-    running = asyncio.create_task(webhook.run())
-    stack.push_async_callback(asyncio.wait, [running])
+    webhook_task = asyncio.create_task(webhook.run())
+    stack.push_async_callback(asyncio.wait, [webhook_task])
     stack.callback(webhook.stop)
     await listening.wait()
     fields, headers = {"update_id": 1, "message": {}}, {SECRET_HEADER: address.secret}
@@ -139,19 +139,21 @@ async def _console_requests(stack: contextlib.AsyncExitStack, game: Game) -> lis
     site.add(*pages)
     open_url = await stack.enter_async_context(console.serving(site))
     locked_url = await stack.enter_async_context(console.serving(console.Site(None), token="t" * 16))
-    get = Request(
+    get_request = Request(
         "console", urlsplit(open_url).port, "GET", "/", segments={"queue": queue}, query=_CONSOLE_QUERY
     )
-    post = replace(get, method="POST", is_form=True, body_bytes=console_server.BODY_BYTES)
+    post_request = replace(get_request, method="POST", is_form=True, body_bytes=console_server.BODY_BYTES)
     paths = [
         "/",
         *(f"/queue/{{queue}}/{tab}" for tab in (*TABS, "job")),
         *(f"/{page.path}" for page in pages),
     ]
-    login = replace(post, port=urlsplit(locked_url).port, query={"token": ""}, fields={"token": "wrong"})
+    login = replace(
+        post_request, port=urlsplit(locked_url).port, query={"token": ""}, fields={"token": "wrong"}
+    )
     return [
-        *(replace(get, path=path) for path in paths),
-        *(replace(post, path=path, fields=form) for path, form in _CONSOLE_FORMS.items()),
+        *(replace(get_request, path=path) for path in paths),
+        *(replace(post_request, path=path, fields=form) for path, form in _CONSOLE_FORMS.items()),
         login,
     ]
 

@@ -63,34 +63,46 @@ def _stop(as_json: bool) -> None:
     from codemojex.upkeep.queries import broadcasts
     from emq.display import format_count
 
-    stopped = transact(broadcasts.stop)
-    skipped = read(lambda tx, _: broadcasts.count_unqueued(tx)) if stopped else 0
+    was_stopped = transact(broadcasts.stop)
+    skipped_count = read(lambda tx, _: broadcasts.count_unqueued(tx)) if was_stopped else 0
     message = (
-        f"Broadcast cancelled: {format_count(skipped, 'player')} will not get it. "
+        f"Broadcast cancelled: {format_count(skipped_count, 'player')} will not get it. "
         "Messages that are already queued will still be sent."
     )
-    show_result(as_json, message if stopped else "No broadcast is running.", stopped=stopped, skipped=skipped)
+    show_result(
+        as_json,
+        message if was_stopped else "No broadcast is running.",
+        stopped=was_stopped,
+        skipped=skipped_count,
+    )
 
 
 def _show_progress(as_json: bool) -> None:
     from codemojex.upkeep.queries import broadcasts
 
-    last = read(lambda tx, _: broadcasts.latest(tx))
-    if last is None:
+    last_broadcast = read(lambda tx, _: broadcasts.latest(tx))
+    if last_broadcast is None:
         raise CommandError("There has been no broadcast; start one with `codemojex broadcast TEXT`.")
-    state = f"{last.left:,} remaining" if last.ended_at is None else f"ended {format_minute(last.ended_at)}"
-    counts = f"{last.queued:,} queued ({last.sent:,} sent, {last.failed:,} failed, {last.pending:,} pending)"
-    message = f"Broadcast started {format_minute(last.asked_at)}: {counts}, {state}."
+    state = (
+        f"{last_broadcast.left:,} remaining"
+        if last_broadcast.ended_at is None
+        else f"ended {format_minute(last_broadcast.ended_at)}"
+    )
+    counts = (
+        f"{last_broadcast.queued:,} queued ({last_broadcast.sent:,} sent, "
+        f"{last_broadcast.failed:,} failed, {last_broadcast.pending:,} pending)"
+    )
+    message = f"Broadcast started {format_minute(last_broadcast.asked_at)}: {counts}, {state}."
     show_result(
         as_json,
         message,
-        started_at=last.asked_at,
-        queued=last.queued,
-        sent=last.sent,
-        failed=last.failed,
-        pending=last.pending,
-        remaining=last.left,
-        ended_at=last.ended_at,
+        started_at=last_broadcast.asked_at,
+        queued=last_broadcast.queued,
+        sent=last_broadcast.sent,
+        failed=last_broadcast.failed,
+        pending=last_broadcast.pending,
+        remaining=last_broadcast.left,
+        ended_at=last_broadcast.ended_at,
     )
 
 

@@ -34,7 +34,9 @@ def doctor(
 
     findings = runtime.run(lambda: run_checks(settings))
     roles: dict[str, Any] = {}
-    if not preflight and any(each.what == "database" and each.level is Level.OK for each in findings):
+    if not preflight and any(
+        finding.what == "database" and finding.level is Level.OK for finding in findings
+    ):
         role_findings, roles = runtime.run(lambda: check_roles(settings))
         findings += role_findings
     if as_json:
@@ -116,19 +118,19 @@ def repair(
 
     async def find_repairs() -> list[repairs.Repair]:
         own_settings = await with_own_folder(settings)
-        async with open_connections(own_settings) as opened:
+        async with open_connections(own_settings) as connections:
             await require_own_queues(own_settings)
-            now = (await SharedClock.resume(opened.store))()
-            return await repairs.repair(opened.store, opened.queue, own_settings, now, apply=apply)
+            now = (await SharedClock.resume(connections.store))()
+            return await repairs.repair(connections.store, connections.queue, own_settings, now, apply=apply)
 
-    found = runtime.run(find_repairs)
+    found_repairs = runtime.run(find_repairs)
     if as_json:
-        print_json({"applied": apply, "repairs": [asdict(each) for each in found]})
+        print_json({"applied": apply, "repairs": [asdict(entry) for entry in found_repairs]})
         return
-    for each in found:
-        examples = ", ".join(each.ids[:5]) + (" …" if each.ids[5:] else "")
-        echo(f"{each.line:<26} {len(each.ids):>6}  {each.deed}: {examples}")
-    if not found:
+    for entry in found_repairs:
+        examples = ", ".join(entry.ids[:5]) + (" …" if entry.ids[5:] else "")
+        echo(f"{entry.line:<26} {len(entry.ids):>6}  {entry.deed}: {examples}")
+    if not found_repairs:
         echo("Nothing to repair.")
     elif not apply:
         echo("Nothing was changed. Run `codemojex repair --apply` to make these repairs.")

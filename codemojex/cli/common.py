@@ -24,20 +24,20 @@ def load_settings(**overrides: object) -> Settings:
 
     settings = read_settings(**overrides)
     start_logs(settings)
-    for unknown in unknown_names():
-        if unknown.meant is not None:
+    for unknown_name in unknown_names():
+        if unknown_name.meant is not None:
             log.warning(
                 "unknown setting in the settings file",
                 event_key="settings.unknown_in_file",
-                name=unknown.name,
-                meant=unknown.meant,
+                name=unknown_name.name,
+                meant=unknown_name.meant,
             )
-    for misspelt in misspelt_names():
+    for misspelt_name in misspelt_names():
         log.warning(
             "unknown setting in the environment",
             event_key="settings.unknown_in_environment",
-            name=misspelt.name,
-            meant=misspelt.meant,
+            name=misspelt_name.name,
+            meant=misspelt_name.meant,
         )
     if folder := settings.overlooked_home:
         log.warning(

@@ -55,16 +55,16 @@ def db_downgrade(
     if to not in revision.RELEASE_REVISIONS:
         versions = " or ".join(reversed(revision.RELEASE_REVISIONS))
         raise typer.BadParameter(f"must be {versions}, not {to!r}", param_hint="--to")
-    settings, wanted = load_admin_settings(), revision.RELEASE_REVISIONS[to]
+    settings, target_revision = load_admin_settings(), revision.RELEASE_REVISIONS[to]
     backups.require_unused(settings.store_url)
-    lines = [revision.downgrade(settings.store_url, to=wanted, force=force)]
+    lines = [revision.downgrade(settings.store_url, to=target_revision, force=force)]
     if to == "0.1.0":
         lines += [
             "This is the schema of version 0.1.0, without points or the Mini App's notes. For a later version, "
             "run its `codemojex db upgrade`, which rebuilds the points.",
             "Version 0.1.0 deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0.",
         ]
-    _print_result(settings, as_json, lines, {"revision": wanted})
+    _print_result(settings, as_json, lines, {"revision": target_revision})
 
 
 @db.command("check")
@@ -84,14 +84,16 @@ def db_check(as_json: Json = False) -> None:
             return await revision.current(store)
 
     try:
-        found = runtime.run(check)
+        current_revision = runtime.run(check)
     except (revision.SchemaError, StoreDown) as error:
         if as_json:
             _print_result(settings, as_json, [str(error)], {"ok": False})
         raise
-    verdict = "as this version expects" if found == revision.head() else "which is newer but compatible"
-    message = f"The schema of {_display_name(settings.store_url)} is {found}, {verdict}."
-    _print_result(settings, as_json, [message], {"ok": True, "revision": found})
+    verdict = (
+        "as this version expects" if current_revision == revision.head() else "which is newer but compatible"
+    )
+    message = f"The schema of {_display_name(settings.store_url)} is {current_revision}, {verdict}."
+    _print_result(settings, as_json, [message], {"ok": True, "revision": current_revision})
 
 
 # Accept extra arguments: Typer's error for a second URL would print that URL, including its password.
@@ -118,24 +120,24 @@ def db_copy(
 
     now = datetime.now(UTC)
     with _progress_bar() as progress:
-        copied = backups.copy_database(
+        result = backups.copy_database(
             settings.store_url,
             target_url,
-            lambda tx: {each.name: each.count for each in audit(tx, now).violations},
+            lambda tx: {violation.name: violation.count for violation in audit(tx, now).violations},
             replace=replace,
             progress=progress,
         )
     target = _display_name(target_url)
-    counts = ", ".join(f"{name}: {copied.rows[name]:,}" for name in ("players", "games", "guesses"))
+    counts = ", ".join(f"{name}: {result.rows[name]:,}" for name in ("players", "games", "guesses"))
     verdict = "The audit is clean."
-    if copied.violations:
-        verdict = f"Source and copy have the same audit violations: {', '.join(copied.violations)}."
+    if result.violations:
+        verdict = f"Source and copy have the same audit violations: {', '.join(result.violations)}."
     lines = [
         f"Copied {_display_name(settings.store_url)} to {target} ({counts}).",
-        f"Row counts match in all {len(copied.rows)} tables. {verdict}",
+        f"Row counts match in all {len(result.rows)} tables. {verdict}",
         "To use the copy, set DATABASE_URL to the target and start the bot.",
     ]
-    _print_result(settings, as_json, lines, {"target": target, "revision": revision.head(), **asdict(copied)})
+    _print_result(settings, as_json, lines, {"target": target, "revision": revision.head(), **asdict(result)})
 
 
 def backup(
@@ -208,10 +210,10 @@ def _display_name(url: str) -> str:
     """Return a database URL for display: without a password, and with an absolute path for SQLite."""
     from codemojex.store.urls import database_url, display_url
 
-    parsed = database_url(url)
-    if parsed.get_backend_name() == "sqlite":
-        return f"sqlite:///{Path(parsed.database or '').absolute()}"
-    return display_url(parsed)
+    parsed_url = database_url(url)
+    if parsed_url.get_backend_name() == "sqlite":
+        return f"sqlite:///{Path(parsed_url.database or '').absolute()}"
+    return display_url(parsed_url)
 
 
 def _print_result(settings: Settings, as_json: bool, lines: list[str], fields: Mapping[str, object]) -> None:

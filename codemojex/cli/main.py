@@ -129,10 +129,10 @@ def make_streams_usable() -> None:
         try:
             os.fstat(number)
         except OSError:
-            opened = os.open(os.devnull, os.O_RDONLY if mode == "r" else os.O_WRONLY)
-            if opened != number:
-                os.dup2(opened, number)
-                os.close(opened)
+            null_fd = os.open(os.devnull, os.O_RDONLY if mode == "r" else os.O_WRONLY)
+            if null_fd != number:
+                os.dup2(null_fd, number)
+                os.close(null_fd)
             setattr(sys, name, open(number, mode, encoding="utf-8", closefd=False))  # noqa: SIM115
         stream = getattr(sys, name)
         if isinstance(stream, io.TextIOWrapper) and stream.encoding.lower().replace("-", "") != "utf8":
@@ -162,9 +162,9 @@ class _SectionedGroup(TyperGroup):
 
     def format_help(self, ctx: Any, formatter: Any) -> None:
         """Put each command in its section, then show the help."""
-        for name, each in self.commands.items():
-            if isinstance(each, TyperCommand | TyperGroup):
-                each.rich_help_panel = _SECTION_BY_COMMAND.get(name)
+        for name, subcommand in self.commands.items():
+            if isinstance(subcommand, TyperCommand | TyperGroup):
+                subcommand.rich_help_panel = _SECTION_BY_COMMAND.get(name)
         super().format_help(ctx, formatter)
 
 

@@ -34,16 +34,20 @@ def maintenance(
     from codemojex.store.deployment import maintenance_at, set_maintenance
 
     def change(tx: Connection, now: datetime) -> tuple[datetime | None, bool]:
-        before = maintenance_at(tx)
-        after = {None: before, MaintenanceState.ON: before or now, MaintenanceState.OFF: None}[switch]
-        if after != before:
-            set_maintenance(tx, after)
-        return after, after != before
+        old_since = maintenance_at(tx)
+        new_since = {None: old_since, MaintenanceState.ON: old_since or now, MaintenanceState.OFF: None}[
+            switch
+        ]
+        if new_since != old_since:
+            set_maintenance(tx, new_since)
+        return new_since, new_since != old_since
 
-    since, changed = transact(change)
+    since, has_changed = transact(change)
     if since is None:
-        message = "Maintenance mode is off." + (" The bot will process the held messages." if changed else "")
+        message = "Maintenance mode is off." + (
+            " The bot will process the held messages." if has_changed else ""
+        )
     else:
-        state = "is on" if changed else f"has been on since {format_minute(since)}"
+        state = "is on" if has_changed else f"has been on since {format_minute(since)}"
         message = f"Maintenance mode {state}. Incoming messages are held until `codemojex maintenance off`."
-    show_result(as_json, message, maintenance=since is not None, since=since, changed=changed)
+    show_result(as_json, message, maintenance=since is not None, since=since, changed=has_changed)

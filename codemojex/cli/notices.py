@@ -70,21 +70,25 @@ def retry(
     from emq.ids import is_valid
 
     ids = [word for word in which if is_valid(word)]
-    if invalid := [word for word in which if word not in ids and not re.fullmatch(r"-?\d{1,16}", word)]:
+    if invalid_words := [word for word in which if word not in ids and not re.fullmatch(r"-?\d{1,16}", word)]:
         raise CommandError(
-            f"{invalid[0]!r} is not a chat or notice ID; see `codemojex notices list --dropped`."
+            f"{invalid_words[0]!r} is not a chat or notice ID; see `codemojex notices list --dropped`."
         )
     chats = [int(word) for word in which if word not in ids]
-    found = transact(lambda tx, _: sweep.retry(tx, chats, ids), long=True)
+    result = transact(lambda tx, _: sweep.retry(tx, chats, ids), long=True)
     if as_json:
         show_json(
-            {"queued": found.queued, "unreachable": found.unreachable, "not_retryable": found.not_retryable}
+            {
+                "queued": result.queued,
+                "unreachable": result.unreachable,
+                "not_retryable": result.not_retryable,
+            }
         )
-    elif found == sweep.RetryResult(0, 0, 0):
+    elif result == sweep.RetryResult(0, 0, 0):
         echo("No dropped messages match; see `codemojex notices list --dropped`.")
     else:
-        echo(f"Queued {format_count(found.queued, 'message')} for delivery.")
-        if found.unreachable:
-            echo(f"Skipped {found.unreachable}: the chat has blocked or removed the bot.")
-        if found.not_retryable:
-            echo(f"Skipped {found.not_retryable}: possibly delivered already, or the text has been deleted.")
+        echo(f"Queued {format_count(result.queued, 'message')} for delivery.")
+        if result.unreachable:
+            echo(f"Skipped {result.unreachable}: the chat has blocked or removed the bot.")
+        if result.not_retryable:
+            echo(f"Skipped {result.not_retryable}: possibly delivered already, or the text has been deleted.")

@@ -31,8 +31,8 @@ def show_result(as_json: bool, message: str, /, **fields: object) -> None:
 
 def show_list(fetch: Callable[[int], Sequence[Any]], limit: int, as_json: bool, if_empty: str) -> None:
     """Print up to ``limit`` dataclasses as a table or as JSON lines, and note on stderr if there are more."""
-    found = fetch(min(limit + 1, MAX_INTEGER))
-    rows = [asdict(each) for each in found[:limit]]
+    records = fetch(min(limit + 1, MAX_INTEGER))
+    rows = [asdict(record) for record in records[:limit]]
     if as_json:
         for row in rows:
             show_json(row)
@@ -40,7 +40,7 @@ def show_list(fetch: Callable[[int], Sequence[Any]], limit: int, as_json: bool, 
         show_table(rows)
     else:
         echo(if_empty)
-    if len(found) > limit:
+    if len(records) > limit:
         echo(f"Showing the first {limit:,}. Raise --limit to see more.", err=True)
 
 

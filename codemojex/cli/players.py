@@ -66,12 +66,12 @@ def _resolve_player_id(tx: Connection, name: str) -> int:
     if re.fullmatch(r"[0-9]{1,18}", name) and is_known(tx, int(name)):
         return int(name)
     matches = find_players(tx, name, 2)
-    found = [player for player in matches if player.is_named(name)] or matches
-    if not found:
+    candidates = [player for player in matches if player.is_named(name)] or matches
+    if not candidates:
         raise CommandError(f"No player matches {name!r}.")
-    if len(found) > 1:
+    if len(candidates) > 1:
         raise CommandError(f"Several players match {name!r}; use an ID from `codemojex player find`.")
-    return found[0].id
+    return candidates[0].id
 
 
 @app.command()
@@ -86,16 +86,16 @@ def pause(player: PlayerId, as_json: Json = False) -> None:
         await lanes.pause(player)
         return await lanes.waiting(player)
 
-    waiting = _with_lanes(change)
-    _show_pause_status(player, True, waiting, as_json)
+    waiting_count = _with_lanes(change)
+    _show_pause_status(player, True, waiting_count, as_json)
     if asyncio.run(_is_known(player)) is False:
         _warn_unknown_player(player, "resume")
 
 
-def _warn_unknown_player(player: int, undo: str) -> None:
+def _warn_unknown_player(player: int, undo_command: str) -> None:
     echo(
         f"codemojex: Player {player} has not written to this bot. "
-        f"To undo: codemojex player {undo} {'-- ' if player < 0 else ''}{player}",
+        f"To undo: codemojex player {undo_command} {'-- ' if player < 0 else ''}{player}",
         err=True,
     )
 
@@ -120,10 +120,10 @@ def paused(as_json: JsonLines = False) -> None:
     async def list_paused(lanes: GuessLanes) -> list[tuple[int, int]]:
         return [(player, await lanes.waiting(player)) for player in await lanes.paused()]
 
-    found = _with_lanes(list_paused)
-    for player, waiting in found:
-        _show_pause_status(player, True, waiting, as_json)
-    if not found and not as_json:
+    paused_players = _with_lanes(list_paused)
+    for player, waiting_count in paused_players:
+        _show_pause_status(player, True, waiting_count, as_json)
+    if not paused_players and not as_json:
         echo("No players are paused.")
 
 
@@ -137,12 +137,12 @@ def export(
 
     def collect(tx: Connection, _: datetime) -> dict[str, list[object]]:
         data: dict[str, list[object]] = {}
-        after = None
+        cursor = None
         while True:
-            page = stored.export(tx, player, after)
+            page = stored.export(tx, player, cursor)
             for subject, rows in page.rows.items():
                 data.setdefault(subject, []).extend(map(json.loads, rows))
-            if (after := page.after) is None:
+            if (cursor := page.after) is None:
                 return data
 
     echo(json.dumps(read(collect), ensure_ascii=False, indent=None if as_json else 1))
@@ -156,10 +156,10 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
     from codemojex.texts import texts_in
 
     def record_request(tx: Connection, now: datetime) -> bool:
-        known = known_player(tx, player)
-        if known is None:
+        stored_player = known_player(tx, player)
+        if stored_player is None:
             return False
-        ask(tx, Request(player, RequestKind.FORGET, texts_in(known.language).forgotten()), now)
+        ask(tx, Request(player, RequestKind.FORGET, texts_in(stored_player.language).forgotten()), now)
         return True
 
     if not yes:
@@ -178,10 +178,12 @@ def ban(player: PlayerId, as_json: Json = False) -> None:
     from codemojex.play.people.pseudonyms import mark_of
 
     mark = mark_of(player, read_admin_settings().token().encode())
-    new, known = transact(lambda tx, now: (access.ban(tx, player, mark, now), players.is_known(tx, player)))
-    message = f"Banned player {player}." if new else f"Player {player} is already banned."
-    show_result(as_json, message, player=player, banned=True, changed=new)
-    if not known:
+    is_new_ban, is_known_player = transact(
+        lambda tx, now: (access.ban(tx, player, mark, now), players.is_known(tx, player))
+    )
+    message = f"Banned player {player}." if is_new_ban else f"Player {player} is already banned."
+    show_result(as_json, message, player=player, banned=True, changed=is_new_ban)
+    if not is_known_player:
         _warn_unknown_player(player, "unban")
 
 
@@ -245,6 +247,6 @@ async def _is_known(player: int) -> bool | None:
         return None
 
 
-def _show_pause_status(player: int, is_paused: bool, waiting: int, as_json: bool) -> None:
-    message = f"Player {player} is {'paused' if is_paused else 'active'}; pending guesses: {waiting}."
-    show_result(as_json, message, player=player, paused=is_paused, waiting=waiting)
+def _show_pause_status(player: int, is_paused: bool, waiting_count: int, as_json: bool) -> None:
+    message = f"Player {player} is {'paused' if is_paused else 'active'}; pending guesses: {waiting_count}."
+    show_result(as_json, message, player=player, paused=is_paused, waiting=waiting_count)

@@ -32,22 +32,25 @@ def settings(
     load_settings()  # last, so that a failure to start logging or Sentry does not hide the values
 
 
-def _show_effective(loaded: Settings, as_json: bool) -> None:
-    values = loaded.model_dump() | {"codemojex_home": loaded.home, "database_url": loaded.store_url}
-    found = {
+def _show_effective(current_settings: Settings, as_json: bool) -> None:
+    values = current_settings.model_dump() | {
+        "codemojex_home": current_settings.home,
+        "database_url": current_settings.store_url,
+    }
+    entries = {
         name: {"value": _redact(name, values[name.lower()]), "source": source.kind, "line": source.line}
         for name, source in find_sources(SETTING_NAMES, current_file()).items()
     }
-    if loaded.home != loaded.codemojex_home.expanduser():
-        found["CODEMOJEX_HOME"] |= {"source": "XDG_DATA_HOME", "line": None}
+    if current_settings.home != current_settings.codemojex_home.expanduser():
+        entries["CODEMOJEX_HOME"] |= {"source": "XDG_DATA_HOME", "line": None}
     if as_json:
-        show_json({"file": settings_file(), "settings": found})
+        show_json({"file": settings_file(), "settings": entries})
         return
     echo(f"Settings file: {settings_file() or 'none'}\n")
     rows = []
-    for name, each in found.items():
-        origin = f"file, line {each['line']}" if each["line"] else each["source"]
-        rows.append({"setting": name, "source": origin, "value": each["value"]})
+    for name, entry in entries.items():
+        origin = f"file, line {entry['line']}" if entry["line"] else entry["source"]
+        rows.append({"setting": name, "source": origin, "value": entry["value"]})
     show_table(rows)
 
 
@@ -64,7 +67,7 @@ def _redact(name: str, value: object) -> object:
 
 def env_template() -> str:
     """Return the text of `.env.example`. In a wheel, the file is installed inside this package."""
-    installed = Path(__file__).with_name("env.example")
-    return (installed if installed.exists() else Path(__file__).parents[2] / ".env.example").read_text(
-        "utf-8"
-    )
+    packaged_template = Path(__file__).with_name("env.example")
+    return (
+        packaged_template if packaged_template.exists() else Path(__file__).parents[2] / ".env.example"
+    ).read_text("utf-8")

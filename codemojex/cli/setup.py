@@ -65,8 +65,8 @@ def init(
     from codemojex.cli.doctor.findings import Level
 
     file = _open_settings_file()
-    saved = {name: entry.value for name, entry in file.entries.items() if entry.value}
-    username = _save_settings(file, saved, token, replace)
+    saved_values = {name: entry.value for name, entry in file.entries.items() if entry.value}
+    username = _save_settings(file, saved_values, token, replace)
     progress = partial(echo, err=as_json)
     progress(f"Saved the settings for @{username} in {file.path}")
     if folder := runtime.run(lambda: _make_separate_home_if_needed(read_settings())):
@@ -74,7 +74,7 @@ def init(
         progress(
             f"Another bot uses the default data folder: wrote CODEMOJEX_HOME={folder} to {file.path.name}."
         )
-    previous_url = _prepare_database(saved, progress)
+    previous_url = _prepare_database(saved_values, progress)
     findings = runtime.run(lambda: run_checks(read_settings()))
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
@@ -108,20 +108,20 @@ def _open_settings_file() -> EnvFile:
     return file
 
 
-def _save_settings(file: EnvFile, saved: Mapping[str, str], token: str, replace: bool) -> str:
+def _save_settings(file: EnvFile, saved_values: Mapping[str, str], token: str, replace: bool) -> str:
     """Validate the token and the exported settings, write them to the file, and return the bot's username."""
     settings = read_settings(
         _env_file=... if file.path.exists() else None,
-        telegram_token=token.strip() or saved.get("TELEGRAM_TOKEN"),
+        telegram_token=token.strip() or saved_values.get("TELEGRAM_TOKEN"),
     )
     token, username = (
         _verify_token(settings, settings.token()) if settings.telegram_token else _ask_for_token(settings)
     )
-    wanted = {name: value for name in SETTING_NAMES if (value := os.environ.get(name, "").strip("\r\n"))} | {
-        "TELEGRAM_TOKEN": token
-    }
-    changes = {name: value for name, value in wanted.items() if saved.get(name) != value}
-    if not replace and (conflicts := ", ".join(name for name in changes if name in saved)):
+    new_values = {
+        name: value for name in SETTING_NAMES if (value := os.environ.get(name, "").strip("\r\n"))
+    } | {"TELEGRAM_TOKEN": token}
+    changes = {name: value for name, value in new_values.items() if saved_values.get(name) != value}
+    if not replace and (conflicts := ", ".join(name for name in changes if name in saved_values)):
         conflict = f"{file.path} has a different {conflicts}"
         if not (sys.stdin.isatty() and typer.confirm(f"{conflict}. Replace it?", err=True)):
             raise BadSettings(f"{conflict} and was not changed; add --replace to overwrite it.")
@@ -175,7 +175,7 @@ async def _make_separate_home_if_needed(settings: Settings) -> Path | None:
     return data_folder.make_subfolder(home, settings.bot_id)
 
 
-def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None]) -> str | None:
+def _prepare_database(saved_values: Mapping[str, str], progress: Callable[[str], None]) -> str | None:
     """Create or upgrade the schema.
 
     If this database has no players but a previously used database may have some, return that database's redacted URL.
@@ -189,14 +189,16 @@ def _prepare_database(saved: Mapping[str, str], progress: Callable[[str], None])
         settings.make_home()
     is_new = revision.is_new(settings.store_url)
     progress(revision.upgrade(settings.store_url, settings.daily_tz))
-    if previous := runtime.run(lambda: _find_previous_database_url(settings, saved)):
-        return redact_url(previous)  # leave retention off, or it would delete history that is copied later
+    if previous_url := runtime.run(lambda: _find_previous_database_url(settings, saved_values)):
+        return redact_url(
+            previous_url
+        )  # leave retention off, or it would delete history that is copied later
     if is_new:
         _enable_retention(progress)
     return None
 
 
-async def _find_previous_database_url(settings: Settings, saved: Mapping[str, str]) -> str | None:
+async def _find_previous_database_url(settings: Settings, saved_values: Mapping[str, str]) -> str | None:
     """Return the URL of a previously used database that may have players, if the configured database has none.
 
     The candidates are the DATABASE_URL that was saved in the settings file and the default SQLite file.
@@ -206,10 +208,10 @@ async def _find_previous_database_url(settings: Settings, saved: Mapping[str, st
 
     if (await read_database_usage(settings.store_url)).players:
         return None
-    default = read_settings(
-        database_url=None, codemojex_home=saved.get("CODEMOJEX_HOME", settings.home)
+    default_url = read_settings(
+        database_url=None, codemojex_home=saved_values.get("CODEMOJEX_HOME", settings.home)
     ).store_url
-    for url in filter(None, (saved.get("DATABASE_URL"), default)):
+    for url in filter(None, (saved_values.get("DATABASE_URL"), default_url)):
         try:
             if (await read_database_usage(url)).may_have_players_for(settings.bot_id):
                 return url
@@ -224,11 +226,12 @@ def _enable_retention(progress: Callable[[str], None]) -> None:
     """Write a retention period for each retention setting that is absent. An empty value counts as present."""
     file = _open_settings_file()
     sources = find_sources(_DEFAULT_RETENTION_DAYS, file)
-    if new := {
+    if new_values := {
         name: days for name, days in _DEFAULT_RETENTION_DAYS.items() if sources[name].kind == "default"
     }:
-        file.update(new)
+        file.update(new_values)
         progress(
-            f"New database: wrote {', '.join(f'{name}={days}' for name, days in new.items())} to {file.path.name}."
+            f"New database: wrote {', '.join(f'{name}={days}' for name, days in new_values.items())} "
+            f"to {file.path.name}."
         )
         progress("Older data will be deleted. Set these to 0 to keep everything.")

@@ -38,11 +38,11 @@ def webhook_info(as_json: Json = False) -> None:
             }
         )
         return
-    failed = failed_at and f"{failed_at:%Y-%m-%d %H:%M:%S} UTC, {info.last_error_message}"
+    last_failure = failed_at and f"{failed_at:%Y-%m-%d %H:%M:%S} UTC, {info.last_error_message}"
     for name, value in (
         ("address", info.url or "none (polling)"),
         ("waiting updates", info.pending_update_count),
-        ("last error", failed or "none"),
+        ("last error", last_failure or "none"),
         ("allowed updates", ", ".join(info.allowed_updates or ()) or "Telegram's default"),
     ):
         echo(f"{name:<16} {value}")
@@ -82,13 +82,13 @@ def delete_webhook(
     """Delete the webhook. Telegram keeps pending updates for a day."""
 
     async def delete(bot: Bot) -> int:
-        waiting = (await bot.get_webhook_info()).pending_update_count
+        pending_count = (await bot.get_webhook_info()).pending_update_count
         await bot.delete_webhook(drop_pending_updates=drop_waiting)
-        return waiting
+        return pending_count
 
     settings = read_settings()
-    waiting = call_telegram(settings, delete)
-    message = f"Webhook deleted. Pending updates {'discarded' if drop_waiting else 'kept'}: {waiting}."
+    pending_count = call_telegram(settings, delete)
+    message = f"Webhook deleted. Pending updates {'discarded' if drop_waiting else 'kept'}: {pending_count}."
     if settings.webhook_url is not None:
         message += "\nA running bot sets it again within 20 seconds. To poll, unset WEBHOOK_URL and restart."
-    show_result(as_json, message, waiting=waiting, dropped=drop_waiting)
+    show_result(as_json, message, waiting=pending_count, dropped=drop_waiting)

@@ -138,7 +138,7 @@ class GamePages:
     def _queue_depths(self) -> Points:
         """Return the guess queue's depth over time, summed across shards."""
         names = shard_names(self._settings.guess_queue, self._settings.guess_shards)
-        series = [found for name in names if (found := self._history.samples.get(name))]
+        series = [queue_samples for name in names if (queue_samples := self._history.samples.get(name))]
         return [
             (samples[0].at, sum(sample.counts.waiting for sample in samples))
             for samples in zip(*series, strict=False)
@@ -146,11 +146,13 @@ class GamePages:
 
     async def _health_action(self, request: Request) -> str:
         if request.one("do") == "replay":
-            found = await self._store.transact(replay)
-            return f"{format_count(found, 'update')} will be replayed when a bot next starts."
+            update_count = await self._store.transact(replay)
+            return f"{format_count(update_count, 'update')} will be replayed when a bot next starts."
         chat, now = int(request.one("chat")), (await SharedClock.of(self._store))()
-        dropped = await self._store.transact(lambda tx: drop_chat(tx, chat, "dropped by an operator", now))
-        return f"Discarded {format_count(dropped, 'pending message')} for chat {chat}."
+        dropped_count = await self._store.transact(
+            lambda tx: drop_chat(tx, chat, "dropped by an operator", now)
+        )
+        return f"Discarded {format_count(dropped_count, 'pending message')} for chat {chat}."
 
     async def _games(self, request: Request) -> Answer:
         if "id" not in request.query:
@@ -160,16 +162,16 @@ class GamePages:
         number = int(request.query["id"]) if request.query["id"].isdecimal() else 0
         if request.form is not None:
             now, tz = (await SharedClock.of(self._store))(), self._settings.daily_tz
-            ended = await self._store.transact(lambda tx: end(tx, number, now, emq.mint, tz))
+            ending = await self._store.transact(lambda tx: end(tx, number, now, emq.mint, tz))
             return (
                 "This game cannot be ended."
-                if ended is None
+                if ending is None
                 else "The game is over. Its players will be notified."
             )
-        found, times = await self._store.read(
+        open_games, times = await self._store.read(
             lambda tx: (reports.open_games(tx, 1, number), reports.latest_guesses(tx, _FETCH_LIMIT, number))
         )
-        return Page(f"Game {number}", game(number, found[0] if found else None, times))
+        return Page(f"Game {number}", game(number, open_games[0] if open_games else None, times))
 
     async def _guesses(self, request: Request) -> Answer:
         id = request.query.get("id", "").strip()
@@ -178,8 +180,8 @@ class GamePages:
             return Page(
                 id, trace(id, steps, self._settings.guess_queue if self._settings.guess_shards == 1 else "")
             )
-        newest = await self._store.read(lambda tx: reports.latest_guesses(tx, _FETCH_LIMIT))
-        return Page("Guesses", guesses(newest))
+        latest_guesses = await self._store.read(lambda tx: reports.latest_guesses(tx, _FETCH_LIMIT))
+        return Page("Guesses", guesses(latest_guesses))
 
     async def _players(self, request: Request) -> Answer:
         if self._history.conn is None:
@@ -192,7 +194,10 @@ class GamePages:
                 return f"Resumed player {player}."
             await lanes.pause(player)
             return f"Player {player} is paused. Their guesses are accepted but not scored."
-        return Page("Players", players([(each, await lanes.waiting(each)) for each in await lanes.paused()]))
+        return Page(
+            "Players",
+            players([(player_id, await lanes.waiting(player_id)) for player_id in await lanes.paused()]),
+        )
 
 
 async def _handle_page(handler: PageHandler, request: Request) -> Answer:
@@ -210,18 +215,24 @@ async def _handle_page(handler: PageHandler, request: Request) -> Answer:
 def health(snapshot: Snapshot, queues: History, depths: Points, process: ProcessReport | None = None) -> Html:
     """Render the Health page."""
     backlog, now = snapshot.health.backlog, snapshot.health.now
-    unscored, pending = _age_ms(backlog.unscored_since, now), _age_ms(backlog.pending_since, now)
+    unscored_age_ms, pending_age_ms = (
+        _age_ms(backlog.unscored_since, now),
+        _age_ms(backlog.pending_since, now),
+    )
     facts: list[tuple[str, Content]] = [
         ("Open games", f"{backlog.games_open:,}"),
         (
             "Unscored guesses",
-            [f"{backlog.unscored:,}", tag("small", f" oldest {format_age(unscored)}") if unscored else None],
+            [
+                f"{backlog.unscored:,}",
+                tag("small", f" oldest {format_age(unscored_age_ms)}") if unscored_age_ms else None,
+            ],
         ),
         (
             "Pending messages",
             [
                 f"{backlog.pending_notices:,}",
-                tag("small", f" oldest {format_age(pending)}") if pending else None,
+                tag("small", f" oldest {format_age(pending_age_ms)}") if pending_age_ms else None,
             ],
         ),
         ("Last update received", ago(_unix_ms(snapshot.seen_at)) or "none yet"),
@@ -245,41 +256,48 @@ def health(snapshot: Snapshot, queues: History, depths: Points, process: Process
     )
 
 
-def charts(newest: Sequence[GuessTimes], depths: Points, now: datetime) -> list[Html]:
+def charts(latest_guesses: Sequence[GuessTimes], depths: Points, now: datetime) -> list[Html]:
     """Chart the guess rate, the queue depth and the 90th percentile latency of each stage."""
     end_s = now.timestamp()
-    recent = [guess for guess in newest if end_s - guess.admitted_at.timestamp() < _MAX_CHART_SPAN_S]
-    start_s = min(recent[-1].admitted_at.timestamp() if recent else 0.0, end_s - _MIN_CHART_SPAN_S)
+    recent_guesses = [
+        guess for guess in latest_guesses if end_s - guess.admitted_at.timestamp() < _MAX_CHART_SPAN_S
+    ]
+    start_s = min(
+        recent_guesses[-1].admitted_at.timestamp() if recent_guesses else 0.0, end_s - _MIN_CHART_SPAN_S
+    )
     start_s = max(start_s, end_s - _MAX_CHART_SPAN_S)
-    width = max(1.0, (end_s - start_s) / _CHART_BUCKETS)
+    bucket_s = max(1.0, (end_s - start_s) / _CHART_BUCKETS)
     buckets: list[list[GuessTimes]] = [[] for _ in range(_CHART_BUCKETS)]
-    for guess in recent:
+    for guess in recent_guesses:
         buckets[
-            min(_CHART_BUCKETS - 1, max(0, int((guess.admitted_at.timestamp() - start_s) / width)))
+            min(_CHART_BUCKETS - 1, max(0, int((guess.admitted_at.timestamp() - start_s) / bucket_s)))
         ].append(guess)
-    at = [start_s + (bucket + 1) * width for bucket in range(_CHART_BUCKETS)]
-    rate: Points = [(when, len(bucket) * 60 / width) for when, bucket in zip(at, buckets, strict=True)]
-    rendered = [
+    bucket_ends = [start_s + (bucket + 1) * bucket_s for bucket in range(_CHART_BUCKETS)]
+    rate: Points = [
+        (bucket_end, len(bucket) * 60 / bucket_s)
+        for bucket_end, bucket in zip(bucket_ends, buckets, strict=True)
+    ]
+    rendered_charts = [
         chart("Guesses per minute", f"{rate[-1][1] or 0:,.0f}", [rate]),
         chart("Queue depth", f"{depths[-1][1] or 0:,.0f}" if depths else "-", [depths]),
     ]
-    for title, stage, relevant in (("Scoring", "scored_at", list), ("Reply", "told_at", _chat_guesses)):
+    for title, stage, select_guesses in (("Scoring", "scored_at", list), ("Reply", "told_at", _chat_guesses)):
         line = [
-            (when, latency)
-            for when, bucket in zip(at, buckets, strict=True)
-            if (latency := _p90(relevant(bucket), stage)) is not None
+            (bucket_end, latency)
+            for bucket_end, bucket in zip(bucket_ends, buckets, strict=True)
+            if (latency := _p90(select_guesses(bucket), stage)) is not None
         ]
-        newest_s = _p90(relevant(recent)[:100], stage)
-        rendered.append(
+        latest_p90_s = _p90(select_guesses(recent_guesses)[:100], stage)
+        rendered_charts.append(
             chart(
                 f"{title} latency, p90",
-                "-" if newest_s is None else _format_duration(newest_s),
+                "-" if latest_p90_s is None else _format_duration(latest_p90_s),
                 [[(start_s, None), *line, (end_s, None)]],
                 _format_duration,
                 "90th percentile, measured from the admission of a guess.",
             )
         )
-    return rendered
+    return rendered_charts
 
 
 def _chat_guesses(times: Sequence[GuessTimes]) -> list[GuessTimes]:
@@ -290,9 +308,9 @@ def _chat_guesses(times: Sequence[GuessTimes]) -> list[GuessTimes]:
 def _p90(times: Sequence[GuessTimes], stage: str) -> float | None:
     """Return the 90th percentile of the seconds from admission to a stage."""
     latencies = sorted(
-        (reached - guess.admitted_at).total_seconds()
+        (reached_at - guess.admitted_at).total_seconds()
         for guess in times
-        if (reached := getattr(guess, stage)) is not None
+        if (reached_at := getattr(guess, stage)) is not None
     )
     return max(0.0, latencies[len(latencies) * 9 // 10]) if latencies else None
 
@@ -309,12 +327,14 @@ def _age_ms(since: datetime | None, now: datetime) -> int | None:
     return None if since is None else max(0, round((now - since).total_seconds() * 1_000))
 
 
-def _capped_table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empty: str = "") -> Html:
-    more = tag("p", f"Showing the first {_MAX_ROWS}.", class_="empty") if len(rows) > _MAX_ROWS else None
-    return join([table(columns, rows[:_MAX_ROWS], empty), more])
+def _capped_table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empty_text: str = "") -> Html:
+    truncation_note = (
+        tag("p", f"Showing the first {_MAX_ROWS}.", class_="empty") if len(rows) > _MAX_ROWS else None
+    )
+    return join([table(columns, rows[:_MAX_ROWS], empty_text), truncation_note])
 
 
-def _pending_chats_section(waiting: Sequence[WaitingChat]) -> Html | None:
+def _pending_chats_section(chats: Sequence[WaitingChat]) -> Html | None:
     rows = [
         (
             f"{chat.chat_id}",
@@ -328,7 +348,7 @@ def _pending_chats_section(waiting: Sequence[WaitingChat]) -> Html | None:
                 method="post",
             ),
         )
-        for chat in waiting
+        for chat in chats
     ]
     columns = ("Chat", "Messages", "Oldest", "Send attempts", "")
     return (
@@ -338,10 +358,15 @@ def _pending_chats_section(waiting: Sequence[WaitingChat]) -> Html | None:
     )
 
 
-def _failed_updates_section(found: Sequence[PoisonedUpdate]) -> Html | None:
+def _failed_updates_section(failed_updates: Sequence[PoisonedUpdate]) -> Html | None:
     rows = [
-        (f"{each.update_id}", ago(_unix_ms(each.at)), str(each.player_id or ""), tag("code", each.error))
-        for each in found
+        (
+            f"{update.update_id}",
+            ago(_unix_ms(update.at)),
+            str(update.player_id or ""),
+            tag("code", update.error),
+        )
+        for update in failed_updates
     ]
     replay_button = button("Replay", "replay", confirm="Replay these updates when a bot next starts?")
     return (
@@ -356,44 +381,44 @@ def _failed_updates_section(found: Sequence[PoisonedUpdate]) -> Html | None:
     )
 
 
-def games(found: Sequence[OpenGame]) -> Html:
+def games(open_games: Sequence[OpenGame]) -> Html:
     """Render the open games, newest first."""
     rows = [
         (
-            _game_link(each.id),
-            each.room,
-            str(each.chat_id or ""),
-            f"{each.level}, {each.mode}",
-            each.guesses,
-            ago(_unix_ms(each.opened_at)),
-            ago(_unix_ms(each.closes_at)),
+            _game_link(open_game.id),
+            open_game.room,
+            str(open_game.chat_id or ""),
+            f"{open_game.level}, {open_game.mode}",
+            open_game.guesses,
+            ago(_unix_ms(open_game.opened_at)),
+            ago(_unix_ms(open_game.closes_at)),
         )
-        for each in found
+        for open_game in open_games
     ]
     columns = ("Game", "Room", "Chat", "Level and mode", "Guesses", "Opened", "Closes")
     return live("games", _capped_table(columns, rows, "No games in progress."))
 
 
-def game(number: int, found: OpenGame | None, times: Sequence[GuessTimes]) -> Html:
+def game(number: int, open_game: OpenGame | None, times: Sequence[GuessTimes]) -> Html:
     """Render one game and the timing of its guesses."""
     confirmation = "End this game? Its players will see the code, as if they had given up."
     facts: list[tuple[str, Content]] = (
         [
-            ("Room", found.room),
-            ("Level", found.level),
-            ("Mode", found.mode),
-            ("Guesses", f"{found.guesses:,}"),
-            ("Opened", ago(_unix_ms(found.opened_at))),
-            ("Closes", ago(_unix_ms(found.closes_at))),
+            ("Room", open_game.room),
+            ("Level", open_game.level),
+            ("Mode", open_game.mode),
+            ("Guesses", f"{open_game.guesses:,}"),
+            ("Opened", ago(_unix_ms(open_game.opened_at))),
+            ("Closes", ago(_unix_ms(open_game.closes_at))),
         ]
-        if found
+        if open_game
         else [("State", "not in progress")]
     )
     return join(
         [
             tag("h1", f"Game {number}"),
             tag("form", button("End", "end", confirm=confirmation, class_="bad"), method="post", class_="bar")
-            if found
+            if open_game
             else None,
             definition_list(facts),
             live("guesses", _guess_table(times)),
@@ -426,23 +451,26 @@ def _guess_table(times: Sequence[GuessTimes]) -> Html:
     return _capped_table(columns, rows, "There are no guesses.")
 
 
-def guesses(newest: Sequence[GuessTimes]) -> Html:
+def guesses(latest_guesses: Sequence[GuessTimes]) -> Html:
     """Render the newest guesses and a search form."""
     id_input = tag(
         "input", name="id", placeholder="JOB…", aria_label="Find a guess by ID", required=True, size=16
     )
     form = tag("form", id_input, tag("button", "Trace"), class_="find")
     return join(
-        [tag("header", tag("h1", "Guesses"), form, class_="title"), live("guesses", _guess_table(newest))]
+        [
+            tag("header", tag("h1", "Guesses"), form, class_="title"),
+            live("guesses", _guess_table(latest_guesses)),
+        ]
     )
 
 
-def _process_section(found: ProcessReport) -> Html:
+def _process_section(report: ProcessReport) -> Html:
     rows = [
         (name, tag("span", state, class_=None if ready else "bad"), reason)
-        for name, state, reason, ready in found.parts
+        for name, state, reason, ready in report.parts
     ]
-    verdicts = ", ".join(f"{count:,} {verdict}" for verdict, count in found.verdicts if count)
+    verdicts = ", ".join(f"{count:,} {verdict}" for verdict, count in report.verdicts if count)
     return tag(
         "section",
         tag("h2", "The process at OPS_LISTEN"),
@@ -451,12 +479,14 @@ def _process_section(found: ProcessReport) -> Html:
     )
 
 
-def _scoring_batches_section(newest: Sequence[GuessTimes]) -> Html | None:
+def _scoring_batches_section(latest_guesses: Sequence[GuessTimes]) -> Html | None:
     """Render the latest batches of guesses. Guesses with the same scoring time were scored in one batch."""
-    scored = sorted(
-        ((guess.scored_at, guess.admitted_at) for guess in newest if guess.scored_at), reverse=True
+    score_times = sorted(
+        ((guess.scored_at, guess.admitted_at) for guess in latest_guesses if guess.scored_at), reverse=True
     )
-    bursts = [(at, [*batch]) for at, batch in groupby(scored, lambda times: times[0])][:_MAX_BATCHES_SHOWN]
+    bursts = [(at, [*batch]) for at, batch in groupby(score_times, lambda times: times[0])][
+        :_MAX_BATCHES_SHOWN
+    ]
     rows = [
         (ago(_unix_ms(at)), len(batch), format_age(max(_age_ms(since, at) or 0 for _, since in batch)))
         for at, batch in bursts
@@ -469,15 +499,15 @@ def trace(id: str, steps: Sequence[Step], queue: str) -> Html:
     """Render a guess's steps from update to reply. ``queue`` is the queue that holds its job, if known."""
     if not steps:
         return tag("p", f"There is no guess {id} in this database.", class_="empty")
-    first = next((step.at for step in steps if step.at), None)
-    scored = any(step.what == "scored" and step.at for step in steps)
+    started_at = next((step.at for step in steps if step.at), None)
+    is_scored = any(step.what == "scored" and step.at for step in steps)
     rows = [
         (
             step.label.capitalize(),
             tag("time", f"{step.at:%H:%M:%S.%f}"[:-3], title=f"{step.at:%Y-%m-%d} UTC")
             if step.at
             else tag("em", "not yet"),
-            f"+{format_age(_age_ms(first, step.at))}" if step.at else None,
+            f"+{format_age(_age_ms(started_at, step.at))}" if step.at else None,
             tag("p", step.about) if step.about else None,
         )
         for step in steps
@@ -487,18 +517,18 @@ def trace(id: str, steps: Sequence[Step], queue: str) -> Html:
             tag("h1", id),
             live("steps", table(("Step", "Time (UTC)", "Elapsed", "Details"), rows)),
             None
-            if scored or not queue
+            if is_scored or not queue
             else tag("p", tag("a", "View the job in the queue", href=f"/queue/{queue}/job?id={id}")),
         ]
     )
 
 
-def players(paused: Sequence[tuple[int, int]]) -> Html:
+def players(paused_players: Sequence[tuple[int, int]]) -> Html:
     """Render the paused players and a form to pause another."""
     rows = [
         (
             f"{player}",
-            waiting,
+            waiting_count,
             tag(
                 "form",
                 tag("input", type="hidden", name="player", value=player),
@@ -506,7 +536,7 @@ def players(paused: Sequence[tuple[int, int]]) -> Html:
                 method="post",
             ),
         )
-        for player, waiting in paused
+        for player, waiting_count in paused_players
     ]
     id_input = tag(
         "input", name="player", placeholder="Telegram ID", aria_label="Player ID", required=True, size=14

@@ -17,11 +17,11 @@ _RECENT_MINUTES = 15
 _ENDED_PROCESSES_SHOWN = 3
 
 
-def render_banners(health: Health, queues: History, failed: Sequence[PoisonedUpdate]) -> list[Html]:
+def render_banners(health: Health, queues: History, failed_updates: Sequence[PoisonedUpdate]) -> list[Html]:
     """Render failures in red and warnings in amber, or one green banner if there are none."""
     problems = [
         *(_banner(text, "note bad") for text in _failures(health, queues)),
-        *(_banner(text, "note") for text in _warnings(health, queues, failed)),
+        *(_banner(text, "note") for text in _warnings(health, queues, failed_updates)),
     ]
     return problems or [_banner("All roles are running, and no score or message is overdue.", "note calm")]
 
@@ -41,13 +41,16 @@ def _failures(health: Health, queues: History) -> Iterator[str]:
         yield f"Queue {name} cannot be read: {error}"
     if health.missing_indexes:
         yield f"Database indexes are missing: {', '.join(health.missing_indexes)}. Run `codemojex db upgrade`."
-    if waited := _age_if_overdue(health.backlog.unscored_since, health.now):
-        yield f"A guess has waited for its score for {waited}. Check the workers, and for a paused player or queue."
-    if waited := _age_if_overdue(health.backlog.pending_since, health.now):
-        yield f"A message has been pending for {waited}. Check the notifier and its connection to Telegram."
+    if overdue_age := _age_if_overdue(health.backlog.unscored_since, health.now):
+        yield (
+            f"A guess has waited for its score for {overdue_age}. "
+            "Check the workers, and for a paused player or queue."
+        )
+    if overdue_age := _age_if_overdue(health.backlog.pending_since, health.now):
+        yield f"A message has been pending for {overdue_age}. Check the notifier and its connection to Telegram."
 
 
-def _warnings(health: Health, queues: History, failed: Sequence[PoisonedUpdate]) -> Iterator[str]:
+def _warnings(health: Health, queues: History, failed_updates: Sequence[PoisonedUpdate]) -> Iterator[str]:
     if health.maintenance_at:
         yield (
             f"Maintenance mode has been on since {health.maintenance_at:%Y-%m-%d %H:%M} UTC. "
@@ -62,7 +65,7 @@ def _warnings(health: Health, queues: History, failed: Sequence[PoisonedUpdate])
     for name, snapshots in queues.samples.items():
         if snapshots and snapshots[-1].paused:
             yield f"Queue {name} is paused. Resume it with `codemojex queue resume {name}`."
-    if any(health.now - update.at < timedelta(minutes=_RECENT_MINUTES) for update in failed):
+    if any(health.now - update.at < timedelta(minutes=_RECENT_MINUTES) for update in failed_updates):
         yield f"An update failed in the last {_RECENT_MINUTES} minutes. See Failed updates below."
 
 
@@ -82,9 +85,9 @@ def processes(roles: Sequence[RoleStatus]) -> Html:
 
 
 def _rows(status: RoleStatus) -> Iterator[Sequence[Content]]:
-    style, live = "bad" if status.failed else None, status.live
-    ended = [process for process in status.processes if process not in live]
-    for process in (*live, *ended[:_ENDED_PROCESSES_SHOWN]):
+    style, live_processes = "bad" if status.failed else None, status.live
+    ended_processes = [process for process in status.processes if process not in live_processes]
+    for process in (*live_processes, *ended_processes[:_ENDED_PROCESSES_SHOWN]):
         yield (
             status.role,
             tag("span", status.state_of(process), class_=style, title=process.reason or None),

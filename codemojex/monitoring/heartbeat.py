@@ -63,19 +63,21 @@ class HeartbeatWriter:
 
     async def run(self) -> None:
         """Write heartbeats until `stop`, retrying while the database is unavailable."""
-        written: dict[Role, ProcessState] = {}
-        due = 0.0
+        written_states: dict[Role, ProcessState] = {}
+        next_write_at = 0.0
         while not self._stop.is_set():
             reports = self._reports()
             states = {role: state for role, (state, _) in reports.items()}
-            if (states != written or time.monotonic() >= due) and await self._write(reports):
-                written, due = states, time.monotonic() + HEARTBEAT_INTERVAL_S
+            if (states != written_states or time.monotonic() >= next_write_at) and await self._write(reports):
+                written_states, next_write_at = states, time.monotonic() + HEARTBEAT_INTERVAL_S
             await sleep_unless_stopped(self._stop, _CHECK_INTERVAL_S)
         # A role that never became ready stays "starting", so that failed starts do not count as restarts.
-        started = [role for role, (state, _) in self._reports().items() if state is not ProcessState.STARTING]
+        started_roles = [
+            role for role, (state, _) in self._reports().items() if state is not ProcessState.STARTING
+        ]
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(_SHUTDOWN_TIMEOUT_S):
-                await self._write(dict.fromkeys(started, (ProcessState.STOPPED, "")))
+                await self._write(dict.fromkeys(started_roles, (ProcessState.STOPPED, "")))
 
     def stop(self) -> None:
         """Make `run` record the shutdown and return."""

@@ -82,9 +82,9 @@ class Listener:
         return app
 
     @contextlib.asynccontextmanager
-    async def watch(self, watched: Parts) -> AsyncIterator[None]:
+    async def watch(self, parts: Parts) -> AsyncIterator[None]:
         """Include these components in /ready and /metrics for the duration of the block."""
-        self._prober = Prober(watched)
+        self._prober = Prober(parts)
         try:
             yield
         finally:
@@ -111,19 +111,19 @@ class Listener:
         """Return each part's state, with 200 if all are ready and 503 otherwise."""
         states = [] if self._prober is None else await self._prober.states()
         state = self._state()
-        ready = state == "running" and readiness.ready(states)
+        is_ready = state == "running" and readiness.ready(states)
         now = time.monotonic()
         parts = {part.name: part.as_dict(now) for part in states}
-        return self._json({"ready": ready, "state": state, "parts": parts}, 200 if ready else 503)
+        return self._json({"ready": is_ready, "state": state, "parts": parts}, 200 if is_ready else 503)
 
     async def _metrics(self, request: web.Request) -> web.Response:
         prober = self._prober
-        collected = [] if prober is None else await prober.metrics()
-        exported = registry(lambda: collected)
+        collected_metrics = [] if prober is None else await prober.metrics()
+        metric_registry = registry(lambda: collected_metrics)
         if prober is not None:
-            exported.register(prober.durations)
-        encode, kind = choose_encoder(sanitize_accept_header(request.headers.get("Accept", "")))
-        return web.Response(body=encode(exported), headers={"Content-Type": kind, **_NO_STORE})
+            metric_registry.register(prober.durations)
+        encode, content_type = choose_encoder(sanitize_accept_header(request.headers.get("Accept", "")))
+        return web.Response(body=encode(metric_registry), headers={"Content-Type": content_type, **_NO_STORE})
 
     def _state(self) -> str:
         if self._stopping.is_set():

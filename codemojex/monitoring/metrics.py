@@ -49,8 +49,8 @@ def collect_process_metrics(parts: Parts, states: Sequence[PartState]) -> Iterat
     yield _metric("codemojex_part_restarts", restarts)
     yield from _store_metrics(parts)
     yield from _sweep_metrics(parts)
-    free = dict(_free_disk_bytes(parts.folders))
-    yield _metric("codemojex_disk_free_bytes", free)
+    free_bytes = dict(_free_disk_bytes(parts.folders))
+    yield _metric("codemojex_disk_free_bytes", free_bytes)
     if parts.bot is not None:
         yield from _update_source_metrics(parts.bot, parts.clock())
         yield from _intake_metrics(parts.bot, parts.miniapp)
@@ -71,24 +71,24 @@ def collect_process_metrics(parts: Parts, states: Sequence[PartState]) -> Iterat
 
 def collect_deployment_metrics(health: Health, now: datetime) -> Iterator[Metric]:
     """Yield the deployment-wide metrics, which are the same from every process."""
-    found, missing = health.backlog, health.missing_indexes
+    backlog, missing_indexes = health.backlog, health.missing_indexes
     yield from _role_metrics(health.roles)
     yield _metric("codemojex_maintenance", float(bool(health.maintenance_at)))
-    yield _metric("codemojex_indexes_missing", len(missing))
-    yield _metric("codemojex_games_open", found.games_open)
-    yield _metric("codemojex_guesses_unqueued", found.unqueued)
-    yield _metric("codemojex_guesses_unscored", found.unscored)
-    yield _metric("codemojex_oldest_unscored_guess_seconds", _age_s(found.unscored_since, now))
-    yield _metric("codemojex_notices_untold", found.pending_notices)
-    yield _metric("codemojex_oldest_untold_notice_seconds", _age_s(found.pending_since, now))
+    yield _metric("codemojex_indexes_missing", len(missing_indexes))
+    yield _metric("codemojex_games_open", backlog.games_open)
+    yield _metric("codemojex_guesses_unqueued", backlog.unqueued)
+    yield _metric("codemojex_guesses_unscored", backlog.unscored)
+    yield _metric("codemojex_oldest_unscored_guess_seconds", _age_s(backlog.unscored_since, now))
+    yield _metric("codemojex_notices_untold", backlog.pending_notices)
+    yield _metric("codemojex_oldest_untold_notice_seconds", _age_s(backlog.pending_since, now))
 
 
 def _role_metrics(roles: Sequence[RoleStatus]) -> Iterator[Metric]:
-    down = {each.role.value: float(each.failed) for each in roles}
-    yield _metric("codemojex_role_down", down)
-    live = {each.role.value: len(each.live) for each in roles}
-    yield _metric("codemojex_role_processes", live)
-    ages = {each.role.value: each.age_s(each.latest) for each in roles if each.latest}
+    down_by_role = {status.role.value: float(status.failed) for status in roles}
+    yield _metric("codemojex_role_down", down_by_role)
+    live_counts = {status.role.value: len(status.live) for status in roles}
+    yield _metric("codemojex_role_processes", live_counts)
+    ages = {status.role.value: status.age_s(status.latest) for status in roles if status.latest}
     yield _metric("codemojex_heartbeat_age_seconds", ages)
 
 
@@ -103,10 +103,10 @@ def _store_metrics(parts: Parts) -> Iterator[Metric]:
 def _sweep_metrics(parts: Parts) -> Iterator[Metric]:
     if parts.sweeper is None:
         return
-    counts, at = parts.sweeper.counts, parts.sweeper.last_good_at
-    found = {"guess": counts.requeued, "game": counts.settled, "notice": counts.notices_written}
-    yield _metric("codemojex_sweep_mended", found)
-    age = {} if at is None else {"": time.monotonic() - at}
+    counts, last_good_at = parts.sweeper.counts, parts.sweeper.last_good_at
+    repair_counts = {"guess": counts.requeued, "game": counts.settled, "notice": counts.notices_written}
+    yield _metric("codemojex_sweep_mended", repair_counts)
+    age = {} if last_good_at is None else {"": time.monotonic() - last_good_at}
     yield _metric("codemojex_sweep_age_seconds", age)
 
 
@@ -122,8 +122,8 @@ def _update_source_metrics(bot: BotParts, now: datetime) -> Iterator[Metric]:
 
     polls = {"": float(not bot.entry.standby)} if isinstance(bot.entry, Poller) else {}
     yield _metric("codemojex_polls", polls)
-    at = bot.entry.last_good_at
-    age = {} if at is None else {"": time.monotonic() - at}
+    last_good_at = bot.entry.last_good_at
+    age = {} if last_good_at is None else {"": time.monotonic() - last_good_at}
     yield _metric("codemojex_intake_age_seconds", age)
     pending = {} if bot.record.pending is None else {"": bot.record.pending}
     yield _metric("codemojex_updates_pending", pending)
@@ -136,8 +136,8 @@ def _update_source_metrics(bot: BotParts, now: datetime) -> Iterator[Metric]:
 def _intake_metrics(bot: BotParts, miniapp: MiniAppServer | None) -> Iterator[Metric]:
     outcomes = {str(outcome): count for outcome, count in bot.intake.counts.items()}
     yield _metric("codemojex_updates", outcomes)
-    in_app = 0 if miniapp is None else miniapp.stats.admitted
-    yield _metric("codemojex_guesses_admitted", bot.intake.admitted + in_app)
+    app_guess_count = 0 if miniapp is None else miniapp.stats.admitted
+    yield _metric("codemojex_guesses_admitted", bot.intake.admitted + app_guess_count)
 
 
 def _burst_metrics(parts: Parts) -> Iterator[Metric]:
@@ -185,14 +185,14 @@ def _notifier_metrics(notifier: Notifier) -> Iterator[Metric]:
 def _scoring_metrics(parts: Parts) -> Iterator[Metric]:
     assert parts.worker is not None  # noqa: S101  checked by the caller
     counts = parts.worker.counts
-    scored = {"scored": counts.scored, "already": counts.already, "missing": counts.missing}
-    yield _metric("codemojex_guesses_scored", scored)
+    outcomes = {"scored": counts.scored, "already": counts.already, "missing": counts.missing}
+    yield _metric("codemojex_guesses_scored", outcomes)
     yield _metric("codemojex_games_settled", counts.settled)
 
 
 def _sends_by_outcome(counts: NoticeCounts) -> dict[str, float]:
-    delivered = {"sent": counts.messages - counts.edits, "edited": counts.edits}
-    return {**delivered, **{outcome: getattr(counts, outcome) for outcome in _FAILED_SEND_OUTCOMES}}
+    delivery_counts = {"sent": counts.messages - counts.edits, "edited": counts.edits}
+    return {**delivery_counts, **{outcome: getattr(counts, outcome) for outcome in _FAILED_SEND_OUTCOMES}}
 
 
 def _readiness_by_part(states: Sequence[PartState]) -> dict[str, float]:
@@ -232,8 +232,8 @@ class LatencyCollector(Collector):
         miniapp = self._parts.miniapp
         if bot is not None:
             yield _histogram_family("codemojex_message_age_seconds", bot.intake.message_age)
-            in_app = [] if miniapp is None else [miniapp.stats.admission]
-            yield _histogram_family("codemojex_admission_seconds", bot.intake.admission, *in_app)
+            app_histograms = [] if miniapp is None else [miniapp.stats.admission]
+            yield _histogram_family("codemojex_admission_seconds", bot.intake.admission, *app_histograms)
         if miniapp is not None:
             yield _histogram_family("codemojex_miniapp_request_seconds", miniapp.stats.latency)
         if outbound is not None:
@@ -246,11 +246,11 @@ class LatencyCollector(Collector):
 
 def _histogram_family(name: str, *histograms: Histogram) -> HistogramMetricFamily:
     """Build a histogram in `DEFINITIONS` from the sum of ``histograms``."""
-    counts = map(sum, zip(*(each.counts for each in histograms), strict=True))
+    counts = map(sum, zip(*(histogram.counts for histogram in histograms), strict=True))
     buckets = zip(_BUCKET_LABELS, map(float, accumulate(counts)), strict=True)
     return HistogramMetricFamily(
         name,
         DEFINITIONS[name].help,
         buckets=list(buckets),
-        sum_value=sum(each.total_s for each in histograms),
+        sum_value=sum(histogram.total_s for histogram in histograms),
     )

@@ -112,10 +112,10 @@ class Prober:
     async def metrics(self) -> list[Metric]:
         """Return the current metrics, omitting those that come from an unavailable server."""
         states = await self.states()
-        found = list(metrics.collect_process_metrics(self._parts, states))
+        all_metrics = list(metrics.collect_process_metrics(self._parts, states))
         if self._database.result is not None:
-            found += metrics.collect_deployment_metrics(self._database.result, self._parts.clock())
-        return found + (self._queue.result or [])
+            all_metrics += metrics.collect_deployment_metrics(self._database.result, self._parts.clock())
+        return all_metrics + (self._queue.result or [])
 
     async def close(self) -> None:
         """Cancel the running checks."""
@@ -129,9 +129,9 @@ class Prober:
 
     async def _check_queue(self) -> list[Metric]:
         parts = self._parts
-        others = map(parts.queue.queue, (parts.notify_queue, parts.coach_queue))
-        found = [await of_queue(queue) for queue in (*parts.guess_lanes.queues, *others)]
-        return [metric for queue_metrics in found for metric in queue_metrics]
+        other_queues = map(parts.queue.queue, (parts.notify_queue, parts.coach_queue))
+        metrics_per_queue = [await of_queue(queue) for queue in (*parts.guess_lanes.queues, *other_queues)]
+        return [metric for queue_metrics in metrics_per_queue for metric in queue_metrics]
 
     def _database_state(self) -> PartState:
         server = readiness.server_readiness("database", self._database.error, self._database.good_at)
@@ -141,13 +141,13 @@ class Prober:
 
     def _queue_state(self) -> PartState:
         server = readiness.server_readiness("queue", self._queue.error, self._queue.good_at)
-        paused = [
+        paused_queues = [
             queue.name
             for queue in self._parts.guess_lanes.queues
             for metric in self._queue.result or ()
             if metric.name == "emq_paused" and metric.samples.get((queue.name,))
         ]
-        return readiness.queue_readiness(server, paused, self._parts.bursts.failing_s())
+        return readiness.queue_readiness(server, paused_queues, self._parts.bursts.failing_s())
 
 
 def _explain(error: Exception) -> str:

@@ -48,12 +48,14 @@ class PartState:
     def as_dict(self, now: float) -> dict[str, Any]:
         """Return the part as `/ready` reports it. ``now`` is in monotonic seconds."""
         age_s = None if self.good_at is None else max(0.0, now - self.good_at)
-        at = None if age_s is None else datetime.now(UTC) - timedelta(seconds=age_s)
+        last_good_time = None if age_s is None else datetime.now(UTC) - timedelta(seconds=age_s)
         return {
             "ready": self.ready,
             "state": self.state,
             "reason": self.reason,
-            "last_good_at": None if at is None else at.isoformat(timespec="milliseconds"),
+            "last_good_at": None
+            if last_good_time is None
+            else last_good_time.isoformat(timespec="milliseconds"),
             "last_good_s": None if age_s is None else round(age_s, 3),
         }
 
@@ -128,25 +130,25 @@ def miniapp_readiness(streams: int, capacity: int) -> PartState:
     return PartState("miniapp", True, "serving")
 
 
-def database_readiness(server: PartState, missing: Mapping[str, bool]) -> PartState:
+def database_readiness(server: PartState, missing_indexes: Mapping[str, bool]) -> PartState:
     """Return the database's readiness, taking missing indexes into account.
 
     Args:
         server: the result of `server_readiness`.
-        missing: maps each missing index to whether it is unique. Some SQL statements fail if a unique index is missing.
+        missing_indexes: whether each missing index is unique. Some SQL statements fail if a unique index is missing.
     """
-    if not server.ready or not missing:
+    if not server.ready or not missing_indexes:
         return server
-    reason = f"indexes are missing: {', '.join(missing)}; {INDEX_ADVICE}"
-    return PartState(server.name, not any(missing.values()), "lacks indexes", reason, server.good_at)
+    reason = f"indexes are missing: {', '.join(missing_indexes)}; {INDEX_ADVICE}"
+    return PartState(server.name, not any(missing_indexes.values()), "lacks indexes", reason, server.good_at)
 
 
-def queue_readiness(server: PartState, paused: Sequence[str], failing_s: float) -> PartState:
+def queue_readiness(server: PartState, paused_queues: Sequence[str], failing_s: float) -> PartState:
     """Return the queue's readiness, taking enqueue failures and pauses into account.
 
     Args:
         server: the result of `server_readiness`.
-        paused: the names of paused guess queues.
+        paused_queues: the names of paused guess queues.
         failing_s: how long this process's enqueues have been failing, in seconds.
     """
     if not server.ready:
@@ -154,27 +156,32 @@ def queue_readiness(server: PartState, paused: Sequence[str], failing_s: float) 
     if failing_s >= 1.0:
         reason = f"enqueueing has failed for {failing_s:.0f} s; the guesses are stored and will be retried"
         return PartState(server.name, False, "refuses", reason, server.good_at)
-    if paused:
-        reason = f"scoring is paused; resume it with `codemojex queue resume {paused[0]}`"
+    if paused_queues:
+        reason = f"scoring is paused; resume it with `codemojex queue resume {paused_queues[0]}`"
         return PartState(server.name, True, "paused", reason, server.good_at)
     return server
 
 
 def worker_readiness(shards: Sequence[WorkerStats], now: float) -> PartState:
     """Return a scoring worker's readiness, based on the shard whose last claim is the oldest."""
-    stats = min(shards, key=lambda each: each.claimed_at or 0.0, default=WorkerStats())
-    at = stats.claimed_at
-    if at is None:
+    stats = min(shards, key=lambda shard: shard.claimed_at or 0.0, default=WorkerStats())
+    claimed_at = stats.claimed_at
+    if claimed_at is None:
         return PartState("worker", False, "starting", "the queue server has not answered a claim yet")
-    if now - at <= MAX_CLAIM_GAP_S:
-        return PartState("worker", True, "claims", "", at)
+    if now - claimed_at <= MAX_CLAIM_GAP_S:
+        return PartState("worker", True, "claims", "", claimed_at)
     if stats.held:
         reason = (
-            f"{stats.held} guesses have been in flight for {now - at:.0f} s; claims resume when they finish"
+            f"{stats.held} guesses have been in flight for {now - claimed_at:.0f} s; "
+            "claims resume when they finish"
         )
-        return PartState("worker", False, "busy", reason, at)
+        return PartState("worker", False, "busy", reason, claimed_at)
     return PartState(
-        "worker", False, "silent", f"the queue server has not answered a claim for {now - at:.0f} s", at
+        "worker",
+        False,
+        "silent",
+        f"the queue server has not answered a claim for {now - claimed_at:.0f} s",
+        claimed_at,
     )
 
 

@@ -76,8 +76,8 @@ class RoleStatus:
 
     def state_of(self, process: Heartbeat) -> str:
         """Return a process's reported state, or "lost" if its heartbeats ended without a clean shutdown."""
-        stopped = process.state == ProcessState.STOPPED
-        return process.state if stopped or process.is_live(self.now) else "lost"
+        is_stopped = process.state == ProcessState.STOPPED
+        return process.state if is_stopped or process.is_live(self.now) else "lost"
 
     @property
     def summary(self) -> str:
@@ -105,11 +105,14 @@ class RoleStatus:
 
 def read_roles(tx: Connection) -> list[RoleStatus]:
     """Return the status of every role."""
-    recent, now = heartbeats.read(tx), database_time(tx)
-    bot_started = any(each.role == Role.BOT and not is_recent(each.started_at, now) for each in recent)
+    recent_heartbeats, now = heartbeats.read(tx), database_time(tx)
+    bot_started = any(
+        heartbeat.role == Role.BOT and not is_recent(heartbeat.started_at, now)
+        for heartbeat in recent_heartbeats
+    )
     statuses = []
     for role in Role:
-        processes = [each for each in recent if each.role == role]
+        processes = [heartbeat for heartbeat in recent_heartbeats if heartbeat.role == role]
         if processes:
             state = _role_state(processes, now)
         elif tx.scalar(select(_PAST_ACTIVITY_BY_ROLE[role])):
@@ -123,9 +126,9 @@ def read_roles(tx: Connection) -> list[RoleStatus]:
 
 
 def _role_state(processes: Sequence[Heartbeat], now: datetime) -> RoleState:
-    live = {process.state for process in processes if process.is_live(now)}
+    live_states = {process.state for process in processes if process.is_live(now)}
     for state in (RoleState.RUNNING, RoleState.STALLED, RoleState.STANDBY):
-        if state in live:
+        if state in live_states:
             return state
     # A process that is still starting does not extend the grace period. Otherwise a crash loop would never be reported.
     absent_since = max(
@@ -133,5 +136,5 @@ def _role_state(processes: Sequence[Heartbeat], now: datetime) -> RoleState:
         default=min(process.started_at for process in processes),
     )
     if is_recent(absent_since, now):
-        return RoleState.STARTING if live else RoleState.RESTARTING
-    return RoleState.STALLED if live else RoleState.DOWN
+        return RoleState.STARTING if live_states else RoleState.RESTARTING
+    return RoleState.STALLED if live_states else RoleState.DOWN

@@ -117,8 +117,8 @@ def _outbound_parts(app: App, bot: Bot) -> list[Part]:
     app_url = _button_url(app)
     links = None if app_url is None else AppLinks(bot, app_url)
     options = NotifierOptions(budgets, parallel=budgets.max_in_flight, tz=settings.daily_tz, app_links=links)
-    shared = SharedBudgets(app.queue, bot.id, budgets) if budgets.shared else None
-    notifier = app.notifier = Notifier(app.store, bot, texts_in, options, Clock(app.clock), shared)
+    shared_budgets = SharedBudgets(app.queue, bot.id, budgets) if budgets.shared else None
+    notifier = app.notifier = Notifier(app.store, bot, texts_in, options, Clock(app.clock), shared_budgets)
     wakeups = NoticeIntake(app.queue, settings.notify_queue, notifier.wake)
     app.watched.outbound = OutboundParts(notifier, wakeups)
     return [
@@ -193,8 +193,8 @@ def _build_rules(app: App) -> Rules:
 
 def _button_url(app: App) -> str | None:
     """Return MINIAPP_URL if buttons can open it. Only the local web client accepts plain HTTP."""
-    url, local = app.settings.miniapp_url, app.overrides.miniapp_host is not None
-    return url if url is not None and (url.startswith("https://") or local) else None
+    url, is_local = app.settings.miniapp_url, app.overrides.miniapp_host is not None
+    return url if url is not None and (url.startswith("https://") or is_local) else None
 
 
 @contextlib.asynccontextmanager

@@ -38,7 +38,7 @@ class ChangeRelay:
     """
 
     def __init__(self, conn: emq.Connector, guess_queue: str) -> None:
-        self._subscribed = False
+        self._is_subscribed = False
         self._conn = conn
         # The channel has the queue's prefix, so an ACL that allows the queue's channels allows this one too. The name
         # includes the database number because channels, unlike keys, are shared by all of a server's databases.
@@ -54,13 +54,13 @@ class ChangeRelay:
         self._pending.update(islice(topics, _MAX_TOPICS - len(self._pending)))
         self._changed.set()
 
-    def subscribe(self, changed: Listener, missed: Callable[[], None]) -> None:
-        """Make `run` pass the topics of other processes to ``changed``.
+    def subscribe(self, on_change: Listener, on_missed: Callable[[], None]) -> None:
+        """Make `run` pass the topics of other processes to ``on_change``.
 
         Args:
-            missed: called whenever a subscription begins, because earlier messages were not received.
+            on_missed: called whenever a subscription begins, because earlier messages were not received.
         """
-        self._receive = partial(self._listen, changed, missed)
+        self._receive = partial(self._listen, on_change, on_missed)
 
     async def run(self) -> None:
         """Publish and receive changes until `stop` is called.
@@ -68,32 +68,32 @@ class ChangeRelay:
         Topics that are added while a message is being sent are published in the next message.
         """
         async with asyncio.TaskGroup() as tasks:
-            receiving = None if self._receive is None else tasks.create_task(self._receive())
+            receive_task = None if self._receive is None else tasks.create_task(self._receive())
             while not self._stop.is_set():
                 await self._changed.wait()
                 self._changed.clear()
                 if self._pending and not await self._send():
                     await sleep_unless_stopped(self._stop, NO_SUBSCRIBER_PAUSE_S)
-            if receiving is not None:
-                receiving.cancel()
+            if receive_task is not None:
+                receive_task.cancel()
 
     def stop(self) -> None:
         """Make `run` return."""
         self._stop.set()
         self._changed.set()
 
-    async def _listen(self, changed: Listener, missed: Callable[[], None]) -> None:
+    async def _listen(self, on_change: Listener, on_missed: Callable[[], None]) -> None:
         retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         while True:
             try:
                 async with aclosing(await self._conn.listen(self._channel)) as subscription:
-                    self._subscribed = True
+                    self._is_subscribed = True
                     retry.succeeded()
-                    missed()
+                    on_missed()
                     while (message := await subscription.next()) is not None:
                         sender, *topics = message.decode("ascii", "replace").split(" ")
                         if sender != self._sender_id:
-                            changed([Topic(topic) for topic in topics])
+                            on_change([Topic(topic) for topic in topics])
             except emq.EmqError as error:
                 if should_log(retry.failures + 1):
                     log.warning(
@@ -102,7 +102,7 @@ class ChangeRelay:
                         error=str(error),
                     )
             finally:
-                self._subscribed = False
+                self._is_subscribed = False
             await retry.pause()
 
     async def _send(self) -> bool:
@@ -113,4 +113,4 @@ class ChangeRelay:
             receivers: int = await self._conn.command("PUBLISH", self._channel, message)
         except emq.EmqError:
             return False  # not logged here, because subscribers see the same outage and log it
-        return receivers > self._subscribed
+        return receivers > self._is_subscribed

@@ -43,12 +43,12 @@ class Connections:
     @property
     def folders(self) -> dict[str, Path]:
         """The local folders that hold this process's SQLite database and embedded queue, if it has them."""
-        found = {}
+        paths = {}
         if self.store.file is not None:
-            found["database"] = self.store.file.parent
+            paths["database"] = self.store.file.parent
         if self.server is not None:
-            found["queue"] = self.server.log_path.parent
-        return found
+            paths["queue"] = self.server.log_path.parent
+        return paths
 
 
 @contextlib.asynccontextmanager
@@ -249,10 +249,10 @@ async def run_audit(
     of paused players are not violations. An embedded queue is started and checked only if the database has a
     violation. An unreachable queue is not a violation; the report says that it was not checked.
     """
-    began = time.monotonic()
+    started_at = time.monotonic()
     since = None if everything else await store.read(deployment.verified_at)
     report = await _audit_all(store, settings, now, since)
-    return replace(report, took_s=round(time.monotonic() - began, 3))
+    return replace(report, took_s=round(time.monotonic() - started_at, 3))
 
 
 async def _audit_all(store: Store, settings: Settings, now: datetime, since: datetime | None) -> AuditReport:
@@ -272,18 +272,18 @@ async def _audit_all(store: Store, settings: Settings, now: datetime, since: dat
 
 
 async def _audit_database(
-    store: Store, now: datetime, since: datetime | None, paused: Collection[int] = ()
+    store: Store, now: datetime, since: datetime | None, paused_players: Collection[int] = ()
 ) -> AuditReport:
     """Audit the database and, if it is consistent, save a checkpoint for the next audit.
 
     The checkpoint is `NOTICE_GRACE_PERIOD` before ``now``, because newer rows may still change.
     """
-    report = await store.read(lambda tx: audit_of(tx, now, paused, since), long=True)
+    report = await store.read(lambda tx: audit_of(tx, now, paused_players, since), long=True)
     if report.holds or since is None:
-        verified = now - NOTICE_GRACE_PERIOD if report.holds else None
+        verified_at = now - NOTICE_GRACE_PERIOD if report.holds else None
         # If the checkpoint cannot be saved (a read-only account or a full disk), the next audit just checks more rows.
         with contextlib.suppress(StoreError):
-            await store.transact(lambda tx: deployment.set_verified(tx, verified))
+            await store.transact(lambda tx: deployment.set_verified(tx, verified_at))
     return report
 
 
@@ -293,9 +293,11 @@ async def _audit_queue(store: Store, settings: Settings, now: datetime, report: 
             queue, _ = await stack.enter_async_context(open_queue_server(settings))
             await QueueOwners(queue, settings).check(await load_claimant(settings))
             lanes = await GuessLanes.of(queue, settings)
-            paused = await lanes.paused()
-        if paused and not report.holds:
-            report = await _audit_database(store, now, report.since, paused)
-        found = await queue_audit.compare(store, lanes, queue.queue(settings.notify_queue), now, paused)
-    counts = {**report.counts, **found.counts}
-    return replace(report, counts=counts, violations=[*report.violations, *found.violations])
+            paused_players = await lanes.paused()
+        if paused_players and not report.holds:
+            report = await _audit_database(store, now, report.since, paused_players)
+        queue_report = await queue_audit.compare(
+            store, lanes, queue.queue(settings.notify_queue), now, paused_players
+        )
+    counts = {**report.counts, **queue_report.counts}
+    return replace(report, counts=counts, violations=[*report.violations, *queue_report.violations])

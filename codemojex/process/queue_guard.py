@@ -118,7 +118,7 @@ class QueueGuard:
         self.connections = connections
         self._store = connections.store
         self._owners = QueueOwners(connections.queue, settings)
-        self._simulated = simulated
+        self._is_simulated = simulated
         self._bot_id: int | None = None
         self._refusals = 0
         self._stop = asyncio.Event()
@@ -138,7 +138,7 @@ class QueueGuard:
     async def claim(self) -> None:
         """Claim the queues for the database's bot, if it has one."""
         with self._suppress_server_errors():
-            if self._bot_id is None and not self._simulated:
+            if self._bot_id is None and not self._is_simulated:
                 self._bot_id = await self._store.read(deployment.known_owner)
             if self._bot_id is None:
                 await self._check_without_bot()
@@ -158,13 +158,13 @@ class QueueGuard:
         self._stop.set()
 
     async def _read_claimant(self) -> Claimant:
-        if self._simulated:
+        if self._is_simulated:
             return Claimant(None)
         return await self._store.read(lambda tx: read_claimant(tx, self.settings.bot_id))
 
     async def _check_without_bot(self) -> None:
         try:
-            await self._owners.check(Claimant(None if self._simulated else self.settings.bot_id))
+            await self._owners.check(Claimant(None if self._is_simulated else self.settings.bot_id))
         except ForeignQueue as error:
             # This is not a conflict if the queue's owner is this deployment's own bot, which may have claimed the
             # database and the queues after the database was read.

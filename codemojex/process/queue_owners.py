@@ -91,7 +91,7 @@ class QueueOwners:
         Raises:
             ForeignQueue: a queue has another owner. Any queues that this call had claimed are released.
         """
-        claimed = []
+        claimed_queues = []
         try:
             for name in self.names:
                 args = (bot_id, self._owned_since_ms.get(name, ""))
@@ -99,16 +99,16 @@ class QueueOwners:
                 self._require_owner(name, int(owner), bot_id)
                 self._owned_since_ms[name] = int(since_ms)
                 if was_written:
-                    claimed.append(name)
+                    claimed_queues.append(name)
         except ForeignQueue:
-            for name in claimed:
+            for name in claimed_queues:
                 await self._conn.command("DEL", _owner_key(name))
             raise
 
     def _require_owner(self, name: str, owner: int, bot_id: int | None) -> None:
         if owner != bot_id:
-            ours = "no bot has used this database" if bot_id is None else f"this is bot {bot_id}"
-            raise ForeignQueue(self._settings, f"{name} belongs to bot {owner}, but {ours}", owner)
+            own_identity = "no bot has used this database" if bot_id is None else f"this is bot {bot_id}"
+            raise ForeignQueue(self._settings, f"{name} belongs to bot {owner}, but {own_identity}", owner)
 
     async def _check_unowned(self, name: str, claimant: Claimant) -> None:
         """Raise `ForeignQueue` if the queue seems to be in use by an earlier release, which records no owner."""
@@ -127,8 +127,10 @@ class QueueOwners:
         Push a wake token and try to remove it again. If it is already gone, an idle worker has consumed it.
         """
         key, token = Keyspace(name).own_wake, secrets.token_hex(8)
-        _, removed = map(checked, await self._conn.pipeline([("LPUSH", key, token), ("LREM", key, 1, token)]))
-        return not removed
+        _, removed_count = map(
+            checked, await self._conn.pipeline([("LPUSH", key, token), ("LREM", key, 1, token)])
+        )
+        return not removed_count
 
 
 def _owner_key(queue: str) -> str:

@@ -69,12 +69,12 @@ async def run(
     """
     stopping = asyncio.Event()
     _stop_on_signals(stopping)
-    fatal: tuple[type[Exception], ...] = (BadSettings,)
+    fatal_errors: tuple[type[Exception], ...] = (BadSettings,)
     if roles.bot or roles.notifier:
         settings.token()
         from codemojex.process.bot import FATAL_ERRORS
 
-        fatal += FATAL_ERRORS
+        fatal_errors += FATAL_ERRORS
     # SQLite's driver runs in threads, which must not wait the default 5 ms for a busy event loop to release the GIL.
     sys.setswitchinterval(_SWITCH_INTERVAL_S)
     if settings.database_url is None or settings.redis_url is None:
@@ -95,15 +95,15 @@ async def run(
                 event_key="startup.schema_checked",
                 found=await asyncio.to_thread(revision.upgrade, settings.store_url, settings.daily_tz),
             )
-        opening = asyncio.create_task(_open_guarded_parts(stack, settings, roles, overrides or Overrides()))
-        if not await _wait_unless_stopped(opening, stopping):
+        open_task = asyncio.create_task(_open_guarded_parts(stack, settings, roles, overrides or Overrides()))
+        if not await _wait_unless_stopped(open_task, stopping):
             return
-        app, parts = opening.result()
+        app, parts = open_task.result()
         # Local play serves no real players: its heartbeats would hide a role that is down, or make a role look down
         # after it exits.
         if app.overrides.monitored or not app.overrides.simulated:
             parts.append(app.heartbeat_part())
-        supervisor = Supervisor(parts, fatal=fatal, stopping=stopping)
+        supervisor = Supervisor(parts, fatal=fatal_errors, stopping=stopping)
         app.watched.restarts = supervisor.restarts
         if listener is not None:
             await stack.enter_async_context(listener.watch(app.watched))
@@ -158,18 +158,18 @@ async def _make_parts(
 
 
 async def _wait_unless_stopped(
-    opening: asyncio.Task[tuple[App, list[Part]]], stopping: asyncio.Event
+    open_task: asyncio.Task[tuple[App, list[Part]]], stopping: asyncio.Event
 ) -> bool:
-    """Wait for ``opening``. If ``stopping`` is set first, cancel it and return False."""
-    stop = asyncio.create_task(stopping.wait())
+    """Wait for ``open_task``. If ``stopping`` is set first, cancel it and return False."""
+    stop_task = asyncio.create_task(stopping.wait())
     try:
-        await asyncio.wait({opening, stop}, return_when=asyncio.FIRST_COMPLETED)
-        return opening.done()
+        await asyncio.wait({open_task, stop_task}, return_when=asyncio.FIRST_COMPLETED)
+        return open_task.done()
     finally:
-        stop.cancel()
-        if not opening.done():
-            opening.cancel()
-        await asyncio.gather(stop, opening, return_exceptions=True)
+        stop_task.cancel()
+        if not open_task.done():
+            open_task.cancel()
+        await asyncio.gather(stop_task, open_task, return_exceptions=True)
 
 
 def _stop_on_signals(stopping: asyncio.Event) -> None:

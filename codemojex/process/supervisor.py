@@ -51,7 +51,7 @@ class Supervisor:
     ) -> None:
         self.restarts = {part.name: 0 for part in parts}
         self._parts = parts
-        self._fatal = fatal
+        self._fatal_errors = fatal
         self._grace_s = grace_s
         self._stopping = stopping or asyncio.Event()
 
@@ -69,26 +69,26 @@ class Supervisor:
             part.name: asyncio.create_task(self._run_with_restarts(part), name=part.name)
             for part in self._parts
         }
-        stopping = asyncio.create_task(self._stopping.wait())
+        stop_task = asyncio.create_task(self._stopping.wait())
         try:
-            await asyncio.wait([stopping, *tasks.values()], return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait([stop_task, *tasks.values()], return_when=asyncio.FIRST_COMPLETED)
             self._stopping.set()
             await self._stop_in_order(tasks)
         finally:
-            stopping.cancel()
+            stop_task.cancel()
             for task in tasks.values():
                 task.cancel()
-            await asyncio.gather(stopping, *tasks.values(), return_exceptions=True)
+            await asyncio.gather(stop_task, *tasks.values(), return_exceptions=True)
         for task in tasks.values():
             if not task.cancelled() and (error := task.exception()) is not None:
                 raise error
 
     async def _stop_in_order(self, tasks: dict[str, asyncio.Task[None]]) -> None:
         """Stop the parts one at a time, so that a producer stops before its consumer."""
-        began = asyncio.get_running_loop().time()
+        started_at = asyncio.get_running_loop().time()
         for part in self._parts:
             part.stop()
-            deadline = began + max(self._grace_s, part.grace_s)
+            deadline = started_at + max(self._grace_s, part.grace_s)
             remaining_s = max(0.1, deadline - asyncio.get_running_loop().time())
             done, _ = await asyncio.wait([tasks[part.name]], timeout=remaining_s)
             if not done:
@@ -102,15 +102,15 @@ class Supervisor:
         """Run a part, and restart it with exponential backoff whenever it fails."""
         retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
         while True:
-            began = asyncio.get_running_loop().time()
+            started_at = asyncio.get_running_loop().time()
             try:
                 await part.run()
                 return
-            except self._fatal:
+            except self._fatal_errors:
                 raise
             except Exception:
                 self.restarts[part.name] += 1
-                if asyncio.get_running_loop().time() - began > _STABLE_AFTER_S:
+                if asyncio.get_running_loop().time() - started_at > _STABLE_AFTER_S:
                     retry.succeeded()
                 seconds = retry.next_s()
                 if should_log(retry.failures):

@@ -31,7 +31,7 @@ class ChatRun(Run[Players]):
             self._groups = GroupWatcher(setup, crowd) if options.shares.group else None
             self._tap_scheduler = TapScheduler(setup, crowd) if options.taps else None
         self._rate = options.rate
-        self._offered = 0
+        self._offered_count = 0
 
     async def _prepare(self) -> None:
         crowd = self._crowd
@@ -39,7 +39,7 @@ class ChatRun(Run[Players]):
         await self._until(
             lambda: crowd.closed == 0, _OPEN_TIMEOUT_S, lambda: crowd.closed, lambda: crowd.open(_BATCH_SIZE)
         )
-        self._without_game = crowd.closed
+        self._without_game_count = crowd.closed
         if self._tap_scheduler is not None:
             self._rate = len(crowd.all_players())
 
@@ -52,7 +52,7 @@ class ChatRun(Run[Players]):
         if system is not None and options.renew_s:
             renew_task = self._start(system.renew(options.renew_s), "renew")
             if options.older is not None:  # without --from, the task never ends
-                self._awaited.append(renew_task)
+                self._required_tasks.append(renew_task)
 
     async def _recover_stalled(self) -> None:
         while True:
@@ -60,14 +60,14 @@ class ChatRun(Run[Players]):
             await self._crowd.recover_stalled()
 
     async def _offer(self, now: float) -> float:
-        act = self._crowd.guess if self._tap_scheduler is None else self._tap_scheduler.tap
-        for _ in range(int(now * self._rate) - self._offered):
-            if not await act():
-                missed = int((time.monotonic() - self._began) * self._rate) - self._offered
-                self._held_back += missed
-                self._offered += missed
+        send_next = self._crowd.guess if self._tap_scheduler is None else self._tap_scheduler.tap
+        for _ in range(int(now * self._rate) - self._offered_count):
+            if not await send_next():
+                missed_count = int((time.monotonic() - self._started_at) * self._rate) - self._offered_count
+                self._held_back_count += missed_count
+                self._offered_count += missed_count
                 break
-            self._offered += 1
+            self._offered_count += 1
         return MAX_SLEEP_S
 
     async def _entries(self, monitor: Monitor) -> list[GuessTimes]:
@@ -76,8 +76,8 @@ class ChatRun(Run[Players]):
     async def _refused(self, monitor: Monitor) -> int:
         return await monitor.refused(self._crowd.guesses)
 
-    async def _report(self, seconds: float, used: dict[str, float]) -> Report:
-        report = await super()._report(seconds, used)
+    async def _report(self, seconds: float, cpu_s_before: dict[str, float]) -> Report:
+        report = await super()._report(seconds, cpu_s_before)
         if self._tap_scheduler is not None:
             latencies = {**report.latencies, "tap answered": Latency.of(self._tap_scheduler.latencies)}
             report = dataclasses.replace(report, latencies=latencies, taps=self._tap_scheduler.taps)

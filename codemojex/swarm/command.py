@@ -38,26 +38,26 @@ class LiveTable:
         self._title = title
         self._rows: list[Snapshot] = []
         self._live = Live(console=console, auto_refresh=False, transient=True)
-        self._enabled = console.is_terminal
+        self._is_enabled = console.is_terminal
 
     def __enter__(self) -> LiveTable:
-        if self._enabled:
+        if self._is_enabled:
             self._live.start()
         return self
 
     def __exit__(self, *_: object) -> None:
-        if self._enabled:
+        if self._is_enabled:
             self._live.stop()
 
     def say(self, text: str) -> None:
         """Show a status message instead of the table."""
-        if self._enabled:
+        if self._is_enabled:
             self._live.update(Text(text), refresh=True)
 
-    def show(self, now: Snapshot) -> None:
+    def show(self, snapshot: Snapshot) -> None:
         """Add a row for the latest second."""
-        self._rows = [*self._rows, now][-_MAX_ROWS:]
-        if self._enabled:
+        self._rows = [*self._rows, snapshot][-_MAX_ROWS:]
+        if self._is_enabled:
             self._live.update(Group(Text(self._title), table(self._rows)), refresh=True)
 
 

@@ -73,7 +73,7 @@ class Crowd(ABC):
 
     def waits(self, kind: GameKind) -> list[float]:
         """Return the latencies in one kind of game, in seconds."""
-        answered = [
+        guess_times = [
             (guess.sent_at, guess.answered_at) for guess in self.guesses.values() if guess.kind is kind
         ]
-        return [shown_at - sent_at for sent_at, shown_at in answered if shown_at is not None]
+        return [shown_at - sent_at for sent_at, shown_at in guess_times if shown_at is not None]

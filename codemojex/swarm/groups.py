@@ -41,7 +41,7 @@ class _Timeline:
     """
 
     positions: dict[int, int] = field(default_factory=dict)
-    recent: deque[_TypedGuess] = field(default_factory=deque)
+    recent_guesses: deque[_TypedGuess] = field(default_factory=deque)
     writes: list[float] = field(default_factory=list)
 
 
@@ -71,14 +71,14 @@ class GroupWatcher:
         """Summarize all groups, or return None if there were none."""
         if not self._timelines:
             return None
-        distances = sorted(each.distance for each in self._typed_guesses if each.distance is not None)
+        distances = sorted(guess.distance for guess in self._typed_guesses if guess.distance is not None)
         return GroupActivity(
             chatter=self._counts["chatter"],
             messages=self._counts["messages"],
             edits=self._counts["edits"],
             pins=self._counts["pins"],
             deletions=self._counts["deletions"],
-            most_per_minute=max(_max_per_minute(each.writes) for each in self._timelines.values()),
+            most_per_minute=max(_max_per_minute(timeline.writes) for timeline in self._timelines.values()),
             results_unseen=len(self._typed_guesses) - len(distances),
             distance_p50=percentile(distances, 0.5) if distances else None,
             distance_p99=percentile(distances, 0.99) if distances else None,
@@ -92,28 +92,32 @@ class GroupWatcher:
         if event.kind is EventKind.MESSAGE:
             timeline.positions[message.message_id] = len(timeline.positions)
         if event.by is not None:
-            guess = self._crowd.awaited(event.by)
+            guess = self._crowd.pending_guess_of(event.by)
             if guess is not None and message.text.endswith(guess.symbols):
-                self._typed_guesses.append(typed := _TypedGuess(message.message_id, guess.symbols, now))
-                timeline.recent.append(typed)
+                self._typed_guesses.append(typed_guess := _TypedGuess(message.message_id, guess.symbols, now))
+                timeline.recent_guesses.append(typed_guess)
         elif event.kind is EventKind.DELETED:
             self._counts["deletions"] += 1
         elif event.kind in (EventKind.MESSAGE, EventKind.EDITED):
-            new = "pins" if "pinned_message" in message.raw else "messages"
-            self._counts["edits" if event.kind is EventKind.EDITED else new] += 1
+            counter_key = "pins" if "pinned_message" in message.raw else "messages"
+            self._counts["edits" if event.kind is EventKind.EDITED else counter_key] += 1
             timeline.writes.append(now)
             _update_distances(timeline, message, now)
 
 
 def _update_distances(timeline: _Timeline, message: Message, now: float) -> None:
     """For each recent guess that this bot message shows, update the distance between the guess and its result."""
-    while timeline.recent and timeline.recent[0].at < now - _VISIBILITY_WINDOW_S:
-        timeline.recent.popleft()
-    replied = message.raw.get("reply_to_message", {}).get("message_id")
-    for typed in timeline.recent:
-        if typed.symbols in message.text or typed.message_id == replied:
-            between = abs(timeline.positions[message.message_id] - timeline.positions[typed.message_id]) - 1
-            typed.distance = between if typed.distance is None else min(typed.distance, between)
+    while timeline.recent_guesses and timeline.recent_guesses[0].at < now - _VISIBILITY_WINDOW_S:
+        timeline.recent_guesses.popleft()
+    replied_to_id = message.raw.get("reply_to_message", {}).get("message_id")
+    for typed_guess in timeline.recent_guesses:
+        if typed_guess.symbols in message.text or typed_guess.message_id == replied_to_id:
+            distance = (
+                abs(timeline.positions[message.message_id] - timeline.positions[typed_guess.message_id]) - 1
+            )
+            typed_guess.distance = (
+                distance if typed_guess.distance is None else min(typed_guess.distance, distance)
+            )
 
 
 def _max_per_minute(times: list[float]) -> int:

@@ -76,10 +76,10 @@ class Monitor:
         query = select(func.count(), func.count(rows.scored_at), func.count(rows.told_at)).where(
             rows.id > self._after_id
         )
-        oldest = select(func.min(rows.admitted_at)).where(rows.scored_at.is_(None))
+        oldest_query = select(func.min(rows.admitted_at)).where(rows.scored_at.is_(None))
 
         def read_counts(tx: Connection) -> tuple[AnyRow, datetime | None]:
-            return tx.execute(query).one(), tx.execute(oldest).scalar_one()
+            return tx.execute(query).one(), tx.execute(oldest_query).scalar_one()
 
         # Counting gets slow after a few minutes, and must not block the event loop that the players share.
         (admitted, scored, delivered), since = await self._store.read(read_counts, long=True)
@@ -91,10 +91,10 @@ class Monitor:
 
     async def _queue_depth(self) -> int | None:
         try:
-            found = [await shard.counts() for shard in self._lanes.queues]
+            shard_counts = [await shard.counts() for shard in self._lanes.queues]
         except emq.EmqError:  # the test may be simulating a queue outage
             return None
-        return sum(each.waiting + each.active + each.scheduled for each in found)
+        return sum(counts.waiting + counts.active + counts.scheduled for counts in shard_counts)
 
     async def postgres_cpu_s(self) -> float | None:
         """Return the CPU seconds that PostgreSQL has used for this database, or None on SQLite."""
@@ -105,31 +105,33 @@ class Monitor:
         """Return whether every guess is scored and every message is delivered."""
         return not await self._store.read(has_pending_work)
 
-    async def entries(self, sent: SentGuesses) -> list[GuessTimes]:
-        """Return the timestamps of the guesses in ``sent`` that were admitted from a chat, in admission order."""
+    async def entries(self, sent_guesses: SentGuesses) -> list[GuessTimes]:
+        """Return the timestamps of the ``sent_guesses`` that were admitted from a chat, in admission order."""
         return [
             _guess_times(row, guess)
             async for row in self._admitted_rows()
-            if (guess := sent.get(_guess_key(row)))
+            if (guess := sent_guesses.get(_guess_key(row)))
         ]
 
-    async def app_guess_times(self, sent: SentGuesses) -> list[GuessTimes]:
+    async def app_guess_times(self, sent_guesses: SentGuesses) -> list[GuessTimes]:
         """Like `entries`, but for Mini App guesses. A result counts as delivered when the player receives it."""
         return [
             replace(_guess_times(row, guess), told_at=guess.answered_at)
             async for row in self._admitted_rows()
-            if (guess := sent.get((row.player_id, row.game_id, row.symbols)))
+            if (guess := sent_guesses.get((row.player_id, row.game_id, row.symbols)))
         ]
 
     async def doubled(self) -> int:
         """Count the rows that repeat a player's earlier guess in the same game."""
         rows = guesses.c
         query = select(func.count(rows.id)).group_by(rows.game_id, rows.player_id, rows.symbols)
-        found = await self._store.read(partial(_fetch_all, query=query.having(func.count() > 1)), long=True)
-        return sum(copies - 1 for [copies] in found)
+        duplicate_rows = await self._store.read(
+            partial(_fetch_all, query=query.having(func.count() > 1)), long=True
+        )
+        return sum(copies - 1 for [copies] in duplicate_rows)
 
     async def _admitted_rows(self) -> AsyncIterator[AnyRow]:
-        rows, after = guesses.c, self._after_id
+        rows, last_id = guesses.c, self._after_id
         stages = (rows.admitted_at, rows.enqueued_at, rows.scored_at, rows.told_at)
         while True:
             query = (
@@ -142,7 +144,7 @@ class Monitor:
                     rows.symbols,
                     *stages,
                 )
-                .where(rows.id > after)
+                .where(rows.id > last_id)
                 .order_by(rows.id)
                 .limit(_PAGE_SIZE)
             )
@@ -151,13 +153,13 @@ class Monitor:
                 return
             for row in page:
                 yield row
-            after = page[-1].id
+            last_id = page[-1].id
 
-    async def refused(self, sent: SentGuesses) -> int:
-        """Count the guesses in ``sent`` that were refused."""
+    async def refused(self, sent_guesses: SentGuesses) -> int:
+        """Count the guesses in ``sent_guesses`` that were refused."""
         query = select(updates.c.chat_id, updates.c.message_id).where(updates.c.outcome == "refused")
-        found = await self._store.read(partial(_fetch_all, query=query))
-        return sum((row.chat_id, row.message_id) in sent for row in found)
+        refused_rows = await self._store.read(partial(_fetch_all, query=query))
+        return sum((row.chat_id, row.message_id) in sent_guesses for row in refused_rows)
 
     async def audit(self) -> AuditReport:
         """Return the report of `codemojex audit --all`."""
@@ -170,8 +172,8 @@ def _guess_key(row: AnyRow) -> GuessKey:
 
 
 def _guess_times(row: AnyRow, guess: Guess) -> GuessTimes:
-    queued, scored, delivered = (None if at is None else at.timestamp() for at in row[-3:])
-    return GuessTimes(guess.sent_at, row.admitted_at.timestamp(), queued, scored, delivered)
+    queued_at, scored_at, delivered_at = (None if at is None else at.timestamp() for at in row[-3:])
+    return GuessTimes(guess.sent_at, row.admitted_at.timestamp(), queued_at, scored_at, delivered_at)
 
 
 def _fetch_all(tx: Connection, query: AnySelect) -> Sequence[AnyRow]:
@@ -183,7 +185,7 @@ async def cpu_s_by_backend(store: Store) -> dict[int, float]:
     if store.kind == "SQLite":
         return {}
     pids = await store.read(lambda tx: tx.execute(_BACKEND_PIDS_QUERY).scalars().all())
-    return {pid: used for pid in pids if (used := process_cpu_s(pid)) is not None}
+    return {pid: cpu_s for pid in pids if (cpu_s := process_cpu_s(pid)) is not None}
 
 
 def process_cpu_s(pid: int) -> float | None:
@@ -207,7 +209,7 @@ def resident_mib(pid: int) -> float | None:
 def peak_mib(pid: int) -> float | None:
     """Return a process's peak resident memory, or None if the system does not report it."""
     try:
-        found = re.search(rb"VmHWM:\s*(\d+) kB", Path(f"/proc/{pid}/status").read_bytes())
+        match = re.search(rb"VmHWM:\s*(\d+) kB", Path(f"/proc/{pid}/status").read_bytes())
     except OSError:
         return None
-    return None if found is None else round(int(found[1]) / 1024, 1)
+    return None if match is None else round(int(match[1]) / 1024, 1)

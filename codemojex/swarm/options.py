@@ -213,10 +213,10 @@ def check_loopback(name: str, url: str) -> None:
         BadSettings: the URL is remote or invalid.
     """
     try:
-        parsed = make_url(url)
+        parsed_url = make_url(url)
     except (ArgumentError, ValueError):
         raise BadSettings(f"{name} must be a URL, like scheme://127.0.0.1:8081") from None
-    _check_hosts(name, [parsed.host or "", *_split_hosts(parsed.query.get("host", ()))])
+    _check_hosts(name, [parsed_url.host or "", *_split_hosts(parsed_url.query.get("host", ()))])
 
 
 def _parse_redis_url(url: str) -> Endpoint:

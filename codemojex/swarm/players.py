@@ -33,19 +33,19 @@ class ChatPlayer:
     """A player, who sends the next guess only after the last one is answered.
 
     Attributes:
-        sent: the guesses that the player has sent in the current game.
+        sent_guesses: the guesses that the player has sent in the current game.
         free_index: the index in the list of free players, or -1.
-        composing, tapped: the guess being entered with buttons, and how many of its symbols have been tapped.
+        draft_symbols, tapped_count: the guess being entered with buttons, and how many of its symbols were tapped.
     """
 
     player_id: int
     chat: GameChat
     used: int = 0
-    sent: set[str] = field(default_factory=set)
+    sent_guesses: set[str] = field(default_factory=set)
     waiting: Guess | None = None
     free_index: int = -1
-    composing: Sequence[str] = ()
-    tapped: int = 0
+    draft_symbols: Sequence[str] = ()
+    tapped_count: int = 0
 
     @property
     def free(self) -> bool:
@@ -102,15 +102,15 @@ class GameChat:
 
     def receive(self, bot_message: BotMessage, now: float) -> list[Guess]:
         """Process a message from the bot and return the guesses that it answers."""
-        answered = [
+        answered_guesses = [
             guess for player in self.players if (guess := _match_answer(player, bot_message, now)) is not None
         ]
         is_card = bool(self.cards) and bot_message.message.message_id == self.card.message_id
         if bot_message.buttons is not None:
             self._record_card(bot_message.buttons, bot_message.message, now, is_card=is_card)
-        elif is_card or (answered and self.kind is not GameKind.GROUP):
+        elif is_card or (answered_guesses and self.kind is not GameKind.GROUP):
             self.buttons = None  # the game is over, or a new card is about to appear
-        return answered
+        return answered_guesses
 
     def _record_card(self, buttons: GameButtons, card: Message, now: float, *, is_card: bool) -> None:
         if is_card:
@@ -119,8 +119,8 @@ class GameChat:
             self.game_id = buttons.game_id
             self.cards.clear()
             for player in self.players:
-                player.used, player.composing = 0, ()
-                player.sent.clear()
+                player.used, player.draft_symbols = 0, ()
+                player.sent_guesses.clear()
         self.cards.append((now, card))
         if len(self.cards) > (_MAX_RECENT_CARDS if self.kind is GameKind.GROUP else 1):
             self.cards.popleft()
@@ -148,7 +148,7 @@ class Players(Crowd):
         self._options = options
         self._rng = random.Random(options.seed)
         self._chats: dict[int, GameChat] = {}
-        self._free: dict[GameKind, list[ChatPlayer]] = {kind: [] for kind in GameKind}
+        self._free_players: dict[GameKind, list[ChatPlayer]] = {kind: [] for kind in GameKind}
         self._members: dict[int, ChatPlayer] = {}
         self._people_created = 0
 
@@ -204,16 +204,16 @@ class Players(Crowd):
         """Pick a random guess that the player has not tried in this game."""
         while True:
             symbols = self._rng.sample(buttons.symbols, player.chat.places)
-            if (guess := "".join(symbols)) not in player.sent:
-                player.sent.add(guess)
+            if (guess := "".join(symbols)) not in player.sent_guesses:
+                player.sent_guesses.add(guess)
                 return symbols
 
     def submitted(self, player: ChatPlayer, buttons: GameButtons) -> None:
         """Record that a player submits the guess composed with these buttons."""
-        symbols, kind = "".join(player.composing), player.chat.kind
+        symbols, kind = "".join(player.draft_symbols), player.chat.kind
         guess = Guess(symbols, kind, time.time(), None if kind is GameKind.GROUP else buttons)
         self.guesses[player.player_id, buttons.game_id, symbols] = self._track_guess(player, guess)
-        player.composing = ()
+        player.draft_symbols = ()
 
     def all_players(self) -> list[ChatPlayer]:
         """Return all players."""
@@ -223,7 +223,7 @@ class Players(Crowd):
         """Return the group chats."""
         return [chat for chat in self._chats.values() if chat.kind is GameKind.GROUP]
 
-    def awaited(self, member_id: int) -> Guess | None:
+    def pending_guess_of(self, member_id: int) -> Guess | None:
         """Return the unanswered guess of a group member, if any."""
         return self._members[member_id].waiting
 
@@ -305,17 +305,19 @@ class Players(Crowd):
         shares = self._options.shares
         weights = [shares.private, shares.group, shares.daily]
         [kind] = self._rng.choices(list(GameKind), weights)
-        free = self._free[kind] or next((players for players in self._free.values() if players), [])
-        return self._rng.choice(free) if free else None
+        free_players = self._free_players[kind] or next(
+            (players for players in self._free_players.values() if players), []
+        )
+        return self._rng.choice(free_players) if free_players else None
 
     def _mark_free(self, player: ChatPlayer) -> None:
-        free = self._free[player.chat.kind]
-        player.free_index = len(free)
-        free.append(player)
+        free_players = self._free_players[player.chat.kind]
+        player.free_index = len(free_players)
+        free_players.append(player)
 
     def _mark_busy(self, player: ChatPlayer) -> None:
-        free = self._free[player.chat.kind]
-        last = free.pop()
-        if last is not player:
-            free[player.free_index], last.free_index = last, player.free_index
+        free_players = self._free_players[player.chat.kind]
+        last_player = free_players.pop()
+        if last_player is not player:
+            free_players[player.free_index], last_player.free_index = last_player, player.free_index
         player.free_index = -1

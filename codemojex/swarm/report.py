@@ -24,9 +24,9 @@ class Latency:
         """Summarize durations given in seconds, or return None if there are none."""
         if not seconds:
             return None
-        ordered = sorted(seconds)
-        quantiles = (percentile(ordered, 0.5), percentile(ordered, 0.99), ordered[-1])
-        return cls(*(round(1_000 * each, 1) for each in quantiles))
+        sorted_seconds = sorted(seconds)
+        quantiles = (percentile(sorted_seconds, 0.5), percentile(sorted_seconds, 0.99), sorted_seconds[-1])
+        return cls(*(round(1_000 * quantile, 1) for quantile in quantiles))
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,9 +54,9 @@ class Snapshot:
     latency: Latency | None = None
 
 
-def percentile(ordered: Sequence[T], share: float) -> T:
+def percentile(sorted_values: Sequence[T], share: float) -> T:
     """Return the quantile ``share``, from 0 to 1, of a sorted sequence."""
-    return ordered[min(len(ordered) - 1, round(share * (len(ordered) - 1)))]
+    return sorted_values[min(len(sorted_values) - 1, round(share * (len(sorted_values) - 1)))]
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,16 +135,16 @@ class GroupActivity:
     distance_max: int | None
 
     def lines(self) -> list[str]:
-        found = [
+        lines = [
             f"Groups: {self.messages:,} messages, {self.edits:,} edits, {self.pins:,} pins and "
             f"{self.deletions:,} deletions; at most {self.most_per_minute:,} sent, edited or pinned in a minute."
         ]
         if self.distance_max is not None:
-            found.append(
+            lines.append(
                 f"Messages between a guess and its result: p50 {self.distance_p50}, p99 {self.distance_p99}, "
                 f"max {self.distance_max}; {self.results_unseen:,} results were not shown."
             )
-        return found
+        return lines
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,11 +182,11 @@ class MiniAppActivity:
 
     @property
     def broken(self) -> list[str]:
-        found = [f"{count} requests failed with {cause}" for cause, count in self.failures.items()]
-        return [*found, f"{self.doubled} guesses were counted twice"] if self.doubled else found
+        problems = [f"{count} requests failed with {cause}" for cause, count in self.failures.items()]
+        return [*problems, f"{self.doubled} guesses were counted twice"] if self.doubled else problems
 
     def lines(self) -> list[str]:
-        found = [
+        lines = [
             f"Mini App: {self.connected:,} players connected in {self.ramp_up_s:.0f} s, "
             f"never fewer than {self.fewest_connected:,}; "
             f"{sum(self.endings.values()):,} games ended, {self.endings.get('cracked', 0):,} of them cracked.",
@@ -194,15 +194,15 @@ class MiniAppActivity:
             f"and {self.chat_messages:,} chat messages were sent.",
         ]
         if self.reviews:
-            found.append(f"{self.reviews_shown:,} of {self.reviews:,} reviews were ready within one request.")
+            lines.append(f"{self.reviews_shown:,} of {self.reviews:,} reviews were ready within one request.")
         if self.delayed:
-            found.append(f"{self.delayed:,} guesses waited for a free player; their latency includes that.")
+            lines.append(f"{self.delayed:,} guesses waited for a free player; their latency includes that.")
         if self.bot_peak_mib is not None:
             shares = ", ".join(f"{role} {share:.0%}" for role, share in self.cpu_share.items())
-            found.append(
+            lines.append(
                 f"The bot's peak memory was {self.bot_peak_mib:,.0f} MiB. Shares of a core: {shares}."
             )
-        return found
+        return lines
 
 
 @dataclass(frozen=True, slots=True)
@@ -277,27 +277,29 @@ class Report:
     @property
     def broken(self) -> Sequence[str]:
         """The failures, as sentences. Empty if every guess was answered and the audit is clean."""
-        found, refused = [], 0
+        problems, refused_count = [], 0
         if self.database is not None:
-            refused = self.database.refused
-            if self.database.admitted + refused < self.sent:
-                lost = self.sent - self.database.admitted - refused
-                found.append(f"{lost} guesses were neither admitted nor refused")
+            refused_count = self.database.refused
+            if self.database.admitted + refused_count < self.sent:
+                lost_count = self.sent - self.database.admitted - refused_count
+                problems.append(f"{lost_count} guesses were neither admitted nor refused")
             if self.database.scored < self.database.admitted:
-                found.append(f"{self.database.admitted - self.database.scored} guesses have no score")
+                problems.append(f"{self.database.admitted - self.database.scored} guesses have no score")
             if self.database.told < self.database.admitted:
-                found.append(f"{self.database.admitted - self.database.told} results were not delivered")
-        if self.answered + refused < self.sent:
-            where = "in their chat" if self.miniapp is None else "on their stream"
-            found.append(f"{self.sent - self.answered - refused} guesses were not answered {where}")
+                problems.append(f"{self.database.admitted - self.database.told} results were not delivered")
+        if self.answered + refused_count < self.sent:
+            location = "in their chat" if self.miniapp is None else "on their stream"
+            problems.append(
+                f"{self.sent - self.answered - refused_count} guesses were not answered {location}"
+            )
         if self.miniapp is not None:
-            found += self.miniapp.broken
+            problems += self.miniapp.broken
         if self.audit is not None:
-            found += [
-                f"Audit check {bad.name} failed for {bad.count} rows. {bad.promise}"
-                for bad in self.audit.violations
+            problems += [
+                f"Audit check {violation.name} failed for {violation.count} rows. {violation.promise}"
+                for violation in self.audit.violations
             ]
-        return found
+        return problems
 
     def as_dict(self) -> dict[str, Any]:
         """Return the report as JSON-compatible values."""
@@ -322,8 +324,10 @@ class Report:
         if self.held_back:
             lines.append(f"{self.held_back:,} were skipped because every player was waiting for a reply.")
         if self.renewed:
-            since = "" if self.upgraded_from is None else f", upgraded from revision {self.upgraded_from}"
-            lines.append(f"{self.renewed} processes were replaced during the test{since}.")
+            upgrade_note = (
+                "" if self.upgraded_from is None else f", upgraded from revision {self.upgraded_from}"
+            )
+            lines.append(f"{self.renewed} processes were replaced during the test{upgrade_note}.")
         if self.without_game:
             lines.append(f"{self.without_game} chats had no game when the test began.")
         if self.database is not None:
@@ -336,12 +340,14 @@ class Report:
         for section in (self.miniapp or self.telegram, self.groups):
             lines += [] if section is None else section.lines()
         lines += ["", f"{'ms':<24}{'p50':>10}{'p99':>10}{'max':>10}"]
-        for stage, found in self.latencies.items():
-            if found is not None:
-                lines.append(f"{stage:<24}{found.p50:>10,.0f}{found.p99:>10,.0f}{found.longest:>10,.0f}")
+        for stage, latency in self.latencies.items():
+            if latency is not None:
+                lines.append(
+                    f"{stage:<24}{latency.p50:>10,.0f}{latency.p99:>10,.0f}{latency.longest:>10,.0f}"
+                )
         if self.processor_us:
-            used = ", ".join(f"{name} {spent:,.0f}" for name, spent in self.processor_us.items())
-            lines += ["", f"CPU time per guess, µs: {used}"]
+            cpu_text = ", ".join(f"{name} {cpu_us:,.0f}" for name, cpu_us in self.processor_us.items())
+            lines += ["", f"CPU time per guess, µs: {cpu_text}"]
         if self.memory:
             samples = [self.memory[index].mib for index in (0, len(self.memory) // 2, -1)]
             memory_text = ", ".join(

@@ -31,11 +31,14 @@ C = TypeVar("C", bound=Crowd)
 class Display(Protocol):
     """Shows a run's progress; `LiveTable` does so on a terminal."""
 
-    def say(self, words: str) -> None:
-        """Show a status message before the first sample."""
+    def say(self, text: str) -> None:
+        """Show a status message while the run is being set up, before the first call to `show`."""
 
-    def show(self, now: Snapshot) -> None:
-        """Show one more sample."""
+    def show(self, snapshot: Snapshot) -> None:
+        """Show the latest progress snapshot: guess counts, queue depth and latency.
+
+        The run calls this about once a second, or less often if taking a snapshot is slow.
+        """
 
 
 class Run(ABC, Generic[C]):
@@ -47,10 +50,10 @@ class Run(ABC, Generic[C]):
         self._system = system
         self._display = display
         self._tasks: list[asyncio.Task[None]] = []
-        self._awaited: list[asyncio.Task[None]] = []
-        self._began = 0.0
-        self._held_back = self._without_game = self._answered_in_window = 0
-        self._memory: list[MemorySample] = []
+        self._required_tasks: list[asyncio.Task[None]] = []
+        self._started_at = 0.0
+        self._held_back_count = self._without_game_count = self._answered_in_window = 0
+        self._memory_samples: list[MemorySample] = []
         self._traffic: Traffic | None = None
         self._broadcast_delivered: int | None = None
         self._broadcast = None
@@ -89,10 +92,10 @@ class Run(ABC, Generic[C]):
                 await self._broadcast.start()
             if self._monitor is not None:
                 await self._monitor.begin()
-            used = {} if self._system is None else await self._system.cpu_s_by_role()
+            cpu_s_before = {} if self._system is None else await self._system.cpu_s_by_role()
             self._start_tasks()
             if self._system is not None and meanwhile is not None:
-                self._awaited.append(self._start(meanwhile(self._system, self._crowd), "meanwhile"))
+                self._required_tasks.append(self._start(meanwhile(self._system, self._crowd), "meanwhile"))
             seconds = await self._send()
             if self._broadcast is not None:
                 self._broadcast_delivered = self._broadcast.delivered
@@ -103,10 +106,10 @@ class Run(ABC, Generic[C]):
             if self._monitor is not None:
                 await self._wait_for_delivery(self._monitor)
         finally:
-            for each in self._tasks:
-                each.cancel()
+            for task in self._tasks:
+                task.cancel()
             await asyncio.gather(*self._tasks, return_exceptions=True)
-        return await self._report(seconds, used)
+        return await self._report(seconds, cpu_s_before)
 
     def _start(self, work: Coroutine[Any, Any, None], name: str) -> asyncio.Task[None]:
         """Run ``work`` as a background task until the last answer has arrived. If it raises, the run fails."""
@@ -118,14 +121,16 @@ class Run(ABC, Generic[C]):
         self._start(self._sample(), "sample")
 
     async def _send(self) -> float:
-        """Send guesses until the time is up and the awaited tasks have ended, and return how long that took."""
+        """Send guesses until the time is up and the required tasks have ended, and return how long that took."""
         meter = None if self._system is None else TrafficMeter(self._system.telegram, 0.0)
-        self._began = time.monotonic()
-        while (now := time.monotonic() - self._began) < self._options.seconds or self._has_awaited_tasks():
+        self._started_at = time.monotonic()
+        while (
+            now := time.monotonic() - self._started_at
+        ) < self._options.seconds or self._has_required_tasks():
             pause_s = await self._offer(now)
             if meter is not None and now >= self._options.settle_s:
                 meter.settle(now)
-            if not self._memory or now >= self._memory[-1].second + _MEMORY_INTERVAL_S:
+            if not self._memory_samples or now >= self._memory_samples[-1].second + _MEMORY_INTERVAL_S:
                 self._sample_memory(now)
             self._raise_if_failed()
             await asyncio.sleep(min(max(pause_s, _MIN_SLEEP_S), MAX_SLEEP_S))
@@ -136,32 +141,32 @@ class Run(ABC, Generic[C]):
 
     def _sample_memory(self, second: float) -> None:
         if self._system is not None and (mib := self._system.memory_mib()):
-            self._memory.append(MemorySample(round(second, 1), mib))
+            self._memory_samples.append(MemorySample(round(second, 1), mib))
 
-    def _has_awaited_tasks(self) -> bool:
+    def _has_required_tasks(self) -> bool:
         """Return whether an unfinished task, such as a rolling upgrade, requires the players to keep guessing."""
-        return not all(task.done() for task in self._awaited)
+        return not all(task.done() for task in self._required_tasks)
 
     async def _until(
         self,
-        done: Callable[[], bool],
+        is_done: Callable[[], bool],
         seconds: float,
         progress: Callable[[], int],
-        each: Callable[[], Awaitable[None]] | None = None,
+        on_poll: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
-        """Wait until ``done()`` is true, or until the value of ``progress()`` has not changed for ``seconds``.
+        """Wait until ``is_done()`` is true, or until the value of ``progress()`` has not changed for ``seconds``.
 
-        If ``each`` is given, it is called between checks.
+        If ``on_poll`` is given, it is called between checks.
         """
-        last, since = progress(), time.monotonic()
-        while not done():
+        last_progress, progressed_at = progress(), time.monotonic()
+        while not is_done():
             self._raise_if_failed()
-            if (latest := progress()) != last:
-                last, since = latest, time.monotonic()
-            if time.monotonic() - since > seconds:
+            if (current_progress := progress()) != last_progress:
+                last_progress, progressed_at = current_progress, time.monotonic()
+            if time.monotonic() - progressed_at > seconds:
                 return
-            if each is not None:
-                await each()
+            if on_poll is not None:
+                await on_poll()
             await asyncio.sleep(0.05)
 
     async def _wait_for_delivery(self, monitor: Monitor) -> None:
@@ -173,8 +178,8 @@ class Run(ABC, Generic[C]):
             counts = await monitor.counts()  # `is_idle` would fail on another version's schema
             return counts.delivered >= counts.admitted
 
-        until = time.monotonic() + self._options.patience_s
-        while not await done() and time.monotonic() < until:  # noqa: ASYNC110 (set by other processes)
+        deadline = time.monotonic() + self._options.patience_s
+        while not await done() and time.monotonic() < deadline:  # noqa: ASYNC110 (set by other processes)
             await asyncio.sleep(0.1)
 
     def _raise_if_failed(self) -> None:
@@ -186,29 +191,29 @@ class Run(ABC, Generic[C]):
 
     async def _sample(self) -> None:
         """Take a sample each second, or less often if sampling is slow."""
-        seen, sampling_s = 0, 0.0
+        sampled_count, sampling_s = 0, 0.0
         while True:
             await asyncio.sleep(max(_SAMPLE_INTERVAL_S, _SAMPLE_PAUSE_FACTOR * sampling_s))
-            began = time.monotonic()
-            found = None if self._monitor is None else await self._monitor.counts()
-            sampling_s = time.monotonic() - began
-            latest, seen = self._crowd.latencies[seen:], self._crowd.answered
+            started_at = time.monotonic()
+            counts = None if self._monitor is None else await self._monitor.counts()
+            sampling_s = time.monotonic() - started_at
+            new_latencies, sampled_count = self._crowd.latencies[sampled_count:], self._crowd.answered
             self._display.show(
                 Snapshot(
-                    second=time.monotonic() - self._began,
+                    second=time.monotonic() - self._started_at,
                     sent=len(self._crowd.guesses),
                     answered=self._crowd.answered,
                     waiting=self._crowd.waiting,
-                    admitted=None if found is None else found.admitted,
-                    scored=None if found is None else found.scored,
-                    told=None if found is None else found.delivered,
-                    depth=None if found is None else found.depth,
-                    oldest_s=None if found is None else found.oldest_s,
-                    latency=Latency.of(latest),
+                    admitted=None if counts is None else counts.admitted,
+                    scored=None if counts is None else counts.scored,
+                    told=None if counts is None else counts.delivered,
+                    depth=None if counts is None else counts.depth,
+                    oldest_s=None if counts is None else counts.oldest_s,
+                    latency=Latency.of(new_latencies),
                 )
             )
 
-    async def _report(self, seconds: float, used: dict[str, float]) -> Report:
+    async def _report(self, seconds: float, cpu_s_before: dict[str, float]) -> Report:
         crowd, database, audit, stages = self._crowd, None, None, {}
         cpu_s_after = {} if self._system is None else await self._system.cpu_s_by_role()
         if self._system is not None and self._options.python is not None:
@@ -218,22 +223,22 @@ class Run(ABC, Generic[C]):
             entries = await self._entries(self._monitor)
             stages, database = _stage_latencies(entries), await self._database_counts(self._monitor, entries)
             audit = await self._monitor.audit()
-        sent = len(crowd.guesses)
+        sent_count = len(crowd.guesses)
         return Report(
             rate=self._options.rate,
             seconds=round(seconds, 3),
             players=self._options.count,
-            sent=sent,
+            sent=sent_count,
             answered=crowd.answered,
-            held_back=self._held_back,
-            without_game=self._without_game,
+            held_back=self._held_back_count,
+            without_game=self._without_game_count,
             latencies={"answer": Latency.of(crowd.latencies), **_latencies_by_kind(crowd), **stages},
             by_kind={str(kind): count for kind, count in crowd.by_kind().items()},
             database=database,
             audit=audit,
             processor_us={
-                name: round(1e6 * (cpu_s_after[name] - before) / max(1, sent), 1)
-                for name, before in used.items()
+                name: round(1e6 * (cpu_s_after[name] - cpu_s) / max(1, sent_count), 1)
+                for name, cpu_s in cpu_s_before.items()
                 if name in cpu_s_after
             },
             renewed=0 if self._system is None else self._system.renewed,
@@ -241,7 +246,7 @@ class Run(ABC, Generic[C]):
             answered_in_window=self._answered_in_window,
             broadcast_delivered=self._broadcast_delivered,
             telegram=self._traffic,
-            memory=self._memory,
+            memory=self._memory_samples,
         )
 
     async def _database_counts(self, monitor: Monitor, entries: list[GuessTimes]) -> DatabaseCounts:
@@ -261,9 +266,9 @@ def _latencies_by_kind(crowd: Crowd) -> dict[str, Latency | None]:
 def _stage_latencies(entries: list[GuessTimes]) -> dict[str, Latency | None]:
     """Return the duration of each stage, from the database's timestamps."""
     steps: dict[str, list[tuple[float | None, float | None]]] = {
-        "sent to admitted": [(e.sent_at, e.admitted_at) for e in entries],
-        "admitted to scored": [(e.admitted_at, e.scored_at) for e in entries],
-        "scored to told": [(e.scored_at, e.told_at) for e in entries],
+        "sent to admitted": [(entry.sent_at, entry.admitted_at) for entry in entries],
+        "admitted to scored": [(entry.admitted_at, entry.scored_at) for entry in entries],
+        "scored to told": [(entry.scored_at, entry.told_at) for entry in entries],
     }
     return {
         name: Latency.of([end - begin for begin, end in pairs if begin is not None and end is not None])

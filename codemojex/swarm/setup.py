@@ -79,23 +79,23 @@ class InProcessSetup:
         self._groups: dict[int, Group] = {}
 
     async def person(self, name: str) -> int:
-        created = self.telegram.person(name, language_code="en")
-        self._people[created.id] = created
-        return created.id
+        new_person = self.telegram.person(name, language_code="en")
+        self._people[new_person.id] = new_person
+        return new_person.id
 
     async def group(self, title: str, owner: int, members: list[int]) -> int:
         people = [self._people[id] for id in members]
-        created = self.telegram.group(
+        new_group = self.telegram.group(
             title, people, owner=self._people[owner], supergroup=self._supergroups, known=True
         )
         if self._admin:
-            created.promote_bot()
-        self._groups[created.id] = created
-        return created.id
+            new_group.promote_bot()
+        self._groups[new_group.id] = new_group
+        return new_group.id
 
     async def say(self, person_id: int, chat_id: int, text: str, reply_to: Message | None = None) -> int:
-        where = None if chat_id == person_id else self._groups[chat_id]
-        return (await self._people[person_id].say(where, text, reply_to=reply_to)).message_id
+        group = None if chat_id == person_id else self._groups[chat_id]
+        return (await self._people[person_id].say(group, text, reply_to=reply_to)).message_id
 
     async def press(self, person_id: int, message: Message, data: str) -> None:
         """Press the button with this callback data."""
@@ -138,9 +138,9 @@ class RemoteSetup:
     async def receive(self) -> AsyncIterator[BotMessage]:
         since = int((await self._request("GET", "events?since=-1"))["next"])
         while True:
-            found = await self._request("GET", f"events?since={since}&wait={_LONG_POLL_TIMEOUT_S}")
-            since = int(found["next"])
-            for event in found["events"]:
+            page = await self._request("GET", f"events?since={since}&wait={_LONG_POLL_TIMEOUT_S}")
+            since = int(page["next"])
+            for event in page["events"]:
                 if (
                     event["by"] is None
                     and event["kind"] in _MESSAGE_EVENT_KINDS
@@ -153,12 +153,12 @@ class RemoteSetup:
     async def _request(self, method: str, path: str, body: Raw | None = None) -> Any:
         try:
             async with self._session.request(method, f"{self._root}/{path}", json=body) as answer:
-                found = await answer.json(content_type=None)
+                payload = await answer.json(content_type=None)
                 if answer.status != 200:
                     raise CommandError(
-                        f"the local Telegram rejected a request: {found.get('error', answer.status)}"
+                        f"the local Telegram rejected a request: {payload.get('error', answer.status)}"
                     )
-                return found
+                return payload
         except (aiohttp.ClientError, TimeoutError, ValueError) as error:
             raise BadSettings(
                 f"--telegram: cannot reach a local Telegram at this URL ({type(error).__name__}). Start one with "
@@ -176,10 +176,10 @@ def read_bot_message(chat_id: int, raw: Raw, *, deleted: bool = False) -> BotMes
 
 def _parse_game_buttons(message: Message) -> GameButtons | None:
     keys = [
-        (button["text"], found)
+        (button["text"], match)
         for row in message.keyboard
         for button in row
-        if (found := _SYMBOL_BUTTON_DATA.match(button.get("callback_data", "")))
+        if (match := _SYMBOL_BUTTON_DATA.match(button.get("callback_data", "")))
     ]
     if not keys:
         return None

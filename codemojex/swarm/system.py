@@ -87,7 +87,7 @@ class System:
         migrate: upgrades the schema to this version.
         command: runs `codemojex` with these arguments against this system.
         renewed: the number of processes replaced so far.
-        outdated: the number of processes of an older version that `renew` has yet to replace.
+        outdated_count: the number of processes of an older version that `renew` has yet to replace.
         upgraded_from: the schema revision of that version, or None if there is no upgrade.
     """
 
@@ -98,7 +98,7 @@ class System:
     command: Callable[..., None]
     members: list[Member] = field(default_factory=list)
     renewed: int = 0
-    outdated: int = 0
+    outdated_count: int = 0
     upgraded_from: str | None = None
     _exited_cpu_s: dict[str, float] = field(default_factory=dict)
 
@@ -117,36 +117,36 @@ class System:
 
         With processes of an older version, this performs one rolling upgrade and then stops.
         """
-        if not self.outdated:
+        if not self.outdated_count:
             while True:
                 await asyncio.sleep(every_s)
                 await self._replace(self.members[0])
         await asyncio.to_thread(self.migrate)
-        while self.outdated:
+        while self.outdated_count:
             await asyncio.sleep(every_s)
             await self._replace(self.members[0])
-            self.outdated -= 1
+            self.outdated_count -= 1
         await asyncio.to_thread(self.migrate)  # migrate again to drop what only the older version needed
 
-    async def _replace(self, old: Member) -> None:
+    async def _replace(self, old_member: Member) -> None:
         """Start a replacement, and stop the old process once the new one is ready."""
-        self.members.append(new := old.spawn_replacement())
+        self.members.append(new_member := old_member.spawn_replacement())
         # Poll until the new process reports that it has started, as a readiness probe would.
-        await self.until(new.runs, f"the new {new.role} did not start in time")
-        self.members.remove(old)
+        await self.until(new_member.runs, f"the new {new_member.role} did not start in time")
+        self.members.remove(old_member)
         self.renewed += 1
-        if (used := process_cpu_s(old.process.pid)) is not None:
-            self._exited_cpu_s[old.role] = self._exited_cpu_s.get(old.role, 0.0) + used
-        await old.end()
+        if (cpu_s := process_cpu_s(old_member.process.pid)) is not None:
+            self._exited_cpu_s[old_member.role] = self._exited_cpu_s.get(old_member.role, 0.0) + cpu_s
+        await old_member.end()
 
-    async def until(self, done: Callable[[], bool], timeout_message: str) -> None:
-        """Poll until ``done`` returns True.
+    async def until(self, is_done: Callable[[], bool], timeout_message: str) -> None:
+        """Poll until ``is_done`` returns True.
 
         Raises:
             CommandError: a process has exited, or the wait timed out.
         """
         deadline = time.monotonic() + _START_TIMEOUT_S
-        while not done():
+        while not is_done():
             self.check()
             if time.monotonic() > deadline:
                 raise CommandError(timeout_message)
@@ -158,11 +158,11 @@ class System:
 
     def memory_mib(self) -> dict[str, float]:
         """Return the resident memory by role, summed over each role's processes."""
-        found: dict[str, float] = {}
+        mib_by_role: dict[str, float] = {}
         for role, pid in self._pids_by_role():
-            if (resident := resident_mib(pid)) is not None:
-                found[role] = round(found.get(role, 0.0) + resident, 1)
-        return found
+            if (mib := resident_mib(pid)) is not None:
+                mib_by_role[role] = round(mib_by_role.get(role, 0.0) + mib, 1)
+        return mib_by_role
 
     def miniapp_url(self) -> str:
         """Return the address of the bot's Mini App listener.
@@ -170,9 +170,9 @@ class System:
         Raises:
             BadSettings: the bot has no such listener.
         """
-        if (found := re.search(rf"{MINIAPP_PORT_PREFIX} (\d+)", self.bot.output())) is None:
+        if (match := re.search(rf"{MINIAPP_PORT_PREFIX} (\d+)", self.bot.output())) is None:
             raise BadSettings("--miniapp requires a version with the Mini App, but --python has an older one")
-        return f"http://127.0.0.1:{found[1]}/"
+        return f"http://127.0.0.1:{match[1]}/"
 
     @property
     def bot(self) -> Member:
@@ -184,13 +184,13 @@ class System:
 
     async def cpu_s_by_role(self) -> dict[str, float]:
         """Return CPU seconds by role, including replaced processes. Empty if the system does not report them."""
-        found = dict(self._exited_cpu_s)
+        totals = dict(self._exited_cpu_s)
         for role, pid in self._pids_by_role():
-            if (used := process_cpu_s(pid)) is not None:
-                found[role] = found.get(role, 0.0) + used
-        if (server := await self.monitor.postgres_cpu_s()) is not None:
-            found["PostgreSQL"] = server
-        return found
+            if (cpu_s := process_cpu_s(pid)) is not None:
+                totals[role] = totals.get(role, 0.0) + cpu_s
+        if (postgres_cpu_s := await self.monitor.postgres_cpu_s()) is not None:
+            totals["PostgreSQL"] = postgres_cpu_s
+        return totals
 
 
 @contextlib.asynccontextmanager
@@ -228,11 +228,11 @@ async def start(options: SwarmOptions) -> AsyncIterator[System]:
             telegram, Monitor(store, queue, settings), pids, migrate, partial(_run_command, python, settings)
         )
         stack.push_async_callback(system.stop)
-        lifted = () if options.limited else ("--lifted",)
+        limit_flags = () if options.limited else ("--lifted",)
         for roles in _roles_per_process(options):
-            system.members.append(_start_member(python, roles, settings, *lifted))
+            system.members.append(_start_member(python, roles, settings, *limit_flags))
         if options.older:
-            system.outdated, system.upgraded_from = len(system.members), await revision.current(store)
+            system.outdated_count, system.upgraded_from = len(system.members), await revision.current(store)
         # No event signals the bot's first getUpdates, so poll for it.
         await system.until(lambda: telegram.polling, "the bot did not start polling in time")
         if options.miniapp:  # the first players must not wait for a worker that is still starting
@@ -249,8 +249,8 @@ def _python(options: SwarmOptions) -> str:
 
     Symlinks are not resolved, because that would bypass the interpreter's virtual environment.
     """
-    other = options.older or options.python
-    return str(Path(other).absolute()) if other else sys.executable
+    other_python = options.older or options.python
+    return str(Path(other_python).absolute()) if other_python else sys.executable
 
 
 def _telegram_options(options: SwarmOptions) -> Options:
@@ -319,12 +319,12 @@ def _run_command(python: str, settings: Settings, *words: str) -> None:
     command = [python, "-m", "codemojex.cli.main", *words]
     process_options = _process_options(python, settings) | {"cwd": settings.home}
     try:
-        done = subprocess.run(command, **process_options, capture_output=True, text=True)
+        result = subprocess.run(command, **process_options, capture_output=True, text=True)
     except OSError as error:
         raise CommandError(f"cannot run {python} ({error.strerror})") from None
-    if done.returncode:
-        last = done.stderr.strip().rpartition("\n")[2]
-        raise CommandError(f"`codemojex {words[0]}` failed with {python} ({last})")
+    if result.returncode:
+        last_line = result.stderr.strip().rpartition("\n")[2]
+        raise CommandError(f"`codemojex {words[0]}` failed with {python} ({last_line})")
 
 
 def _start_member(python: str, roles: tuple[str, ...], settings: Settings, *extra_args: str) -> Member:

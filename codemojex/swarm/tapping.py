@@ -24,7 +24,7 @@ class TapScheduler:
         self._setup = setup
         self._crowd = crowd
         self._turns: deque[ChatPlayer] = deque()
-        self._unanswered: defaultdict[int, deque[float]] = defaultdict(deque)
+        self._pending_tap_times: defaultdict[int, deque[float]] = defaultdict(deque)
         setup.telegram.world.listen(None, self._on_event)
 
     async def tap(self) -> bool:
@@ -35,19 +35,19 @@ class TapScheduler:
         buttons = player.chat.buttons
         if buttons is None or not player.free:
             return True
-        if not player.composing:
-            player.composing, player.tapped = self._crowd.choose(player, buttons), 0
-        if player.tapped < len(player.composing):
-            data = buttons.data(buttons.symbols.index(player.composing[player.tapped]))
-            player.tapped += 1
+        if not player.draft_symbols:
+            player.draft_symbols, player.tapped_count = self._crowd.choose(player, buttons), 0
+        if player.tapped_count < len(player.draft_symbols):
+            data = buttons.data(buttons.symbols.index(player.draft_symbols[player.tapped_count]))
+            player.tapped_count += 1
         else:
             data = buttons.data("submit")
             self._crowd.submitted(player, buttons)
         self.taps += 1
-        self._unanswered[player.player_id].append(time.time())
+        self._pending_tap_times[player.player_id].append(time.time())
         await self._setup.press(player.player_id, player.chat.card, data)
         return True
 
     def _on_event(self, event: Event) -> None:
-        if event.kind is EventKind.ANSWER and event.to is not None and self._unanswered[event.to]:
-            self.latencies.append(time.time() - self._unanswered[event.to].popleft())
+        if event.kind is EventKind.ANSWER and event.to is not None and self._pending_tap_times[event.to]:
+            self.latencies.append(time.time() - self._pending_tap_times[event.to].popleft())

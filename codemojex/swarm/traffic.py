@@ -18,27 +18,27 @@ class TrafficMeter:
 
     def __init__(self, telegram: LocalTelegram, now: float) -> None:
         self._telegram = telegram
-        self._began = (now, telegram.responses)
-        self._settled: tuple[float, Responses] | None = None
+        self._start_snapshot = (now, telegram.responses)
+        self._settled_snapshot: tuple[float, Responses] | None = None
 
     def settle(self, now: float) -> None:
         """Mark the end of the warm-up. Only the first call counts."""
-        if self._settled is None:
-            self._settled = (now, self._telegram.responses)
+        if self._settled_snapshot is None:
+            self._settled_snapshot = (now, self._telegram.responses)
 
     def stop(self, now: float) -> Traffic:
         """Return the counts up to now."""
         responses = self._telegram.responses
         by_method: Counter[str] = Counter()
-        for (method, _), count in (responses - self._began[1]).items():
+        for (method, _), count in (responses - self._start_snapshot[1]).items():
             by_method[method] += count
 
         def since(at: float, before: Responses) -> Calls:
             return _summarize_calls(responses - before, now - at)
 
         return Traffic(
-            overall=since(*self._began),
-            settled=None if self._settled is None else since(*self._settled),
+            overall=since(*self._start_snapshot),
+            settled=None if self._settled_snapshot is None else since(*self._settled_snapshot),
             chat_violations=self._telegram.chat_violations,
             by_method=dict(by_method.most_common()),
         )
@@ -50,10 +50,12 @@ def count_rate_limited_calls(responses: Responses) -> int:
 
 
 def _summarize_calls(responses: Responses, seconds: float) -> Calls:
-    limited = [
+    status_counts = [
         (status, count) for (method, status), count in responses.items() if method in _RATE_LIMITED_METHODS
     ]
     calls = count_rate_limited_calls(responses)
-    refused = sum(count for status, count in limited if status == 429)
-    accepted = sum(count for status, count in limited if status == 200)
-    return Calls(calls, refused, round(refused / max(1, calls), 4), round(accepted / seconds, 1))
+    refused_count = sum(count for status, count in status_counts if status == 429)
+    accepted_count = sum(count for status, count in status_counts if status == 200)
+    return Calls(
+        calls, refused_count, round(refused_count / max(1, calls), 4), round(accepted_count / seconds, 1)
+    )

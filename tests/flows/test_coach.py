@@ -75,7 +75,7 @@ async def test_coach_and_new_game_return_to_the_open_solo_game_after_the_daily(g
     assert ada.chat.games[-1].open
 
 
-async def test_coach_in_a_group_or_daily_waits_for_the_end_unless_an_admin_allows_it(game):
+async def test_coach_refuses_unfinished_daily_and_group_games_unless_enabled_for_the_group(game):
     group = await game.group("Fruit", "Ada", "Bo", admins=["Olga"])
     ada, bo = group.ada.alone, group.bo
     await group.ada.says("/new normal pegs")

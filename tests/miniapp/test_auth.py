@@ -68,7 +68,7 @@ def test_launch_data_is_valid_from_just_before_its_date_until_its_lifetime_ends(
     assert reason(header, -MAX_CLOCK_SKEW - second) == "auth_invalid"
 
 
-def test_cached_launch_data_still_expires_and_does_not_validate_altered_data():
+def test_authenticate_rejects_tampered_or_expired_launch_data_after_a_cache_hit():
     now = datetime.fromtimestamp(SIGNED_AT, UTC)
     authenticator = Authenticator(TOKEN, lambda: now)
     assert authenticator.authenticate(f"tma {VALID}") is authenticator.authenticate(f"tma {VALID}")

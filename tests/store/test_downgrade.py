@@ -86,7 +86,7 @@ async def test_upgrade_estimates_the_points_of_deleted_games(store, own_database
     assert (await store.read(lambda tx: audit(tx, now))).violations == []
 
 
-async def test_downgrade_refuses_another_revision(store, own_database_url):
+async def test_downgrade_raises_schema_error_if_the_database_is_newer_than_the_code(store, own_database_url):
     await store.transact(lambda tx: tx.execute(text("UPDATE alembic_version SET version_num = '9999'")))
 
     with pytest.raises(SchemaError, match="found 9999"):

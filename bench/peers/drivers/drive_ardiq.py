@@ -23,10 +23,10 @@ def _app() -> Ardiq:
 
 async def _fill(app: Ardiq, jobs: int) -> float:
     noop = app.ref("noop")
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     for _ in range(0, jobs, BATCH_SIZE):
         await app.enqueue_many([noop.prepare(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs))])
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 async def enqueue(jobs: int) -> float:
@@ -37,11 +37,11 @@ async def drain(jobs: int) -> float:
     app = _app()
     await _fill(app, jobs)
     handled.expect(jobs)
-    running = asyncio.create_task(app.run())
-    took = await handled.wait_async()
+    worker_task = asyncio.create_task(app.run())
+    elapsed_s = await handled.wait_async()
     app.stop()
-    await asyncio.gather(running, return_exceptions=True)
-    return took
+    await asyncio.gather(worker_task, return_exceptions=True)
+    return elapsed_s
 
 
 if __name__ == "__main__":

@@ -27,11 +27,11 @@ async def _pool() -> ArqRedis:
 
 async def enqueue(jobs: int) -> float:
     pool = await _pool()
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     await _fill(pool, jobs)
-    took = time.perf_counter() - began
+    elapsed_s = time.perf_counter() - started_at
     await pool.aclose()
-    return took
+    return elapsed_s
 
 
 async def drain(jobs: int) -> float:
@@ -48,15 +48,15 @@ async def drain(jobs: int) -> float:
         keep_result=0,
         log_results=False,
     )
-    running = asyncio.create_task(worker.async_run())
-    took = await handled.wait_async()
+    worker_task = asyncio.create_task(worker.async_run())
+    elapsed_s = await handled.wait_async()
     # Wait for the tasks that are still recording their results. Closing the worker would cancel them, and that
     # cancellation would end this process.
     await asyncio.gather(*worker.tasks.values(), return_exceptions=True)
-    running.cancel()
-    await asyncio.gather(running, return_exceptions=True)
+    worker_task.cancel()
+    await asyncio.gather(worker_task, return_exceptions=True)
     await worker.close()
-    return took
+    return elapsed_s
 
 
 if __name__ == "__main__":

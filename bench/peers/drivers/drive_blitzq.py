@@ -23,10 +23,10 @@ def _queue() -> tuple[Queue, Task[Any, Any]]:
 
 
 async def _fill(task: Task[Any, Any], jobs: int) -> float:
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     for _ in range(0, jobs, BATCH_SIZE):
         await task.enqueue_many((PAYLOAD,) for _ in range(min(BATCH_SIZE, jobs)))
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 async def enqueue(jobs: int) -> float:
@@ -41,11 +41,11 @@ async def drain(jobs: int) -> float:
         await _fill(task, jobs)
         handled.expect(jobs)
         worker = Worker(queue, concurrency=500, batch_size=500, block_timeout=0.1)
-        running = asyncio.create_task(worker.run())
-        took = await handled.wait_async()
+        worker_task = asyncio.create_task(worker.run())
+        elapsed_s = await handled.wait_async()
         worker.stop()
-        await running
-        return took
+        await worker_task
+        return elapsed_s
 
 
 async def extend(jobs: int) -> float:
@@ -53,13 +53,13 @@ async def extend(jobs: int) -> float:
     async with queue:
         await _fill(task, jobs)
         await queue.broker.prepare_consumer([queue.name], "mine")
-        held = await queue.broker.fetch(queue.name, jobs, 0, "mine")
-        began = time.perf_counter()
-        lost = await queue.broker.heartbeat(queue.name, held, "mine")
-        took = time.perf_counter() - began
-        if lost or len(held) != jobs:
-            raise RuntimeError(f"{len(held)} leases held, {len(lost)} lost")
-        return took
+        messages = await queue.broker.fetch(queue.name, jobs, 0, "mine")
+        started_at = time.perf_counter()
+        lost_leases = await queue.broker.heartbeat(queue.name, messages, "mine")
+        elapsed_s = time.perf_counter() - started_at
+        if lost_leases or len(messages) != jobs:
+            raise RuntimeError(f"{len(messages)} leases held, {len(lost_leases)} lost")
+        return elapsed_s
 
 
 if __name__ == "__main__":

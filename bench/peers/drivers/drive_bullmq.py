@@ -18,14 +18,14 @@ async def noop(*_: Any) -> None:
 
 async def _fill(jobs: int) -> float:
     queue = Queue("bench", {"connection": URL})
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     for _ in range(0, jobs, BATCH_SIZE):
         await queue.addBulk(
             [{"name": "noop", "data": PAYLOAD, "opts": JOB_OPTIONS} for _ in range(min(BATCH_SIZE, jobs))]
         )
-    took = time.perf_counter() - began
+    elapsed_s = time.perf_counter() - started_at
     await queue.close()
-    return took
+    return elapsed_s
 
 
 async def enqueue(jobs: int) -> float:
@@ -36,23 +36,23 @@ async def drain(jobs: int) -> float:
     await _fill(jobs)
     handled.expect(jobs)
     worker = Worker("bench", noop, {"connection": URL, "concurrency": 100})
-    took = await handled.wait_async()
+    elapsed_s = await handled.wait_async()
     await worker.close(force=True)
-    return took
+    return elapsed_s
 
 
 async def extend(jobs: int) -> float:
     await _fill(jobs)
     worker = Worker("bench", noop, {"connection": URL, "autorun": False})
-    held = [await worker.getNextJob("mine") for _ in range(jobs)]
-    ids = [job.id for job in held if job is not None]
-    began = time.perf_counter()
-    lost = await worker.backend.extendLocks(ids, ["mine"] * jobs, 30_000)
-    took = time.perf_counter() - began
+    active_jobs = [await worker.getNextJob("mine") for _ in range(jobs)]
+    ids = [job.id for job in active_jobs if job is not None]
+    started_at = time.perf_counter()
+    lost_leases = await worker.backend.extendLocks(ids, ["mine"] * jobs, 30_000)
+    elapsed_s = time.perf_counter() - started_at
     await worker.close(force=True)
-    if lost or len(ids) != jobs:
-        raise RuntimeError(f"{len(ids)} locks held, {len(lost)} lost")
-    return took
+    if lost_leases or len(ids) != jobs:
+        raise RuntimeError(f"{len(ids)} locks held, {len(lost_leases)} lost")
+    return elapsed_s
 
 
 if __name__ == "__main__":

@@ -32,11 +32,11 @@ def noop(payload: str) -> None:
 
 
 def enqueue(jobs: int) -> float:
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     with app.producer_pool.acquire(block=True) as producer:
         for _ in range(jobs):
             noop.apply_async((PAYLOAD,), producer=producer)
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 def drain(jobs: int) -> float:
@@ -51,9 +51,9 @@ def drain(jobs: int) -> float:
         without_heartbeat=True,
     )
     threading.Thread(target=worker.start, daemon=True).start()
-    took = handled.wait()
+    elapsed_s = handled.wait()
     worker.stop()
-    return took
+    return elapsed_s
 
 
 if __name__ == "__main__":

@@ -23,10 +23,10 @@ def noop(payload: str) -> None:
 
 
 def enqueue(jobs: int) -> float:
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     for _ in range(jobs):
         noop.send(PAYLOAD)
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 def drain(jobs: int) -> float:
@@ -34,9 +34,9 @@ def drain(jobs: int) -> float:
     handled.expect(jobs)
     worker = dramatiq.Worker(broker, worker_threads=8)
     worker.start()
-    took = handled.wait()
+    elapsed_s = handled.wait()
     worker.stop()
-    return took
+    return elapsed_s
 
 
 if __name__ == "__main__":

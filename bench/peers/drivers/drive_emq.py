@@ -34,15 +34,15 @@ async def handle_batch(jobs: Sequence[emq.HeldJob]) -> None:
 
 
 async def _fill_raw(queue: emq.Queue, jobs: int) -> None:
-    for at in range(0, jobs, BATCH_SIZE):
+    for offset in range(0, jobs, BATCH_SIZE):
         await queue.enqueue_many(
-            [(id, RAW_PAYLOAD) for id in emq.mint_many("JOB", min(BATCH_SIZE, jobs - at))]
+            [(id, RAW_PAYLOAD) for id in emq.mint_many("JOB", min(BATCH_SIZE, jobs - offset))]
         )
 
 
 async def _fill_tasks(queue: emq.Queue, jobs: int) -> None:
-    for at in range(0, jobs, BATCH_SIZE):
-        await queue.enqueue_many([noop.job(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs - at))])
+    for offset in range(0, jobs, BATCH_SIZE):
+        await queue.enqueue_many([noop.job(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs - offset))])
 
 
 async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
@@ -51,16 +51,16 @@ async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
         return emq.Flow(parent, children)
 
     count = jobs // (CHILDREN + 1)
-    for at in range(0, count, FLOWS_PER_CALL):
-        await queue.flows.enqueue_many([flow() for _ in range(min(FLOWS_PER_CALL, count - at))])
+    for offset in range(0, count, FLOWS_PER_CALL):
+        await queue.flows.enqueue_many([flow() for _ in range(min(FLOWS_PER_CALL, count - offset))])
 
 
 async def _enqueue(fill: Fill, jobs: int) -> float:
     async with emq.connect(URL) as conn:
         queue = conn.queue("bench")
-        began = time.perf_counter()
+        started_at = time.perf_counter()
         await fill(queue, jobs)
-        return time.perf_counter() - began
+        return time.perf_counter() - started_at
 
 
 async def _drain(fill: Fill, jobs: int, **handler: Any) -> float:
@@ -69,28 +69,28 @@ async def _drain(fill: Fill, jobs: int, **handler: Any) -> float:
         await fill(queue, jobs)
         handled.expect(jobs)
         worker = emq.Worker(queue, **handler)
-        running = asyncio.create_task(worker.run())
-        took = await handled.wait_async()
+        worker_task = asyncio.create_task(worker.run())
+        elapsed_s = await handled.wait_async()
         worker.stop()
-        await running
+        await worker_task
         if worker.stats.completed != jobs:
             raise RuntimeError(f"{worker.stats.completed} of {jobs} jobs completed")
-        return took
+        return elapsed_s
 
 
-async def _extend(jobs: int, wire: Literal[4, 6], earlier: int = 0) -> float:
+async def _extend(jobs: int, wire: Literal[4, 6], prior_extensions: int = 0) -> float:
     async with emq.connect(URL, wire=wire) as conn:
         queue = conn.queue("bench")
         await _fill_raw(queue, jobs)
-        held = [(claim.id, claim.token) for claim in await queue.claim_batch(jobs)]
-        for _ in range(earlier):
-            await queue.extend_locks(held, 30_000)
-        began = time.perf_counter()
-        lost = await queue.extend_locks(held, 30_000)
-        took = time.perf_counter() - began
-        if lost or len(held) != jobs:
-            raise RuntimeError(f"{len(held)} leases held, {len(lost)} lost")
-        return took
+        leases = [(claim.id, claim.token) for claim in await queue.claim_batch(jobs)]
+        for _ in range(prior_extensions):
+            await queue.extend_locks(leases, 30_000)
+        started_at = time.perf_counter()
+        lost_leases = await queue.extend_locks(leases, 30_000)
+        elapsed_s = time.perf_counter() - started_at
+        if lost_leases or len(leases) != jobs:
+            raise RuntimeError(f"{len(leases)} leases held, {len(lost_leases)} lost")
+        return elapsed_s
 
 
 async def enqueue(jobs: int) -> float:
@@ -130,7 +130,7 @@ async def extend_native(jobs: int) -> float:
 
 
 async def extend_native_again(jobs: int) -> float:
-    return await _extend(jobs, wire=6, earlier=1)
+    return await _extend(jobs, wire=6, prior_extensions=1)
 
 
 if __name__ == "__main__":

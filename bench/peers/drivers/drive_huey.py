@@ -20,10 +20,10 @@ def noop(payload: str) -> None:
 
 
 def enqueue(jobs: int) -> float:
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     for _ in range(jobs):
         noop(PAYLOAD)
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 def drain(jobs: int) -> float:
@@ -31,9 +31,9 @@ def drain(jobs: int) -> float:
     handled.expect(jobs)
     consumer = Consumer(huey, workers=THREADS, periodic=False)
     consumer.start()
-    took = handled.wait()
+    elapsed_s = handled.wait()
     consumer.stop(graceful=True)
-    return took
+    return elapsed_s
 
 
 if __name__ == "__main__":

@@ -22,9 +22,9 @@ def _docket() -> Docket:
 
 async def _fill(docket: Docket, jobs: int) -> float:
     docket.register(noop)
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     await docket.add_many([docket.call(noop)(PAYLOAD) for _ in range(jobs)])
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 async def enqueue(jobs: int) -> float:
@@ -38,11 +38,11 @@ async def drain(jobs: int) -> float:
         handled.expect(jobs)
         check_interval = timedelta(milliseconds=1)
         async with Worker(docket, concurrency=100, minimum_check_interval=check_interval) as worker:
-            running = asyncio.create_task(worker.run_forever())
-            took = await handled.wait_async()
-            running.cancel()
-            await asyncio.gather(running, return_exceptions=True)
-        return took
+            worker_task = asyncio.create_task(worker.run_forever())
+            elapsed_s = await handled.wait_async()
+            worker_task.cancel()
+            await asyncio.gather(worker_task, return_exceptions=True)
+        return elapsed_s
 
 
 async def extend(jobs: int) -> float:
@@ -53,14 +53,14 @@ async def extend(jobs: int) -> float:
         await redis.xgroup_create(stream, group, id="0", mkstream=True)
         ((_, messages),) = await redis.xreadgroup(group, "mine", {stream: ">"}, count=jobs)
         ids = [id for id, _ in messages]
-        began = time.perf_counter()
-        kept = await redis.xclaim(
+        started_at = time.perf_counter()
+        renewed_ids = await redis.xclaim(
             stream, group, "mine", min_idle_time=0, message_ids=ids, idle=0, justid=True
         )
-        took = time.perf_counter() - began
-        if len(kept) != jobs:
-            raise RuntimeError(f"{len(kept)} of {jobs} leases kept")
-        return took
+        elapsed_s = time.perf_counter() - started_at
+        if len(renewed_ids) != jobs:
+            raise RuntimeError(f"{len(renewed_ids)} of {jobs} leases kept")
+        return elapsed_s
 
 
 if __name__ == "__main__":

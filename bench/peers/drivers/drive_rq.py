@@ -17,11 +17,11 @@ NOOP = "protocol.handled.one"
 
 def _fill(jobs: int) -> float:
     queue = Queue(connection=Redis.from_url(URL))
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     for _ in range(0, jobs, BATCH_SIZE):
         batch = [Queue.prepare_data(NOOP, (PAYLOAD,), result_ttl=0) for _ in range(min(BATCH_SIZE, jobs))]
         queue.enqueue_many(batch)
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 def enqueue(jobs: int) -> float:

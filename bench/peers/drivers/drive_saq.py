@@ -16,15 +16,15 @@ async def noop(_: Any, *, payload: str) -> None:
 
 
 async def _fill(queue: Queue, jobs: int) -> list[Job]:
-    enqueued: list[Job] = []
+    enqueued_jobs: list[Job] = []
 
     async def enqueue_one() -> None:
         job = await queue.enqueue("noop", payload=PAYLOAD, ttl=-1)
         if job is not None:
-            enqueued.append(job)
+            enqueued_jobs.append(job)
 
     await many(jobs, enqueue_one)
-    return enqueued
+    return enqueued_jobs
 
 
 def _queue() -> Queue:
@@ -33,11 +33,11 @@ def _queue() -> Queue:
 
 async def enqueue(jobs: int) -> float:
     queue = _queue()
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     await _fill(queue, jobs)
-    took = time.perf_counter() - began
+    elapsed_s = time.perf_counter() - started_at
     await queue.disconnect()
-    return took
+    return elapsed_s
 
 
 async def drain(jobs: int) -> float:
@@ -48,23 +48,23 @@ async def drain(jobs: int) -> float:
     await _fill(queue, jobs)
     handled.expect(jobs)
     worker: Worker[Any] = Worker(queue, [noop], concurrency=CONCURRENCY)
-    running = asyncio.create_task(worker.start())
-    took = await handled.wait_async()
-    running.cancel()
-    await asyncio.gather(running, return_exceptions=True)
+    worker_task = asyncio.create_task(worker.start())
+    elapsed_s = await handled.wait_async()
+    worker_task.cancel()
+    await asyncio.gather(worker_task, return_exceptions=True)
     await queue.disconnect()
-    return took
+    return elapsed_s
 
 
 async def extend(jobs: int) -> float:
     """Time the heartbeats, which saq sends by updating each job."""
     queue = _queue()
-    held = await _fill(queue, jobs)
-    began = time.perf_counter()
-    await asyncio.gather(*(job.update() for job in held))
-    took = time.perf_counter() - began
+    enqueued_jobs = await _fill(queue, jobs)
+    started_at = time.perf_counter()
+    await asyncio.gather(*(job.update() for job in enqueued_jobs))
+    elapsed_s = time.perf_counter() - started_at
     await queue.disconnect()
-    return took
+    return elapsed_s
 
 
 if __name__ == "__main__":

@@ -24,10 +24,10 @@ def _worker() -> Worker:
 
 async def _fill(worker: Worker, jobs: int) -> float:
     (noop,) = worker.registry.values()
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     for _ in range(0, jobs, BATCH_SIZE):
         await worker.enqueue_many([noop.enqueue(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs))])
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 async def enqueue(jobs: int) -> float:
@@ -39,11 +39,11 @@ async def drain(jobs: int) -> float:
     async with (worker := _worker()):
         await _fill(worker, jobs)
     handled.expect(jobs)
-    running = asyncio.create_task(_worker().run_async())
-    took = await handled.wait_async()
-    running.cancel()
-    await asyncio.gather(running, return_exceptions=True)
-    return took
+    worker_task = asyncio.create_task(_worker().run_async())
+    elapsed_s = await handled.wait_async()
+    worker_task.cancel()
+    await asyncio.gather(worker_task, return_exceptions=True)
+    return elapsed_s
 
 
 if __name__ == "__main__":

@@ -32,17 +32,17 @@ def _broker() -> RedisStreamBroker:
 async def _fill(broker: RedisStreamBroker, jobs: int) -> float:
     noop = broker.find_task("noop")
 
-    began = time.perf_counter()
+    started_at = time.perf_counter()
     await many(jobs, lambda: noop.kiq(PAYLOAD))
-    return time.perf_counter() - began
+    return time.perf_counter() - started_at
 
 
 async def enqueue(jobs: int) -> float:
     broker = _broker()
     await broker.startup()
-    took = await _fill(broker, jobs)
+    elapsed_s = await _fill(broker, jobs)
     await broker.shutdown()
-    return took
+    return elapsed_s
 
 
 async def drain(jobs: int) -> float:
@@ -52,14 +52,14 @@ async def drain(jobs: int) -> float:
     handled.expect(jobs)
     receiver = Receiver(broker, validate_params=False, max_async_tasks=CONCURRENCY, max_prefetch=CONCURRENCY)
     stop = asyncio.Event()
-    running = asyncio.create_task(receiver.listen(stop))
-    took = await handled.wait_async()
+    worker_task = asyncio.create_task(receiver.listen(stop))
+    elapsed_s = await handled.wait_async()
     stop.set()
     # A stopped or cancelled receiver still waits for its outstanding read, so send messages to unblock it.
     await _fill(broker, CONCURRENCY)
-    await running
+    await worker_task
     await broker.shutdown()
-    return took
+    return elapsed_s
 
 
 if __name__ == "__main__":

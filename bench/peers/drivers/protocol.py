@@ -30,29 +30,29 @@ class JobCounter:
 
     def expect(self, jobs: int) -> None:
         """Reset the count, and set the number of jobs to wait for."""
-        self._jobs, self._done, self._began, self._ended = jobs, 0, 0.0, 0.0
+        self._jobs, self._handled_count, self._started_at, self._ended_at = jobs, 0, 0.0, 0.0
         self._lock = threading.Lock()
         self._all_handled = threading.Event()
 
     def one(self, *_: object) -> None:
         """Count one job."""
         with self._lock:
-            self._done += 1
-            if self._done == 1:
-                self._began = time.perf_counter()
-            if self._done == self._jobs:
-                self._ended = time.perf_counter()
+            self._handled_count += 1
+            if self._handled_count == 1:
+                self._started_at = time.perf_counter()
+            if self._handled_count == self._jobs:
+                self._ended_at = time.perf_counter()
                 self._all_handled.set()
 
     @property
-    def all(self) -> bool:
+    def is_done(self) -> bool:
         """Whether all expected jobs were handled."""
         return self._all_handled.is_set()
 
     @property
     def seconds(self) -> float:
         """The time from the first job to the last."""
-        return self._ended - self._began
+        return self._ended_at - self._started_at
 
     def wait(self) -> float:
         """Block until the last job has been handled, and return `seconds`."""
@@ -62,7 +62,7 @@ class JobCounter:
 
     async def wait_async(self) -> float:
         """Wait for the last job without blocking the loop, and return `seconds`."""
-        while not self.all:  # noqa: ASYNC110  # poll, because handlers may run in other threads
+        while not self.is_done:  # noqa: ASYNC110  # poll, because handlers may run in other threads
             await asyncio.sleep(0.002)
         return self.seconds
 
@@ -73,12 +73,12 @@ handled = JobCounter()
 CONCURRENCY = 100
 
 
-async def call_concurrently(jobs: int, one: Callable[[], Awaitable[object]]) -> None:
-    """Make ``jobs`` calls to ``one``, 100 at a time. This is for libraries without a bulk call."""
+async def call_concurrently(jobs: int, call: Callable[[], Awaitable[object]]) -> None:
+    """Make ``jobs`` calls to ``call``, 100 at a time. This is for libraries without a bulk call."""
 
     async def call_repeatedly(count: int) -> None:
         for _ in range(count):
-            await one()
+            await call()
 
     await asyncio.gather(*(call_repeatedly(jobs // CONCURRENCY) for _ in range(CONCURRENCY)))
 

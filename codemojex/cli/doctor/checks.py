@@ -77,26 +77,26 @@ async def _check_database(settings: Settings) -> list[Finding]:
         async with connections.open_database(settings) as store:
             await check_integrity(store, quick=True)
             schema = await revision.current(store)
-            missing = await store.read(indexes.missing_indexes)
+            missing_indexes = await store.read(indexes.missing_indexes)
             owner = await store.read(deployment.known_owner)
-            since = await store.read(deployment.maintenance_at)
-            free = await store.read(deployment.free_connections)
+            maintenance_at = await store.read(deployment.maintenance_at)
+            free_connections = await store.read(deployment.free_connections)
             storage = await store.read(lambda tx: storage_findings(tx, settings, datetime.now(UTC)))
             report = await connections.run_audit(store, settings, (await SharedClock.of(store))())
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))]
     findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *storage]
-    if missing:
+    if missing_indexes:
         findings.append(
-            Finding("indexes", Level.FAILED, f"missing: {', '.join(missing)}", indexes.INDEX_ADVICE)
+            Finding("indexes", Level.FAILED, f"missing: {', '.join(missing_indexes)}", indexes.INDEX_ADVICE)
         )
-    if since is not None:
-        detail = f"on since {since:%Y-%m-%d %H:%M} UTC; incoming messages are held"
+    if maintenance_at is not None:
+        detail = f"on since {maintenance_at:%Y-%m-%d %H:%M} UTC; incoming messages are held"
         findings.append(
             Finding("maintenance", Level.NOTE, detail, "run `codemojex maintenance off` when you are done")
         )
-    if free is not None:
-        findings.append(connections_finding(free))
+    if free_connections is not None:
+        findings.append(connections_finding(free_connections))
     if owner is not None and settings.bot_id not in (None, owner):
         fix = "use the token of the database's bot, or set DATABASE_URL to another database"
         findings.append(
@@ -119,12 +119,14 @@ async def _check_database(settings: Settings) -> list[Finding]:
     return findings
 
 
-def connections_finding(free: int) -> Finding:
+def connections_finding(free_connections: int) -> Finding:
     """Check that PostgreSQL has enough free connections for another process."""
-    if free >= DEFAULT_POOL_SIZE:
-        return Finding("connections", Level.OK, f"PostgreSQL has {free} free connections")
+    if free_connections >= DEFAULT_POOL_SIZE:
+        return Finding("connections", Level.OK, f"PostgreSQL has {free_connections} free connections")
     fix = "raise max_connections or use PgBouncer; see docs/operating/scale.md"
-    detail = f"PostgreSQL has {free} free connections, and a process uses up to {DEFAULT_POOL_SIZE}"
+    detail = (
+        f"PostgreSQL has {free_connections} free connections, and a process uses up to {DEFAULT_POOL_SIZE}"
+    )
     return Finding("connections", Level.NOTE, detail, fix)
 
 
@@ -156,26 +158,28 @@ async def _check_queues(settings: Settings) -> list[Finding]:
 
 
 async def _queue_finding(queue: emq.Queue) -> Finding:
-    counts, paused, what = await queue.counts(), await queue.admin.paused(), f"queue {queue.name}"
+    counts, is_paused, check_name = await queue.counts(), await queue.admin.paused(), f"queue {queue.name}"
     detail = f"{counts.waiting} waiting, {counts.active} active, {counts.dead} dead"
-    if paused:
+    if is_paused:
         fix = f"run `codemojex queue resume {queue.name}` when you are done"
-        return Finding(what, Level.NOTE, f"paused; {detail}", fix)
+        return Finding(check_name, Level.NOTE, f"paused; {detail}", fix)
     if counts.dead:
-        return Finding(what, Level.NOTE, detail, f"see the errors with `codemojex queue dead {queue.name}`")
-    return Finding(what, Level.OK, detail)
+        return Finding(
+            check_name, Level.NOTE, detail, f"see the errors with `codemojex queue dead {queue.name}`"
+        )
+    return Finding(check_name, Level.OK, detail)
 
 
 async def _check_paused_players(lanes: GuessLanes) -> list[Finding]:
     """Report the players that an operator has paused."""
-    paused = await lanes.paused()
-    if not paused:
+    paused_players = await lanes.paused()
+    if not paused_players:
         return []
-    waiting = sum([await lanes.waiting(player) for player in paused[:_MAX_LISTED_PLAYERS]])
-    listed = ", ".join(map(str, paused[:_MAX_LISTED_PLAYERS])) + (
-        " and more" if len(paused) > _MAX_LISTED_PLAYERS else ""
+    waiting_count = sum([await lanes.waiting(player) for player in paused_players[:_MAX_LISTED_PLAYERS]])
+    player_list = ", ".join(map(str, paused_players[:_MAX_LISTED_PLAYERS])) + (
+        " and more" if len(paused_players) > _MAX_LISTED_PLAYERS else ""
     )
-    detail = f"{len(paused)} ({listed}); waiting guesses: {waiting}"
+    detail = f"{len(paused_players)} ({player_list}); waiting guesses: {waiting_count}"
     return [
         Finding("paused players", Level.NOTE, detail, "run `codemojex player resume ID` when you are done")
     ]
@@ -189,7 +193,7 @@ async def _check_eviction_policy(conn: emq.Connector) -> list[Finding]:
         # Managed services hide CONFIG, and restricted accounts may not run it.
         detail = "this account may not read the eviction policy"
         return [Finding("queue memory", Level.NOTE, detail, "make sure that maxmemory-policy is noeviction")]
-    words = [w.decode() if isinstance(w, bytes) else str(w) for w in _flatten(reply)]
+    words = [word.decode() if isinstance(word, bytes) else str(word) for word in _flatten(reply)]
     policy = words[-1] if words else ""
     if policy in {"", "noeviction"}:
         return []
@@ -236,17 +240,17 @@ async def _bot_findings(bot: Bot, settings: Settings) -> list[Finding]:
     ]
 
 
-def privacy_finding(reads_all: bool | None) -> Finding:
+def privacy_finding(reads_all_messages: bool | None) -> Finding:
     """Explain the bot's privacy mode, given getMe's ``can_read_all_group_messages``."""
-    if reads_all:
+    if reads_all_messages:
         return Finding("privacy mode", Level.OK, "off: the bot sees every message in its groups")
     fix = "to accept plain guesses in groups, send /setprivacy to @BotFather, choose Disable, and re-add the bot"
     return Finding("privacy mode", Level.NOTE, "on: in groups only commands and replies reach the bot", fix)
 
 
-def inline_finding(on: bool | None) -> Finding:
+def inline_finding(is_enabled: bool | None) -> Finding:
     """Explain the bot's inline mode, given getMe's ``supports_inline_queries``."""
-    if on:
+    if is_enabled:
         return Finding("inline mode", Level.OK, "on: players can share results and challenges in any chat")
     fix = "to enable it, send /setinline to @BotFather and enter a placeholder such as: daily, challenge"
     return Finding("inline mode", Level.NOTE, "off: players cannot share by typing the bot's name", fix)
@@ -254,12 +258,14 @@ def inline_finding(on: bool | None) -> Finding:
 
 def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
     """Compare the webhook settings with the result of getWebhookInfo."""
-    waiting = f"{info.pending_update_count} waiting"
+    backlog_text = f"{info.pending_update_count} waiting"
     if settings.webhook_url is None:
         if info.url:
             fix = "no action is needed for polling: the bot deletes the webhook when it starts"
-            return Finding("updates", Level.NOTE, f"a webhook is set, WEBHOOK_URL is not; {waiting}", fix)
-        return Finding("updates", Level.OK, f"long polling; {waiting}")
+            return Finding(
+                "updates", Level.NOTE, f"a webhook is set, WEBHOOK_URL is not; {backlog_text}", fix
+            )
+        return Finding("updates", Level.OK, f"long polling; {backlog_text}")
     if settings.uses_real_telegram and not settings.webhook_url.startswith("https://"):
         fix = "use an https:// address in WEBHOOK_URL"
         return Finding("updates", Level.FAILED, "Telegram requires HTTPS for webhooks", fix)
@@ -269,12 +275,14 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
         return Finding("updates", Level.FAILED, f"Telegram does not post to port {port}", fix)
     if info.url != settings.webhook_url:
         fix = "start the bot, which sets the webhook, or run `codemojex webhook set`"
-        return Finding("updates", Level.NOTE, f"Telegram does not post to WEBHOOK_URL yet; {waiting}", fix)
+        return Finding(
+            "updates", Level.NOTE, f"Telegram does not post to WEBHOOK_URL yet; {backlog_text}", fix
+        )
     if info.last_error_message and info.pending_update_count:
         fix = "check that WEBHOOK_URL is publicly reachable and forwards to WEBHOOK_LISTEN"
-        detail = f"the last post failed: {info.last_error_message}; {waiting}"
+        detail = f"the last post failed: {info.last_error_message}; {backlog_text}"
         return Finding("updates", Level.FAILED, detail, fix)
-    return Finding("updates", Level.OK, f"webhook at WEBHOOK_URL; {waiting}")
+    return Finding("updates", Level.OK, f"webhook at WEBHOOK_URL; {backlog_text}")
 
 
 async def _check_env_file(_: Settings) -> list[Finding]:
@@ -299,12 +307,15 @@ def _file_permission_findings(file: Path | None) -> list[Finding]:
     ]
 
 
-def _unknown_setting_findings(where: str, found: Sequence[UnknownName]) -> list[Finding]:
-    if not found:
+def _unknown_setting_findings(location: str, unknown_settings: Sequence[UnknownName]) -> list[Finding]:
+    if not unknown_settings:
         return []
-    listed = ", ".join(f"{each.name} (for {each.meant}?)" if each.meant else each.name for each in found)
+    name_list = ", ".join(
+        f"{setting.name} (for {setting.meant}?)" if setting.meant else setting.name
+        for setting in unknown_settings
+    )
     fix = "check the spelling against `codemojex settings`, unless another program uses the name"
-    return [Finding(where, Level.NOTE, f"unknown settings: {listed}", fix)]
+    return [Finding(location, Level.NOTE, f"unknown settings: {name_list}", fix)]
 
 
 async def _check_daily_date(settings: Settings) -> list[Finding]:

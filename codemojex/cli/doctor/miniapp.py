@@ -21,29 +21,32 @@ from codemojex.store.heartbeats import Role
 PAGE_TIMEOUT_S = STREAM_TIMEOUT_S = 5.0
 
 _CHECK_NAME = "mini app"
-_SEE_GUIDE = "see docs/operating/miniapp.md"
+_GUIDE_HINT = "see docs/operating/miniapp.md"
 _BOTFATHER_LOCATION = "in @BotFather, under /mybots > your bot > Bot Settings > Configure Mini App"
 _UPSTREAM_DOWN_STATUSES = (HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT)
 _PROBE_LIFETIME = timedelta(minutes=15)
 
 
-def main_app_findings(settings: Settings, registered: bool | None) -> list[Finding]:
+def main_app_findings(settings: Settings, is_registered: bool | None) -> list[Finding]:
     """Check that a main Mini App is registered with Telegram if and only if MINIAPP_URL is set.
 
-    ``registered`` is getMe's ``has_main_web_app``. Telegram does not reveal the registered URL, so the URLs themselves
-    cannot be compared.
+    ``is_registered`` is getMe's ``has_main_web_app``. Telegram does not reveal the registered URL, so the URLs
+    themselves cannot be compared.
     """
-    what = "main mini app"
+    check_name = "main mini app"
     if settings.miniapp_url is None:
         detail = "enabled at Telegram, but MINIAPP_URL is not set"
         fix = f"unless another server hosts it, disable it {_BOTFATHER_LOCATION}"
-        return [Finding(what, Level.NOTE, detail, fix)] if registered else []
-    if registered:
-        return [Finding(what, Level.OK, "enabled; its URL in @BotFather must be MINIAPP_URL")]
+        return [Finding(check_name, Level.NOTE, detail, fix)] if is_registered else []
+    if is_registered:
+        return [Finding(check_name, Level.OK, "enabled; its URL in @BotFather must be MINIAPP_URL")]
     detail = "not enabled, so groups and links cannot open the app"
     return [
         Finding(
-            what, Level.NOTE, detail, f"enable it {_BOTFATHER_LOCATION}, then restart any separate notifiers"
+            check_name,
+            Level.NOTE,
+            detail,
+            f"enable it {_BOTFATHER_LOCATION}, then restart any separate notifiers",
         )
     ]
 
@@ -105,14 +108,14 @@ async def _check_page(http: aiohttp.ClientSession, url: str, settings: Settings)
         detail = f"{url} redirects to {headers['Location'][:200]}"
         return Finding(_CHECK_NAME, Level.FAILED, detail, "set MINIAPP_URL to the final address")
     frame_policies = [
-        each for each in headers.getall("Content-Security-Policy", ()) if "frame-ancestors" in each
+        policy for policy in headers.getall("Content-Security-Policy", ()) if "frame-ancestors" in policy
     ]
-    if status != HTTPStatus.OK or not any(TELEGRAM_WEB_ORIGIN in each for each in frame_policies):
-        fix = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_SEE_GUIDE}"
+    if status != HTTPStatus.OK or not any(TELEGRAM_WEB_ORIGIN in policy for policy in frame_policies):
+        fix = f"make the proxy forward to MINIAPP_LISTEN, and leave the response headers unchanged; {_GUIDE_HINT}"
         if urlsplit(url).path and not url.endswith("/"):
             fix = f"if the proxy forwards only {url}/, add that final slash to MINIAPP_URL; otherwise {fix}"
         return Finding(_CHECK_NAME, Level.FAILED, f"{url} is not the Mini App's page (HTTP {status})", fix)
-    if not all(TELEGRAM_WEB_ORIGIN in each for each in frame_policies):
+    if not all(TELEGRAM_WEB_ORIGIN in policy for policy in frame_policies):
         detail = "the proxy adds a Content-Security-Policy that stops Telegram Web from showing the app"
         return Finding(_CHECK_NAME, Level.FAILED, detail, "remove that header; the app sends its own")
     return None
@@ -139,7 +142,7 @@ async def _check_stream(http: aiohttp.ClientSession, url: str, settings: Setting
     except ApiError as error:
         return _refusal_finding(error.status, error.reason)
     except (aiohttp.ClientError, TimeoutError, StopAsyncIteration):
-        fix = f"turn off response buffering and compression in the proxy; {_SEE_GUIDE}"
+        fix = f"turn off response buffering and compression in the proxy; {_GUIDE_HINT}"
         return Finding(
             _CHECK_NAME, Level.FAILED, "the page loads, but its event stream delivers nothing", fix
         )
@@ -154,7 +157,8 @@ def _refusal_finding(status: int, reason: str) -> Finding:
         "auth_invalid": "check the clocks, and that the URL leads to a bot with this TELEGRAM_TOKEN",
         "auth_expired": "check the clocks of this machine and the database",
     }.get(
-        reason, f"check the bot's log, and that the proxy forwards every path below MINIAPP_URL; {_SEE_GUIDE}"
+        reason,
+        f"check the bot's log, and that the proxy forwards every path below MINIAPP_URL; {_GUIDE_HINT}",
     )
     detail = f"the page loads, but the API answers HTTP {status} {reason}".rstrip()
     return Finding(_CHECK_NAME, Level.FAILED, detail, fix)
@@ -186,6 +190,6 @@ async def _unreachable_finding(settings: Settings, detail: str, fix: str) -> Fin
 async def _bot_is_running(settings: Settings) -> bool:
     try:
         async with open_database(settings) as store:
-            return any(each.role is Role.BOT and each.live for each in await store.read(read_roles))
+            return any(status.role is Role.BOT and status.live for status in await store.read(read_roles))
     except StoreError:
         return False

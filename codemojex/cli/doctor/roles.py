@@ -22,13 +22,13 @@ async def check_roles(settings: Settings) -> tuple[list[Finding], dict[str, Any]
     try:
         async with open_database(settings) as store:
             statuses = await store.read(read_roles)
-            skipped = await store.read(unreadable.count_pending)
+            skipped_count = await store.read(unreadable.count_pending)
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))], {}
     findings = [
         *map(_role_finding, statuses),
         *_version_findings(statuses),
-        *_skipped_notice_findings(skipped),
+        *_skipped_notice_findings(skipped_count),
     ]
     return findings, {status.role: _as_json(status) for status in statuses}
 

@@ -40,25 +40,25 @@ def _retention_finding(settings: Settings) -> Finding:
         "games": settings.games_kept_days,
         "failed updates": settings.poison_kept_days,
     }
-    kept = ", ".join(
-        f"{what} for {days} days" if days else f"{what} forever" for what, days in periods.items()
+    summary = ", ".join(
+        f"{subject} for {days} days" if days else f"{subject} forever" for subject, days in periods.items()
     )
-    return Finding("retention", Level.OK, f"keeping {kept}")
+    return Finding("retention", Level.OK, f"keeping {summary}")
 
 
 async def check_previous_database(settings: Settings) -> list[Finding]:
     """Warn if DATABASE_URL names an empty database while the default SQLite file has players."""
-    default = settings.model_copy(update={"database_url": None})
+    default_settings = settings.model_copy(update={"database_url": None})
     try:
-        previous = await read_database_usage(default.store_url)
+        previous_usage = await read_database_usage(default_settings.store_url)
         if (
-            not previous.may_have_players_for(settings.bot_id)
+            not previous_usage.may_have_players_for(settings.bot_id)
             or (await read_database_usage(settings.store_url)).players
         ):
             return []
     except StoreError:
         return []  # the database check reports any problem with the configured database
     detail = f"DATABASE_URL names a database without players, but the SQLite file in {settings.home} has some"
-    command = f"DATABASE_URL={shlex.quote(default.store_url)} codemojex db copy TARGET_URL"
+    command = f"DATABASE_URL={shlex.quote(default_settings.store_url)} codemojex db copy TARGET_URL"
     fix = f"to move them, stop the bot and run `{command}`"
     return [Finding("previous database", Level.NOTE, detail, fix)]

@@ -65,7 +65,7 @@ async def _check_database_version(settings: Settings) -> list[Finding]:
     return [_version_finding("database version", store.kind, ".".join(map(str, numbers)))]
 
 
-def _version_finding(what: str, product: str, version: str, prefix: str = "") -> Finding:
+def _version_finding(check_name: str, product: str, version: str, prefix: str = "") -> Finding:
     if problem := version_problem(product, version):
-        return Finding(what, Level.FAILED, problem, f"upgrade {product}; see docs/operating/install.md")
-    return Finding(what, Level.OK, f"{prefix}{product} {version}")
+        return Finding(check_name, Level.FAILED, problem, f"upgrade {product}; see docs/operating/install.md")
+    return Finding(check_name, Level.OK, f"{prefix}{product} {version}")

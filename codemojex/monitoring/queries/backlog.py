@@ -49,15 +49,15 @@ def backlog(tx: Connection) -> Backlog:
     """Return the current backlog."""
     # Find the oldest row by its timestamp rather than by min(id), for which the query planner might scan the whole
     # table.
-    unscored = select(func.count(), func.min(guesses.c.admitted_at)).where(
+    unscored_query = select(func.count(), func.min(guesses.c.admitted_at)).where(
         is_waiting(), guesses.c.scored_at.is_(None)
     )
-    pending = select(func.count(), func.min(notices.c.created_at)).where(PENDING)
+    pending_query = select(func.count(), func.min(notices.c.created_at)).where(PENDING)
     return Backlog(
         tx.execute(select(func.count()).where(games.c.state == IS_OPEN)).scalar_one(),
         tx.execute(select(func.count()).where(is_waiting(), guesses.c.enqueued_at.is_(None))).scalar_one(),
-        *tx.execute(unscored).one(),
-        *tx.execute(pending).one(),
+        *tx.execute(unscored_query).one(),
+        *tx.execute(pending_query).one(),
     )
 
 

@@ -48,15 +48,15 @@ def find_players(tx: Connection, query: str, limit: int) -> list[FoundPlayer]:
     An id or an ``@username`` must match exactly. Names are compared in Python, because SQLite folds only ASCII and
     PostgreSQL's folding depends on its locale.
     """
-    wanted = _normalize(query)
+    search_text = _normalize(query)
 
     def matches() -> Iterator[tuple[bool, datetime, AnyRow]]:
         for row in _all_players(tx):
             name, username = _normalize(_full_name(row)), _normalize(row.username or "")
-            if wanted == str(row.id) or (username and wanted == f"@{username}"):
+            if search_text == str(row.id) or (username and search_text == f"@{username}"):
                 yield True, row.seen_at, row
-            elif not wanted.startswith("@") and (wanted in name or wanted in username):
-                yield wanted in (name, username), row.seen_at, row
+            elif not search_text.startswith("@") and (search_text in name or search_text in username):
+                yield search_text in (name, username), row.seen_at, row
 
     return [
         FoundPlayer(row.id, _full_name(row), row.username, row.seen_at, row.banned_at)
@@ -67,25 +67,25 @@ def find_players(tx: Connection, query: str, limit: int) -> list[FoundPlayer]:
 def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
     """Return the bans, newest first. ``key`` is the bot token, with which banned ids are hashed."""
     marks = {row.mark: row.banned_at for row in tx.execute(select(bans))}
-    found, ban_times = [], set()
+    all_bans, ban_times = [], set()
     for row in _all_players(tx):
         marked_at = marks.pop(mark_of(row.id, key), None) if key and marks else None
         if banned_at := marked_at or row.banned_at:
-            found.append(Ban(row.id, _full_name(row), row.username, banned_at))
+            all_bans.append(Ban(row.id, _full_name(row), row.username, banned_at))
             ban_times.add(row.banned_at)
     # List the remaining hashes without a player. A hash made with an earlier bot token matches no id, so its player may
     # already be listed above; skip the hash if a listed player has the same ban time.
-    found += [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
-    return heapq.nlargest(limit, found, key=lambda ban: ban.banned_at)
+    all_bans += [Ban(None, None, None, at) for at in marks.values() if at not in ban_times]
+    return heapq.nlargest(limit, all_bans, key=lambda ban: ban.banned_at)
 
 
 def _all_players(tx: Connection) -> Iterator[AnyRow]:
-    after = 0  # starting above 0 skips forgotten players, whose ids are negative
+    last_id = 0  # starting above 0 skips forgotten players, whose ids are negative
     while page := tx.execute(
-        _SELECT_PLAYERS.where(players.c.id > after).order_by(players.c.id).limit(_PAGE)
+        _SELECT_PLAYERS.where(players.c.id > last_id).order_by(players.c.id).limit(_PAGE)
     ).all():
         yield from page
-        after = page[-1].id
+        last_id = page[-1].id
 
 
 def _full_name(row: AnyRow) -> str:

@@ -135,15 +135,15 @@ def totals(tx: Connection, now: datetime) -> dict[str, int]:
         ("games", "games_open", "games_today"),
         ("guesses", "guesses_this_hour", "guesses_today"),
     )
-    found = {
+    counts = {
         name: int(value)
         for part, query in zip(names, (player_counts, game_counts, guess_counts), strict=True)
         for name, value in zip(part, tx.execute(query).one(), strict=True)
     }
-    deleted = tx.execute(deleted_counts).one()
-    found["games"] += deleted[0]
-    found["guesses"] += deleted[1]
-    return found | {"database_bytes": size(tx)}
+    deleted_row = tx.execute(deleted_counts).one()
+    counts["games"] += deleted_row[0]
+    counts["guesses"] += deleted_row[1]
+    return counts | {"database_bytes": size(tx)}
 
 
 def open_games(tx: Connection, limit: int, game_id: int | None = None) -> list[OpenGame]:
@@ -180,8 +180,8 @@ def dropped_notices(tx: Connection, limit: int) -> list[DroppedNotice]:
 def poisoned_updates(tx: Connection, limit: int) -> list[PoisonedUpdate]:
     """Return the quarantined updates, newest first."""
     query = select(poison.c.update_id, poison.c.player_id, poison.c.at, poison.c.error)
-    quarantined = query.where(poison.c.error != HELD_MARKER).order_by(poison.c.id.desc()).limit(limit)
-    return [PoisonedUpdate(*row) for row in tx.execute(quarantined)]
+    quarantine_query = query.where(poison.c.error != HELD_MARKER).order_by(poison.c.id.desc()).limit(limit)
+    return [PoisonedUpdate(*row) for row in tx.execute(quarantine_query)]
 
 
 def latest_guesses(tx: Connection, limit: int, game_id: int | None = None) -> list[GuessTimes]:
@@ -190,15 +190,15 @@ def latest_guesses(tx: Connection, limit: int, game_id: int | None = None) -> li
     query = select(guesses.c.id, guesses.c.game_id, guesses.c.player_id, *stages, guesses.c.in_app)
     if game_id is not None:
         query = query.where(guesses.c.game_id == game_id)
-    newest = guesses.c.id if game_id is None else guesses.c.ordinal
-    return [GuessTimes(*row) for row in tx.execute(query.order_by(newest.desc()).limit(limit))]
+    sort_column = guesses.c.id if game_id is None else guesses.c.ordinal
+    return [GuessTimes(*row) for row in tx.execute(query.order_by(sort_column.desc()).limit(limit))]
 
 
 def player_guesses(tx: Connection, player_id: int, limit: int) -> list[GuessProgress]:
     """Return the progress of a player's guesses, newest first."""
     columns = guesses.c["id", "game_id", "admitted_at", "enqueued_at", "scored_at", "told_at", "dropped_at"]
     query = select(*columns).where(guesses.c.player_id == player_id)
-    found = []
+    progress_rows = []
     for row in tx.execute(query.order_by(guesses.c.admitted_at.desc(), guesses.c.id.desc()).limit(limit)):
         stages = {
             "answered": row.told_at,
@@ -211,14 +211,14 @@ def player_guesses(tx: Connection, player_id: int, limit: int) -> list[GuessProg
         # enqueue time is then unknown, so report None.
         times = None if row.enqueued_at == row.scored_at else row.enqueued_at, row.scored_at, row.told_at
         delays = (at and (at - row.admitted_at) // timedelta(milliseconds=1) for at in times)
-        found.append(GuessProgress(row.id, row.game_id, row.admitted_at, status, *delays))
-    return found
+        progress_rows.append(GuessProgress(row.id, row.game_id, row.admitted_at, status, *delays))
+    return progress_rows
 
 
 def last_update_time(tx: Connection) -> datetime | None:
     """Return when the latest update was processed, or None if there has been none."""
-    found: datetime | None = tx.scalar(select(func.max(updates.c.seen_at)))
-    return found
+    last_seen_at: datetime | None = tx.scalar(select(func.max(updates.c.seen_at)))
+    return last_seen_at
 
 
 def trace_guess(tx: Connection, guess_id: str) -> list[Step]:

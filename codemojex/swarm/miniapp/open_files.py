@@ -16,14 +16,14 @@ def allow_connections(players: int) -> None:
     Raises:
         BadSettings: the system does not allow that many.
     """
-    needed = _FILES_PER_PLAYER * players + _OTHER_FILES
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if soft == resource.RLIM_INFINITY or soft >= needed:
+    required_files = _FILES_PER_PLAYER * players + _OTHER_FILES
+    soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft_limit == resource.RLIM_INFINITY or soft_limit >= required_files:
         return
     try:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (needed, hard))
+        resource.setrlimit(resource.RLIMIT_NOFILE, (required_files, hard_limit))
     except (ValueError, OSError):
         raise BadSettings(
-            f"--miniapp with {players:,} players needs {needed:,} open files, but the limit cannot be raised that "
-            f"far from {soft:,}. Raise the hard limit (`ulimit -Hn`), or lower --players."
+            f"--miniapp with {players:,} players needs {required_files:,} open files, but the limit cannot be "
+            f"raised that far from {soft_limit:,}. Raise the hard limit (`ulimit -Hn`), or lower --players."
         ) from None

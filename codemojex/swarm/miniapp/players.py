@@ -39,7 +39,7 @@ class _Board:
 
     Attributes:
         symbols, guess: the guess that awaits its result. ``guess`` is None during the ramp-up, which is not measured.
-        idle: the player is in the queue of players who can guess.
+        is_idle: the player is in the queue of players who can guess.
     """
 
     game_id: int
@@ -47,7 +47,7 @@ class _Board:
     solver: Solver
     symbols: tuple[str, ...] = ()
     guess: Guess | None = None
-    idle: bool = False
+    is_idle: bool = False
 
 
 @dataclass(slots=True, eq=False)
@@ -55,7 +55,7 @@ class _Player:
     """A player with the app open.
 
     Attributes:
-        head_start: the number of guesses to make during the ramp-up. ``played`` counts those made so far.
+        head_start: the number of guesses to make during the ramp-up. ``guesses_made`` counts those made so far.
         ready: set when the player has made those guesses or has failed.
     """
 
@@ -63,8 +63,8 @@ class _Player:
     client: MiniAppClient
     head_start: int
     ready: asyncio.Event
-    played: int = 0
-    played_daily: bool = False
+    guesses_made: int = 0
+    has_played_daily: bool = False
 
 
 class AppPlayers(Crowd):
@@ -99,7 +99,7 @@ class AppPlayers(Crowd):
         self._end_screen_s = min(end_screen_s, options.count / options.rate / 2)
         self._rng = random.Random(options.seed)
         self._players: list[_Player] = []
-        self._idle: deque[tuple[_Player, _Board]] = deque()
+        self._idle_players: deque[tuple[_Player, _Board]] = deque()
         self._due_times: deque[float] = deque()
         self._tasks: set[asyncio.Task[None]] = set()
         self._task_error: asyncio.Future[None] = asyncio.get_running_loop().create_future()
@@ -144,7 +144,7 @@ class AppPlayers(Crowd):
         await asyncio.gather(
             *(admit() for _ in range(max(_MIN_RAMP_UP_CONCURRENCY, round(self._options.rate))))
         )
-        self._idle = deque(self._rng.sample(self._idle, len(self._idle)))
+        self._idle_players = deque(self._rng.sample(self._idle_players, len(self._idle_players)))
         self._ramp_up_retries = self.resends
         self.endings.clear()
         self.timings.clear()
@@ -156,11 +156,11 @@ class AppPlayers(Crowd):
         self.delayed += bool(self._due_times)
 
     def _dispatch(self) -> None:
-        while self._due_times and self._idle:
-            player, board = self._idle.popleft()
-            if not board.idle:
+        while self._due_times and self._idle_players:
+            player, board = self._idle_players.popleft()
+            if not board.is_idle:
                 continue  # the game ended meanwhile, or the player failed
-            board.idle, board.symbols = False, board.solver.choose()
+            board.is_idle, board.symbols = False, board.solver.choose()
             guess = board.guess = Guess("".join(board.symbols), board.kind, self._due_times.popleft())
             self.guesses[player.id, board.game_id, guess.symbols] = guess
             self.waiting += 1
@@ -183,29 +183,32 @@ class AppPlayers(Crowd):
 
     async def _play(self, player: _Player) -> None:
         """Open a new event stream and play one game, up to and including its end screen."""
-        began = time.time()
+        started_at = time.time()
         board = await self._start_game(player)
         if board.kind is GameKind.DAILY:
             self._spawn(self._refresh_session(player))
         async with contextlib.aclosing(player.client.follow(board.game_id)) as events:
             games = (event.data async for event in events if event.name == "game")
             game = await anext(games)
-            self._record_timing("start a game", began)
+            self._record_timing("start a game", started_at)
             self.connected += 1
             try:
                 while not await self._process_snapshot(player, board, game):
                     game = await anext(games)
-                board.idle = False
+                board.is_idle = False
                 await self._visit_end_screen(player, game)
             finally:
-                board.idle = False
+                board.is_idle = False
                 self.connected -= 1
                 await games.aclose()
 
     async def _start_game(self, player: _Player) -> _Board:
         shares = self._options.shares
-        if not player.played_daily and self._rng.random() * (shares.private + shares.daily) < shares.daily:
-            player.played_daily, kind = True, GameKind.DAILY
+        if (
+            not player.has_played_daily
+            and self._rng.random() * (shares.private + shares.daily) < shares.daily
+        ):
+            player.has_played_daily, kind = True, GameKind.DAILY
             response = await player.client.call("POST", "api/daily")
         else:
             kind = GameKind.PRIVATE
@@ -215,13 +218,17 @@ class AppPlayers(Crowd):
 
     async def _process_snapshot(self, player: _Player, board: _Board, game: Json) -> bool:
         """Process a game state received from the event stream, and return whether the game has ended."""
-        last = game["guesses"][-1] if game["guesses"] else None
-        if last is not None and not last["pending"] and tuple(last["symbols"]) == board.symbols:
-            self._record_result(board, last)
+        last_guess = game["guesses"][-1] if game["guesses"] else None
+        if (
+            last_guess is not None
+            and not last_guess["pending"]
+            and tuple(last_guess["symbols"]) == board.symbols
+        ):
+            self._record_result(board, last_guess)
         if game["ending"] is not None:
             return True
-        cracked = last is not None and last["exact"] == game["places"]
-        if game["playing"] and not (cracked or board.symbols or board.idle):
+        is_cracked = last_guess is not None and last_guess["exact"] == game["places"]
+        if game["playing"] and not (is_cracked or board.symbols or board.is_idle):
             await self._take_turn(player, board)
         return False
 
@@ -234,16 +241,16 @@ class AppPlayers(Crowd):
         board.symbols, board.guess = (), None
 
     async def _take_turn(self, player: _Player, board: _Board) -> None:
-        if not player.ready.is_set() and player.played >= _GUESS_BURST:
+        if not player.ready.is_set() and player.guesses_made >= _GUESS_BURST:
             await asyncio.sleep(_GUESS_INTERVAL_S)
-        if player.played < player.head_start:
-            player.played += 1
+        if player.guesses_made < player.head_start:
+            player.guesses_made += 1
             board.symbols = board.solver.choose()
             await player.client.guess(board.game_id, board.symbols)
         else:
             player.ready.set()
-            board.idle = True
-            self._idle.append((player, board))
+            board.is_idle = True
+            self._idle_players.append((player, board))
             self._dispatch()
 
     async def _visit_end_screen(self, player: _Player, game: Json) -> None:
@@ -252,10 +259,10 @@ class AppPlayers(Crowd):
         if wants_review and game["ending"]["can_review"]:
             self.reviews += 1
             self._spawn(self._request_review(player, game["id"]))
-        began = time.time()
+        started_at = time.time()
         self._spawn(self._refresh_session(player))
         await player.client.call("GET", "api/stats")
-        self._record_timing("load the stats", began)
+        self._record_timing("load the stats", started_at)
         await asyncio.sleep(self._end_screen_s)
 
     async def _request_review(self, player: _Player, game_id: int) -> None:
@@ -263,11 +270,11 @@ class AppPlayers(Crowd):
 
         If the review is not ready, do not poll for it: the player starts the next game before a poll would be due.
         """
-        began = time.time()
+        started_at = time.time()
         with self._count_failures():
             response = await player.client.call("POST", f"api/games/{game_id}/review")
             if response["review"] is not None:
-                self._record_timing("load the review", began)
+                self._record_timing("load the review", started_at)
 
     async def _refresh_session(self, player: _Player) -> None:
         with self._count_failures():
@@ -280,8 +287,8 @@ class AppPlayers(Crowd):
         except _REQUEST_ERRORS as error:
             self.failures[_failure_cause(error)] += 1
 
-    def _record_timing(self, step: str, began: float) -> None:
-        self.timings[step].append(time.time() - began)
+    def _record_timing(self, step: str, started_at: float) -> None:
+        self.timings[step].append(time.time() - started_at)
 
     def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
         task = asyncio.create_task(work)

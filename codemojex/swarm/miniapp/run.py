@@ -41,16 +41,19 @@ class AppRun(Run[AppPlayers]):
         self._arrivals = arrival_times(options.rate, random.Random(options.seed))
         self._next_due_s = next(self._arrivals)
         self._send_started_at = self._ramp_up_s = 0.0
-        self._connected = self._fewest_connected = 0
+        self._connected_count = self._fewest_connected = 0
         self._endings: dict[str, int] = {}
         self._cpu_s: dict[str, float] = {}
 
     async def _prepare(self) -> None:
-        crowd, began = self._crowd, time.monotonic()
+        crowd, started_at = self._crowd, time.monotonic()
         ramp_up = asyncio.create_task(crowd.ramp_up(), name="swarm: ramp up")
         try:
             await self._until(
-                ramp_up.done, self._options.patience_s, progress=lambda: crowd.ready, each=self._show_ramp_up
+                ramp_up.done,
+                self._options.patience_s,
+                progress=lambda: crowd.ready,
+                on_poll=self._show_ramp_up,
             )
             if not ramp_up.done() or not crowd.connected:
                 causes = ", ".join(crowd.failures) or "no result arrived in time"
@@ -59,15 +62,15 @@ class AppRun(Run[AppPlayers]):
         finally:
             ramp_up.cancel()
             await asyncio.gather(ramp_up, return_exceptions=True)
-        self._ramp_up_s = round(time.monotonic() - began, 1)
-        self._connected = self._fewest_connected = crowd.connected
-        self._without_game = self._options.count - crowd.connected
+        self._ramp_up_s = round(time.monotonic() - started_at, 1)
+        self._connected_count = self._fewest_connected = crowd.connected
+        self._without_game_count = self._options.count - crowd.connected
 
     async def _show_ramp_up(self) -> None:
         self._display.say(f"Connecting players: {self._crowd.ready:,} of {self._options.count:,} …")
 
     async def _send(self) -> float:
-        before = await self._system.cpu_s_by_role()
+        cpu_s_before = await self._system.cpu_s_by_role()
         self._send_started_at = time.time()
         gc.disable()  # with thousands of streams, a GC pass pauses the players for 100 ms and frees nothing
         try:
@@ -76,8 +79,10 @@ class AppRun(Run[AppPlayers]):
             gc.enable()
         await self._offer(seconds)  # send the guesses that became due during the last sleep
         self._endings = dict(self._crowd.endings)
-        after = await self._system.cpu_s_by_role()
-        self._cpu_s = {role: after[role] - used for role, used in before.items() if role in after}
+        cpu_s_after = await self._system.cpu_s_by_role()
+        self._cpu_s = {
+            role: cpu_s_after[role] - cpu_s for role, cpu_s in cpu_s_before.items() if role in cpu_s_after
+        }
         return seconds
 
     async def _offer(self, now: float) -> float:
@@ -93,13 +98,13 @@ class AppRun(Run[AppPlayers]):
     async def _refused(self, monitor: Monitor) -> int:
         return 0  # these players send only valid guesses, so a refusal is a failure
 
-    async def _report(self, seconds: float, used: dict[str, float]) -> Report:
+    async def _report(self, seconds: float, cpu_s_before: dict[str, float]) -> Report:
         crowd, system = self._crowd, self._system
-        peak = peak_mib(system.bot.process.pid)
-        report = await super()._report(seconds, used)
+        bot_peak_mib = peak_mib(system.bot.process.pid)
+        report = await super()._report(seconds, cpu_s_before)
         activity = MiniAppActivity(
             ramp_up_s=self._ramp_up_s,
-            connected=self._connected,
+            connected=self._connected_count,
             fewest_connected=self._fewest_connected,
             delayed=crowd.delayed,
             resends=crowd.resends,
@@ -109,8 +114,8 @@ class AppRun(Run[AppPlayers]):
             reviews_shown=len(crowd.timings.get("load the review", ())),
             failures=dict(crowd.failures),
             chat_messages=count_rate_limited_calls(system.telegram.responses),
-            bot_peak_mib=peak,
-            cpu_share={role: round(spent / seconds, 2) for role, spent in self._cpu_s.items()},
+            bot_peak_mib=bot_peak_mib,
+            cpu_share={role: round(cpu_s / seconds, 2) for role, cpu_s in self._cpu_s.items()},
         )
         steps = {step: Latency.of(durations) for step, durations in sorted(crowd.timings.items())}
         return dataclasses.replace(

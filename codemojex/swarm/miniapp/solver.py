@@ -34,8 +34,8 @@ class _Position:
         if not self._children:
             groups: dict[Marks, list[str]] = {}
             for code in self._codes:
-                found = score(code, self.guess)
-                groups.setdefault((found.exact, found.misplaced), []).append(code)
+                result = score(code, self.guess)
+                groups.setdefault((result.exact, result.misplaced), []).append(code)
             self._children = {key: _Position(codes) for key, codes in groups.items()}
             self._codes = []
         return self._children[marks]
