@@ -194,7 +194,7 @@ from codemojex.game.modes import Mode
 
 SAMPLE_SIZE: Final = {of}
 
-MEASURED: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = MappingProxyType(
+GUESS_DISTRIBUTIONS: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = MappingProxyType(
     {{
 {rows}
     }}
@@ -224,7 +224,7 @@ def _table(mode: Mode, results_by_puzzle: Mapping[Puzzle, PuzzleResults]) -> Ite
 
 
 def _row(results: PuzzleResults) -> str:
-    """Return a puzzle's line of the `MEASURED` table in the generated difficulty.py."""
+    """Return a puzzle's line of the `GUESS_DISTRIBUTIONS` table in the generated difficulty.py."""
     puzzle = results.puzzle
     careful_wins, perfect_wins = (
         tuple(round(SAMPLE_SIZE * number / results.games) for number in results.wins[player.name])

@@ -205,8 +205,8 @@ def cpu_profile(plan: Plan) -> Raw:
     return {
         "cores": os.cpu_count(),
         "report": report.as_dict(),
-        "us_by_function": {role: _round_costs(role_costs.parts) for role, role_costs in costs.items()},
-        "us_by_package": {role: _round_costs(role_costs.codes) for role, role_costs in costs.items()},
+        "us_by_function": {role: _round_costs(role_costs.by_step) for role, role_costs in costs.items()},
+        "us_by_package": {role: _round_costs(role_costs.by_package) for role, role_costs in costs.items()},
     }
 
 

@@ -106,25 +106,25 @@ def package_name(stack: Stack) -> str:
 
 
 class Costs(NamedTuple):
-    """A process's CPU time per guess in microseconds, by step (``parts``) and by package (``codes``)."""
+    """A process's CPU time per guess in microseconds, by step and by package."""
 
-    parts: Mapping[str, float]
-    codes: Mapping[str, float]
+    by_step: Mapping[str, float]
+    by_package: Mapping[str, float]
 
     @property
     def total(self) -> float:
         """The total CPU time per guess, in microseconds."""
-        return sum(self.parts.values())
+        return sum(self.by_step.values())
 
     @classmethod
     def of(cls, stacks: Iterable[tuple[float, Stack]], guesses: int) -> Costs:
         """Sum up (seconds, stack) samples and divide them by ``guesses``."""
-        parts: Counter[str] = Counter()
-        codes: Counter[str] = Counter()
+        by_step: Counter[str] = Counter()
+        by_package: Counter[str] = Counter()
         for cpu_s, stack in stacks:
-            parts[step_name(stack)] += 1e6 * cpu_s / guesses  # type: ignore[assignment]
-            codes[package_name(stack)] += 1e6 * cpu_s / guesses  # type: ignore[assignment]
-        return cls(parts, codes)
+            by_step[step_name(stack)] += 1e6 * cpu_s / guesses  # type: ignore[assignment]
+            by_package[package_name(stack)] += 1e6 * cpu_s / guesses  # type: ignore[assignment]
+        return cls(by_step, by_package)
 
 
 class _ProgressRecorder:
@@ -186,7 +186,7 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
     lines = ["| | µs per guess | share |", "|---|---:|---:|"]
     for name, role_costs in costs.items():
         lines.append(f"| **{name}** | **{role_costs.total:,.0f}** | |")
-        for breakdown in (role_costs.parts, role_costs.codes):
+        for breakdown in (role_costs.by_step, role_costs.by_package):
             large_costs = {
                 step: cost_us
                 for step, cost_us in breakdown.items()
@@ -198,9 +198,9 @@ def markdown(report: Report, costs: Mapping[str, Costs]) -> str:
                 f"| {_label(step)} | {cost_us:,.0f} | {cost_us / role_costs.total:.0%} |"
                 for step, cost_us in rows
             ]
-            lines += ["| *the same time, by package* | | |"] if breakdown is role_costs.parts else []
+            lines += ["| *the same time, by package* | | |"] if breakdown is role_costs.by_step else []
     name, busiest_costs = max(costs.items(), key=lambda item: item[1].total)
-    part, cost_us = max(busiest_costs.parts.items(), key=lambda item: item[1])
+    part, cost_us = max(busiest_costs.by_step.items(), key=lambda item: item[1])
     others = ", ".join(
         f"{process} {us:,.0f}" for process, us in report.processor_us.items() if process not in costs
     )

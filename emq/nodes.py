@@ -30,7 +30,7 @@ __all__ = ["NoNode", "NodeKeeper", "NodeLease", "lease_node"]
 TTL_MS = 600_000
 """How long a lease lasts without renewal, and so how long a killed process's node id stays taken."""
 
-RENEW_EVERY_S = 60.0
+RENEW_INTERVAL_S = 60.0
 
 REUSE_AFTER_MS = 2_000
 """How long a released node id stays unused. This must exceed clock skew plus how far ids run ahead of the clock."""
@@ -123,7 +123,7 @@ class NodeKeeper:
         else:
             self._process.warned = False
         # A timer, unlike a sleeping task, needs no cleanup if the program exits without closing.
-        self._timer = asyncio.get_running_loop().call_later(RENEW_EVERY_S, self._start_renewal)
+        self._timer = asyncio.get_running_loop().call_later(RENEW_INTERVAL_S, self._start_renewal)
 
     async def release(self) -> None:
         """Stop renewing. The process's last connector also releases the node id. Never raises.

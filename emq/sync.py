@@ -44,7 +44,7 @@ class Producer:
 
     def __init__(self, url: str, *, remember_ms: int = REMEMBER_MS, within_s: float | None = 0) -> None:
         self._thread: LoopThread | None = None
-        self.address: str = parse_url(url).shown
+        self.address: str = parse_url(url).display_url
         self._connect = functools.partial(connect, url, remember_ms=remember_ms)
         self._within_s = within_s
         self._lock = RLock()

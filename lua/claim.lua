@@ -65,7 +65,7 @@ if settings.paused then
   return {}
 end
 redis.call('ZCARD', active) -- fail on a wrong type before any write
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', active)
 
 -- include: clock

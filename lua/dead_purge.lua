@@ -46,7 +46,7 @@ end
 
 -- include: clock
 
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', dead)
 
 local from = after == '' and '-' or '(' .. after

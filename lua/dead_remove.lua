@@ -44,7 +44,7 @@ end
 
 -- include: clock
 
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', dead)
 signal_ancestors(base, id, 'lost', 'it was deleted from the dead letters', now)
 discard(base, id)

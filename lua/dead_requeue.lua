@@ -48,7 +48,7 @@ local waiting_set = group and base .. 'g:' .. group .. ':pending' or base .. 'pe
 local was_empty = redis.call('ZCARD', waiting_set) == 0 -- fail on a wrong type before any write
 local in_flight = group and in_flight_of(base, group)
 
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', dead)
 if (children_left(base, id) or 0) > 0 then
   redis.call('ZADD', base .. 'parents', 0, id)

@@ -52,7 +52,7 @@ redis.call('ZCARD', schedule) -- fail on a wrong type before any write
 
 -- include: clock
 
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', row)
 block_lane(base, group, id)
 local new_uncounted = digits((whole(uncounted) or 0) + 1)

@@ -43,7 +43,7 @@ end
 
 -- include: clock
 
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 refused = error_of(redis.pcall('PERSIST', active))
   or error_of(redis.pcall('ZADD', active, digits(now + lease), id))
 if refused then

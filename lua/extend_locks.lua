@@ -59,7 +59,7 @@ for from = 2, #ARGV, 2 * SLICE do
     end
   end
 end
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 local refused = size > 0 and error_of(try_call('PERSIST', active))
 for from = 1, size, 2 * SLICE do
   refused = refused or error_of(try_call('ZADD', active, unpack(live, from, math.min(from + 2 * SLICE - 1, size))))

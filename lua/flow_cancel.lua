@@ -42,7 +42,7 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: withdraw
 -- include: cancel
 
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', pending)
 
 -- Return whether a new job has reused the id of a cancelled job.

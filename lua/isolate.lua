@@ -24,7 +24,7 @@ end
 if not redis.call('ZSCORE', active, id) then
   return redis.error_reply('EMQIDLE the job is not in flight')
 end
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', row)
 redis.call('HSET', row, 'isolated', token)
 return 1

@@ -30,7 +30,7 @@ if not limit then
 end
 local in_flight = in_flight_of(base, group)
 redis.call('LLEN', ring) -- fail on a wrong type before any write
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', glimit)
 redis.call('HSET', glimit, group, digits(limit))
 if ordered == '1' then

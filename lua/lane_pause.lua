@@ -12,7 +12,7 @@ local paused, ring, base = KEYS[1], KEYS[2], KEYS[3]
 local group = ARGV[1]
 
 redis.call('LLEN', ring) -- fail on a wrong type before any write
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', paused)
 local added = redis.call('SADD', paused, group)
 redis.call('LREM', ring, 0, group)

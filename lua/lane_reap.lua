@@ -34,7 +34,7 @@ end
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
 local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', digits(skip), digits(limit))
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 if #expired > 0 then
   redis.call('PERSIST', active)
 end

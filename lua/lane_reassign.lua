@@ -46,7 +46,7 @@ local in_flight = in_flight_of(base, group)
 
 local is_waiting = redis.call('ZSCORE', base .. 'pending', id)
   or (source and redis.call('ZSCORE', base .. 'g:' .. source .. ':pending', id))
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', row)
 -- Update the ring first, and remove a job from its old set last. That way, if a permission error stops the script,
 -- every job is still in some set, and no lane with jobs is missing from the ring.

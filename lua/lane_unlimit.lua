@@ -24,9 +24,10 @@ local group = ARGV[1]
 
 redis.call('ZCARD', lane) -- fail on a wrong type before any write
 redis.call('HLEN', glimit) -- fail on a wrong type before any write
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', glimit)
--- Update the ring first, so that a missing permission cannot leave a lane that is never served.
+-- Add the lane to the ring (the round-robin list that workers claim from) first. A script is not rolled back, so if an
+-- ACL denied this step after the limit was removed, no worker would ever claim the lane's jobs.
 ring_add_if_missing(base, group, -1)
 redis.call('HDEL', base .. 'gordered', group)
 if redis.call('HDEL', glimit, group) == 0 then

@@ -7,7 +7,7 @@ REPLY  1                  paused
 ]]
 local meta, base = KEYS[1], KEYS[2]
 
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', meta)
 redis.call('HSET', meta, 'paused', '1')
 return 1

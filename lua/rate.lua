@@ -32,7 +32,7 @@ jobs, period = whole(jobs), positive(period)
 if not jobs or not period or period > 86400000 then
   return redis.error_reply('EMQARG jobs must be a whole number, and the period from 1 ms to one day')
 end
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', meta)
 local rate = jobs > 0 and digits(jobs) .. ' ' .. digits(period)
 if group == '' then

@@ -55,7 +55,7 @@ end
 -- include: clock
 
 local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', 0, digits(limit))
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 if #expired > 0 then
   redis.call('PERSIST', active)
 end

@@ -79,7 +79,7 @@ redis.call('ZCARD', exhausted and dead or schedule) -- fail on a wrong type befo
 
 -- include: clock
 
--- Start with a write that allocates nothing, so that a server that is out of memory still runs the script.
+-- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', row)
 if exhausted and parent then
   -- include: flow

@@ -168,7 +168,7 @@ class Batch:
 
     def run(self) -> None:
         """Process and record every update, then append their effects to the session's effects in batch order."""
-        self.session.cache.expected = _text_sender_ids(self.raws)
+        self.session.cache.expected_sender_ids = _text_sender_ids(self.raws)
         pending_updates = self._deduplicate()
         remaining_updates = [pending for pending in pending_updates if not self._screen(pending)]
         while remaining_updates:

@@ -97,7 +97,7 @@ _LEADER_AFTER_S = 10.0
 _CONFLICT_RETRY_S = 0.3
 _MAX_CONFLICT_RETRIES = 5
 _CONFLICT_WINDOW_S = 5.0
-_STANDBY_S = (12.0, 20.0)
+_STANDBY_RANGE_S = (12.0, 20.0)
 _LEADER_CHECK_INTERVAL_S = 0.5  # the interval at which a standby process checks on the leader
 _HEARTBEAT_INTERVAL_S = 1.0
 
@@ -265,7 +265,7 @@ class Poller:
             if self._handover:
                 await self._handover.consume_stop_signal()  # discard the signal of an earlier leader
         self.standby = True
-        await self._stand_by(now + random.uniform(*_STANDBY_S))
+        await self._stand_by(now + random.uniform(*_STANDBY_RANGE_S))
 
     async def _stand_by(self, deadline: float) -> None:
         """Wait until the given time, or until the leader stops or its heartbeat expires."""

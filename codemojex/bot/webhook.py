@@ -28,7 +28,7 @@ from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, InvalidUpdate, RawUpdate, is_json, read_update
 from codemojex.concurrency.batcher import Batcher
 from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
-from codemojex.config.settings import WEBHOOK_SECRET, Settings
+from codemojex.config.settings import WEBHOOK_SECRET_PATTERN, Settings
 from codemojex.net.bot_api import describe_error, retry_delay_s
 from codemojex.net.http_listener import Budget, HttpListener, read_body
 from codemojex.net.http_server import media_type
@@ -49,7 +49,7 @@ def load_or_create_secret(path: Path) -> str:
     with os.fdopen(os.open(path, os.O_RDWR | os.O_CREAT, 0o600), "r+", errors="replace") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         stored_secret = file.read().strip()
-        if WEBHOOK_SECRET.fullmatch(stored_secret):
+        if WEBHOOK_SECRET_PATTERN.fullmatch(stored_secret):
             return stored_secret
         # The file is new, or was truncated by a power failure. An empty secret must never be accepted.
         new_secret = secrets.token_urlsafe(32)

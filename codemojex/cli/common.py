@@ -25,19 +25,19 @@ def load_settings(**overrides: object) -> Settings:
     settings = read_settings(**overrides)
     start_logs(settings)
     for unknown_name in unknown_names():
-        if unknown_name.meant is not None:
+        if unknown_name.suggestion is not None:
             log.warning(
                 "unknown setting in the settings file",
                 event_key="settings.unknown_in_file",
                 name=unknown_name.name,
-                meant=unknown_name.meant,
+                meant=unknown_name.suggestion,
             )
     for misspelt_name in misspelt_names():
         log.warning(
             "unknown setting in the environment",
             event_key="settings.unknown_in_environment",
             name=misspelt_name.name,
-            meant=misspelt_name.meant,
+            meant=misspelt_name.suggestion,
         )
     if folder := settings.overlooked_home:
         log.warning(

@@ -25,7 +25,7 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
     edits: payloads.Replacing = {} if question.edits is None else {"edits": question.edits}
     if not turns:
         return reply_to(question, kinds.COACH_WAITS, edits)
-    if question.helps:
+    if question.is_help:
         tip = _tip_data(request.symbols, turns, random.Random(seed))
         return reply_to(question, kinds.COACH_HELPS, payloads.CoachTip({**tip, **edits}))
     rng = random.Random("".join(guess.symbols for guess in request.guesses))

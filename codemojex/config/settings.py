@@ -47,7 +47,7 @@ log = logging.getLogger(__name__)
 _TELEGRAM_API = "https://api.telegram.org"
 _ALL_INTERFACES = ("0.0.0.0", "::")  # noqa: S104
 _QUEUE_NAME_PATTERN = re.compile(r"[A-Za-z0-9._-]{1,128}")
-WEBHOOK_SECRET = re.compile(r"[A-Za-z0-9_-]{1,256}")
+WEBHOOK_SECRET_PATTERN = re.compile(r"[A-Za-z0-9_-]{1,256}")
 _BOT_ID_PATTERN = re.compile(r"\s*([0-9]{1,18}):")
 _URL_WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\.{0,2}\\")
@@ -176,7 +176,7 @@ def _check_optional_address(value: str | None) -> str | None:
 
 
 def _check_webhook_secret(value: SecretStr | None) -> SecretStr | None:
-    if value is not None and not WEBHOOK_SECRET.fullmatch(value.get_secret_value()):
+    if value is not None and not WEBHOOK_SECRET_PATTERN.fullmatch(value.get_secret_value()):
         raise ValueError("must be 1 to 256 characters from A-Z a-z 0-9 _ -")
     return value
 
@@ -481,7 +481,7 @@ class UnknownName:
     """An unknown setting name, and the similar known name that was probably meant, if any."""
 
     name: str
-    meant: str | None
+    suggestion: str | None
 
 
 def unknown_names() -> list[UnknownName]:

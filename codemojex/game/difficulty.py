@@ -13,7 +13,7 @@ from codemojex.game.modes import Mode
 
 SAMPLE_SIZE: Final = 1000
 
-MEASURED: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = MappingProxyType(
+GUESS_DISTRIBUTIONS: Mapping[tuple[int, int, Mode], tuple[Sequence[int], Sequence[int]]] = MappingProxyType(
     {
         (4, 6, Mode.PEGS): (
             (4, 27, 180, 454, 199, 80, 32, 14, 7, 2, 0, 1, 0, 0, 0, 0),

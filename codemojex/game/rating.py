@@ -21,7 +21,7 @@ from functools import lru_cache
 from itertools import accumulate
 from typing import Final, NamedTuple
 
-from codemojex.game.difficulty import MEASURED, SAMPLE_SIZE
+from codemojex.game.difficulty import GUESS_DISTRIBUTIONS, SAMPLE_SIZE
 from codemojex.game.modes import Mode
 
 INITIAL_RATING: Final = 1_500
@@ -107,7 +107,7 @@ class _Strength(NamedTuple):
 
 @lru_cache(maxsize=256)
 def _strength(puzzle: Puzzle) -> _Strength | None:
-    distributions = MEASURED.get((puzzle.places, puzzle.symbols, puzzle.mode))
+    distributions = GUESS_DISTRIBUTIONS.get((puzzle.places, puzzle.symbols, puzzle.mode))
     if distributions is None:
         return None
     careful_shares, perfect_shares = (

@@ -17,7 +17,7 @@ from codemojex.config.locales import LANGUAGES
 from codemojex.miniapp.responses import DEFAULT_HEADERS, dumps
 from codemojex.texts.miniapp import export_strings
 
-STATIC = Path(__file__).with_name("static")
+STATIC_DIR = Path(__file__).with_name("static")
 
 TELEGRAM_SCRIPT_URL = "https://telegram.org/js/telegram-web-app.js"
 TELEGRAM_WEB_ORIGIN = "https://web.telegram.org"
@@ -75,10 +75,10 @@ class Site:
         path = urlsplit(url).path.strip("/")
         self.prefix = unquote(path)
         self.files = {
-            f"static/{file.relative_to(STATIC).as_posix()}": File(
+            f"static/{file.relative_to(STATIC_DIR).as_posix()}": File(
                 file.read_bytes(), _CONTENT_TYPES[file.suffix]
             )
-            for file in STATIC.rglob("*")
+            for file in STATIC_DIR.rglob("*")
             if file.suffix in _CONTENT_TYPES and file.is_file()
         }
         for code in LANGUAGES:
@@ -88,7 +88,7 @@ class Site:
 
 def _build_page(base: str, host: str | None) -> File:
     script = TELEGRAM_SCRIPT_URL if host is None else f"{host}/js/telegram-web-app.js"
-    page = (STATIC / "index.html").read_text("utf-8").replace("{{telegram_script}}", html.escape(script))
+    page = (STATIC_DIR / "index.html").read_text("utf-8").replace("{{telegram_script}}", html.escape(script))
     # Relative URLs must also resolve when the page is opened without its trailing slash. A redirect cannot do that:
     # behind a proxy that strips the path, the server does not see whether the slash was there.
     page = page.replace("<head>", f'<head><base href="{html.escape(base)}">', 1)

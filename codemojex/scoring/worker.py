@@ -222,7 +222,7 @@ class ScoreWorker:
                 "guesses scored", event_key="scoring.scored", **id_fields(guess=batch.scored, notice=notices)
             )
         self.counts.scored += len(batch.scored)
-        self.counts.already += len(batch.already)
+        self.counts.already += len(batch.already_scored)
         self.counts.missing += len(batch.missing)
         if batch.missing:
             log.error(

@@ -40,19 +40,21 @@ class ChatPlayer:
 
     player_id: int
     chat: GameChat
-    used: int = 0
+    guesses_used: int = 0
     sent_guesses: set[str] = field(default_factory=set)
-    waiting: Guess | None = None
+    pending_guess: Guess | None = None
     free_index: int = -1
     draft_symbols: Sequence[str] = ()
     tapped_count: int = 0
 
     @property
-    def free(self) -> bool:
+    def is_free(self) -> bool:
         """Whether the player may send a guess now."""
         chat = self.chat
         return (
-            chat.buttons is not None and self.waiting is None and self.used < GUESS_LIMIT_BY_KIND[chat.kind]
+            chat.buttons is not None
+            and self.pending_guess is None
+            and self.guesses_used < GUESS_LIMIT_BY_KIND[chat.kind]
         )
 
 
@@ -84,10 +86,10 @@ class GameChat:
         return level.places
 
     @property
-    def spent(self) -> bool:
+    def is_out_of_guesses(self) -> bool:
         """Whether every player has run out of guesses and received every result."""
         return all(
-            player.used >= GUESS_LIMIT_BY_KIND[self.kind] and player.waiting is None
+            player.guesses_used >= GUESS_LIMIT_BY_KIND[self.kind] and player.pending_guess is None
             for player in self.players
         )
 
@@ -119,7 +121,7 @@ class GameChat:
             self.game_id = buttons.game_id
             self.cards.clear()
             for player in self.players:
-                player.used, player.draft_symbols = 0, ()
+                player.guesses_used, player.draft_symbols = 0, ()
                 player.sent_guesses.clear()
         self.cards.append((now, card))
         if len(self.cards) > (_MAX_RECENT_CARDS if self.kind is GameKind.GROUP else 1):
@@ -128,10 +130,10 @@ class GameChat:
 
 
 def _match_answer(player: ChatPlayer, bot_message: BotMessage, now: float) -> Guess | None:
-    guess = player.waiting
+    guess = player.pending_guess
     if guess is None or not guess.is_shown_by(bot_message):
         return None
-    guess.answered_at, player.waiting = now, None
+    guess.answered_at, player.pending_guess = now, None
     return guess
 
 
@@ -225,7 +227,7 @@ class Players(Crowd):
 
     def pending_guess_of(self, member_id: int) -> Guess | None:
         """Return the unanswered guess of a group member, if any."""
-        return self._members[member_id].waiting
+        return self._members[member_id].pending_guess
 
     async def follow(self) -> None:
         """Process the bot's messages until cancelled."""
@@ -239,8 +241,8 @@ class Players(Crowd):
         cutoff = time.time() - self._options.patience_s
         for chat in list(self._chats.values()):
             for player in chat.players:
-                if player.waiting is not None and player.waiting.sent_at < cutoff:
-                    player.waiting.given_up, player.waiting = True, None
+                if player.pending_guess is not None and player.pending_guess.sent_at < cutoff:
+                    player.pending_guess.given_up, player.pending_guess = True, None
                     self.waiting -= 1
                     self.given_up += 1
             self._update_free_list(chat)
@@ -249,7 +251,7 @@ class Players(Crowd):
 
     def _track_guess(self, player: ChatPlayer, guess: Guess) -> Guess:
         self._mark_busy(player)
-        player.used, player.waiting = player.used + 1, guess
+        player.guesses_used, player.pending_guess = player.guesses_used + 1, guess
         self.waiting += 1
         return guess
 
@@ -278,12 +280,12 @@ class Players(Crowd):
 
     def _update_free_list(self, chat: GameChat) -> None:
         for player in chat.players:
-            if player.free != (player.free_index >= 0):
-                (self._mark_free if player.free else self._mark_busy)(player)
+            if player.is_free != (player.free_index >= 0):
+                (self._mark_free if player.is_free else self._mark_busy)(player)
 
     async def _restart_if_finished(self, chat: GameChat) -> None:
         """Start a new game if all guesses are used. A daily puzzle cannot be replayed, so its player is replaced."""
-        if chat.buttons is None or not chat.spent:
+        if chat.buttons is None or not chat.is_out_of_guesses:
             return
         chat.buttons = None
         if chat.kind is GameKind.DAILY:

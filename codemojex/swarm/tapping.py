@@ -33,7 +33,7 @@ class TapScheduler:
             self._turns.extend(self._crowd.all_players())
         player = self._turns.popleft()
         buttons = player.chat.buttons
-        if buttons is None or not player.free:
+        if buttons is None or not player.is_free:
             return True
         if not player.draft_symbols:
             player.draft_symbols, player.tapped_count = self._crowd.choose(player, buttons), 0

@@ -52,7 +52,7 @@ class ReminderTexts(TextsMixin):
         hours = [(hour, f"/daily remind {hour}") for hour in _SUGGESTED_TIMES]
         if setting.at is None:
             return self._status(setting), menu(hours, [usual_time_button, zone_button])
-        if setting.usual:
+        if setting.uses_usual_time:
             return self._status(setting), menu(hours, [zone_button, self._stop_button()])
         steps = [
             (self._say("button-remind-earlier"), f"/daily remind {format_clock(setting.minute - 60)}"),
@@ -116,7 +116,7 @@ class ReminderTexts(TextsMixin):
     def _status(self, setting: Reminder) -> Html:
         if setting.at is None:
             return self._say("remind-off")
-        if setting.usual:
+        if setting.uses_usual_time:
             return self._say("remind-usual", time=self._language.time_of_day(int(setting.at.timestamp())))
         return self._say("remind-on", time=format_clock(setting.minute), zone=self._zone_name(setting))
 

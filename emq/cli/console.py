@@ -57,7 +57,7 @@ async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) ->
     from ..console.server import serving
 
     host, port = parse_host_and_port(listen, "--listen")
-    stop_requested, display_url = asyncio.Event(), parse_url(url).shown
+    stop_requested, display_url = asyncio.Event(), parse_url(url).display_url
     for signum in (signal.SIGINT, signal.SIGTERM):
         asyncio.get_running_loop().add_signal_handler(signum, stop_requested.set)
     connect = functools.partial(open_connector, url, 4, check_eviction=True)

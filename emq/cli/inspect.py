@@ -22,7 +22,7 @@ from ..errors import ServerRefused
 from ..ids import is_valid
 from ..keys import Keyspace
 from ..previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
-from ..queue.admin import LOG_KEEP, Admin
+from ..queue.admin import LOG_LINE_LIMIT, Admin
 from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
 from ..queue.views import DeadLetter, JobRow, Rate, State
@@ -162,7 +162,9 @@ def job(
     async def read(conn: Connector) -> tuple[dict[str, object], int]:
         previews = Previews(conn.queue(queue))
         state, row = await Admin(conn, queue).state(id), await previews.job(id)
-        log = await previews.log(id, log_offset, LOG_KEEP, JSON_LOG_BYTES if as_json else PAGE_LOG_BYTES)
+        log = await previews.log(
+            id, log_offset, LOG_LINE_LIMIT, JSON_LOG_BYTES if as_json else PAGE_LOG_BYTES
+        )
         fields = {name: text(value, FIELD_CHARS) for name, value in row.items()}
         # The state is derived from the queue's sorted sets, and overrides the job hash's `state` field.
         details: dict[str, object] = {
@@ -185,8 +187,8 @@ def job(
             echo(
                 f"The job is {details['state']}. Its payload and log are deleted; its ID is kept for deduplication."
             )
-    if log_lines > log_offset + LOG_KEEP:
-        echo(f"emq: the log has older lines: --log-offset {log_offset + LOG_KEEP}", err=True)
+    if log_lines > log_offset + LOG_LINE_LIMIT:
+        echo(f"emq: the log has older lines: --log-offset {log_offset + LOG_LINE_LIMIT}", err=True)
     if details["state"] == State.ABSENT:
         echo(f"emq: no job {id} in {queue}; it may have finished or been removed", err=True)
         raise typer.Exit(1)

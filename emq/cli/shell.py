@@ -52,7 +52,7 @@ def on(url: str, work: Callable[[Connector], Awaitable[T]]) -> T:
     async def run() -> T:
         async with await open_connector(url, wire=4, check_eviction=True) as conn:
             result = await work(conn)
-            echo(f"emq: on {parse_url(url).shown}", err=True)
+            echo(f"emq: on {parse_url(url).display_url}", err=True)
             return result
 
     start_logging(logging.WARNING, "emq: %(message)s")

@@ -133,7 +133,9 @@ async def connect(
     if node is not None:
         set_node(node)
     open_connection = functools.partial(open_connector, url, wire, remember_ms, check_eviction=True)
-    conn = await until_reached(open_connection, f"the queue server at {parse_url(url).shown}", log, within_s)
+    conn = await until_reached(
+        open_connection, f"the queue server at {parse_url(url).display_url}", log, within_s
+    )
     try:
         await conn._keep_node_leased()
     except BaseException:
@@ -204,7 +206,7 @@ class Connector:
     @property
     def address(self) -> str:
         """The URL without the user name, password and options, so that it is safe to display."""
-        return parse_url(self.url).shown
+        return parse_url(self.url).display_url
 
     def queue(self, name: str, *, chunk: int | None = None, remember_ms: int | None = None) -> Queue:
         """Return the queue called ``name``.
@@ -318,7 +320,7 @@ class Connector:
             Stale, NotActive, WrongKind, ServerRefused: the script or the server rejected the call.
             NotSent, Uncertain: the connection failed.
         """
-        if script.twin is None:
+        if script.native_command is None:
             frames = [pack_script(script.sha, keys, args)]
             (reply,) = await self._delivery(frames, slot(keys[0]), script, migration_timeout_s).run()
         else:
@@ -374,17 +376,17 @@ class Connector:
             Uncertain: some replies were lost; ``.replies`` contains the replies that arrived.
             NoNative: ``wire=6`` was requested, but a primary no longer has the native command.
         """
-        if script.twin is None or not calls:
+        if script.native_command is None or not calls:
             return await self._flush_scripts(script, calls, unanswered)
         self._check_usable()
         if not await self._executors.native():
             self._executors.last = "scripts"
             return await self._flush_scripts(script, calls, unanswered)
         self._executors.last = "native"
-        packed_calls = [pack_items((script.twin,), *call) for call in calls]
+        packed_calls = [pack_items((script.native_command,), *call) for call in calls]
         frames = LazySequence(len(packed_calls), packed_calls.__getitem__, unanswered)
         replies = await self._delivery(frames, slot(calls[0][0][0]), None).run()
-        indexes = [index for index, reply in enumerate(replies) if is_missing(script.twin, reply)]
+        indexes = [index for index, reply in enumerate(replies) if is_missing(script.native_command, reply)]
         if indexes:
             self._executors.fall_back_to_scripts()
             missing_calls = [calls[index] for index in indexes]

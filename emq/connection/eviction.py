@@ -21,7 +21,7 @@ TIMEOUT_S = 1.0
 
 log: logging.Logger = logging.getLogger("emq.connection")
 
-_warned: set[tuple[str, str]] = set()
+_warned_policies: set[tuple[str, str]] = set()
 
 
 async def warn_if_eviction_enabled(topology: Topology) -> None:
@@ -34,9 +34,9 @@ async def _check_server(server: Server) -> None:
     with contextlib.suppress(EmqError, TimeoutError):
         async with asyncio.timeout(TIMEOUT_S):
             policy = await _read_policy(server)
-    if not policy or policy == "noeviction" or (server.address, policy) in _warned:
+    if not policy or policy == "noeviction" or (server.address, policy) in _warned_policies:
         return
-    _warned.add((server.address, policy))
+    _warned_policies.add((server.address, policy))
     # A volatile-* policy evicts only keys with an expiry: completed ids, results, rate limits and node ids, but not
     # jobs.
     risk = "forget completed ids, so resent jobs run twice" if policy.startswith("volatile-") else "lose jobs"

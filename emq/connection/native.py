@@ -24,7 +24,7 @@ Executor: TypeAlias = Literal["native", "scripts"]
 _PROBE_COMMAND = pack(("COMMAND", "INFO", *NATIVE_COMMANDS.values()))
 _SCAN_COUNT = 1_000
 _PROBE_TIMEOUT_S = 1.0
-_PROBE_RETRY_S = 5.0  # the delay before probing again, after a primary did not respond
+_PROBE_RETRY_DELAY_S = 5.0  # the delay before probing again, after a primary did not respond
 
 _MISSING_MESSAGE = (
     "wire=6 requires native commands, and {address} does not have them: load the module there "
@@ -86,7 +86,7 @@ class NativeSupport:
                     # A primary could not be checked. Use scripts instead of failing, because the command may be bound
                     # for another primary that is working.
                     self._is_native, self._probed_primaries = False, []
-                    self._next_probe_at = time.monotonic() + _PROBE_RETRY_S
+                    self._next_probe_at = time.monotonic() + _PROBE_RETRY_DELAY_S
             return self._is_native
 
     def fall_back_to_scripts(self) -> None:

@@ -147,7 +147,7 @@ def standalone_server(endpoint: Endpoint) -> Server:
     settings = _settings(endpoint)
     if endpoint.kind is Kind.UNIX:
         pool: ConnectionPool = ConnectionPool(connection_class=UnixDomainSocketConnection, **settings)
-        return Server(pool, endpoint.shown, endpoint.socket_timeout_s)
+        return Server(pool, endpoint.display_url, endpoint.socket_timeout_s)
     ((host, port),) = endpoint.hosts
     return server_at_address(endpoint, host, port)
 
@@ -158,7 +158,7 @@ def server_at_address(endpoint: Endpoint, host: str, port: int) -> Server:
     pool: ConnectionPool = ConnectionPool(
         connection_class=connection_class, host=host, port=port, **_settings(endpoint)
     )
-    address = endpoint.shown if endpoint.kind is Kind.TCP else f"{host}:{port}"
+    address = endpoint.display_url if endpoint.kind is Kind.TCP else f"{host}:{port}"
     return Server(pool, address, endpoint.socket_timeout_s)
 
 
@@ -181,7 +181,7 @@ class SentinelServer(Server):
         pool = SentinelConnectionPool(  # type: ignore[no-untyped-call]
             endpoint.service, self._sentinels, ssl=endpoint.tls, **_settings(endpoint)
         )
-        super().__init__(pool, endpoint.shown, endpoint.socket_timeout_s)
+        super().__init__(pool, endpoint.display_url, endpoint.socket_timeout_s)
 
     async def close(self) -> None:
         """Close the connections to the master and the sentinels."""

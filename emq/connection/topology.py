@@ -108,7 +108,7 @@ class Cluster:
             owner = self._owner(slot)
         if owner is None:
             raise Unreachable(
-                f"no node of the cluster at {self._endpoint.shown} owns slot {slot} now; nothing was sent"
+                f"no node of the cluster at {self._endpoint.display_url} owns slot {slot} now; nothing was sent"
             )
         return owner
 
@@ -151,7 +151,7 @@ class Cluster:
                 if isinstance(reply, ServerError):
                     failure = Unreachable(f"{address[0]}:{address[1]} answered {reply.code} {reply.message}")
             raise Unreachable(
-                f"cannot get the slot map from any node of the cluster at {self._endpoint.shown} ({failure}); "
+                f"cannot get the slot map from any node of the cluster at {self._endpoint.display_url} ({failure}); "
                 "nothing was sent. Check that it is running in cluster mode."
             ) from failure
 
@@ -231,7 +231,8 @@ async def _check_cluster_version(topology: Topology, endpoint: Endpoint) -> None
     version_slot, timeout_s = slot(VERSION_KEY), endpoint.socket_timeout_s
     try:
         await check_version(
-            lambda frames: Delivery(topology, version_slot, frames, None, timeout_s).run(), endpoint.shown
+            lambda frames: Delivery(topology, version_slot, frames, None, timeout_s).run(),
+            endpoint.display_url,
         )
     except Uncertain as error:
-        raise Unreachable(f"cannot read {VERSION_KEY} at {endpoint.shown}: {error.cause}") from error
+        raise Unreachable(f"cannot read {VERSION_KEY} at {endpoint.display_url}: {error.cause}") from error

@@ -50,7 +50,7 @@ class Endpoint:
     """A parsed URL.
 
     Attributes:
-        shown: the URL without credentials, for messages.
+        display_url: the URL without credentials, for messages.
         hosts: (host, port) of the server, of cluster seeds or of the sentinels; empty for a unix socket.
         options: keyword arguments for redis-py's connection.
         sentinel: keyword arguments for the connections to the sentinels.
@@ -58,7 +58,7 @@ class Endpoint:
     """
 
     kind: Kind
-    shown: str
+    display_url: str
     tls: bool = False
     hosts: tuple[tuple[str, int], ...] = ()
     service: str = ""

@@ -26,7 +26,7 @@ from .programs import (
     spawn,
 )
 
-START_WITHIN_S = 15.0
+START_TIMEOUT_S = 15.0
 LOADING_TIMEOUT_S = 300.0
 STOP_TIMEOUT_S = 10.0
 POLL_INTERVAL_S = 0.01
@@ -87,16 +87,16 @@ async def wait_until_responsive(child: Child, url: str, description: str) -> Non
         NoServer: it is running but does not respond. The message begins with ``description``.
     """
     loading_deadline = time.monotonic() + LOADING_TIMEOUT_S
-    deadline = time.monotonic() + START_WITHIN_S
+    deadline = time.monotonic() + START_TIMEOUT_S
     while child.poll() is None:
         status = await ping(url)
         if status is ServerStatus.READY:
             return
         if status is ServerStatus.LOADING:
-            deadline = min(loading_deadline, time.monotonic() + START_WITHIN_S)
+            deadline = min(loading_deadline, time.monotonic() + START_TIMEOUT_S)
         if time.monotonic() > deadline:
             raise NoServer(
-                f"{description} (pid {child.pid}) has not responded for {START_WITHIN_S:g} s: "
+                f"{description} (pid {child.pid}) has not responded for {START_TIMEOUT_S:g} s: "
                 "stop it, or choose another server with EMQ_SERVER"
             )
         await asyncio.sleep(POLL_INTERVAL_S)
@@ -286,7 +286,7 @@ class EmbeddedServer:
             self._server = None
             self._folder.make()
             try:
-                await self._own_or_join(time.monotonic() + START_WITHIN_S)
+                await self._own_or_join(time.monotonic() + START_TIMEOUT_S)
             except OSError as error:
                 raise NoServer(
                     f"cannot start the queue server in {self._folder.path}: {error}; check the free space and "

@@ -24,7 +24,7 @@ from .validation import encode_payload, require_positive
 from .verbs import about
 from .views import JOB_ROW_FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 
-LOG_KEEP = 1_000
+LOG_LINE_LIMIT = 1_000
 """The default number of lines kept in a job's log."""
 
 MAX_PAGE_SIZE = 1_000
@@ -377,7 +377,7 @@ class Admin:
         require_row(await self._conn.run(script("update_progress"), keys, (value,)), id)
         await self._events.publish("progress", id, {"progress": value.decode(errors="replace")})
 
-    async def add_log(self, id: str, line: str, *, keep: int = LOG_KEEP) -> int:
+    async def add_log(self, id: str, line: str, *, keep: int = LOG_LINE_LIMIT) -> int:
         """Append a line to a job's log, and return the number of lines in the log.
 
         Only the last ``keep`` lines are kept; ``keep`` can be at most 10,000. Each line is truncated at 1 MiB. The log
@@ -395,7 +395,7 @@ class Admin:
         require_row(reply, id)
         return int(reply[0])
 
-    async def logs(self, id: str, last: int = LOG_KEEP) -> list[str]:
+    async def logs(self, id: str, last: int = LOG_LINE_LIMIT) -> list[str]:
         """Return the last lines of a job's log, oldest first.
 
         Raises:

@@ -52,7 +52,7 @@ ISOLATE_AFTER_EXPIRIES = 2
 LEASE_EXPIRED_REASON = (
     "its lease expired, so its handler may have run; a job with a single attempt is not run again"
 )
-INTERRUPTED = "its handler was interrupted by a shutdown; a job with a single attempt is not run again"
+INTERRUPTED_REASON = "its handler was interrupted by a shutdown; a job with a single attempt is not run again"
 """The reasons for dead-lettering a job that runs at most once."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -547,7 +547,7 @@ class Dispatcher:
         for job, is_held in zip(jobs, held_flags([job.lease for job in jobs]), strict=True):
             self._drop(job, is_held)
             if is_held and reason is Release.INTERRUPTED and job.max_attempts == self._at_most_once_limit:
-                self._dead_letter(job, INTERRUPTED)
+                self._dead_letter(job, INTERRUPTED_REASON)
             elif is_held:
                 endings.append(Ending(job.id, job.token, reason))
             elif reason is Release.UNSTARTED:

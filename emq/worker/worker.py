@@ -138,7 +138,7 @@ class Worker:
         self._first_source: ClaimSource = "lanes"
         self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
         self._helper_error: BaseException | None = None
-        self._waiting: asyncio.Future[bytes | None] | None = None
+        self._wait_future: asyncio.Future[bytes | None] | None = None
         self._grace_timeout: asyncio.Timeout | None = None
         self._stopping = asyncio.Event()
         self._ended = asyncio.Event()
@@ -220,8 +220,8 @@ class Worker:
         self._stopping.set()
         self._dispatcher.release_waiting()
         self._dispatcher.changed.set()
-        if self._waiting is not None:
-            self._waiting.cancel()
+        if self._wait_future is not None:
+            self._wait_future.cancel()
         if self._grace_timeout is not None and self._grace_timeout.when() is None:
             # The deadline also ends a claim that is waiting for an unresponsive server.
             self._grace_timeout.reschedule(asyncio.get_running_loop().time() + self._options.grace_ms / 1000)
@@ -328,15 +328,15 @@ class Worker:
         """Wait for a wake token, a tick, ``max_s`` or ``stop()``. Return whether a token arrived."""
         if self._stopping.is_set():
             return False
-        self._waiting = asyncio.ensure_future(
+        self._wait_future = asyncio.ensure_future(
             self._conn.block_pop(
                 self._keys.own_wake, min(self._maintenance.tick_interval_s(), max_s), self._keys.wake
             )
         )
         try:
-            await asyncio.wait([self._waiting])
+            await asyncio.wait([self._wait_future])
         finally:
-            wait_future, self._waiting = self._waiting, None
+            wait_future, self._wait_future = self._wait_future, None
             wait_future.cancel()
             (result,) = await asyncio.gather(wait_future, return_exceptions=True)
         if isinstance(result, Exception):

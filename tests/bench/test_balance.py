@@ -7,7 +7,7 @@ from itertools import pairwise
 import pytest
 
 from bench.balance import CAREFUL, CARELESS, CodePool, Puzzle, count_wins_by_guess
-from codemojex.game.difficulty import MEASURED, SAMPLE_SIZE
+from codemojex.game.difficulty import GUESS_DISTRIBUTIONS, SAMPLE_SIZE
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 
@@ -30,12 +30,15 @@ def test_careful_players_win_80_to_92_percent_of_easy_games():
 
 @pytest.mark.parametrize(("mode", "margin"), [(Mode.PEGS, 0.08), (Mode.CLASSIC, 0.02)])
 def test_each_level_is_harder_than_the_previous_one(mode, margin):
-    careful = [sum(MEASURED[each.places, each.size, mode][0][: each.guesses]) / SAMPLE_SIZE for each in Level]
+    careful = [
+        sum(GUESS_DISTRIBUTIONS[each.places, each.size, mode][0][: each.guesses]) / SAMPLE_SIZE
+        for each in Level
+    ]
     assert all(harder < easier - margin for easier, harder in pairwise(careful)), careful
 
 
 def test_stored_difficulty_table_matches_the_simulation():
-    careful, _ = MEASURED[4, 6, Mode.PEGS]
+    careful, _ = GUESS_DISTRIBUTIONS[4, 6, Mode.PEGS]
 
     simulated = count_wins_by_guess(CAREFUL, CodePool(Puzzle(4, 6)), 400)
 

@@ -30,8 +30,8 @@ def test_profile_attributes_time_by_step_and_by_package() -> None:
 
     costs = Costs.of([(0.003, intake), (0.002, query), (0.001, idle)], guesses=10)
 
-    assert costs.parts == pytest.approx({intake[-1]: 500, "the event loop": 100})
-    assert costs.codes == pytest.approx(
+    assert costs.by_step == pytest.approx({intake[-1]: 500, "the event loop": 100})
+    assert costs.by_package == pytest.approx(
         {"codemojex/bot": 300, "the database, or its driver": 200, "codemojex/concurrency": 100}
     )
 

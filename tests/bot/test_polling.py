@@ -52,7 +52,7 @@ def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
         "_INITIAL_BACKOFF_S": 0.02,
         "_LEADER_AFTER_S": 0.8,
         "_CONFLICT_RETRY_S": 0.05,
-        "_STANDBY_S": (1.0, 1.4),
+        "_STANDBY_RANGE_S": (1.0, 1.4),
     }.items():
         monkeypatch.setattr(polling, name, value)
 
@@ -226,7 +226,7 @@ class RepeatingSource:
 
 async def test_standby_poller_takes_over_when_the_leader_stops(telegram, valkey_url, monkeypatch):
     # The standby timer never fires, so only the handover signal can cause a takeover.
-    monkeypatch.setattr(polling, "_STANDBY_S", (1_000.0, 1_000.0))
+    monkeypatch.setattr(polling, "_STANDBY_RANGE_S", (1_000.0, 1_000.0))
     monkeypatch.setattr(polling, "_LEADER_CHECK_INTERVAL_S", 0.02)
     ada, first, second = telegram.person("Ada"), FakeIntake(), FakeIntake()
     async with await emq.connect(valkey_url) as conn:
@@ -249,7 +249,7 @@ async def test_standby_poller_takes_over_when_the_leaders_heartbeat_expires(
 ):
     # The standby timer never fires, so only an expired heartbeat can cause a takeover.
     for name, value in {
-        "_STANDBY_S": (1_000.0, 1_000.0),
+        "_STANDBY_RANGE_S": (1_000.0, 1_000.0),
         "_LEADER_CHECK_INTERVAL_S": 0.02,
         "_HEARTBEAT_INTERVAL_S": 0.05,
     }.items():
@@ -344,7 +344,7 @@ async def test_poller_raises_for_an_invalid_token(telegram):
 async def test_one_of_two_pollers_stays_on_standby_until_the_leader_stops(telegram, monkeypatch):
     # Both start at once. The intervals leave the leader time to poll again after a conflict.
     monkeypatch.setattr(polling, "_LEADER_AFTER_S", 2.0)
-    monkeypatch.setattr(polling, "_STANDBY_S", (2.2, 2.8))
+    monkeypatch.setattr(polling, "_STANDBY_RANGE_S", (2.2, 2.8))
     ada, first, second = telegram.person("Ada"), FakeIntake(), FakeIntake()
     async with running_poller(telegram, first) as one, running_poller(telegram, second) as other:
         await until(lambda: _true(one.standby != other.standby), "one of them stands by")

@@ -10,7 +10,7 @@ import pytest
 
 from codemojex.bot.handlers.settings import read_setting
 from codemojex.game.refusals import NotASetting
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET
 from tests.play.makers import rows
@@ -35,7 +35,7 @@ def test_read_setting_parses_a_name_and_an_optional_value(words, word):
 
 
 def test_read_setting_returns_no_setting_without_arguments():
-    assert read_setting([], PERSONAL) == (None, None)
+    assert read_setting([], PERSONAL_SETTINGS) == (None, None)
 
 
 @pytest.mark.parametrize(
@@ -43,7 +43,7 @@ def test_read_setting_returns_no_setting_without_arguments():
     ["mode hard", "language xx", "language en ru", "a b c", "level hard", "clock 0", "clock 1441", "clock ²"],
 )
 def test_read_setting_rejects_unknown_names_and_invalid_values(words):
-    known = GROUP_CHAT_SETTINGS if words.startswith("clock") else PERSONAL
+    known = GROUP_CHAT_SETTINGS if words.startswith("clock") else PERSONAL_SETTINGS
     with pytest.raises(NotASetting):
         read_setting(words.split(), known)
 

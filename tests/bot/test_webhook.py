@@ -19,7 +19,7 @@ from codemojex.bot.polling import ALLOWED_UPDATES
 from codemojex.bot.raw_updates import MAX_BYTES, RawUpdate
 from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress, load_or_create_secret
 from codemojex.concurrency.batcher import Batcher
-from codemojex.config.settings import WEBHOOK_SECRET, BadSettings
+from codemojex.config.settings import WEBHOOK_SECRET_PATTERN, BadSettings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store.errors import StoreDown
 from tests.emq.core.topologies import free_ports
@@ -303,5 +303,5 @@ def test_damaged_secret_file_is_replaced_with_a_valid_secret(tmp_path, contents)
 
     secret = load_or_create_secret(path)
 
-    assert WEBHOOK_SECRET.fullmatch(secret)
+    assert WEBHOOK_SECRET_PATTERN.fullmatch(secret)
     assert load_or_create_secret(path) == secret

@@ -9,7 +9,7 @@ from codemojex.play.aids.coaching import OpenQuestion, Question, ScoredGuess
 
 def test_a_game_gets_the_same_review_however_often_it_is_requested():
     guesses = [ScoredGuess("🍌🍎🍒🍍", 0, 0, 2), ScoredGuess("🍎🍌🍇🍓", 400, 4, 0)]
-    request = OpenQuestion(Question(1, 101, helps=False), Mode.PEGS, "🍎🍌🍇🍓🍒🍍", guesses)
+    request = OpenQuestion(Question(1, 101, is_help=False), Mode.PEGS, "🍎🍌🍇🍓🍒🍍", guesses)
 
     first, *others = (compute_reply(request, f"job-{number}").data for number in range(3))
 

@@ -101,7 +101,7 @@ def test_misspelt_names_finds_typos_and_ignores_unrelated_variables():
         "TOKEN",
     ]
     found = misspelt_names(dict.fromkeys(environment, "x"))
-    assert [(each.name, each.meant) for each in found] == [
+    assert [(each.name, each.suggestion) for each in found] == [
         ("TELEGRAM_TOKN", "TELEGRAM_TOKEN"),
         ("TELEGRAM_BOT_TOKEN", "TELEGRAM_TOKEN"),
     ]

@@ -66,7 +66,7 @@ def hurry() -> None:
     )
     emq.WorkerOptions = functools.partial(emq.WorkerOptions, beat_ms=200)  # type: ignore[misc,assignment]
     notifier.RESEND_DELAY_S = 0.5
-    polling._STANDBY_S = (0.5, 1.0)
+    polling._STANDBY_RANGE_S = (0.5, 1.0)
     postgres.RESPONSE_TIMEOUT_S = 5.0
     polling._LEADER_AFTER_S = 2.0
     assert polling.UpdateSource.__init__.__kwdefaults__ is not None

@@ -25,9 +25,9 @@ class Killer(RecordingDisplay):
         super().__init__()
         self._victim = victim
 
-    def show(self, now: Snapshot) -> None:
-        super().show(now)
-        if self._victim.process is not None and now.second > 5:
+    def show(self, snapshot: Snapshot) -> None:
+        super().show(snapshot)
+        if self._victim.process is not None and snapshot.second > 5:
             self._victim.kill()
 
 

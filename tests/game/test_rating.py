@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from codemojex.game.difficulty import MEASURED, SAMPLE_SIZE
+from codemojex.game.difficulty import GUESS_DISTRIBUTIONS, SAMPLE_SIZE
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES, Attempt, Puzzle, compute_rating_change
@@ -24,7 +24,7 @@ def puzzle(level=Level.EASY, mode=Mode.PEGS):
 def simulate_rating(played, skill, games, rating=INITIAL_RATING, before=0, seed=1):
     """Return a simulated player's rating after ``games`` games."""
     rng = random.Random(seed)
-    shares = MEASURED[played.places, played.symbols, played.mode][skill]
+    shares = GUESS_DISTRIBUTIONS[played.places, played.symbols, played.mode][skill]
     for number in range(before, before + games):
         used = rng.choices(range(len(shares) + 1), [*shares, SAMPLE_SIZE - sum(shares)])[0] + 1
         cracked = used <= played.guesses

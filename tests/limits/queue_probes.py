@@ -53,7 +53,7 @@ async def log_line_and_progress(case: Case) -> None:
     assert (await admin.job(id) or {})["progress"] == line.encode()
 
 
-@exceeds("emq.queue.admin.LOG_KEEP")
+@exceeds("emq.queue.admin.LOG_LINE_LIMIT")
 async def log_length(case: Case) -> None:
     id = (await claimed(case.queue)).id
     assert max([await case.queue.admin.add_log(id, "") for _ in range(case.limit + 1)]) == case.limit

@@ -12,7 +12,7 @@ from playwright.async_api import Browser, Page, Route
 
 from codemojex.game import modes
 from codemojex.game.modes import EXACT, MARKS, NOTHING, POINTS, Field, ModeSpec, feedback
-from codemojex.miniapp.site import STATIC
+from codemojex.miniapp.site import STATIC_DIR
 from codemojex.texts import miniapp
 from codemojex.texts.catalog import Catalog
 from codemojex.texts.language import language
@@ -46,7 +46,7 @@ SURFACES = {
 
 async def serve(route: Route) -> None:
     if path := route.request.url.removeprefix(ORIGIN):
-        await route.fulfill(path=STATIC / path, content_type="text/javascript")
+        await route.fulfill(path=STATIC_DIR / path, content_type="text/javascript")
     else:
         await route.fulfill(body="<!doctype html>", content_type="text/html")
 

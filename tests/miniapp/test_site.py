@@ -8,7 +8,7 @@ import pytest
 from aiohttp.test_utils import make_mocked_request
 
 from codemojex.miniapp import site
-from codemojex.miniapp.site import STATIC, File, Site
+from codemojex.miniapp.site import STATIC_DIR, File, Site
 
 
 def page(url: str = "https://game.example", host: str | None = None) -> tuple[str, dict[str, list[str]]]:
@@ -36,13 +36,13 @@ def test_page_on_a_local_host_loads_nothing_from_telegram():
 
 
 def test_every_asset_of_the_page_has_a_known_type():
-    assets = {f"static/{file.relative_to(STATIC)}" for file in STATIC.rglob("*.*")}
+    assets = {f"static/{file.relative_to(STATIC_DIR)}" for file in STATIC_DIR.rglob("*.*")}
     source_only = {each for each in assets if each.endswith((".html", ".d.ts", ".json"))}
     assert assets - source_only <= Site("https://game.example").files.keys()
 
 
 def test_an_upgrade_invalidates_cached_files(tmp_path, monkeypatch):
-    monkeypatch.setattr(site, "STATIC", tmp_path)
+    monkeypatch.setattr(site, "STATIC_DIR", tmp_path)
     (tmp_path / "index.html").write_text("<head>")
 
     def get(source: str, headers: dict[str, str]):

@@ -16,7 +16,7 @@ from codemojex.play.outbox import buttons
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people.players import Person
 from codemojex.play.rooms import preferences
-from codemojex.play.rooms.preferences import PERSONAL
+from codemojex.play.rooms.preferences import PERSONAL_SETTINGS
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.outbound.harness import Harness, until
@@ -281,7 +281,9 @@ async def test_notices_are_rendered_in_the_language_chosen_at_send_time(harness:
     match = await solo_match(harness, ada)
     refs = await match.guess(NEAR, ada)
     card = await match.refresh()
-    await harness.store.transact(lambda tx: preferences.choose(tx, ada.id, PERSONAL["language"], "ru"))
+    await harness.store.transact(
+        lambda tx: preferences.choose(tx, ada.id, PERSONAL_SETTINGS["language"], "ru")
+    )
 
     await deliver_all(harness, *refs, card)
 

@@ -29,7 +29,7 @@ from codemojex.play.privacy.export import export
 from codemojex.play.results import points
 from codemojex.play.rooms import challenges, games, members, preferences, rivalries, rooms
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.views import boards, leaderboards, scorecards, stats
 from codemojex.play.views.points import points_board
@@ -196,7 +196,7 @@ async def _people(table):
         members.active_room(tx, ADA.id, T0)
         members.leave(tx, table.ada, T0)
         addressees.languages_by_chat(tx, [ADA.id, -1])
-        preferences.choose(tx, ADA.id, PERSONAL["language"], "ru")
+        preferences.choose(tx, ADA.id, PERSONAL_SETTINGS["language"], "ru")
         preferences.choose(tx, GROUP, GROUP_CHAT_SETTINGS["level"], "hard", 7)
         preferences.chosen(tx, GROUP)
         once.record_if_new(tx, ADA.id, "edited", T0)

@@ -103,42 +103,42 @@ def test_chat_has_a_game_only_while_its_card_has_buttons():
     ada = GameChat(GameKind.PRIVATE, 5, 5)
     player = ChatPlayer(5, ada)
     ada.players.append(player)
-    assert not player.free
+    assert not player.is_free
 
     ada.receive(read_bot_message(5, {"message_id": 1, "text": "new game", "reply_markup": _keyboard(3)}), 1.0)
     assert ada.buttons == GameButtons(3, SYMBOLS)
-    assert player.free
+    assert player.is_free
     ada.receive(read_bot_message(5, {"message_id": 2, "text": "hello"}), 1.0)
-    assert player.free
+    assert player.is_free
     ada.receive(read_bot_message(5, {"message_id": 1, "text": "game over"}), 1.0)
-    assert not player.free
+    assert not player.is_free
 
 
 def test_a_guess_is_answered_by_the_message_that_shows_its_symbols():
     fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [ChatPlayer(1, fruit), ChatPlayer(2, fruit)]
     for player, symbols in zip(fruit.players, ("🍎🍌🍇🍓🍒🍍", "🥝🍑🍇🍓🍒🍍"), strict=True):
-        player.used, player.waiting = 1, Guess(symbols, GameKind.GROUP, 1.0)
+        player.guesses_used, player.pending_guess = 1, Guess(symbols, GameKind.GROUP, 1.0)
 
     board = {"message_id": 1, "text": "Bo 🥝🍑🍇🍓🍒🍍 80", "reply_markup": _keyboard(3)}
     answered = fruit.receive(read_bot_message(-5, board), 1.5)
 
     assert [(guess.symbols, guess.answered_at) for guess in answered] == [("🥝🍑🍇🍓🍒🍍", 1.5)]
-    assert [player.free for player in fruit.players] == [False, True]
+    assert [player.is_free for player in fruit.players] == [False, True]
 
 
 def test_chat_is_exhausted_once_all_guesses_are_used_and_resets_on_a_new_game():
     fruit = GameChat(GameKind.GROUP, -5, 1, buttons=GameButtons(3, SYMBOLS), game_id=3)
     fruit.players += [
-        ChatPlayer(1, fruit, used=GUESS_LIMIT_BY_KIND[GameKind.GROUP]),
-        ChatPlayer(2, fruit, used=GUESS_LIMIT_BY_KIND[GameKind.GROUP] - 1),
+        ChatPlayer(1, fruit, guesses_used=GUESS_LIMIT_BY_KIND[GameKind.GROUP]),
+        ChatPlayer(2, fruit, guesses_used=GUESS_LIMIT_BY_KIND[GameKind.GROUP] - 1),
     ]
 
-    assert not fruit.spent
-    fruit.players[1].used += 1
-    assert fruit.spent
+    assert not fruit.is_out_of_guesses
+    fruit.players[1].guesses_used += 1
+    assert fruit.is_out_of_guesses
     fruit.receive(read_bot_message(-5, {"message_id": 1, "text": "", "reply_markup": _keyboard(4)}), 1.0)
-    assert [player.used for player in fruit.players] == [0, 0]
+    assert [player.guesses_used for player in fruit.players] == [0, 0]
 
 
 async def test_players_guess_only_in_open_games_and_wait_for_each_answer():

@@ -23,11 +23,11 @@ class RecordingDisplay:
     def __init__(self) -> None:
         self.seconds: list[Snapshot] = []
 
-    def say(self, words: str) -> None:
+    def say(self, text: str) -> None:
         """Ignore status messages."""
 
-    def show(self, now: Snapshot) -> None:
-        self.seconds.append(now)
+    def show(self, snapshot: Snapshot) -> None:
+        self.seconds.append(snapshot)
 
 
 @pytest.mark.usefixtures("starts_processes")

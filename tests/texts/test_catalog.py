@@ -123,13 +123,13 @@ def test_a_byte_order_mark_and_windows_line_endings_are_accepted() -> None:
 
 
 _USE_GERMAN = """
-from codemojex.play.rooms.preferences import PERSONAL, GROUP_CHAT_SETTINGS
+from codemojex.play.rooms.preferences import PERSONAL_SETTINGS, GROUP_CHAT_SETTINGS
 from codemojex.texts import texts_in
 from codemojex.texts.symbols import vocabulary
 
 texts = texts_in("de-AT")
 print(texts.say("menu-back"), texts.say("symbol-banana"), vocabulary().names["apfel"])
-offered = ["de" in settings["language"].words for settings in (PERSONAL, GROUP_CHAT_SETTINGS)]
+offered = ["de" in settings["language"].words for settings in (PERSONAL_SETTINGS, GROUP_CHAT_SETTINGS)]
 print(texts.setting_word("language", "de"), *offered)
 """
 

@@ -17,7 +17,7 @@ from codemojex.game.tutorial import Lesson
 from codemojex.miniapp.errors import STATUS_BY_REASON
 from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL, Setting
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS, Setting
 from codemojex.play.views.leaderboards import Period
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.endings import _MULTIPLAYER_REASONS
@@ -33,7 +33,7 @@ HERE = Path(codemojex.texts.__file__).parent
 ENGLISH, RUSSIAN = language("en"), language("ru")
 NUMBERS = [*range(30), 101, 111, 112, 121, 1_000, 1_440, 10**6]
 
-SETTINGS = [*PERSONAL.items(), *GROUP_CHAT_SETTINGS.items()]
+SETTINGS = [*PERSONAL_SETTINGS.items(), *GROUP_CHAT_SETTINGS.items()]
 
 
 def value_keys(name: str, setting: Setting) -> list[str]:

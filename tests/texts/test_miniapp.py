@@ -9,12 +9,14 @@ import pytest
 from codemojex.config.locales import LANGUAGES
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
-from codemojex.miniapp.site import STATIC
+from codemojex.miniapp.site import STATIC_DIR
 from codemojex.texts.catalog import Catalog, CatalogError
 from codemojex.texts.language import language
 from codemojex.texts.miniapp import APP_KEY_PREFIX, Message, export, export_strings
 
-MODULES = {path.relative_to(STATIC).as_posix(): path.read_text("utf-8") for path in STATIC.rglob("*.js")}
+MODULES = {
+    path.relative_to(STATIC_DIR).as_posix(): path.read_text("utf-8") for path in STATIC_DIR.rglob("*.js")
+}
 SOURCE = "\n".join(MODULES.values())
 
 
@@ -37,7 +39,7 @@ def test_page_uses_only_literal_message_keys() -> None:
 
 
 def test_the_page_preloads_every_module() -> None:
-    page = (STATIC / "index.html").read_text("utf-8")
+    page = (STATIC_DIR / "index.html").read_text("utf-8")
     assert set(re.findall(r'"static/([^"]+\.js)"', page)) == MODULES.keys() - {"types.js"}
 
 

@@ -9,7 +9,7 @@ import pytest
 from codemojex.game.modes import Mode
 from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.rooms.members import Member
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views.scorecards import daily_scorecard
 from codemojex.texts import Texts, texts_in
@@ -165,7 +165,7 @@ def test_setting_labels_show_the_name_and_the_value() -> None:
 @pytest.mark.parametrize("texts", [TEXTS, RUSSIAN])
 def test_every_setting_fits_on_its_button(texts) -> None:
     """Two buttons share a row on a phone, and Telegram truncates longer labels."""
-    for name, setting in (*PERSONAL.items(), *GROUP_CHAT_SETTINGS.items()):
+    for name, setting in (*PERSONAL_SETTINGS.items(), *GROUP_CHAT_SETTINGS.items()):
         for word in setting.words:
             assert len(texts.setting_button(name, word)) <= 30, (name, word)
 

@@ -46,5 +46,5 @@ def _reply(
             turn.show(texts.rematch_started(rivalry))
         case RematchPending(rivalry):
             turn.reply(texts.rematch_pending(rivalry), texts.step_buttons("new", "daily"))
-        case StillPlaying(same=False):
+        case StillPlaying(is_same_game=False):
             turn.show(texts.challenge_postponed(), texts.start_challenge_button(retry_command))

@@ -52,4 +52,4 @@ def give_up(turn: Turn) -> None:
 def verify(turn: Turn) -> None:
     """Prove that the last finished game's code never changed, and show the open game's commitment."""
     last_game = endings.last_game(turn.ctx)
-    turn.reply(turn.texts.verify(last_game.game, last_game.running))
+    turn.reply(turn.texts.verify(last_game.game, last_game.running_game))

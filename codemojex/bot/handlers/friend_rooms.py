@@ -77,6 +77,6 @@ def enter(turn: Turn, code: str) -> None:
 def _show_lobby(turn: Turn, lobby: Lobby) -> None:
     texts, code = turn.texts, lobby.room.code or lobby.room.title
     link = room_link(turn.bot, code)
-    members = texts.in_room(lobby.present, lobby.in_daily, lobby.room.awaits, is_owner=lobby.owner)
-    buttons = texts.lobby_buttons(link, lobby.present, lobby.room.awaits, owner=lobby.owner)
+    members = texts.in_room(lobby.members, lobby.daily_player_ids, lobby.room.awaits, is_owner=lobby.is_owner)
+    buttons = texts.lobby_buttons(link, lobby.members, lobby.room.awaits, owner=lobby.is_owner)
     turn.show(join_paragraphs(texts.invite(code, link), members), buttons)

@@ -111,7 +111,7 @@ def _submit_words(turn: Turn) -> None:
             turn.reply(texts.not_a_guess(None), texts.step_buttons("new", "daily", "help"))
         case NotAGuess(suggestion=suggestion) if suggestion is not None:
             turn.reply(*texts.confirm_guess(suggestion))
-        case NotAGuess(game=game, foreign=foreign):
+        case NotAGuess(game=game, unknown_symbols=foreign):
             turn.reply(texts.not_a_guess(game, foreign), texts.step_buttons("board", "help"))
 
 

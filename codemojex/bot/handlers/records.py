@@ -10,7 +10,7 @@ from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import Level
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import records
-from codemojex.play.actions.types import PERSONAL, Period
+from codemojex.play.actions.types import PERSONAL_SETTINGS, Period
 from codemojex.texts import options
 from codemojex.texts.markup import Html
 
@@ -56,7 +56,7 @@ def top(turn: Turn) -> None:
             is_chat_only = in_group and word == _CHAT
         elif word in set(Period):
             period = Period(word)
-        elif word in PERSONAL["name"].words:
+        elif word in PERSONAL_SETTINGS["name"].words:
             is_chat_only, name = False, word
         else:
             raise UnknownArgument(turn.command, argument, (*Period, _CHAT, _GLOBAL))
@@ -69,7 +69,7 @@ def top(turn: Turn) -> None:
 
 def _show_history(turn: Turn, page: int) -> None:
     history = records.history(turn.ctx, page)
-    buttons = turn.texts.history_buttons(history.games, history.page, more=history.more)
+    buttons = turn.texts.history_buttons(history.games, history.page, more=history.has_more)
     turn.show(turn.texts.history(history.games, _sender_name(turn)), buttons)
 
 

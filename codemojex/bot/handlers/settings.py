@@ -11,7 +11,7 @@ from codemojex.game.calendar import format_clock, minute_of_day
 from codemojex.game.refusals import NotASetting
 from codemojex.play.actions import settings
 from codemojex.play.actions.settings import CurrentSettings
-from codemojex.play.actions.types import PERSONAL, Setting, settings_of
+from codemojex.play.actions.types import PERSONAL_SETTINGS, Setting, settings_of
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.buttons import arrange_in_rows, menu
 from codemojex.texts.markup import to_plain_text
@@ -30,7 +30,10 @@ _FIRST_PAGE_SETTINGS = ("level", "clock", "daily", "language")
     players_only=True,
     admins=AdminLookup.ALWAYS,
     registers=True,
-    completions={"": (tuple(PERSONAL),), **{name: (tuple(each.words),) for name, each in PERSONAL.items()}},
+    completions={
+        "": (tuple(PERSONAL_SETTINGS),),
+        **{name: (tuple(each.words),) for name, each in PERSONAL_SETTINGS.items()},
+    },
 )
 def settings_(turn: Turn) -> None:
     """Show all settings, the choices for one (``level``), or change one (``level hard``)."""

@@ -311,7 +311,7 @@ def _unknown_setting_findings(location: str, unknown_settings: Sequence[UnknownN
     if not unknown_settings:
         return []
     name_list = ", ".join(
-        f"{setting.name} (for {setting.meant}?)" if setting.meant else setting.name
+        f"{setting.name} (for {setting.suggestion}?)" if setting.suggestion else setting.name
         for setting in unknown_settings
     )
     fix = "check the spelling against `codemojex settings`, unless another program uses the name"

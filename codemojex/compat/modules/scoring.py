@@ -31,7 +31,7 @@ class ScoreWorker(worker.ScoreWorker):
         super().__init__(GuessLanes(conn, queue), store, announce, options, clock, tz)
 
         def make() -> emq.Worker:
-            self._workers[queue] = self._make(conn.queue(queue))
+            self._workers[queue] = self._make_worker(conn.queue(queue))
             return self._workers[queue]
 
         self._single = RestartableWorker(make)

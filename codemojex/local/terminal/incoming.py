@@ -45,7 +45,7 @@ class ShownMessage:
 
     Attributes:
         lines: the zero-based indexes of the message's lines to show, or None for all.
-        follows: whether to show this edit as if it were a new message, as when a guess is added to a game card.
+        show_as_new: whether to show this edit as if it were a new message, as when a guess is added to a game card.
         buttons: rows of labels with their numbers.
         remarks: the terminal's own notes, shown below the message.
     """
@@ -54,7 +54,7 @@ class ShownMessage:
     lines: frozenset[int] | None = None
     buttons: Sequence[Sequence[str]] = ()
     remarks: Sequence[str] = ()
-    follows: bool = False
+    show_as_new: bool = False
 
 
 class InboxReader:
@@ -138,7 +138,7 @@ class InboxReader:
         lines = (self._new_card_lines if is_typed_guess else changed_lines)(old_message.text, message.text)
         rows = self.buttons.rows(message)
         rows = rows if rows != self.buttons.rows(old_message) else []
-        return ShownMessage(event, lines, rows, follows=is_typed_guess) if lines or rows else None
+        return ShownMessage(event, lines, rows, show_as_new=is_typed_guess) if lines or rows else None
 
     def _remarks(self, message: Message) -> list[str]:
         words, remarks = self._letters.words(), []

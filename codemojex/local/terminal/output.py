@@ -59,7 +59,7 @@ def render_plain(shown_message: ShownMessage, edit_label: str) -> str:
         parts = [f"({sanitize(event.detail)})"]
     else:
         lines = _select_lines(sanitize(_with_link_targets(message)).split("\n"), shown_message.lines)
-        if event.kind is EventKind.EDITED and not shown_message.follows:
+        if event.kind is EventKind.EDITED and not shown_message.show_as_new:
             lines = [f"({edit_label}) {lines[0]}", *lines[1:]] if lines else [f"({edit_label})"]
         parts = [
             *lines,
@@ -223,7 +223,9 @@ class Output:
             self.note(sanitize(event.detail))
         else:
             gutter = (
-                _EDIT_GUTTER if event.kind is EventKind.EDITED and not shown_message.follows else _BOT_GUTTER
+                _EDIT_GUTTER
+                if event.kind is EventKind.EDITED and not shown_message.show_as_new
+                else _BOT_GUTTER
             )
             self._print_block(Text("\n").join(render_lines(shown_message)), event.at.astimezone(), gutter)
         for remark in shown_message.remarks:

@@ -23,13 +23,13 @@ from codemojex.store import changes
 from codemojex.store.changes import Topic
 from codemojex.store.errors import StoreDown
 
-POLL_S = 3.0
+POLL_INTERVAL_S = 3.0
 """A stream that has been idle for this long is compared with the database, in case it missed a wake-up."""
 
-CROWD = 10
+MAX_URGENT_STREAMS = 10
 """If a change wakes more streams than this, they are read at low priority, so that players' own results go first."""
 
-_TICK_S = 0.5
+_TICK_INTERVAL_S = 0.5
 _BATCH_INTERVAL_S = 0.025
 # Batches are small because on SQLite each read blocks the event loop.
 _SNAPSHOT_BATCH_SIZE, _OUTLINE_BATCH_SIZE = 50, 200
@@ -81,7 +81,7 @@ class Hub:
         for topic in topics:
             streams = self._by_topic.get(topic, ())
             for stream in streams:
-                stream.wake(urgent=len(streams) <= CROWD)
+                stream.wake(urgent=len(streams) <= MAX_URGENT_STREAMS)
 
     def wake_all(self) -> None:
         """Make every stream repeat its access checks and reread its snapshot. Call this if wake-ups were lost."""
@@ -117,7 +117,7 @@ class Hub:
         while not self._stop.is_set():
             with contextlib.suppress(StoreDown):  # API requests and the sweep already log the outage
                 await self._poll()
-            await sleep_unless_stopped(self._stop, _TICK_S)
+            await sleep_unless_stopped(self._stop, _TICK_INTERVAL_S)
 
     def stop(self) -> None:
         """End every stream, refuse new ones, and make `run` return."""
@@ -132,7 +132,7 @@ class Hub:
 
     async def _poll(self) -> None:
         """Wake each idle stream whose state differs from the database or whose launch data has expired."""
-        idle_since, now = time.monotonic() - POLL_S, self._runner.rules.clock()
+        idle_since, now = time.monotonic() - POLL_INTERVAL_S, self._runner.rules.clock()
         idle_streams = [stream for stream in self._streams if stream.checked_at <= idle_since]
         for start in range(0, len(idle_streams), _OUTLINE_BATCH_SIZE):
             batch = idle_streams[start : start + _OUTLINE_BATCH_SIZE]

@@ -13,7 +13,7 @@ from sqlalchemy import Connection, select
 from codemojex.play.people.pseudonyms import mark_of
 from codemojex.store.schema import AnyRow, bans, players
 
-_PAGE = 5_000
+_PAGE_SIZE = 5_000
 _SELECT_PLAYERS = select(*players.c["id", "first_name", "last_name", "username", "seen_at", "banned_at"])
 
 
@@ -82,7 +82,7 @@ def list_bans(tx: Connection, key: bytes | None, limit: int) -> list[Ban]:
 def _all_players(tx: Connection) -> Iterator[AnyRow]:
     last_id = 0  # starting above 0 skips forgotten players, whose ids are negative
     while page := tx.execute(
-        _SELECT_PLAYERS.where(players.c.id > last_id).order_by(players.c.id).limit(_PAGE)
+        _SELECT_PLAYERS.where(players.c.id > last_id).order_by(players.c.id).limit(_PAGE_SIZE)
     ).all():
         yield from page
         last_id = page[-1].id

@@ -12,7 +12,7 @@ from codemojex.store.engine import StoreDown, StoreLocked, is_outage
 T = TypeVar("T")
 R = TypeVar("R")
 
-MAX_WAITING = 2_000
+MAX_WAITING_REQUESTS = 2_000
 """The maximum backlog. Further requests are refused immediately, because their clients would time out waiting."""
 
 
@@ -61,6 +61,6 @@ class SharedTransactions(Generic[T, R]):
 
 
 async def _submit(batcher: Batcher[T, R], request: T) -> R:
-    if batcher.waiting >= MAX_WAITING:
-        raise StoreDown(f"The database is too busy: {MAX_WAITING} requests are waiting for it.")
+    if batcher.waiting >= MAX_WAITING_REQUESTS:
+        raise StoreDown(f"The database is too busy: {MAX_WAITING_REQUESTS} requests are waiting for it.")
     return await batcher.submit(request)

@@ -51,10 +51,10 @@ class StillPlaying:
     """The player's solo game is still open, and its card is sent again.
 
     Attributes:
-        same: the open game is the one that the player asked for.
+        is_same_game: the open game is the one that the player asked for.
     """
 
-    same: bool
+    is_same_game: bool
     left_room: Room | None
 
 
@@ -69,14 +69,14 @@ def accept(ctx: Context, code: str) -> ChallengeAccepted | StillPlaying:
     ctx.register()
     running_game = ctx.running(ctx.room())
     if running_game is not None and challenges.challenge_code_of(ctx.tx, running_game.id) == code.upper():
-        return _resume(ctx, running_game, same=True)
+        return _resume(ctx, running_game, is_same_game=True)
     try:
         return _accept(ctx, code)
     except GameRunning:
         running_game = games.find_open_game(ctx.tx, ctx.room())
         if running_game is None:
             raise
-        return _resume(ctx, running_game, same=False)
+        return _resume(ctx, running_game, is_same_game=False)
 
 
 @action(private_only=True)
@@ -96,7 +96,9 @@ def rematch(ctx: Context, game_id: int) -> ChallengeAccepted | RematchStarted | 
     player, room = ctx.player(), ctx.room()
     if (running_game := ctx.running(room)) is not None:
         return _resume(
-            ctx, running_game, same=rivalries.find_opponent_id(ctx.tx, running_game.id, player.id) == rival_id
+            ctx,
+            running_game,
+            is_same_game=rivalries.find_opponent_id(ctx.tx, running_game.id, player.id) == rival_id,
         )
     pending_rematches = rivalries.pending_rematches(ctx.tx, player.id, rivalry.rival_id)
     if rivalry.rival_id in pending_rematches:
@@ -115,9 +117,9 @@ def _accept(ctx: Context, code: str) -> ChallengeAccepted:
     return ChallengeAccepted(challenge, _switch_to_solo(ctx))
 
 
-def _resume(ctx: Context, game: GameView, *, same: bool) -> StillPlaying:
+def _resume(ctx: Context, game: GameView, *, is_same_game: bool) -> StillPlaying:
     ctx.send_card(game, ctx.actor.id)
-    return StillPlaying(same, _switch_to_solo(ctx))
+    return StillPlaying(is_same_game, _switch_to_solo(ctx))
 
 
 def _switch_to_solo(ctx: Context) -> Room | None:

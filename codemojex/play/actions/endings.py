@@ -32,11 +32,11 @@ class LastGame:
     """The last finished game, with its secret and nonce.
 
     Attributes:
-        running: the open game that the actor plays or watches, if any.
+        running_game: the open game that the actor plays or watches, if any.
     """
 
     game: GameView | None
-    running: GameView | None
+    running_game: GameView | None
 
 
 @action()

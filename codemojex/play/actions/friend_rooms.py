@@ -29,15 +29,15 @@ class Lobby:
     """A friends' room and its members, as shown to one of those members.
 
     Attributes:
-        present: the members, the owner first.
-        in_daily: ids of the members who are playing the daily.
-        owner: the actor owns the room.
+        members: the members, the owner first.
+        daily_player_ids: ids of the members who are playing the daily.
+        is_owner: the actor owns the room.
     """
 
     room: Room
-    present: Sequence[Member]
-    in_daily: set[int]
-    owner: bool
+    members: Sequence[Member]
+    daily_player_ids: set[int]
+    is_owner: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,7 +191,7 @@ def _lobby(ctx: Context, room: Room) -> Lobby | Started:
     if new_game is not None:
         return new_game
     daily_player_ids = daily.still_playing(ctx.tx, [member.player_id for member in room_members], ctx.today)
-    return Lobby(room, room_members, daily_player_ids, owner=room_members[0].player_id == ctx.actor.id)
+    return Lobby(room, room_members, daily_player_ids, is_owner=room_members[0].player_id == ctx.actor.id)
 
 
 def _start_if_all_joined(ctx: Context, room: Room, room_members: Sequence[Member]) -> Started | None:

@@ -58,12 +58,12 @@ class NotAGuess:
     Attributes:
         game: the player's open game, if any.
         suggestion: a complete guess found among other words, which the player can confirm.
-        foreign: symbols named in the text that are not on the game's keyboard.
+        unknown_symbols: symbols named in the text that are not on the game's keyboard.
     """
 
     game: GameView | None = None
     suggestion: tuple[str, ...] | None = None
-    foreign: tuple[str, ...] = ()
+    unknown_symbols: tuple[str, ...] = ()
 
 
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
@@ -94,7 +94,7 @@ def submit_words(ctx: Context, message: TypedText) -> SubmittedGuess | NotAGuess
     if reading.kind is TextKind.POSSIBLE_GUESS:
         return NotAGuess(game, suggestion=reading.symbols)
     named_symbols = () if reading.unknown_words else reading.symbols
-    return NotAGuess(game, foreign=tuple(symbol for symbol in named_symbols if symbol not in keys))
+    return NotAGuess(game, unknown_symbols=tuple(symbol for symbol in named_symbols if symbol not in keys))
 
 
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)

@@ -27,10 +27,14 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
     player = ctx.player_in(game)
     hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.rng)
     data = payloads.Hint(
-        symbol=hint.symbol, number=hint.number, left=hint.left, mode=str(game.mode), in_group=not is_private
+        symbol=hint.symbol,
+        number=hint.number,
+        left=hint.remaining_count,
+        mode=str(game.mode),
+        in_group=not is_private,
     )
     ctx.write(kinds.HINT.to(player.id, data, player_id=player.id, game_id=game.id))
-    if not hint.left:
+    if not hint.remaining_count:
         ctx.redraw(game)  # removes the Hint button
     return hint
 

@@ -27,7 +27,7 @@ class History:
 
     games: list[PlayedGame]
     page: int
-    more: bool
+    has_more: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +73,7 @@ def leaderboard(ctx: Context, period: Period, *, of_chat: bool = False, name: st
     """
     actor, tz = ctx.actor, ctx.rules.tz
     if name is not None and actor.person is not None:
-        setting = preferences.PERSONAL["name"]
+        setting = preferences.PERSONAL_SETTINGS["name"]
         if name not in setting.words:
             raise NotASetting
         preferences.choose(ctx.tx, ctx.player().id, setting, name)

@@ -16,7 +16,7 @@ from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import INSTEAD, MAX_MINUTES, MIN_MINUTES, NEXT, GameOptions
 from codemojex.play.rooms.games import format_options as option_words
-from codemojex.play.rooms.preferences import PERSONAL, Setting, settings_of
+from codemojex.play.rooms.preferences import PERSONAL_SETTINGS, Setting, settings_of
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.views.leaderboards import Period
 
@@ -25,7 +25,7 @@ __all__ = [
     "MAX_MINUTES",
     "MIN_MINUTES",
     "NEXT",
-    "PERSONAL",
+    "PERSONAL_SETTINGS",
     "Actor",
     "ChatRef",
     "DraftKey",

@@ -33,7 +33,7 @@ class Question:
     """A question to the coach.
 
     Attributes:
-        helps: the player is still playing, so the answer counts as help rather than a review.
+        is_help: the player is still playing, so the answer counts as help rather than a review.
         thread_id: the topic of their private chat to answer in, or 0.
         edits: the id of the message in that chat that the answer replaces.
         in_app: it was asked in the Mini App, which reads the answer with `review_state`. No message is sent.
@@ -41,7 +41,7 @@ class Question:
 
     game_id: int
     player_id: int
-    helps: bool
+    is_help: bool
     thread_id: int = 0
     edits: int | None = None
     in_app: bool = False
@@ -96,7 +96,7 @@ def ask(tx: Connection, question: Question, mint: Mint, now: datetime) -> None:
         "game_id": question.game_id,
         "player_id": question.player_id,
         "job_id": mint("JOB"),
-        "helped": question.helps,
+        "helped": question.is_help,
         "thread_id": question.thread_id,
         "edits": question.edits,
         "in_app": question.in_app,
@@ -183,7 +183,7 @@ def is_over(tx: Connection, game: GameView, player_id: int, today: str) -> bool:
     """Return whether a player has played a game and finished it."""
     if not game.open:
         return bool(tx.execute(_SELECT_PLAYED_GAME, {"game": game.id, "player": player_id}).first())
-    for day in (today, day_before(today)):  # a daily stays open for `daily.GRACE` after its day
+    for day in (today, day_before(today)):  # a daily stays open for `daily.GRACE_PERIOD` after its day
         room = daily.room_of(tx, day)
         if room is not None and room.id == game.room_id:
             return daily.has_finished(tx, player_id, day)

@@ -26,12 +26,12 @@ class Hint:
 
     Attributes:
         number: the 1-based position among this player's hints in this game.
-        left: the number of hints remaining.
+        remaining_count: the number of hints remaining.
     """
 
     symbol: str
     number: int
-    left: int
+    remaining_count: int
 
 
 def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: RandomSource) -> Hint:

@@ -17,14 +17,14 @@ class ReadCache:
     Submitting a guess leaves them valid. The cache must be cleared after any other write, and after a rollback.
 
     Attributes:
-        expected: ids of the people who may guess in this transaction; their `SenderState` rows are read together.
+        expected_sender_ids: the people who may guess in this transaction; their `SenderState` rows are read together.
         senders: by player id.
         players: by player id and whether the request proved that the bot can message them privately.
         rooms: by chat and topic.
         games: the open game, or None, by room id.
     """
 
-    expected: frozenset[int] = frozenset()
+    expected_sender_ids: frozenset[int] = frozenset()
     senders: dict[int, SenderState] = field(default_factory=dict)
     players: dict[tuple[int, bool], Player] = field(default_factory=dict)
     rooms: dict[tuple[int, int], Room] = field(default_factory=dict)

@@ -304,6 +304,6 @@ class Context:
     def _sender(self) -> SenderState:
         cache, player_id = self._cache, self.actor.id
         if player_id not in cache.senders:
-            ids = cache.expected if player_id in cache.expected else {player_id}
+            ids = cache.expected_sender_ids if player_id in cache.expected_sender_ids else {player_id}
             cache.senders |= dict.fromkeys(ids, SenderState()) | senders(self.tx, ids)
         return cache.senders[player_id]

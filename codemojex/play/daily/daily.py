@@ -30,7 +30,7 @@ from codemojex.store.schema import AnyRow, days, games, guesses, players, rooms
 from codemojex.store.statements import in_list, upsert
 
 __all__ = [
-    "GRACE",
+    "GRACE_PERIOD",
     "SharedDaily",
     "abandoned_day",
     "begin",
@@ -45,7 +45,7 @@ __all__ = [
 ]
 
 # A daily stays open this long after midnight, because a message sent before midnight may arrive late.
-GRACE = timedelta(minutes=10)
+GRACE_PERIOD = timedelta(minutes=10)
 _SATURDAY = 5
 
 
@@ -64,7 +64,7 @@ def get_or_open(
     day = local_day(at, tz)
     room = room_of(tx, day)
     if room is None:
-        if day_end(day, tz) + GRACE <= now:
+        if day_end(day, tz) + GRACE_PERIOD <= now:
             raise DayOver(day)
         room = _create_room(tx, day, now)
     game = games_.find_open_game(tx, room)
@@ -184,7 +184,7 @@ def done_notice_data(
 
 def oldest_day(now: datetime, tz: str) -> str:
     """Return the oldest day whose daily still takes late messages."""
-    return local_day(now - GRACE, tz)
+    return local_day(now - GRACE_PERIOD, tz)
 
 
 def _create_room(tx: Connection, day: str, now: datetime) -> Room:

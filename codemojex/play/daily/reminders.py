@@ -51,13 +51,13 @@ class Reminder:
 
     Attributes:
         at: when the next reminder is due; None if reminders are off.
-        usual: the reminder time is derived from when the player usually plays, instead of being fixed.
+        uses_usual_time: the reminder time is derived from when the player usually plays, instead of being fixed.
         minute: the minute of the day in ``zone``.
         zone: the player's time zone if ``zone_known``, else DAILY_TZ.
     """
 
     at: datetime | None
-    usual: bool
+    uses_usual_time: bool
     minute: int
     zone: str
     zone_known: bool

@@ -152,14 +152,14 @@ class ScoredBatch:
 
     Attributes:
         scored: the guesses scored by this call, in id order.
-        already: the guesses that were already scored, and were left unchanged.
+        already_scored: the guesses that were already scored, and were left unchanged.
         missing: the ids that match no guess.
         notices: the notices written.
         to_settle: the games that these scores may have ended; `settlement.settle` decides.
     """
 
     scored: list[str]
-    already: list[str]
+    already_scored: list[str]
     missing: list[str]
     notices: list[NoticeRef]
     to_settle: set[int]
@@ -208,7 +208,7 @@ def score(tx: Connection, ids: Sequence[str], now: datetime, mint: Mint, tz: str
     )
     return ScoredBatch(
         scored=[result.id for result in results],
-        already=[row.id for row in other_rows],
+        already_scored=[row.id for row in other_rows],
         missing=[id for id in dict.fromkeys(ids) if id not in existing_ids],
         notices=refs,
         to_settle=set(cracks) | _exhausted_games(rows, progress),

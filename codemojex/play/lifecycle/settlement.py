@@ -17,7 +17,7 @@ from sqlalchemy import Connection, bindparam, delete, func, select, union, updat
 
 from codemojex.game.calendar import day_end
 from codemojex.play.daily import puzzles
-from codemojex.play.daily.daily import GRACE
+from codemojex.play.daily.daily import GRACE_PERIOD
 from codemojex.play.lifecycle import duels, schedules
 from codemojex.play.lifecycle.scores import (
     SELECT_RESULTS,
@@ -543,7 +543,7 @@ def _end_reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str
     reasons = {}
     for game in games:
         if game.kind == RoomKind.DAILY:
-            if day_end(game.day, tz) + GRACE <= now:
+            if day_end(game.day, tz) + GRACE_PERIOD <= now:
                 reasons[game.id] = EndReason.DAY_OVER
         elif game.id in cracks:
             reasons[game.id] = EndReason.CRACKED

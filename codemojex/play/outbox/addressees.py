@@ -91,7 +91,7 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
 
 
 def _uses_screen_reader(settings: str | None) -> bool:
-    """Return whether a player has turned on screen reader mode; see `preferences.PERSONAL`."""
+    """Return whether a player has turned on screen reader mode; see `preferences.PERSONAL_SETTINGS`."""
     return settings is not None and json.loads(settings).get("reader") == "on"
 
 

@@ -1,6 +1,6 @@
 """The options in `/settings` for a player, a group or a topic, and their stored values.
 
-To add one, add an entry to `PERSONAL` or `GROUP_CHAT_SETTINGS` and the catalog messages `setting-NAME` and
+To add one, add an entry to `PERSONAL_SETTINGS` or `GROUP_CHAT_SETTINGS` and the catalog messages `setting-NAME` and
 `setting-NAME-about`. Add `setting-NAME-WORD` for each value that needs a label.
 """
 
@@ -84,7 +84,7 @@ def _by_name(*settings: Setting) -> Mapping[str, Setting]:
     return MappingProxyType({setting.name: setting for setting in settings})
 
 
-PERSONAL = _by_name(
+PERSONAL_SETTINGS = _by_name(
     Setting("language", {**_identity_mapping(LANGUAGES), "auto": None}, "auto", column="locale"),
     Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode"),
     Setting("name", {"shown": True, "hidden": False}, "hidden", column="named"),
@@ -125,7 +125,7 @@ GROUP_CHAT_SETTINGS = _by_name(
 
 def settings_of(chat_id: int) -> Mapping[str, Setting]:
     """Return the settings available in a chat. Groups have negative ids."""
-    return PERSONAL if chat_id > 0 else GROUP_CHAT_SETTINGS
+    return PERSONAL_SETTINGS if chat_id > 0 else GROUP_CHAT_SETTINGS
 
 
 def chosen(tx: Connection, chat_id: int, thread_id: int = 0) -> dict[str, str]:
@@ -206,6 +206,6 @@ def _settings_table(chat_id: int) -> Table:
 
 @cache
 def _settings_query(table: Table) -> Any:
-    settings = PERSONAL if table is players else GROUP_CHAT_SETTINGS
+    settings = PERSONAL_SETTINGS if table is players else GROUP_CHAT_SETTINGS
     columns = [table.c[each.column] for each in settings.values() if each.column is not None]
     return select(table.c.settings, *columns).where(table.c.id == bindparam("id"))

@@ -86,7 +86,7 @@ async def _serve(
         async with _metrics_server(config.metrics, group), _enter_lifespan(options.lifespan) as state:
             has_started = True
             on_ready()
-            queues, server = ", ".join(config.queues), parse_url(config.url).shown
+            queues, server = ", ".join(config.queues), parse_url(config.url).display_url
             log.info("working on %s at %s", queues, server, extra={"event_key": "emq.work.started"})
             await group.run(until_empty=config.until_empty)
     total = sum(group.totals.values(), Counter[str]())

@@ -24,7 +24,7 @@ async def test_connect_warns_once_for_each_evicting_policy(
     warns: bool,
 ) -> None:
     monkeypatch.setattr(eviction, "TIMEOUT_S", 60.0)
-    monkeypatch.setattr(eviction, "_warned", set())
+    monkeypatch.setattr(eviction, "_warned_policies", set())
     own_real_server.command("ACL", "SETUSER", "app", "on", ">hunter2", "~*", "+@all", *denied)
     url = f"{own_real_server.url}&username=app&password=hunter2&protocol={protocol}"
     evicting = ["volatile-lru", "volatile-ttl", "allkeys-lfu"]
@@ -43,7 +43,7 @@ def test_cli_commands_warn_about_an_evicting_policy(
     own_real_server: ServerProcess, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(eviction, "TIMEOUT_S", 60.0)
-    monkeypatch.setattr(eviction, "_warned", set())
+    monkeypatch.setattr(eviction, "_warned_policies", set())
     own_real_server.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
 
     run_here(("stats", "mail", "--url", own_real_server.url), "", 0)

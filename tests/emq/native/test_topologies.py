@@ -124,7 +124,7 @@ async def test_unresponsive_primary_delays_one_call_and_causes_a_fallback_to_scr
     cluster: TestCluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(native, "_PROBE_TIMEOUT_S", 4.0)
-    monkeypatch.setattr(native, "_PROBE_RETRY_S", 600.0)
+    monkeypatch.setattr(native, "_PROBE_RETRY_DELAY_S", 600.0)
     # The primary that hangs does not own this queue.
     queue = queues_by_node(cluster, "hang")[0]
     async with await emq.connect(cluster.url) as conn:

@@ -429,7 +429,7 @@ async def test_start_reports_a_clear_error_if_the_binary_is_not_a_server(
 async def test_unresponsive_binary_is_reported_and_killed(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path
 ) -> None:
-    monkeypatch.setattr("emq.embedded.server.START_WITHIN_S", 0.2)
+    monkeypatch.setattr("emq.embedded.server.START_TIMEOUT_S", 0.2)
     mute = short_folder / "mute"
     mute.write_text("#!/bin/sh\nexec sleep 600\n")
     mute.chmod(0o755)

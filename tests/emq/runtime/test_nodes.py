@@ -202,7 +202,7 @@ async def test_out_of_memory_server_still_leases_node_ids(own_real_server: Serve
 async def test_lost_node_lease_is_renewed_or_replaced(
     own: emq.Connector, own_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(nodes, "RENEW_EVERY_S", 0.01)
+    monkeypatch.setattr(nodes, "RENEW_INTERVAL_S", 0.01)
     async with await emq.connect(own_url):
         # If the server forgets the lease, the process takes it again.
         number = current_node()
@@ -221,7 +221,7 @@ async def test_lost_node_lease_is_renewed_or_replaced(
 async def test_process_uses_one_node_id_on_all_its_servers(
     own: emq.Connector, own_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(nodes, "RENEW_EVERY_S", 0.01)
+    monkeypatch.setattr(nodes, "RENEW_INTERVAL_S", 0.01)
     other_url = own_url.replace("db=7", "db=8")
     async with await open_connector(other_url) as other, await emq.connect(own_url):
         first = current_node()

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from emq.queue.views import State
-from emq.worker.dispatcher import INTERRUPTED, LEASE_EXPIRED_REASON
+from emq.worker.dispatcher import INTERRUPTED_REASON, LEASE_EXPIRED_REASON
 from tests.faults.workers.app import DOOMED, Kind
 from tests.faults.workers.journal import Run
 from tests.faults.workers.load import LANE_LIMITS, ORDERED, Job
@@ -58,7 +58,7 @@ class History:
 
     def may_have_been_interrupted(self, job: Job) -> bool:
         """Return whether a job was dead-lettered so as not to run twice, for a reason that matches the journal."""
-        if self.reasons[job.id] == INTERRUPTED:
+        if self.reasons[job.id] == INTERRUPTED_REASON:
             return any(run.outcome == "interrupted" for run in self.runs_of[job.id])
         return self.reasons[job.id] == LEASE_EXPIRED_REASON and self.leases_expired
 

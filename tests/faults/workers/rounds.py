@@ -14,7 +14,7 @@ from pathlib import Path
 
 import emq
 from emq.queue.views import State
-from emq.worker.dispatcher import INTERRUPTED, LEASE_EXPIRED_REASON
+from emq.worker.dispatcher import INTERRUPTED_REASON, LEASE_EXPIRED_REASON
 from tests.faults.workers import journal
 from tests.faults.workers.app import LEASE_VARIABLE, Kind
 from tests.faults.workers.checks import ENDED, History, violations
@@ -143,7 +143,9 @@ def _totals(history: History, services: list[Service], outages: int) -> Counter[
         {
             "jobs": len(jobs),
             **Counter(f"jobs {state}" for state in history.states.values()),
-            "jobs dead after a shutdown": sum(reason == INTERRUPTED for reason in history.reasons.values()),
+            "jobs dead after a shutdown": sum(
+                reason == INTERRUPTED_REASON for reason in history.reasons.values()
+            ),
             "jobs dead after an expired lease": len(expired),
             "jobs dead after an expired lease, unstarted": sum(not history.runs_of[id] for id in expired),
             "jobs in lanes": sum(job.lane is not None for job in jobs),

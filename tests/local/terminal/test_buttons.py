@@ -96,7 +96,7 @@ async def test_an_edited_or_reposted_card_shows_only_its_new_lines(echo: EchoBot
 
     def new_lines() -> list[tuple[list[str], bool]]:
         news = [(shown.event.text.split("\n"), shown) for shown in reader.read_new()]
-        return [([lines[at] for at in sorted(shown.lines or ())], shown.follows) for lines, shown in news]
+        return [([lines[at] for at in sorted(shown.lines or ())], shown.show_as_new) for lines, shown in news]
 
     await you.send("hello")
     await echo.settled()

@@ -135,7 +135,7 @@ async def test_player_whose_row_is_locked_does_not_keep_blocking_the_others():
 
 
 async def test_requests_beyond_the_backlog_are_refused_at_once(monkeypatch):
-    monkeypatch.setattr(batching, "MAX_WAITING", 2)
+    monkeypatch.setattr(batching, "MAX_WAITING_REQUESTS", 2)
 
     async def commit(requests):
         return requests

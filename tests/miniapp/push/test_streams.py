@@ -34,8 +34,8 @@ pytestmark = pytest.mark.game(secret=SECRET)
 
 @pytest.fixture(autouse=True)
 def no_poll(monkeypatch):
-    monkeypatch.setattr(hub, "POLL_S", math.inf)
-    monkeypatch.setattr(hub, "_TICK_S", 0.01)
+    monkeypatch.setattr(hub, "POLL_INTERVAL_S", math.inf)
+    monkeypatch.setattr(hub, "_TICK_INTERVAL_S", 0.01)
 
 
 class Screen:
@@ -167,7 +167,7 @@ async def test_large_audience_is_refreshed_in_the_background_but_the_guesser_imm
     await club.ada.says("/new")
     link, game_id = group_link(game, club), (await game.played())[0].id
     guesser, spectator = await watch(club.ada, game_id, link), await watch(club.bo, game_id, link)
-    monkeypatch.setattr(hub, "CROWD", 1)
+    monkeypatch.setattr(hub, "MAX_URGENT_STREAMS", 1)
     monkeypatch.setattr(stream_state, "BACKGROUND_GAP_S", 3_600)
     before = api.server.stats.events
 
@@ -220,7 +220,7 @@ async def test_polling_recovers_from_lost_wakeups_and_outages(game, api, watch, 
         await failed.wait()
         with pytest.raises(ApiError, match="503 unavailable"):
             await watch(ada, game_id)
-    monkeypatch.setattr(hub, "POLL_S", 0)
+    monkeypatch.setattr(hub, "POLL_INTERVAL_S", 0)
     await screen.shows("game", scored(1))
 
     game.app.store.listeners.clear()
@@ -242,7 +242,7 @@ async def test_a_stream_ends_when_its_player_loses_access(game, api, watch, monk
     await bo.says("/privacy forget yes")
     assert await forgotten.ends_with() == "forgotten"
 
-    monkeypatch.setattr(hub, "POLL_S", 0)
+    monkeypatch.setattr(hub, "POLL_INTERVAL_S", 0)
     await store.transact(lambda tx: access.ban(tx, cy.id, runner.rules.mark(cy.id), game.clock()))
     await runner.load_gate()
     assert await banned.ends_with() == "banned"

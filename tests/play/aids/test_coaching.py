@@ -14,7 +14,7 @@ from tests.play.makers import ADA, FAR, NEAR
 
 async def _ask(table, **fields) -> str:
     """Ask a question as Ada, and return its job id."""
-    question = Question(table.game.id, ADA.id, **{"helps": True} | fields)
+    question = Question(table.game.id, ADA.id, **{"is_help": True} | fields)
     await table.store.transact(lambda tx: coaching.ask(tx, question, mint, table.at(5)))
     [job] = await table.store.read(lambda tx: coaching.pending_jobs(tx, 10))
     return job.id
@@ -45,7 +45,7 @@ async def test_question_contains_only_scored_guesses(table):
     asked = await table.store.read(_question_reader(await _ask(table)))
 
     assert [(each.symbols, each.points) for each in asked.guesses] == [(NEAR, 560)]
-    assert asked.question.helps
+    assert asked.question.is_help
 
 
 async def test_coach_help_flag_survives_a_later_review_request(table):
@@ -54,7 +54,7 @@ async def test_coach_help_flag_survives_a_later_review_request(table):
     answer = NewNotice(ADA.id, "coach_waits", {})
     await table.store.transact(lambda tx: coaching.answer(tx, job, answer, mint, table.at(6)))
     await table.settle(EndReason.GAVE_UP)
-    other = await _ask(table, helps=False)
+    other = await _ask(table, is_help=False)
 
     helped = await table.store.read(lambda tx: coaching.helped_players(tx, [table.game.id]))
 

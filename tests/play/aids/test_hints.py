@@ -48,7 +48,7 @@ async def test_two_hints_reveal_two_different_symbols_of_the_secret(store, mode)
     first, second = await _ask(table), await _ask(table)
     assert {first.symbol, second.symbol} < set(SECRET)
     assert first.symbol != second.symbol
-    assert [(hint.number, hint.left) for hint in (first, second)] == [(1, 1), (2, 0)]
+    assert [(hint.number, hint.remaining_count) for hint in (first, second)] == [(1, 1), (2, 0)]
 
 
 async def test_third_hint_is_refused(table):

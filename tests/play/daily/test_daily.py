@@ -134,7 +134,7 @@ async def _due(store, now, tz="UTC"):
 async def test_daily_is_due_for_settlement_after_its_grace_period_until_settled(store):
     game = await _today(store)
     await _today(store, at=MIDNIGHT)
-    due = MIDNIGHT + daily.GRACE
+    due = MIDNIGHT + daily.GRACE_PERIOD
 
     assert await _due(store, due - timedelta(seconds=1)) == []
     assert await _due(store, due) == [game.id]
@@ -171,7 +171,7 @@ async def test_the_earliest_crack_wins_when_the_day_is_over(store):
     await _finish(store, game, ADA, misses=2)
     await _finish(store, game, BO)
 
-    due = MIDNIGHT + daily.GRACE
+    due = MIDNIGHT + daily.GRACE_PERIOD
     await store.transact(lambda tx: settlement.settle(tx, game.id, due, mint, tz="UTC"))
 
     [row] = await rows(store, schema.games)
@@ -230,7 +230,9 @@ async def test_finishing_the_daily_routes_guesses_to_the_private_room(store, how
 async def test_guess_for_a_closed_daily_raises_day_over_and_is_not_rerouted(store):
     game = await _today(store)
     await _begin(store)
-    await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint, tz="UTC"))
+    await store.transact(
+        lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE_PERIOD, mint, tz="UTC")
+    )
 
     # A message from that day arrives hours later.
     with pytest.raises(DayOver):
@@ -304,5 +306,7 @@ async def test_secret_is_revealed_only_when_the_day_is_over(store):
     game = await _today(store)
     await _finish(store, game)
     assert (await store.read(lambda tx: games.game(tx, game.id))).secret is None
-    await store.transact(lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE, mint, tz="UTC"))
+    await store.transact(
+        lambda tx: settlement.settle(tx, game.id, MIDNIGHT + daily.GRACE_PERIOD, mint, tz="UTC")
+    )
     assert (await store.read(lambda tx: games.game(tx, game.id))).secret is not None

@@ -41,7 +41,12 @@ async def test_score_writes_the_points_and_a_result_notice(table):
 
     row = (await table.guesses())[0]
     assert (row.points, row.exact, row.misplaced, row.scored_at) == (560, 4, 2, table.at(5))
-    assert (batch.scored, batch.already, batch.missing, batch.to_settle) == ([receipt.id], [], [], set())
+    assert (batch.scored, batch.already_scored, batch.missing, batch.to_settle) == (
+        [receipt.id],
+        [],
+        [],
+        set(),
+    )
     [(notice, data)] = await _notices(table)
     assert [(ref.id, ref.chat_id) for ref in batch.notices] == [(notice.id, ADA.id)]
     assert (notice.kind, notice.guess_id, notice.game_id, notice.player_id) == (
@@ -63,7 +68,7 @@ async def test_scoring_the_same_guesses_again_changes_nothing(table):
     batch = await table.score(*receipts, seconds=99)
 
     assert (batch.scored, batch.notices) == ([], [])
-    assert batch.already == sorted(receipt.id for receipt in receipts)
+    assert batch.already_scored == sorted(receipt.id for receipt in receipts)
     assert (await table.guesses(), await _notices(table)) == before
 
 
@@ -75,7 +80,7 @@ async def test_unknown_id_is_reported_missing_and_the_rest_are_scored(table):
 
 async def test_empty_batch_scores_nothing(table):
     batch = await table.score()
-    assert (batch.scored, batch.already, batch.missing, batch.notices) == ([], [], [], [])
+    assert (batch.scored, batch.already_scored, batch.missing, batch.notices) == ([], [], [], [])
 
 
 async def test_concurrent_workers_score_each_guess_once(store):

@@ -185,7 +185,7 @@ async def test_settlement_scores_and_reports_unscored_guesses(table):
     await table.give_up()
     assert [row.points for row in await table.guesses()] == [560, 240]
     assert [data.get("total") for _, _, data in await _notices(table)] == [560, 240, None]
-    assert (await table.score(first, second)).already == [first.id, second.id]
+    assert (await table.score(first, second)).already_scored == [first.id, second.id]
 
 
 async def test_giving_up_without_an_open_game_is_refused(table):

@@ -26,7 +26,7 @@ from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
 from codemojex.play.rooms import members, preferences, rooms
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.preferences import PERSONAL
+from codemojex.play.rooms.preferences import PERSONAL_SETTINGS
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from codemojex.upkeep.privacy_requests import PrivacyWorker
@@ -103,7 +103,7 @@ async def populate(store):
         outbox.mark_delivered(tx, [ref.id for ref in refs], 11, T0)
         outbox.write_many(tx, mint, T0, [NewNotice(BO.id, "joined", {"name": zed.name, "id": ZED.id})])
         members.get_or_create_room(tx, zed, T0, random.Random(1))
-        preferences.choose(tx, ZED.id, PERSONAL["language"], "ru")
+        preferences.choose(tx, ZED.id, PERSONAL_SETTINGS["language"], "ru")
         daily.begin(tx, zed, "2026-12-01")
         finish_days(tx, ZED.id, "2026-12-01")
         reminders.choose(tx, ZED.id, 1200, T0, "UTC")

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL
+from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    all_settings = [*PERSONAL.values(), *GROUP_CHAT_SETTINGS.values()]
+    all_settings = [*PERSONAL_SETTINGS.values(), *GROUP_CHAT_SETTINGS.values()]
     return [
         texts.notice("document", {"name": "export.json"}),
         *(texts.settings(group=group) for group in (True, False)),

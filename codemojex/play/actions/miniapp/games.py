@@ -195,7 +195,7 @@ def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> b
             return False
         if not enabled:
             return daily_actions.stop_reminders(chat_ctx).at is not None
-        reminder = daily_actions.remind_at(chat_ctx, None if reminder.usual else reminder.minute)
+        reminder = daily_actions.remind_at(chat_ctx, None if reminder.uses_usual_time else reminder.minute)
     # The app has just obtained permission to message the player, but its initData is older and does not show it.
     players.mark_reachable(ctx.tx, ctx.actor.id)
     return reminder.at is not None
@@ -214,9 +214,13 @@ def _enter_challenge(
 ) -> Entered:
     result = attempt()
     # The app starts a game whenever it opens, so a game without guesses must not block the challenge.
-    if isinstance(result, StillPlaying) and not result.same and games.discard_unplayed(ctx, ctx.room()):
+    if (
+        isinstance(result, StillPlaying)
+        and not result.is_same_game
+        and games.discard_unplayed(ctx, ctx.room())
+    ):
         result = attempt()
-    is_resumed = isinstance(result, StillPlaying) and result.same
+    is_resumed = isinstance(result, StillPlaying) and result.is_same_game
     status = EntryStatus.RESUMED if is_resumed else _STATUS_BY_RESULT_TYPE[type(result)]
     game = ctx.running(ctx.room())
     return Entered(None if game is None else snapshot(ctx, game.id), status)

@@ -36,7 +36,9 @@ def request(ctx: Context, game_id: int) -> dict[str, Any] | None:
         raise ReviewFailed
     if state.data is None and not state.pending:
         ctx.session.rates.charge(player_id, [RateLimitKind.COACH], ctx.at)
-        coaching.ask(ctx.tx, Question(game_id, player_id, helps=False, in_app=True), ctx.rules.mint, ctx.now)
+        coaching.ask(
+            ctx.tx, Question(game_id, player_id, is_help=False, in_app=True), ctx.rules.mint, ctx.now
+        )
         ctx.effects.requests = True
     return state.data
 
