@@ -1,4 +1,4 @@
-"""In-game messages other than the card: the keyboard, drafts, pins, hints and votes."""
+"""In-game messages other than the card: the keyboard, drafts, pins and votes."""
 
 from __future__ import annotations
 
@@ -6,9 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from codemojex.game.keyboards import Keyboard, Level
-from codemojex.game.modes import Mode
 from codemojex.game.pins import no_pins
-from codemojex.game.scoring import HINT_COST
 from codemojex.play.outbox import payloads
 from codemojex.play.rooms.games import GameOptions
 from codemojex.texts import options as options_
@@ -67,27 +65,6 @@ class GameTexts(TextsMixin):
     def unpinned(self, pins: Pins) -> Html:
         """Show the pins that remain after `/unpin`."""
         return self.pinned(pins) if any(pins) else self._say("pins-none")
-
-    def hint(
-        self, symbol: str, hints_left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False
-    ) -> Html:
-        """Reveal one symbol of the code, with the hint's cost in this mode and the number of hints left."""
-        headline = self._say("hint", symbol=symbol, name=symbols.name(self._language, symbol))
-        if mode.spec.ranks_by_points:
-            cost = self._say("hint-cost", cost=HINT_COST)
-        else:
-            cost = self._say("hint-cost-board" if in_group else "hint-cost-rating")
-        return rows(headline, f"{cost} {self._say('hint-left', hints_left)}")
-
-    def hint_in_private(self) -> Html:
-        """Say that the hint was sent to the player's private chat."""
-        return self._say("hint-private")
-
-    def hint_needs_start(self, bot: str | None) -> Html:
-        """Ask the player to start the bot, which cannot message them yet. ``bot`` is its username."""
-        if bot is None:
-            return self._say("hint-start-first-nameless")
-        return self._say("hint-start-first", bot=f"@{bot}")
 
     def vote(self, votes: int, votes_needed: int) -> Html:
         """Show the votes to give up, and how many are needed."""

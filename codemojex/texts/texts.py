@@ -19,6 +19,7 @@ from codemojex.texts.coach import CoachTexts
 from codemojex.texts.commands import describe_commands
 from codemojex.texts.games import GameTexts
 from codemojex.texts.greetings import GreetingTexts
+from codemojex.texts.hints import HintTexts
 from codemojex.texts.language import Language, language
 from codemojex.texts.markup import Html, to_plain_text
 from codemojex.texts.people import PeopleTexts
@@ -46,6 +47,7 @@ def _for_kind(
 class Texts(
     GreetingTexts,
     GameTexts,
+    HintTexts,
     BoardTexts,
     CardTexts,
     PostTexts,

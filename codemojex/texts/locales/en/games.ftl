@@ -1,4 +1,4 @@
-### A game, from its first message to its last.
+### Starting and playing a game.
 
 ## A new game
 
@@ -12,42 +12,6 @@ new-next = ⏭ <b>Next level: { $level }.</b> It starts a minute after this game
 levels = 🪜 <b>Choose a level</b>
 level-mode = Mode: { $mode }
 level = <b>{ $name }</b>: pick { $places } out of { $size } emojis
-
-## The board
-
-card-title = 🔐 <b>{ $level } level</b>
-card-cracked = cracked!
-card-ended = game over
-card-day = 📅 <b>{ $day }</b> · { $level }
-card-room = 👥 <b>Room { $code }</b> · { $level } level
-card-challenge = ⚔️ <b>Challenge</b> · { $level } level
-card-over = The code was { $symbols }
-card-minutes = ⏳ { $n } min
-card-fingerprint = 🔒 Code fingerprint: { $fingerprint }
-card-classic = { $total }/{ $most } · { $percent }%
-card-pegs = { $exact } in the right spot, { $misplaced } in the wrong spot
-card-blind = Guess saved.
-card-late = too late
-card-legend-classic = An emoji scores 100 in the right spot, and 20 less for each spot it's off.
-card-legend-pegs = 🟢 right spot · 🔶 wrong spot
-card-legend-blind = 🙈 Blind mode: scores are revealed at the end.
-card-earlier = ◀ Earlier
-card-later = Later ▶
-card-last = ↩️ Last guess
-card-hint = 💡 Hint
-card-more = ⋯ More
-card-help = ❓ How to play
-card-names = 📖 Emoji names
-card-level = 🪜 Change level
-card-other-game = ⏸ Play another game
-card-give-up = 🏳️ Give up
-card-back = ◀ Back to the game
-
-## The board, for a screen reader
-
-aloud-newest = Guess { $n }: { $result }
-aloud-earlier = Earlier guesses:
-aloud-used = { $name }, selected
 
 ## Results
 
@@ -100,22 +64,6 @@ refused-not-in-room = You're not in a room. Create one or join a friend's.
 refused-review-failed = I couldn't review this game. Try again later.
 button-failed = That didn't work. Please try again.
 
-## Hints
-
-hint = 💡 { $symbol } ({ $name }) is in the code.
-hint-cost = This hint costs { $cost } points.
-hint-cost-rating = A hint counts as one guess toward your rating.
-hint-cost-board = Hints lower your score in this game.
-hint-left =
-    { $n ->
-        [0] That was your last hint in this game.
-        [1] You have one more hint.
-       *[other] You have { $n } more hints.
-    }
-hint-private = 💡 I've sent you the hint in our private chat.
-hint-start-first = 💡 I send hints privately. Open { $bot } and tap Start, then ask again here. You haven't used a hint.
-hint-start-first-nameless = 💡 I send hints privately. Open a chat with me and tap Start, then ask again here. You haven't used a hint.
-
 ## Giving up
 
 vote = { $n } of { $needed } votes to give up.
@@ -127,39 +75,6 @@ giveup-yes = Give up
 giveup-no = Keep playing
 giveup-done = 🏳️ All right.
 giveup-kept = 💪 Keep going!
-
-## The ending
-
-ended-you-won =
-    { $n ->
-        [1] 🏆 <b>You cracked it on your first guess!</b> Incredible!
-       *[other] 🏆 <b>You cracked it in { $n } guesses!</b>
-    }
-ended-other-won = 🏆 <b>{ $winner } cracked the code!</b>
-ended-gave-up = 🏳️ <b>You gave up.</b> Better luck next time!
-ended-gave-up-together = 🏳️ <b>You all gave up.</b> Better luck next time!
-ended-clock = ⏰ <b>Time's up!</b>
-ended-out-of-guesses = 🏁 <b>Out of guesses.</b> Better luck next time!
-ended-out-of-guesses-together = 🏁 <b>Everyone is out of guesses.</b>
-ended-moved = 🔀 <b>This game has ended.</b> Telegram turned this group into a supergroup, and another game is already in progress there.
-ended-over = 🏁 <b>Game over.</b>
-ended-daily = 📅 <b>The daily puzzle for { $day } has ended.</b>
-ended-daily-first = { $winner } cracked it first.
-ended-daily-you = 🏆 You were the first to crack it!
-ended-best = Your best: { $best }/{ $most }.
-ended-best-pegs = Your best: 🟢{ $exact } 🔶{ $misplaced }.
-ended-rank = You finished { $rank }.
-ended-code = 🔓 The code: { $symbols }
-ended-rating = Rating: <b>{ $rating }</b> (no change)
-ended-rating-up = 📈 Rating: <b>{ $rating }</b> (+{ $change })
-ended-rating-down = 📉 Rating: <b>{ $rating }</b> (−{ $change })
-ended-rating-how = Use fewer guesses and hints to raise it.
-ended-next = ▶️ The next round starts in a minute.
-step-again = 🔁 Play again
-step-level-down = ⬇️ { $level } level
-step-level-up = ⬆️ { $level } level
-step-coach = 🧠 Review my game
-step-top = 🏆 Leaderboard
 
 ## Tips in a player's first game. Of the last guess, $keep emojis are in the right spot, $move are in the wrong
 ## spot ($found in all), and $replace are not in the code.

@@ -13,42 +13,6 @@ levels = 🪜 <b>Выбери уровень</b>
 level-mode = Режим: { $mode }
 level = <b>{ $name }</b>: { $places } из { $size } эмодзи
 
-## Поле
-
-card-title = 🔐 <b>Уровень «{ $level }»</b>
-card-cracked = код разгадан!
-card-ended = игра окончена
-card-day = 📅 <b>{ $day }</b> · { $level }
-card-room = 👥 <b>Комната { $code }</b> · { $level }
-card-challenge = ⚔️ <b>Вызов</b> · { $level }
-card-over = Код: { $symbols }
-card-minutes = ⏳ { $n } мин
-card-fingerprint = 🔒 Отпечаток кода: { $fingerprint }
-card-classic = { $total }/{ $most } · { $percent }%
-card-pegs = { $exact } на месте, { $misplaced } на другом месте
-card-blind = Попытка принята.
-card-late = поздно
-card-legend-classic = Эмодзи на месте даёт 100 очков, за каждый шаг в сторону – на 20 меньше.
-card-legend-pegs = 🟢 на месте · 🔶 на другом месте
-card-legend-blind = 🙈 Игра вслепую: очки откроются в конце.
-card-earlier = ◀ Раньше
-card-later = Позже ▶
-card-last = ↩️ Прошлая
-card-hint = 💡 Подсказка
-card-more = ⋯ Ещё
-card-help = ❓ Как играть
-card-names = 📖 Названия эмодзи
-card-level = 🪜 Сменить уровень
-card-other-game = ⏸ Другая игра
-card-give-up = 🏳️ Сдаться
-card-back = ◀ Назад к игре
-
-## Поле для программы чтения с экрана
-
-aloud-newest = Попытка { $n }: { $result }
-aloud-earlier = Прошлые попытки:
-aloud-used = { $name }, выбрано
-
 ## Результаты
 
 result-classic = { $symbols }  { $total }/{ $most } · { $percent }%
@@ -95,23 +59,6 @@ refused-not-in-room = Ты не в комнате. Создай свою или 
 refused-review-failed = Не получилось разобрать эту игру. Попробуй позже.
 button-failed = Не получилось. Попробуй ещё раз.
 
-## Подсказки
-
-hint = 💡 { $symbol } ({ $name }) есть в коде.
-hint-cost = Подсказка стоит { $cost } очков.
-hint-cost-rating = В рейтинге подсказка считается за одну попытку.
-hint-cost-board = Подсказки снижают твои очки в этой игре.
-hint-left =
-    { $n ->
-        [0] Это последняя подсказка в этой игре.
-        [one] Осталась ещё { $n } подсказка.
-        [few] Остались ещё { $n } подсказки.
-       *[many] Осталось ещё { $n } подсказок.
-    }
-hint-private = 💡 Подсказка уже в нашем личном чате.
-hint-start-first = 💡 Подсказки я присылаю лично. Открой { $bot }, запусти бота и попроси здесь снова. Подсказка не потрачена.
-hint-start-first-nameless = 💡 Подсказки я присылаю лично. Открой чат со мной, запусти бота и попроси здесь снова. Подсказка не потрачена.
-
 ## Сдаться
 
 vote =
@@ -128,42 +75,6 @@ giveup-yes = Сдаться
 giveup-no = Играть дальше
 giveup-done = 🏳️ Хорошо.
 giveup-kept = 💪 Играем дальше!
-
-## Конец игры
-
-# The [1] variant is quoted by the example test in both releases' documentation; see tests/compat.
-ended-you-won =
-    { $n ->
-        [1] 🏆 <b>Код взломан с первой же попытки!</b> Невероятно!
-        [one] 🏆 <b>Победа! Код разгадан за { $n } попытку!</b>
-        [few] 🏆 <b>Победа! Код разгадан за { $n } попытки!</b>
-       *[many] 🏆 <b>Победа! Код разгадан за { $n } попыток!</b>
-    }
-ended-other-won = 🏆 <b>Код разгадан! Побеждает { $winner }.</b>
-ended-gave-up = 🏳️ <b>Сдаёмся.</b> В следующий раз получится!
-ended-gave-up-together = 🏳️ <b>Вы сдались.</b> В следующий раз получится!
-ended-clock = ⏰ <b>Время вышло!</b>
-ended-out-of-guesses = 🏁 <b>Попытки закончились.</b> В следующий раз получится!
-ended-out-of-guesses-together = 🏁 <b>Попытки закончились у всех.</b>
-ended-moved = 🔀 <b>Эта игра окончена.</b> Группа стала супергруппой, и в ней уже идёт другая игра.
-ended-over = 🏁 <b>Игра окончена.</b>
-ended-daily = 📅 <b>Загадка дня за { $day } завершена.</b>
-ended-daily-first = Первое место: { $winner }.
-ended-daily-you = 🏆 Первое место – у тебя!
-ended-best = Твой лучший результат: { $best }/{ $most }.
-ended-best-pegs = Твой лучший результат: 🟢{ $exact } 🔶{ $misplaced }.
-ended-rank = У тебя { $rank }.
-ended-code = 🔓 Код: { $symbols }
-ended-rating = Рейтинг: <b>{ $rating }</b> (без изменений)
-ended-rating-up = 📈 Рейтинг: <b>{ $rating }</b> (+{ $change })
-ended-rating-down = 📉 Рейтинг: <b>{ $rating }</b> (−{ $change })
-ended-rating-how = Чтобы он рос, трать меньше попыток и подсказок.
-ended-next = ▶️ Следующий раунд начнётся через минуту.
-step-again = 🔁 Играть ещё
-step-level-down = ⬇️ { $level }
-step-level-up = ⬆️ { $level }
-step-coach = 🧠 Разбор игры
-step-top = 🏆 Таблица лидеров
 
 ## Советы в первой игре. В последней попытке $keep эмодзи на месте, $move на другом месте (всего $found), а $replace нет в коде.
 

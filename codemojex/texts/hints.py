@@ -1,0 +1,34 @@
+"""Messages about hints."""
+
+from __future__ import annotations
+
+from codemojex.game.modes import Mode
+from codemojex.game.scoring import HINT_COST
+from codemojex.texts import symbols
+from codemojex.texts.language import TextsMixin, rows
+from codemojex.texts.markup import Html
+
+
+class HintTexts(TextsMixin):
+    """A hint, and where it was sent."""
+
+    def hint(
+        self, symbol: str, hints_left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False
+    ) -> Html:
+        """Reveal one symbol of the code, with the hint's cost in this mode and the number of hints left."""
+        headline = self._say("hint", symbol=symbol, name=symbols.name(self._language, symbol))
+        if mode.spec.ranks_by_points:
+            cost = self._say("hint-cost", cost=HINT_COST)
+        else:
+            cost = self._say("hint-cost-board" if in_group else "hint-cost-rating")
+        return rows(headline, f"{cost} {self._say('hint-left', hints_left)}")
+
+    def hint_in_private(self) -> Html:
+        """Say that the hint was sent to the player's private chat."""
+        return self._say("hint-private")
+
+    def hint_needs_start(self, bot: str | None) -> Html:
+        """Ask the player to start the bot, which cannot message them yet. ``bot`` is its username."""
+        if bot is None:
+            return self._say("hint-start-first-nameless")
+        return self._say("hint-start-first", bot=f"@{bot}")

@@ -1,0 +1,35 @@
+### A game's board.
+
+card-title = 🔐 <b>{ $level } level</b>
+card-cracked = cracked!
+card-ended = game over
+card-day = 📅 <b>{ $day }</b> · { $level }
+card-room = 👥 <b>Room { $code }</b> · { $level } level
+card-challenge = ⚔️ <b>Challenge</b> · { $level } level
+card-over = The code was { $symbols }
+card-minutes = ⏳ { $n } min
+card-fingerprint = 🔒 Code fingerprint: { $fingerprint }
+card-classic = { $total }/{ $most } · { $percent }%
+card-pegs = { $exact } in the right spot, { $misplaced } in the wrong spot
+card-blind = Guess saved.
+card-late = too late
+card-legend-classic = An emoji scores 100 in the right spot, and 20 less for each spot it's off.
+card-legend-pegs = 🟢 right spot · 🔶 wrong spot
+card-legend-blind = 🙈 Blind mode: scores are revealed at the end.
+card-earlier = ◀ Earlier
+card-later = Later ▶
+card-last = ↩️ Last guess
+card-hint = 💡 Hint
+card-more = ⋯ More
+card-help = ❓ How to play
+card-names = 📖 Emoji names
+card-level = 🪜 Change level
+card-other-game = ⏸ Play another game
+card-give-up = 🏳️ Give up
+card-back = ◀ Back to the game
+
+## The board, for a screen reader
+
+aloud-newest = Guess { $n }: { $result }
+aloud-earlier = Earlier guesses:
+aloud-used = { $name }, selected

@@ -1,0 +1,35 @@
+### Игровое поле.
+
+card-title = 🔐 <b>Уровень «{ $level }»</b>
+card-cracked = код разгадан!
+card-ended = игра окончена
+card-day = 📅 <b>{ $day }</b> · { $level }
+card-room = 👥 <b>Комната { $code }</b> · { $level }
+card-challenge = ⚔️ <b>Вызов</b> · { $level }
+card-over = Код: { $symbols }
+card-minutes = ⏳ { $n } мин
+card-fingerprint = 🔒 Отпечаток кода: { $fingerprint }
+card-classic = { $total }/{ $most } · { $percent }%
+card-pegs = { $exact } на месте, { $misplaced } на другом месте
+card-blind = Попытка принята.
+card-late = поздно
+card-legend-classic = Эмодзи на месте даёт 100 очков, за каждый шаг в сторону – на 20 меньше.
+card-legend-pegs = 🟢 на месте · 🔶 на другом месте
+card-legend-blind = 🙈 Игра вслепую: очки откроются в конце.
+card-earlier = ◀ Раньше
+card-later = Позже ▶
+card-last = ↩️ Прошлая
+card-hint = 💡 Подсказка
+card-more = ⋯ Ещё
+card-help = ❓ Как играть
+card-names = 📖 Названия эмодзи
+card-level = 🪜 Сменить уровень
+card-other-game = ⏸ Другая игра
+card-give-up = 🏳️ Сдаться
+card-back = ◀ Назад к игре
+
+## Поле для программы чтения с экрана
+
+aloud-newest = Попытка { $n }: { $result }
+aloud-earlier = Прошлые попытки:
+aloud-used = { $name }, выбрано
