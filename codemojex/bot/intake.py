@@ -261,7 +261,7 @@ class Intake:
         self._held_player_ids = frozenset(locked_ids)
 
     async def _caused_by_updates(self, error: Exception) -> bool:
-        """Return whether the database is healthy, so that the updates must have caused ``error``."""
+        """Return whether the updates caused ``error``. This is assumed if the database still accepts a test write."""
         if isinstance(error, UncertainCommit):
             return False  # only the commit failed, so the updates are not at fault
         if isinstance(error, StoreError) and not is_disconnect(error):

@@ -103,8 +103,8 @@ async def _is_queue_unclaimed(settings: Settings, claimant: Claimant) -> bool:
 class QueueGuard:
     """Checks and claims the queues of one process. Its methods raise `ForeignQueue`, which stops the process.
 
-    Only the bot that owns the database claims queues, because Telegram has confirmed that id. A mistyped token
-    therefore cannot lock another bot out of its queues.
+    Queues are claimed only with the bot id that the database records as its owner, which is stored after Telegram has
+    accepted the token. A mistyped token therefore cannot lock another bot out of its queues.
 
     Args:
         simulated: the process serves no real bot, so it uses only queues without an owner and claims none.

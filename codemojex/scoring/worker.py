@@ -60,7 +60,7 @@ class RestartableWorker:
     """Runs a queue worker, and replaces it with a new one if it fails, so that `run` can be called again.
 
     Args:
-        make: a function that creates a new worker.
+        make_worker: a function that creates a new worker.
     """
 
     def __init__(self, make_worker: Callable[[], emq.Worker]) -> None:

@@ -76,7 +76,7 @@ class WriteAheadLog:
 
     Args:
         database: The database file.
-        writers: The lock on which this process's writers queue.
+        write_lock: the lock on which this process's writers queue.
     """
 
     def __init__(self, database: Path, write_lock: asyncio.Lock) -> None:

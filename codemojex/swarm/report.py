@@ -54,9 +54,9 @@ class Snapshot:
     latency: Latency | None = None
 
 
-def percentile(sorted_values: Sequence[T], share: float) -> T:
-    """Return the quantile ``share``, from 0 to 1, of a sorted sequence."""
-    return sorted_values[min(len(sorted_values) - 1, round(share * (len(sorted_values) - 1)))]
+def percentile(sorted_values: Sequence[T], quantile: float) -> T:
+    """Return the value at ``quantile``, from 0 to 1, in a sorted sequence."""
+    return sorted_values[min(len(sorted_values) - 1, round(quantile * (len(sorted_values) - 1)))]
 
 
 @dataclass(frozen=True, slots=True)

@@ -108,7 +108,7 @@ def buttons(language: Language, data: payloads.Ending, share_buttons: Sequence[B
     """Return the buttons under an ending: play again, change level, share and review.
 
     Args:
-        share: the Share button. It is omitted if the reader has nothing to share.
+        share_buttons: the Share button. It is omitted if the reader has nothing to share.
     """
     say, kind = language.say, _room_kind(data)
     if kind is RoomKind.DAILY:

@@ -51,7 +51,7 @@ class History:
 
     Attributes:
         samples: each queue's samples, oldest first.
-        broken: the error message for each queue whose jobs cannot be counted.
+        errors_by_queue: the error message for each queue whose jobs cannot be counted.
         error: why no data is available, or empty.
         more: the number of queues that are not sampled because of `MAX_QUEUES`.
     """
@@ -59,7 +59,7 @@ class History:
     def __init__(self, conn: Connector | None, queues: Sequence[str] = ()) -> None:
         self.conn = conn
         self.samples: dict[str, deque[Snapshot]] = {name: deque(maxlen=MAX_SAMPLES) for name in queues}
-        self.broken: dict[str, str] = {}
+        self.errors_by_queue: dict[str, str] = {}
         self.error = "" if conn else "not connected yet"
         self.more: int = 0
         self._auto_discover = not queues
@@ -108,9 +108,9 @@ class History:
                     sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
                 )
         except ServerRefused as error:  # a migrating slot, a key of the wrong type, or a missing permission
-            self.broken[name] = str(error)
+            self.errors_by_queue[name] = str(error)
             return None
-        self.broken.pop(name, None)
+        self.errors_by_queue.pop(name, None)
         return Snapshot(time.time(), counts, ages, *controls, paused_jobs)
 
     # Backward-compatible aliases, kept because applications can access this object as `Site.known`.
@@ -124,8 +124,8 @@ class History:
         sampled_names = sorted(all_names)[:MAX_QUEUES]
         self.more = len(all_names) - len(sampled_names)
         self.samples = {name: self.samples.get(name) or deque(maxlen=MAX_SAMPLES) for name in sampled_names}
-        for name in self.broken.keys() - set(sampled_names):
-            del self.broken[name]
+        for name in self.errors_by_queue.keys() - set(sampled_names):
+            del self.errors_by_queue[name]
 
 
 def series(samples: Sequence[Snapshot], value: Callable[[Snapshot], float | None]) -> Points:

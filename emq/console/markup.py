@@ -27,7 +27,7 @@ def tag(element: str, /, *children: Content, **attributes: str | int | bool | No
     """Build an element. Text is escaped, and control characters are made visible.
 
     Args:
-        inner: text, numbers, markup or lists of these. None is skipped.
+        children: text, numbers, markup or lists of these. None is skipped.
         attributes: None and False are omitted; ``class_`` becomes ``class``; ``aria_label`` becomes ``aria-label``.
     """
     words = [element]

@@ -51,7 +51,7 @@ def queues(history: History) -> Html:
     latest = {
         name: samples[-1]
         for name, samples in history.samples.items()
-        if samples and name not in history.broken
+        if samples and name not in history.errors_by_queue
     }
     cards = [
         tag("li", _card(name, latest[name], history.samples[name]))
@@ -70,7 +70,7 @@ def queues(history: History) -> Html:
                 class_="card",
             ),
         )
-        for name, reason in sorted(history.broken.items())
+        for name, reason in sorted(history.errors_by_queue.items())
     ]
     overflow_note = (
         f"{history.more:,} more queues are not shown. To see them, start the console with their names."

@@ -177,7 +177,9 @@ class Site:
         if sample is None:
             return Page(
                 name,
-                tag("p", f"Cannot count the jobs in {name}: {self.known.broken[name]}", class_="note"),
+                tag(
+                    "p", f"Cannot count the jobs in {name}: {self.known.errors_by_queue[name]}", class_="note"
+                ),
                 502,
             )
         body = Html() if request.refresh and tab else await self._render_tab(queue, tab, request, sample)

@@ -295,7 +295,7 @@ class Completer:
         return to_resend, self._outage.failed("settling", first_error)
 
     def _best_answer(self, ending: Ending, own_answer: Answer) -> Answer:
-        """Choose between the worker's own reply and the loop guard's reply, if both of them sent this ending.
+        """Return the server's decisive reply, if both the worker and the loop guard reported this job's outcome.
 
         The request that reached the server second gets ``GONE`` or ``STALE``, so the other reply is the real result.
         """

@@ -73,7 +73,7 @@ async def test_flows_enqueue_many_converges_on_resend_after_a_cut_at_any_command
         assert step > 4
 
 
-async def test_flows_deliver_reaches_the_parent_after_a_cut_at_any_command(
+async def test_child_results_reach_the_parent_if_the_connection_drops_at_any_command(
     proxy: FaultProxy, real_server_url: str, queue: str
 ) -> None:
     async with await emq.connect(real_server_url) as conn, await emq.connect(proxy.url) as cut:

@@ -84,7 +84,7 @@ async def test_a_durable_transaction_that_writes_nothing_still_syncs(store, monk
     assert len(synced) == 1
 
 
-async def test_a_durable_read_syncs_after_it_has_read(store, monkeypatch):
+async def test_read_with_durable_flag_syncs_the_log_after_the_query(store, monkeypatch):
     """It may have seen a commit whose writer is still waiting for the disk."""
     steps = []
     monkeypatch.setattr(wal, "_fsync", lambda _: steps.append("sync"))

@@ -14,7 +14,7 @@ class Listener:
     """A loopback socket, opened before the page is served so that the Mini App can be given the page's origin.
 
     Args:
-        saved: the file that keeps the address between runs; None picks a new address each time.
+        address_file: the file that keeps the address between runs; None picks a new address each time.
 
     Attributes:
         key: the secret first segment of the page's path.

@@ -71,7 +71,7 @@ def refresh(
     """Refresh the posts that list these players.
 
     Args:
-        finished: the (player id, game id) pairs of the dailies that were just finished.
+        finishers: the (player id, game id) pairs of the dailies that were just finished.
     """
     if not finishers:
         return []

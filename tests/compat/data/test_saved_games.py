@@ -104,7 +104,7 @@ def test_saved_games_in_both_the_old_and_new_home_folders_stay_playable(home, st
     assert win_the_open_game(Path(other)) == ""
 
 
-def test_adopt_leaves_the_originals_and_runs_once(home):
+def test_importing_saved_games_leaves_the_originals_and_runs_once(home):
     originals = files_in(home)
 
     assert import_legacy_games(home, home) is not None
@@ -115,7 +115,7 @@ def test_adopt_leaves_the_originals_and_runs_once(home):
     assert originals.items() <= files_in(home).items()
 
 
-def test_adopt_includes_commits_still_in_the_write_ahead_log(home):
+def test_importing_saved_games_includes_commits_still_in_the_write_ahead_log(home):
     with closing(sqlite3.connect(home / DATABASE, isolation_level=None)) as connection:
         connection.execute("UPDATE players SET locale = 'ru'")
         assert (home / f"{DATABASE}-wal").stat().st_size
@@ -125,7 +125,7 @@ def test_adopt_includes_commits_still_in_the_write_ahead_log(home):
     assert execute(home / "play", "SELECT DISTINCT locale FROM players") == [("ru",)]
 
 
-def test_adopt_ignores_a_home_that_play_never_used(release, tmp_path):
+def test_importing_saved_games_ignores_a_home_that_play_never_used(release, tmp_path):
     (tmp_path / DATABASE).write_bytes(read(data_of(release) / "sqlite/database.gz"))
     before = files_in(tmp_path)
 
@@ -142,7 +142,7 @@ def test_adopt_ignores_a_home_that_play_never_used(release, tmp_path):
     ],
     ids=["real player", "claimed by a bot"],
 )
-def test_adopt_skips_a_database_shared_with_a_bot(home, statement):
+def test_importing_saved_games_skips_a_database_shared_with_a_bot(home, statement):
     if "deployment" in statement:
         revision.upgrade(f"sqlite:///{home / DATABASE}")
     execute(home, statement)
@@ -154,7 +154,7 @@ def test_adopt_skips_a_database_shared_with_a_bot(home, statement):
     assert before.items() <= files_in(home).items()
 
 
-def test_adopt_copies_web_state_when_the_games_are_in_an_external_database(home):
+def test_importing_saved_games_copies_web_state_when_the_games_are_in_an_external_database(home):
     (home / DATABASE).unlink()
 
     import_legacy_games(home, home)
@@ -162,7 +162,7 @@ def test_adopt_copies_web_state_when_the_games_are_in_an_external_database(home)
     assert {file.name for file in (home / "play").iterdir()} == {"page.json", "page.key", "telegram.json"}
 
 
-def test_adopt_refuses_while_the_old_release_is_playing(home):
+def test_importing_saved_games_refuses_while_the_old_release_is_playing(home):
     with (home / "play.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         with pytest.raises(CommandError):
