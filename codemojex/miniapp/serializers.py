@@ -72,6 +72,7 @@ def game(snapshot: GameSnapshot, language: Language) -> Json:
             for row in snapshot.players
         ],
         "hints": snapshot.hints,
+        "hint_positions": snapshot.hint_positions,
         "hints_left": snapshot.hints_left,
         "notes": {"crossed_out": notes.crossed_out, "locked": notes.locked},
         "vote": vote and {"votes": vote.votes, "needed": vote.needed, "voted": vote.voted},
@@ -155,6 +156,9 @@ def _ending(ending: Ending, language: Language) -> Json:
         "winner": None if ending.winner is None else name(ending.winner, language),
         "secret": ending.secret,
         "rating": ending.rating and {"value": ending.rating.value, "change": ending.rating.change},
+        "par": ending.par,
+        "streak": ending.streak,
+        "next_level": ending.next_level,
         "daily": ending.daily and _daily(ending.daily),
         "duel": ending.duel and _duel(ending.duel),
         "can_review": ending.can_review,

@@ -286,6 +286,8 @@ hints = Table(
     Column("number", Integer, primary_key=True, autoincrement=False),  # 1 or 2
     Column("symbol", Text, nullable=False),
     Column("asked_at", UtcDateTime, nullable=False),
+    # The symbol's 1-based position; null in hints from before version 0.3.0, which revealed only the symbol.
+    Column("position", Integer),
     UniqueConstraint("game_id", "player_id", "symbol"),
     Index(None, "player_id"),
 )
@@ -439,6 +441,28 @@ reminders = Table(
     Column("unanswered", Integer, nullable=False, default=0, server_default=text("0")),
     # A time zone such as Europe/Berlin or UTC+05:30. If set, the reminder is due at `minute` + `ahead` local time.
     Column("zone", String(64)),
+)
+
+# Each player's decision about comparing daily results with another player. Two players are friends if both of their
+# rows are `agreed`; see play/friends/friendships.py.
+friendships = Table(
+    "friendships",
+    metadata,
+    Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
+    Column("friend_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
+    Column("agreed", Boolean, nullable=False),  # false: the player removed or declined the other
+    Column("decided_at", UtcDateTime, nullable=False),
+    Index(None, "friend_id", "decided_at"),
+)
+
+# The tokens in the links that players share with their daily results; see play/friends/links.py.
+friend_links = Table(
+    "friend_links",
+    metadata,
+    Column("token", String(12), primary_key=True),
+    Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), nullable=False),
+    Column("created_at", UtcDateTime, nullable=False),
+    Index(None, "player_id"),
 )
 
 # The rating leaderboards: aggregates of `finishes`, stored so that reading one is an index range scan.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from codemojex.game.modes import Mode
 from codemojex.game.scoring import HINT_COST
+from codemojex.play.outbox import payloads
 from codemojex.texts import symbols
 from codemojex.texts.language import TextsMixin, rows
 from codemojex.texts.markup import Html
@@ -11,6 +12,11 @@ from codemojex.texts.markup import Html
 
 class HintTexts(TextsMixin):
     """A hint, and where it was sent."""
+
+    def hint_notice(self, data: payloads.Hint) -> Html:
+        """Render a ``hint`` notice."""
+        mode = Mode(data.get("mode", Mode.CLASSIC))
+        return self.hint(data["symbol"], data["left"], mode, in_group=data.get("in_group", False))
 
     def hint(
         self, symbol: str, hints_left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False

@@ -7,7 +7,6 @@ from functools import lru_cache
 from typing import Any, TypeVar, cast
 
 from codemojex.game.keyboards import Keyboard
-from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.people.languages import SCREEN_READER_SUFFIX, language_for
@@ -75,15 +74,7 @@ class Texts(
                 _for_kind(kinds.SAFE, lambda data: lang.say("guess-safe", data["guesses"])),
                 _for_kind(kinds.LATE, lambda data: results.render_late_result(lang, data)),
                 _for_kind(kinds.ENDED, lambda data: endings.render_ending(lang, data)),
-                _for_kind(
-                    kinds.HINT,
-                    lambda data: self.hint(
-                        data["symbol"],
-                        data["left"],
-                        Mode(data.get("mode", Mode.CLASSIC)),
-                        in_group=data.get("in_group", False),
-                    ),
-                ),
+                _for_kind(kinds.HINT, self.hint_notice),
                 _for_kind(kinds.VOTE, self._vote),
                 _for_kind(
                     kinds.JOINED,

@@ -112,8 +112,17 @@ class RatingChange(TypedDict, total=False):
 
 
 class OwnResult(RatingChange):
-    """The fields of a game-over notice that describe the recipient's own result."""
+    """The fields of a game-over notice that describe the recipient's own result.
 
+    Attributes:
+        streak: their current streak in the daily.
+        next_level: the level to suggest first, after their first win on this one.
+        lost_duel: the game was a challenge in which their rival did better.
+    """
+
+    streak: NotRequired[int]
+    next_level: NotRequired[str | None]
+    lost_duel: NotRequired[bool]
     you_won: bool
     guesses: int
     best: int | None
@@ -129,9 +138,10 @@ class Ending(GameOutcome, OwnResult):
 
 
 class Hint(TypedDict):
-    """A hint, and how many the player has left."""
+    """A hint, and how many the player has left. ``position`` is 1-based."""
 
     symbol: str
+    position: NotRequired[int]
     number: int
     left: int
     mode: str

@@ -30,6 +30,7 @@ class Result(NamedTuple):
     Attributes:
         group_id: the group chat in which it was played, if any.
         score: the value of the best guess less the cost of hints.
+        day: the day of a daily, as YYYY-MM-DD.
     """
 
     player_id: int
@@ -40,6 +41,7 @@ class Result(NamedTuple):
     guesses: int
     won: bool
     cracked: bool
+    day: str | None = None
 
     @property
     def points(self) -> int:

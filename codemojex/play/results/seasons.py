@@ -203,6 +203,7 @@ def _points_result(ending: EndedGame, standing: PlayerStanding) -> points.Result
         guesses=standing.guesses,
         won=standing.player_id == ending.winner_id,
         cracked=standing.cracked,
+        day=ending.game.day,
     )
 
 

@@ -10,6 +10,7 @@ from datetime import datetime
 from enum import StrEnum
 
 from codemojex.game.duels import DuelResult, DuelScore
+from codemojex.game.keyboards import Level
 from codemojex.game.modes import Feedback
 from codemojex.game.notes import Notes
 from codemojex.play.rooms.games import EndReason, GameView
@@ -122,6 +123,9 @@ class Ending:
 
     Attributes:
         winner: the name of the player who cracked the code; None in a daily.
+        par: see `par_for`; None in a group's game.
+        streak: the player's current streak in the daily.
+        next_level: the level to suggest first, after their first win on this one.
     """
 
     reason: EndReason
@@ -134,6 +138,9 @@ class Ending:
     can_review: bool
     can_share: bool
     can_rematch: bool
+    par: int | None = None
+    streak: int = 0
+    next_level: Level | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,6 +152,7 @@ class GameSnapshot:
         playing: the player can still guess.
         feed: the latest guesses of a group's game, oldest first.
         players: the leading players of a shared game, and the player if they take part.
+        hint_positions: the 1-based position of each symbol in ``hints``; None if that hint did not reveal it.
         vote: None until a player votes to give up.
     """
 
@@ -161,6 +169,7 @@ class GameSnapshot:
     vote: VoteCount | None
     rival: Rival | None
     ending: Ending | None
+    hint_positions: tuple[int | None, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

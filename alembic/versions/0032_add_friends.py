@@ -1,0 +1,50 @@
+"""Add friendships, friend links, and the position that a hint reveals."""
+
+from __future__ import annotations
+
+import sqlalchemy as sa
+
+from alembic import op
+
+revision = "0032"
+down_revision = "0031"
+branch_labels = None
+depends_on = None
+
+
+def _player_column(table: str, name: str) -> sa.Column[int]:
+    key = sa.ForeignKey("players.id", name=f"fk_{table}_{name}_players", ondelete="CASCADE")
+    return sa.Column(name, sa.BigInteger(), key, nullable=False)
+
+
+def upgrade() -> None:
+    # Version 0.2.0 leaves these additions in place when it downgrades, and omits the tables from its backups. Any of
+    # them may therefore exist already.
+    inspector = sa.inspect(op.get_bind())
+    if "position" not in {column["name"] for column in inspector.get_columns("hints")}:
+        op.add_column("hints", sa.Column("position", sa.Integer()))
+    if not inspector.has_table("friendships"):
+        op.create_table(
+            "friendships",
+            _player_column("friendships", "player_id"),
+            _player_column("friendships", "friend_id"),
+            sa.Column("agreed", sa.Boolean(), nullable=False),
+            sa.Column("decided_at", sa.DateTime(timezone=True), nullable=False),
+            sa.PrimaryKeyConstraint("player_id", "friend_id", name="pk_friendships"),
+        )
+        op.create_index("ix_friendships_friend_id_decided_at", "friendships", ["friend_id", "decided_at"])
+    if not inspector.has_table("friend_links"):
+        op.create_table(
+            "friend_links",
+            sa.Column("token", sa.String(12), nullable=False),
+            _player_column("friend_links", "player_id"),
+            sa.Column("created_at", sa.DateTime(timezone=True), nullable=False),
+            sa.PrimaryKeyConstraint("token", name="pk_friend_links"),
+        )
+        op.create_index("ix_friend_links_player_id", "friend_links", ["player_id"])
+
+
+def downgrade() -> None:
+    op.drop_table("friend_links")
+    op.drop_table("friendships")
+    op.drop_column("hints", "position")
