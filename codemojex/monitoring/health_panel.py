@@ -37,7 +37,7 @@ def _failures(health: Health, queues: History) -> Iterator[str]:
             yield f"The {status.role} is {status.summary}. {status.fix.capitalize()}."
     if queues.error:
         yield f"The queue server is unavailable: {queues.error}"
-    for name, error in queues.broken.items():
+    for name, error in queues.errors_by_queue.items():
         yield f"Queue {name} cannot be read: {error}"
     if health.missing_indexes:
         yield f"Database indexes are missing: {', '.join(health.missing_indexes)}. Run `codemojex db upgrade`."
