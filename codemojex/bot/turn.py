@@ -90,6 +90,11 @@ class Turn:
         return self.ctx.actor.private
 
     @property
+    def links_open_app(self) -> bool:
+        """Whether shared links can open the Mini App, which the operator must also have registered with BotFather."""
+        return self.ctx.rules.app_url is not None and bool(self.bot.bot.has_main_web_app)
+
+    @property
     def pressed_message(self) -> int | None:
         """The id of the message whose button was pressed, if it is a menu that may be overwritten; otherwise None."""
         if self.pressed is None or not is_menu(self.ctx.tx, self.ctx.actor.chat.id, self.pressed.message_id):

@@ -68,7 +68,7 @@ class Call:
         return parse_id(name, self.params[name])
 
     def code(self) -> str:
-        """Return the ``code`` path parameter, which identifies a room or a challenge.
+        """Return the ``code`` path parameter, which identifies a room, a challenge or a friend.
 
         Raises:
             ApiError: the code is malformed.

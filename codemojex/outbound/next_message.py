@@ -20,6 +20,7 @@ from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.group_boards import GroupBoard
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.messages import Outgoing, compose
+from codemojex.play.friends.news import with_news
 from codemojex.play.outbox import board_messages, cards, kinds, outbox, unreadable
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card, CardKind, PendingNotice
@@ -213,7 +214,7 @@ class ChatSelection:
                 break
             if not notice.exhausted:
                 sendable_notices.append(self._address_to_board_thread(notice))
-        composition = compose(sendable_notices, self.texts, self.now)
+        composition = compose([with_news(self.tx, each) for each in sendable_notices], self.texts, self.now)
         unreadable.skip(self.tx, composition.unreadable, _RELEASE)
         self.message = composition.message
         if composition.message is None:

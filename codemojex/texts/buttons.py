@@ -9,9 +9,12 @@ from collections.abc import Sequence
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from codemojex.texts.markup import to_plain_text
+from codemojex.texts.markup import Html, to_plain_text
 
 MAX_CALLBACK_BYTES = 64  # Telegram's limit on callback data
+
+Menu = tuple[Html, dict[str, Any]]
+"""A message with its ``reply_markup``."""
 
 
 def menu(*rows: Sequence[tuple[str, str]]) -> dict[str, Any]:

@@ -5,16 +5,21 @@ from __future__ import annotations
 from datetime import date
 from typing import Any
 
+from codemojex.game.modes import Mode
+from codemojex.game.par import par_for
+from codemojex.play.daily.daily import level_of
 from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
+from codemojex.play.friends.news import news_of
 from codemojex.play.outbox import payloads
+from codemojex.texts import friends
 from codemojex.texts.buttons import menu
+from codemojex.texts.daily_chart import render_chart
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
 _SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
-_BLANK_DAY = (
-    "⬜"  # a future day, or one before the player's first; a narrower symbol would misalign the columns
-)
+# A future day, or one before the player's first. A narrower symbol would misalign the columns.
+_BLANK_DAY = "⬜"
 _FIRST_PUZZLE_DAY = date(2026, 1, 1)
 _SATURDAY = 5
 
@@ -51,9 +56,9 @@ class DailyTexts(TextsMixin):
         else:
             reminder_button = self._say("button-remind-me"), "/daily remind usual"
         return menu(
-            [(self._say("share-button"), share_command), reminder_button],
-            [(self._say("button-stats"), "/stats"), (self._say("step-coach"), review_command)],
-            [(self._say("button-play-on"), "/new")],
+            [(self._say("share-button"), share_command), (self._say("friends-button"), "/friends")],
+            [reminder_button, (self._say("step-coach"), review_command)],
+            [(self._say("button-stats"), "/stats"), (self._say("button-play-on"), "/new")],
         )
 
     def share_not_yet(self) -> Html:
@@ -70,21 +75,25 @@ def title(language: Language, day: date, places: int) -> Html:
 
 
 def render_result(language: Language, data: payloads.DailyDone) -> Html:
-    """Render a ``daily_done`` notice: the result, the rank, the streak and the time of the next puzzle."""
+    """Render a ``daily_done`` notice: the result, how others did, the streak and the time of the next puzzle."""
     streak_lines = [describe_streak(language, data["streak"], data["best_streak"])] if data["streak"] else []
     if "guesses" not in set(data):  # early builds of version 0.1.0 wrote notices without the guesses
         return rows(_headline(language, data["number"], 0), *streak_lines)
-    is_cracked = data["cracked"]
-    heading_lines = [_headline(language, len(data["guesses"]) if is_cracked else None, data.get("hints", 0))]
-    if not is_cracked:
+    guess_count = len(data["guesses"]) if data["cracked"] else None
+    par = par_for(level_of(data["day"]), Mode.PEGS)
+    heading_lines = [_headline(language, guess_count, data.get("hints", 0))]
+    if guess_count is None:
         heading_lines.append(language.say("daily-code", symbols=data["code"]))
-    if players := data.get("players"):
-        heading_lines.append(_rank(language, players, data["ahead"], cracked=is_cracked))
+    elif par is not None:
+        heading_lines[0] = Html(f"{heading_lines[0]} {language.say('daily-par', par=par)}")
     if data["kept"]:
         streak_lines.append(language.say("daily-kept"))
     calendar = data["days"] if "days" in data else data["calendar"]
+    news = news_of(data)
     return join_paragraphs(
         rows(*heading_lines),
+        "" if news is None else rows(*friends.result_lines(language, news)),
+        "" if news is None else render_chart(language, news.distribution, guess_count),
         rows(
             *streak_lines,
             *render_calendar(calendar, date.fromisoformat(data["today"]), language.first_weekday),
@@ -97,12 +106,6 @@ def _headline(language: Language, guesses: int | None, hints: int) -> Html:
     if guesses is None:
         return language.say("daily-missed")
     return with_hints(language, language.say("daily-cracked", guesses), hints)
-
-
-def _rank(language: Language, players: int, players_ahead: int, *, cracked: bool) -> Html:
-    if cracked:
-        return language.say("daily-rank", players, rank=language.number(players_ahead + 1))
-    return language.say("daily-others", players, cracked=language.number(players_ahead))
 
 
 def with_hints(language: Language, result: str, hints: int) -> Html:

@@ -10,8 +10,7 @@ from typing import Protocol
 
 from codemojex.play.rooms.members import CODE_ALPHABET, CODE_LENGTH
 
-DAILY = "daily"
-
+_DAILY = "daily"
 _ROOM_PREFIX = "r_"
 _CHALLENGE_PREFIX = "c_"
 _GROUP_PREFIX = "g_"
@@ -27,9 +26,15 @@ class NamedBot(Protocol):
         """The bot's username, without the @."""
 
 
-def daily_link(bot: NamedBot, *, app: bool = False) -> str:
-    """Return a link that starts the daily."""
-    return _link(bot, DAILY, app)
+def daily_link(bot: NamedBot, friend_token: str | None = None, *, app: bool = False) -> str:
+    """Return a link that starts the daily. With a ``friend_token``, it also offers to compare with its sender."""
+    return _link(bot, _DAILY if friend_token is None else f"{_DAILY}_{friend_token}", app)
+
+
+def parse_daily(payload: str) -> str | None:
+    """Return the unverified friend token in a daily link's payload, or "" if it has none; None for other payloads."""
+    prefix, _, token = payload.partition("_")
+    return token if prefix == _DAILY else None
 
 
 def room_link(bot: NamedBot, code: str, *, app: bool = False) -> str:
@@ -52,11 +57,13 @@ def bot_link(bot: NamedBot, *, app: bool = False) -> str:
     return f"https://t.me/{bot.username}{'?startapp' if app else ''}"
 
 
-def share_link(bot: NamedBot, challenge_code: str | None, day: str | None, *, app: bool = False) -> str:
-    """Return the link under a shared result: to its challenge, to the daily if it has a ``day``, or to the bot."""
+def share_link(
+    bot: NamedBot, challenge_code: str | None, friend_token: str | None, *, app: bool = False
+) -> str:
+    """Return the link under a shared result: to its challenge, to the daily, or else to the bot."""
     if challenge_code is not None:
         return challenge_link(bot, challenge_code, app=app)
-    return daily_link(bot, app=app) if day else bot_link(bot, app=app)
+    return bot_link(bot, app=app) if friend_token is None else daily_link(bot, friend_token, app=app)
 
 
 def parse_challenge_code(payload: str) -> str | None:

@@ -1,6 +1,6 @@
 """Format a guess's marks (its counts of exact and misplaced symbols) as emojis or as words.
 
-The two marks differ in shape as well as in colour, so they can be told apart without colour vision.
+On a board, the two marks differ in shape as well as in colour, so they can be told apart without colour vision.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from codemojex.texts.markup import Html
 
 EXACT = "🟢"
 MISPLACED = "🔶"
+GRID_EXACT, GRID_MISPLACED, GRID_ABSENT = "🟩", "🟨", "⬜"
 
 
 def format_counts(exact: int, misplaced: int | None) -> str:
@@ -19,6 +20,11 @@ def format_counts(exact: int, misplaced: int | None) -> str:
     the symbol in that position.
     """
     return f"{EXACT}{exact}" if misplaced is None else f"{EXACT}{exact} {MISPLACED}{misplaced}"
+
+
+def format_grid_row(exact: int, misplaced: int, places: int) -> str:
+    """Return a row of a shared result, as in ``🟩🟨🟨⬜⬜``. The marks are sorted, so they reveal no position."""
+    return GRID_EXACT * exact + GRID_MISPLACED * misplaced + GRID_ABSENT * (places - exact - misplaced)
 
 
 def describe_marks(language: Language, prefix: str, exact: int, misplaced: int | None, **fields: str) -> Html:

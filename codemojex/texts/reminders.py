@@ -8,17 +8,15 @@ from typing import Any
 from codemojex.game.calendar import format_clock, minute_of_day
 from codemojex.game.zones import offset
 from codemojex.play.daily.reminders import Reminder
+from codemojex.play.friends.news import news_of
 from codemojex.play.outbox import payloads
-from codemojex.texts import times, zones
-from codemojex.texts.buttons import arrange_in_rows, menu
+from codemojex.texts import friends, times, zones
+from codemojex.texts.buttons import Menu, arrange_in_rows, menu
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
 _SUGGESTED_TIMES = ("09:00", "13:00", "18:00", "20:00")
 _MAX_ALTERNATIVE_ZONES = 6
-
-Menu = tuple[Html, dict[str, Any]]
-"""A message with its ``reply_markup``."""
 
 
 class ReminderTexts(TextsMixin):
@@ -130,6 +128,8 @@ class ReminderTexts(TextsMixin):
 def reminder(language: Language, data: payloads.Reminder) -> Html:
     """Remind a player of the open puzzle."""
     lines = [language.say("reminder", left=language.time_left(data["ends_at"], data["now"]))]
+    if (news := news_of(data)) is not None:
+        lines += friends.reminder_lines(language, news)
     if data["streak"]:
         lines.append(language.say("reminder-streak", data["streak"]))
     if data["last"]:

@@ -14,18 +14,20 @@ import regex
 
 from codemojex.play.outbox.buttons import USED_STYLE
 from codemojex.texts.language import Language
-from codemojex.texts.marks import EXACT, MISPLACED, describe_marks
+from codemojex.texts.marks import EXACT, GRID_ABSENT, GRID_EXACT, GRID_MISPLACED, MISPLACED, describe_marks
 from codemojex.texts.markup import Html, fits_in_message, to_plain_text
 from codemojex.texts.symbols import NAME_KEYS_BY_SYMBOL, name
 
 _SYMBOL = f"[{''.join(NAME_KEYS_BY_SYMBOL)}]\ufe0f?"
-_MARKS = rf"{EXACT}\d(?:[ ]{MISPLACED}\d)? | {EXACT}{{4,6}}"
+_MARKS = rf"{EXACT}\d(?:[ ]{MISPLACED}\d)?"
+_GRID_ROW = f"(?<=\\n)[{GRID_EXACT}{GRID_MISPLACED}{GRID_ABSENT}]{{4,6}}(?=\\n|$)"
 _WEEK = "[✅❌⬜🧊🔲]{7}"
 _CONVERTIBLE_PARTS = regex.compile(
     rf"""
     (?P<copied> <(code|pre)> .*? </\2> )
-    | (?P<picture> \n[▰▱]+(?=\n|$) | [ ]?[▰▱]+ )  # a bar
+    | (?P<picture> \n[▰▱]+(?=\n|$) | (?<=\n)[▰▱]+[ ] | [ ]?[▰▱]+ )  # a bar
     | (?P<calendar> (?:\n{_WEEK}(?=\n|$))+ )  # the length of the streak stands above it
+    | (?P<grid> {_GRID_ROW} )
     | (?P<guess> (?:{_SYMBOL})+ ) [ ]+ (?P<marks> {_MARKS} )
     | (?P<alone> {_MARKS} )
     | (?P<symbols> (?:{_SYMBOL})+ ) (?P<gap> [ ]? )
@@ -69,6 +71,8 @@ class ScreenReader:
     def _convert_match(self, match: regex.Match[str]) -> str:
         if match["copied"]:
             return match[0]
+        if row := match["grid"]:
+            return describe_marks(self._language, "card", row.count(GRID_EXACT), row.count(GRID_MISPLACED))
         if match["guess"]:
             return f"{self._marks_in_words(match['marks'])}: {self._symbol_names(match['guess'])}"
         if match["alone"]:
@@ -96,8 +100,7 @@ class ScreenReader:
         return ", ".join(self._names[char] for char in symbols if char in self._names)
 
     def _marks_in_words(self, marks: str) -> str:
-        numbers = [int(char) for char in marks if char.isdigit()]
-        exact, *misplaced = numbers or [marks.count(EXACT), 0]
+        exact, *misplaced = (int(char) for char in marks if char.isdigit())
         return describe_marks(self._language, "card", exact, misplaced[0] if misplaced else None)
 
 

@@ -41,8 +41,8 @@ class SharingTexts(DailyTexts):
         body: list[str] = [self._outcome(card)] if words or card.limit is None else []
         if not words:
             body += ["…"] if card.used > len(card.rows) else []
-            body += [_row(*row, card.places) for row in card.rows]
-        invitation = "share-daily" if card.day else "share-challenge" if challenge else "share-play"
+            body += [marks.format_grid_row(*row, card.places) for row in card.rows]
+        invitation = "share-daily-compare" if card.day else "share-challenge" if challenge else "share-play"
         return join_paragraphs(rows(self._title(card), *body), self._say(invitation))
 
     def share_menu(
@@ -57,8 +57,8 @@ class SharingTexts(DailyTexts):
         other_format_buttons = [
             (label, f"/share {share_format} {card.day or card.game_id}")
             for share_format, label in labels.items()
-            if current_format
-            not in (share_format, ShareFormat.PICTURE)  # Telegram cannot edit a picture into a text
+            # Telegram cannot edit a picture into a text.
+            if current_format not in (share_format, ShareFormat.PICTURE)
         ]
         return menu([(self._say("share-send"), share_url(text, link))], other_format_buttons)
 
@@ -129,11 +129,3 @@ class SharingTexts(DailyTexts):
         if not card.cracked:
             return self._say("share-group-missed")
         return self._say("share-group-first" if card.first else "share-group-cracked", card.used)
-
-
-def _row(exact: int, misplaced: int, places: int) -> str:
-    """Render one guess's marks as counts, or as a full row of marks if the guess is correct.
-
-    For other guesses, one mark per symbol would wrongly suggest that the marks refer to positions.
-    """
-    return marks.EXACT * places if exact == places else marks.format_counts(exact, misplaced)

@@ -16,6 +16,7 @@ from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
 from codemojex.texts.coach import CoachTexts
 from codemojex.texts.commands import describe_commands
+from codemojex.texts.friends import FriendTexts
 from codemojex.texts.games import GameTexts
 from codemojex.texts.greetings import GreetingTexts
 from codemojex.texts.hints import HintTexts
@@ -53,6 +54,7 @@ class Texts(
     ProofTexts,
     ReminderTexts,
     RoomTexts,
+    FriendTexts,
     CoachTexts,
     SharingTexts,
     ChallengeTexts,
@@ -152,7 +154,10 @@ class Texts(
             share_buttons = self.share_buttons(data.get("day") or game_id)
             return endings.buttons(self._language, cast(payloads.Ending, data), share_buttons)
         if kind in (kinds.DUEL.name, kinds.REMATCH.name):
-            return self.rematch_button(kind, data, game_id)
+            markup = self.rematch_button(kind, data, game_id)
+            if markup is not None and kind == kinds.DUEL.name:
+                markup["inline_keyboard"] += self.compare_with_rival_button(game_id)["inline_keyboard"]
+            return markup
         render = self._buttons.get(kind)
         return None if render is None else render(data)
 

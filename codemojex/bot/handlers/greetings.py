@@ -7,14 +7,20 @@ from datetime import timedelta
 
 from codemojex.bot.commands import Menu, command
 from codemojex.bot.filters import ANYONE
-from codemojex.bot.handlers import challenges, daily, friend_rooms
+from codemojex.bot.handlers import challenges, daily, friend_rooms, friends
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES
 from codemojex.game.spelling import closest_match
 from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
 from codemojex.play.actions.types import RateLimitKind
-from codemojex.texts.deep_links import DAILY, group_link, has_code, parse_challenge_code, parse_room_code
+from codemojex.texts.deep_links import (
+    group_link,
+    has_code,
+    parse_challenge_code,
+    parse_daily,
+    parse_room_code,
+)
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.options import closest_name, option
 
@@ -51,7 +57,8 @@ def follow_link(turn: Turn, payload: str) -> None:
         friend_rooms.enter(turn, room)
     elif (challenge := parse_challenge_code(payload)) is not None:
         challenges.accept_challenge(turn, challenge)
-    elif payload == DAILY:
+    elif (friend_token := parse_daily(payload)) is not None:
+        friends.offer_comparison(turn, friend_token)
         daily.play(turn)
     else:
         person = turn.ctx.actor.person

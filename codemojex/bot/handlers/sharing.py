@@ -44,32 +44,27 @@ def inline_query(turn: Turn) -> None:
     if query is None:
         return
     offers = [texts.offer_result(result.card, _link(turn, result)) for result in sharing.shareable(turn.ctx)]
-    turn.answer(InlineAnswer(query.id, [*offers, texts.offer_puzzle(daily_link(turn.bot))]))
+    invitation = texts.offer_puzzle(daily_link(turn.bot, app=turn.links_open_app))
+    turn.answer(InlineAnswer(query.id, [*offers, invitation]))
 
 
 def _show_result(turn: Turn, result: SharedResult, requested_format: ShareFormat | None) -> None:
-    texts, card, link, share_format = (
-        turn.texts,
-        result.card,
-        _link(turn, result),
-        requested_format or ShareFormat.MARKS,
-    )
+    texts, card, link = turn.texts, result.card, _link(turn, result)
+    share_format = requested_format or ShareFormat.MARKS
     summary = partial(texts.shared, card, challenge=result.challenge_code is not None)
     text = rows(summary(words=share_format is not ShareFormat.MARKS), link)
     # A share link can carry only text, so the Send button under a picture shares the marks as text.
     markup = texts.share_menu(card, summary(words=share_format is ShareFormat.WORDS), link, share_format)
     if share_format is ShareFormat.PICTURE:
         turn.send_picture({"text": text, "card": texts.picture(card), "markup": markup})
-    elif (
-        requested_format is None
-    ):  # no format: the button is on another message, which must not be overwritten
+    elif requested_format is None:  # the button is on another message, which must not be overwritten
         turn.reply(text, markup)
     else:
         turn.show(text, markup)
 
 
 def _link(turn: Turn, result: SharedResult) -> str:
-    return share_link(turn.bot, result.challenge_code, result.card.day)
+    return share_link(turn.bot, result.challenge_code, result.friend_token, app=turn.links_open_app)
 
 
 def handlers() -> list[Handler]:

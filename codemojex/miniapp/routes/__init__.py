@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.miniapp.router import Route
-from codemojex.miniapp.routes import events, games, reviews, rooms, session, sharing
+from codemojex.miniapp.routes import events, friends, games, reviews, rooms, session, sharing
 
 ROUTES = (
     Route("GET", "api/session", session.get_session),
@@ -20,6 +20,12 @@ ROUTES = (
     Route("POST", "api/games/{id}/rematch", games.rematch),
     Route("POST", "api/games/{id}/review", reviews.get_review),
     Route("POST", "api/games/{id}/share", sharing.share),
+    Route("GET", "api/friends", friends.get_friends),
+    Route("POST", "api/friends", friends.add_friend, takes_body=True),
+    Route("DELETE", "api/friends/{code}", friends.remove_friend),
+    Route("GET", "api/friend-links/{code}", friends.get_inviter),
+    Route("PUT", "api/friend-link", friends.get_link),
+    Route("POST", "api/friend-link", friends.replace_link),
     Route("PUT", "api/room", rooms.enter_room),
     Route("DELETE", "api/room", rooms.leave_room),
     Route("POST", "api/room/games", rooms.start_room_game, takes_body=True),

@@ -77,4 +77,6 @@ def _launch_target(start_param: str) -> serializers.Json | None:
         return {"kind": "room", "code": code}
     if deep_links.parse_group_token(start_param) is not None:
         return {"kind": "group", "code": None}
-    return {"kind": "daily", "code": None} if start_param == deep_links.DAILY else None
+    if (token := deep_links.parse_daily(start_param)) is not None:
+        return {"kind": "daily", "code": token or None}
+    return None

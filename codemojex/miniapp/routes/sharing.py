@@ -31,7 +31,7 @@ async def share(call: Call) -> web.Response:
         shared_result.challenge_code is not None,
     )
     bot = call.services.bot
-    link = share_link(bot, shared_result.challenge_code, card.day, app=links_open_app(bot))
+    link = share_link(bot, shared_result.challenge_code, shared_result.friend_token, app=links_open_app(bot))
     return json_response(
         {
             "text": to_plain_text(texts.shared(card, challenge=is_challenge)),

@@ -1,4 +1,4 @@
-"""Share a result, and offer a solo game's secret code to friends as a challenge."""
+"""Share a result. Its link offers a solo game's code as a challenge, or offers to compare dailies."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
+from codemojex.play.friends import links
 from codemojex.play.people import players
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import challenges, games
@@ -23,10 +24,12 @@ class SharedResult:
 
     Attributes:
         challenge_code: lets a friend play the same secret. Only solo games have one.
+        friend_token: lets a friend compare dailies with the player. Only dailies have one.
     """
 
     card: Scorecard
     challenge_code: str | None = None
+    friend_token: str | None = None
 
 
 @action()
@@ -82,7 +85,10 @@ def _share_latest(ctx: Context) -> SharedResult | None:
 
 def _share_daily(ctx: Context, day: str) -> SharedResult | None:
     puzzle = daily.shareable_result(ctx.tx, ctx.actor.id, day)
-    return None if puzzle is None else SharedResult(scorecards.daily_scorecard(puzzle))
+    if puzzle is None:
+        return None
+    token = links.get_or_create_token(ctx.tx, ctx.actor.id, ctx.now, ctx.rules.rng)
+    return SharedResult(scorecards.daily_scorecard(puzzle), friend_token=token)
 
 
 def _share_game(ctx: Context, game_id: int) -> SharedResult | None:

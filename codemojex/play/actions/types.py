@@ -8,6 +8,7 @@ from codemojex.play.aids.drafts import Remove
 from codemojex.play.context import Actor
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.context.session import Session
+from codemojex.play.friends.friendships import MAX_FRIENDS, Contact
 from codemojex.play.outbox.buttons import ButtonAction as Key
 from codemojex.play.outbox.buttons import InlineAnswer, MessageDeletion, Tap, read_tap
 from codemojex.play.people.languages import language_for
@@ -22,12 +23,14 @@ from codemojex.play.views.leaderboards import Period
 
 __all__ = [
     "INSTEAD",
+    "MAX_FRIENDS",
     "MAX_MINUTES",
     "MIN_MINUTES",
     "NEXT",
     "PERSONAL_SETTINGS",
     "Actor",
     "ChatRef",
+    "Contact",
     "DraftKey",
     "GameOptions",
     "InlineAnswer",

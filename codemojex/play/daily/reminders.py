@@ -213,6 +213,7 @@ def _check_due(
     if finishes and finishes[-1].at >= _last_dawn(now, settings.zone_at(now, tz)):
         return values, None
     data: payloads.Reminder = {
+        "day": today,
         "streak": finishes[-1].run.as_of(local_date(now, tz)) if finishes else 0,
         "now": int(now.timestamp()),
         "ends_at": int(day_end(today, tz).timestamp()),

@@ -271,6 +271,7 @@ class Reminder(TypedDict):
     ``now`` and ``ends_at`` are Unix times. If ``last`` is true, no more reminders are sent until the player plays.
     """
 
+    day: NotRequired[str]
     streak: int
     now: int
     ends_at: int

@@ -39,6 +39,8 @@ from codemojex.store.schema import (
     drafts,
     entrants,
     finishes,
+    friend_links,
+    friendships,
     games,
     guesses,
     hints,
@@ -211,6 +213,22 @@ _SELECT_SEASONS = select(
 _HAS_ONLY_LATE_GUESSES = guesses.c.late, ~exists().where(_FINISH_MATCHES_GUESS)
 
 
+_reverse = friendships.alias("reverse")
+# The other player is named as the game names them. Their id is not exported.
+_SELECT_FRIENDSHIPS = (
+    select(players.c.first_name, players.c.last_name, friendships.c.agreed, friendships.c.decided_at)
+    .add_columns(
+        exists()
+        .where(
+            _reverse.c.player_id == friendships.c.friend_id, _reverse.c.friend_id == friendships.c.player_id
+        )
+        .where(_reverse.c.agreed, friendships.c.agreed)
+        .label("is_friend")
+    )
+    .join_from(friendships, players, players.c.id == friendships.c.friend_id)
+)
+
+
 def _late_games_query(player_id: int) -> AnySelect:
     late_game_ids = select(guesses.c.game_id).where(guesses.c.player_id == player_id, *_HAS_ONLY_LATE_GUESSES)
     return _games_query(player_id).where(games.c.id.in_(late_game_ids), games.c.opened_by != player_id)
@@ -305,4 +323,8 @@ _SUBJECTS = (
         "guesses", _ORDER_BY_GAME, _for_player(_SELECT_GUESSES, guesses.c.player_id, *_HAS_ONLY_LATE_GUESSES)
     ),
     _table_subject(notes),
+    _Subject(
+        "friendships", [friendships.c.friend_id], _for_player(_SELECT_FRIENDSHIPS, friendships.c.player_id)
+    ),
+    _table_subject(friend_links),
 )

@@ -209,8 +209,8 @@ _PSEUDONYMIZED_COLUMNS: tuple[Column[int | None] | Column[int], ...] = (
     challenges.c.player_id,  # players who already know this secret must still be refused it
     drafts.c.player_id,  # the row is kept: its id is part of its guesses' keys, so it must never be reused
 )
-# Deleted explicitly. Rows of `sums`, `points`, `totals` and `rating_changes` are deleted by cascade with the `players`
-# row.
+# Deleted explicitly. Rows of `sums`, `points`, `totals`, `rating_changes`, `friend_links` and `friendships` (in both
+# directions) are deleted by cascade with the `players` row.
 _DELETED_TABLES: tuple[Table, ...] = (pins, notes, members, entrants, seasons, requests, days, reminders)
 
 

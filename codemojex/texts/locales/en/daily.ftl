@@ -10,17 +10,13 @@ daily-cracked =
     }
 daily-missed = 🏁 <b>Out of guesses.</b> Better luck tomorrow!
 daily-code = The code was <tg-spoiler>{ $symbols }</tg-spoiler>
-# $n players have finished the puzzle so far.
-daily-rank =
-    { $n ->
-        [1] 🥇 You're the first to finish today!
-       *[other] 🏅 You're <b>#{ $rank }</b> of { NUMBER($n) } players so far today.
-    }
-daily-others =
-    { $n ->
-        [1] 👥 No one else has finished it yet.
-       *[other] 👥 { $cracked } of { NUMBER($n) } players have cracked it so far.
-    }
+daily-par = Par is { $par }.
+daily-first = 🥇 You're the first to finish today!
+# The chart of all players' results. A bar is drawn before each of its rows.
+daily-chart = 🌍 All { NUMBER($n) } players so far:
+daily-chart-range = { $least }–{ $n } guesses · { $percent }%
+daily-chart-missed = not cracked · { $percent }%
+daily-chart-you = <b>{ $label }</b> ← you
 daily-kept = 🧊 Streak saved! You can skip one day a week.
 daily-next = ⏳ Next puzzle { $left }, at { $time }.
 daily-next-now = 📅 A new puzzle is ready: /daily

@@ -84,17 +84,17 @@ privacy =
     • When you last wrote to me, and which messages I've received in the last three days
     • Your games, guesses, hints, pins, notes and votes
     • Your settings, time zone, streak, points and rankings
-    • The rooms you've joined
+    • The rooms you've joined, your friends and your friend links
     • Messages I've sent you or am about to send
     • Messages I couldn't process
 
-    That's all, and I don't share it with anyone. Other players see your name in the games and groups you play in. It only appears on the global leaderboard if you turn that on in /settings.
+    That's all, and I don't share it with anyone. Other players see your name in the games and groups you play in, and your friends also see how you did in the daily puzzle. Your name only appears on the global leaderboard if you turn that on in /settings.
 
     Download your data: /privacy export
     Delete your data: /privacy forget
 privacy-ask =
     ⚠️ <b>Delete your data?</b>
-    This deletes your name, settings, streak and rankings, makes your past guesses anonymous, and ends any solo game in progress. It can't be undone.
+    This deletes your name, settings, friends, streak and rankings, makes your past guesses anonymous, and ends any solo game in progress. It can't be undone.
 
     To confirm, tap the button or send <code>/privacy forget yes</code>.
 privacy-button-forget = Delete my data

@@ -2,7 +2,7 @@
 
 share-button = 💌 Share
 share-send = 📤 Send to a friend
-share-marks = 🟢 Emojis
+share-marks = 🟩 Emojis
 share-picture = 🖼 Picture
 share-words = 📝 Words
 share-not-yet = Nothing to share yet. Try today's puzzle: /daily
@@ -39,6 +39,7 @@ share-group-missed = This one beat our whole group!
 
 share-challenge = ⚔️ Try the same code. Can you beat me?
 share-play = Can you crack an emoji code?
+share-daily-compare = 📅 Can you beat me? Play today's emoji code and let's compare.
 share-daily = 📅 Can you crack today's emoji code?
 
 ## Inline mode.

@@ -12,16 +12,17 @@ daily-cracked =
     }
 daily-missed = 🏁 <b>Попытки закончились.</b> Завтра повезёт!
 daily-code = Был загадан код <tg-spoiler>{ $symbols }</tg-spoiler>
-daily-rank =
+daily-par = Норма: { $par }.
+daily-first = 🥇 Твой результат сегодня самый первый!
+daily-chart = 🌍 Все игроки, пока их { NUMBER($n) }:
+daily-chart-range =
     { $n ->
-        [1] 🥇 Твой результат сегодня самый первый!
-       *[other] 🏅 Сейчас у тебя <b>{ $rank }-е место</b> из { NUMBER($n) }.
+        [one] { $least }–{ $n } попытка · { $percent }%
+        [few] { $least }–{ $n } попытки · { $percent }%
+       *[many] { $least }–{ $n } попыток · { $percent }%
     }
-daily-others =
-    { $n ->
-        [1] 👥 Больше никто пока не доиграл.
-       *[other] 👥 Пока разгадали: { $cracked } из { NUMBER($n) }.
-    }
+daily-chart-missed = не разгадали · { $percent }%
+daily-chart-you = <b>{ $label }</b> ← ты
 daily-kept = 🧊 Серия сохранена! Один день в неделю можно пропустить.
 daily-next = ⏳ Следующая загадка { $left }, в { $time }.
 daily-next-now = 📅 Новая загадка уже ждёт: /daily

@@ -2,7 +2,7 @@
 
 share-button = 💌 Поделиться
 share-send = 📤 Отправить другу
-share-marks = 🟢 Эмодзи
+share-marks = 🟩 Эмодзи
 share-picture = 🖼 Картинкой
 share-words = 📝 Словами
 share-not-yet = Делиться пока нечем. Сыграй в загадку дня: /daily
@@ -43,6 +43,7 @@ share-group-missed = Этот код не поддался всей нашей �
 
 share-challenge = ⚔️ Попробуй тот же код. Обыграешь меня?
 share-play = А ты разгадаешь код из эмодзи?
+share-daily-compare = 📅 Обыграешь меня? Разгадай загадку дня, и сравним результаты.
 share-daily = 📅 Разгадаешь загадку дня?
 
 ## Встроенный режим.

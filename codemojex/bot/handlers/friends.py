@@ -1,0 +1,58 @@
+"""The handler for ``/friends``, and the offer to compare that a friend's link makes."""
+
+from __future__ import annotations
+
+import re
+
+from codemojex.bot.commands import Menu, command, only_in_private
+from codemojex.bot.turn import Turn
+from codemojex.game.refusals import UnknownArgument
+from codemojex.play.actions import friends
+from codemojex.play.actions.friends import Addition
+from codemojex.texts.deep_links import daily_link
+
+_GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
+_TYPED_ARGUMENTS = ("invite", "edit")
+
+
+@command(
+    "friends", menu=Menu.PRIVATE, order=25, in_groups=only_in_private, completions={"": (_TYPED_ARGUMENTS,)}
+)
+def friends_(turn: Turn) -> None:
+    """Compare today's daily with the player's friends. ``invite`` shows their link, and ``edit`` removes friends.
+
+    The other arguments are sent by buttons.
+    """
+    ctx, texts = turn.ctx, turn.texts
+    match turn.words:
+        case []:
+            turn.show(*texts.friends_menu(friends.overview(ctx)))
+        case ["invite"] | ["invite", "new"]:
+            is_replaced = turn.words[-1] == "new"
+            link = daily_link(turn.bot, friends.link_token(ctx, replace=is_replaced), app=turn.links_open_app)
+            turn.show(*texts.friend_link_menu(link, is_replaced=is_replaced))
+        case ["edit"] | ["remove"]:
+            turn.show(*texts.edit_friends_menu(friends.overview(ctx)))
+        case ["remove", key]:
+            removed_contact = friends.remove(ctx, key)
+            turn.show(*texts.edit_friends_menu(friends.overview(ctx), removed_contact))
+        case ["accept", token]:
+            _show_addition(turn, friends.accept_link(ctx, token.upper()))
+        case ["add", key]:
+            _show_addition(turn, friends.add(ctx, key))
+        case ["rival", game_id] if _GAME_ID.fullmatch(game_id):
+            _show_addition(turn, friends.add_rival(ctx, int(game_id)))
+        case _:
+            raise UnknownArgument("/friends", " ".join(turn.args), _TYPED_ARGUMENTS)
+
+
+def offer_comparison(turn: Turn, token: str) -> None:
+    """Offer to compare with the sender of a link. Say nothing if the link is invalid or they are already friends."""
+    if (sender := friends.inviter(turn.ctx, token)) is not None:
+        turn.reply(*turn.texts.friend_offer(sender, token))
+
+
+def _show_addition(turn: Turn, addition: Addition | None) -> None:
+    texts = turn.texts
+    headline = texts.friend_unavailable() if addition is None else texts.friend_added(addition)
+    turn.show(*texts.friends_menu(friends.overview(turn.ctx), headline))

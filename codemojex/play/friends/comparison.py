@@ -1,0 +1,116 @@
+"""Read how a player, their friends and all players did in a daily. Only counts are read, never a guess."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Collection
+from dataclasses import dataclass
+from datetime import date, timedelta
+
+from sqlalchemy import Connection, bindparam, func, select
+
+from codemojex.game.duels import DuelResult
+from codemojex.game.friends import Progress, day_winners
+from codemojex.play.friends import friendships
+from codemojex.play.friends.friendships import Contact
+from codemojex.store.predicates import any_row
+from codemojex.store.schema import days, games, guesses, hints, players, rooms, tallies
+from codemojex.store.statements import in_list
+
+_NO_RESULT = DuelResult(cracked=False, guesses=0)
+
+
+@dataclass(frozen=True, slots=True)
+class FriendResult:
+    """One row of a comparison.
+
+    Attributes:
+        name: untrusted text that must be escaped; empty in the viewer's own row.
+        guesses: the number needed to crack the code; 0 unless it was cracked.
+        is_leading: no other player in the comparison has done better that day.
+        days_won: the days on which they led, from Monday up to and including that day.
+    """
+
+    player_id: int
+    name: str
+    is_viewer: bool
+    progress: Progress
+    guesses: int
+    hints: int
+    is_leading: bool
+    days_won: int
+
+
+def compare(tx: Connection, player_id: int, day: str) -> list[FriendResult]:
+    """Return the rows of a player and their friends for ``day``, best first. The list is empty without friends."""
+    friends = friendships.friends_of(tx, player_id)
+    if not friends:
+        return []
+    contacts = [Contact(player_id, ""), *friends]
+    player_ids = [contact.player_id for contact in contacts]
+    results_by_day = _load_week(tx, player_ids, day)
+    results, leaders = results_by_day[day], day_winners(results_by_day[day])
+    days_won = Counter(winner for each_day in results_by_day.values() for winner in day_winners(each_day))
+    started_ids = set(tx.scalars(_SELECT_STARTED, {"players": player_ids, "day": day}))
+
+    def as_row(contact: Contact) -> FriendResult:
+        id = contact.player_id
+        result = results.get(id, _NO_RESULT)
+        if id in results:
+            progress = Progress.CRACKED if result.cracked else Progress.MISSED
+        else:
+            progress = Progress.PLAYING if id in started_ids else Progress.NOT_STARTED
+        return FriendResult(
+            id,
+            contact.name,
+            id == player_id,
+            progress,
+            result.guesses,
+            result.hints,
+            id in leaders,
+            days_won[id],
+        )
+
+    return sorted(map(as_row, contacts), key=_display_order)
+
+
+def distribution(tx: Connection, day: str) -> dict[int, int]:
+    """Return how many players have finished a daily, by the number of guesses needed; 0 stands for not cracked."""
+    return {row.guesses: row.players for row in tx.execute(_SELECT_TALLIES, {"day": day})}
+
+
+def _display_order(row: FriendResult) -> tuple[int, int]:
+    return list(Progress).index(row.progress), row.guesses + row.hints
+
+
+def _load_week(
+    tx: Connection, player_ids: Collection[int], day: str
+) -> defaultdict[str, dict[int, DuelResult]]:
+    """Return the finished dailies from Monday to ``day``, by day and player."""
+    last_day = date.fromisoformat(day)
+    monday = last_day - timedelta(days=last_day.weekday())
+    results: defaultdict[str, dict[int, DuelResult]] = defaultdict(dict)
+    for row in tx.execute(_SELECT_WEEK, {"players": player_ids, "monday": monday.isoformat(), "day": day}):
+        results[row.day][row.player_id] = DuelResult(row.guesses > 0, row.guesses, row.hints)
+    return results
+
+
+# The game is selected in a scalar subquery, so that its guesses and hints are looked up by game and player. A join
+# would let the planner read those of every player.
+_select_game_id = select(games.c.id).join(rooms, rooms.c.id == games.c.room_id)
+_HINT_COUNT = select(func.count()).where(
+    hints.c.game_id == _select_game_id.where(rooms.c.day == days.c.day).correlate(days).scalar_subquery(),
+    hints.c.player_id == days.c.player_id,
+)
+_SELECT_WEEK = select(days.c.player_id, days.c.day, days.c.guesses, _HINT_COUNT.label("hints")).where(
+    in_list(days.c.player_id, "players"), days.c.day.between(bindparam("monday"), bindparam("day"))
+)
+_SELECT_STARTED = select(players.c.id).where(
+    in_list(players.c.id, "players"),
+    any_row(
+        guesses.c.number,
+        guesses.c.game_id == _select_game_id.where(rooms.c.day == bindparam("day")).scalar_subquery(),
+        guesses.c.player_id == players.c.id,
+    ),
+)
+_SELECT_TALLIES = select(tallies).where(tallies.c.day == bindparam("day")).order_by(tallies.c.guesses)

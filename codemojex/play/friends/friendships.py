@@ -1,0 +1,170 @@
+"""Add, list and remove friends.
+
+A row of `friendships` records one player's decision about another. Two players are friends if both have agreed. If only
+one has, that is a request, which reveals nothing about either player's games. Removing a friend leaves a row that has
+not agreed, so that reopening an old link only makes a request.
+
+Nothing here sends a message, so no number of requests can flood a chat. Banned players are left out of every list.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+from datetime import datetime
+from enum import StrEnum
+from functools import cache
+from typing import Any
+
+from sqlalchemy import Connection, bindparam, delete, exists, func, select
+
+from codemojex.play.people.players import full_name
+from codemojex.store.locks import lock_player
+from codemojex.store.schema import AnyRow, friendships, players
+from codemojex.store.statements import in_list, upsert
+
+MAX_FRIENDS = 30
+"""The limit on a player's friends, including the players whom they have asked."""
+MAX_LISTED_REQUESTS = 5
+
+
+@dataclass(frozen=True, slots=True)
+class Contact:
+    """Another player. The name is untrusted text and must be escaped."""
+
+    player_id: int
+    name: str
+
+
+class AddOutcome(StrEnum):
+    """The result of agreeing to compare with another player."""
+
+    FRIENDS = "friends"
+    REQUESTED = "requested"
+    """The other player has yet to agree."""
+    OWN_LIST_FULL = "own_list_full"
+    OTHER_LIST_FULL = "other_list_full"
+
+
+def as_contact(row: AnyRow) -> Contact:
+    """Convert a row with the id and names of a player."""
+    return Contact(row.id, full_name(row.first_name, row.last_name))
+
+
+def add(tx: Connection, player_id: int, other_id: int, now: datetime, *, invited: bool = False) -> AddOutcome:
+    """Record that a player agrees to compare with another. Repeating the call changes nothing.
+
+    The caller must have locked the player's row.
+
+    Args:
+        invited: the other player has consented by sharing a link. This does not override an earlier removal.
+    """
+    if not _decision(tx, player_id, other_id) and _is_full(tx, player_id):
+        return AddOutcome.OWN_LIST_FULL
+    other_decision = _decision(tx, other_id, player_id)
+    if invited and other_decision is None:
+        # Check before taking the lock too, so that a crowd opening one link does not queue on its sender's row.
+        if _is_full(tx, other_id):
+            return AddOutcome.OTHER_LIST_FULL
+        lock_player(tx, other_id)
+        if _is_full(tx, other_id):
+            return AddOutcome.OTHER_LIST_FULL
+        _save(tx, other_id, player_id, now, agreed=True)
+        other_decision = True
+    _save(tx, player_id, other_id, now, agreed=True)
+    return AddOutcome.FRIENDS if other_decision else AddOutcome.REQUESTED
+
+
+def remove(tx: Connection, player_id: int, other_id: int, now: datetime) -> None:
+    """End a friendship, decline a request or withdraw one."""
+    if tx.execute(_DELETE_AGREEMENT, {"player": other_id, "other": player_id}).rowcount:
+        _save(tx, player_id, other_id, now, agreed=False)
+    else:
+        tx.execute(_DELETE_AGREEMENT, {"player": player_id, "other": other_id})
+
+
+def are_friends(tx: Connection, player_id: int, other_id: int) -> bool:
+    """Return whether both players have agreed."""
+    return bool(_decision(tx, player_id, other_id) and _decision(tx, other_id, player_id))
+
+
+def friends_of(tx: Connection, player_id: int) -> list[Contact]:
+    """Return a player's friends."""
+    return [as_contact(row) for row in tx.execute(_SELECT_FRIENDS, {"player": player_id})]
+
+
+def sent_requests(tx: Connection, player_id: int) -> list[Contact]:
+    """Return the players whom a player has asked, and who have not agreed."""
+    return [as_contact(row) for row in tx.execute(_SELECT_SENT_REQUESTS, {"player": player_id})]
+
+
+def received_requests(tx: Connection, player_id: int) -> list[Contact]:
+    """Return the latest `MAX_LISTED_REQUESTS` players who have asked to compare with a player."""
+    return [as_contact(row) for row in tx.execute(_SELECT_RECEIVED_REQUESTS, {"player": player_id})]
+
+
+def undecided_among(tx: Connection, player_id: int, other_ids: Collection[int]) -> list[Contact]:
+    """Return those of the given players whom a player has not added, asked or removed."""
+    rows = tx.execute(_SELECT_UNDECIDED, {"player": player_id, "others": other_ids}) if other_ids else ()
+    return [as_contact(row) for row in rows]
+
+
+def find_contact(tx: Connection, player_id: int) -> Contact | None:
+    """Return a player, unless they are banned or not stored."""
+    row = tx.execute(_SELECT_CONTACTS.where(players.c.id == player_id)).one_or_none()
+    return None if row is None else as_contact(row)
+
+
+def _decision(tx: Connection, player_id: int, other_id: int) -> bool | None:
+    """Return whether a player has agreed to compare with another, or None if they have made no decision."""
+    return tx.execute(_SELECT_DECISION, {"player": player_id, "other": other_id}).scalar_one_or_none()
+
+
+def _is_full(tx: Connection, player_id: int) -> bool:
+    return bool(tx.execute(_COUNT_AGREEMENTS, {"player": player_id}).scalar_one() >= MAX_FRIENDS)
+
+
+def _save(tx: Connection, player_id: int, other_id: int, now: datetime, *, agreed: bool) -> None:
+    values = {"player_id": player_id, "friend_id": other_id, "agreed": agreed, "decided_at": now}
+    tx.execute(_upsert_decision(tx.dialect.name), values)
+
+
+@cache
+def _upsert_decision(dialect: str) -> Any:
+    statement = upsert(dialect, friendships)
+    return statement.on_conflict_do_update(
+        index_elements=["player_id", "friend_id"],
+        set_={name: statement.excluded[name] for name in ("agreed", "decided_at")},
+        where=friendships.c.agreed != statement.excluded.agreed,
+    )
+
+
+_reverse = friendships.alias("reverse")
+_IS_MUTUAL = exists().where(
+    _reverse.c.player_id == friendships.c.friend_id,
+    _reverse.c.friend_id == friendships.c.player_id,
+    _reverse.c.agreed,
+)
+_IS_OWN = friendships.c.player_id == bindparam("player")
+_IS_PAIR = _IS_OWN & (friendships.c.friend_id == bindparam("other"))
+_SELECT_DECISION = select(friendships.c.agreed).where(_IS_PAIR)
+_DELETE_AGREEMENT = delete(friendships).where(_IS_PAIR, friendships.c.agreed)
+
+_SELECT_CONTACTS = select(players.c.id, players.c.first_name, players.c.last_name).where(
+    players.c.banned_at.is_(None)
+)
+_SELECT_AGREEMENTS = _SELECT_CONTACTS.join(friendships, friendships.c.friend_id == players.c.id).where(
+    _IS_OWN, friendships.c.agreed
+)
+_COUNT_AGREEMENTS = select(func.count()).select_from(_SELECT_AGREEMENTS.subquery())
+_SELECT_FRIENDS = _SELECT_AGREEMENTS.where(_IS_MUTUAL).order_by(friendships.c.friend_id)
+_SELECT_SENT_REQUESTS = _SELECT_AGREEMENTS.where(~_IS_MUTUAL).order_by(friendships.c.friend_id)
+_SELECT_RECEIVED_REQUESTS = (
+    _SELECT_CONTACTS.join(friendships, friendships.c.player_id == players.c.id)
+    .where(friendships.c.friend_id == bindparam("player"), friendships.c.agreed, ~_IS_MUTUAL)
+    .order_by(friendships.c.decided_at.desc())
+    .limit(MAX_LISTED_REQUESTS)
+)
+_SELECT_UNDECIDED = _SELECT_CONTACTS.where(
+    in_list(players.c.id, "others"), ~exists().where(_IS_OWN, friendships.c.friend_id == players.c.id)
+)

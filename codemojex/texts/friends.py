@@ -1,0 +1,199 @@
+"""Messages that compare a player's daily with their friends', and the menus of ``/friends``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from codemojex.game.friends import Progress
+from codemojex.play.actions.friends import Addition, FriendsView
+from codemojex.play.friends.comparison import FriendResult
+from codemojex.play.friends.friendships import MAX_FRIENDS, AddOutcome, Contact
+from codemojex.play.friends.news import News
+from codemojex.texts.buttons import Menu, arrange_in_rows, menu, share_url
+from codemojex.texts.cards import name_for_list
+from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
+from codemojex.texts.markup import Html
+
+_MAX_ENTRIES_PER_LINE = 5
+_SEPARATOR = " · "
+_CROWN = "👑"
+_PROGRESS_ICONS = {
+    Progress.CRACKED: "✅",
+    Progress.MISSED: "❌",
+    Progress.PLAYING: "⏳",
+    Progress.NOT_STARTED: "💤",
+}
+_ADDITION_KEYS = {
+    AddOutcome.FRIENDS: "friend-added",
+    AddOutcome.REQUESTED: "friend-requested",
+    AddOutcome.OWN_LIST_FULL: "friend-own-list-full",
+    AddOutcome.OTHER_LIST_FULL: "friend-other-list-full",
+}
+_PROGRESS_KEYS = {
+    Progress.MISSED: "friend-missed",
+    Progress.PLAYING: "friend-playing",
+    Progress.NOT_STARTED: "friend-not-started",
+}
+
+
+class FriendTexts(TextsMixin):
+    """The menus of ``/friends``."""
+
+    def friend_offer(self, sender: Contact, token: str) -> Menu:
+        """Offer to compare with the player whose link the reader has opened."""
+        name = _name(self._language, sender)
+        return self._say("friend-offer", name=name), menu(
+            [self._add_button(sender, f"/friends accept {token}")]
+        )
+
+    def friend_added(self, addition: Addition) -> Html:
+        """Report the result of agreeing to compare with a player."""
+        name = _name(self._language, addition.contact)
+        return self._say(_ADDITION_KEYS[addition.outcome], name=name, limit=MAX_FRIENDS)
+
+    def friend_unavailable(self) -> Html:
+        """Say that the link or button that offered to compare no longer works."""
+        return self._say("friend-unavailable")
+
+    def friends_menu(self, view: FriendsView, headline: str = "") -> Menu:
+        """List today's results, below an optional ``headline``, with a button for each request and suggestion."""
+        language, say = self._language, self._say
+        results = [_result_row(language, row) for row in view.results] or [say("friends-none")]
+        waiting_lines = [say("friends-sent", names=_names(language, view.sent))] if view.sent else []
+        text = join_paragraphs(
+            headline,
+            rows(say("friends-title"), *results),
+            rows(*_week_lines(language, view.results)),
+            rows(*request_lines(language, view.received), *waiting_lines),
+        )
+        if view.distribution is None:
+            first_button = say("step-daily"), "/daily"
+        else:
+            first_button = say("share-button"), f"/share {view.day}"
+        add_rows = [
+            [self._add_button(contact, f"/friends add {view.keys[contact.player_id]}")]
+            for contact in (*view.received, *view.suggestions)
+        ]
+        can_remove = view.results or view.received or view.sent
+        edit_buttons = [(say("friends-button-edit"), "/friends edit")] if can_remove else []
+        invite_button = say("friends-button-invite"), "/friends invite"
+        return text, menu(*add_rows, [first_button], [invite_button, *edit_buttons])
+
+    def edit_friends_menu(self, view: FriendsView, removed_contact: Contact | None = None) -> Menu:
+        """Show a button that removes each friend or request, and confirm the removal of ``removed_contact``."""
+        language, say = self._language, self._say
+        buttons = [
+            (f"✖️ {_name(language, contact)}", f"/friends remove {view.keys[contact.player_id]}")
+            for contact in (*view.friends, *view.received, *view.sent)
+        ]
+        text = join_paragraphs(
+            "" if removed_contact is None else say("friend-removed", name=_name(language, removed_contact)),
+            say("friends-edit" if buttons else "friends-none"),
+        )
+        return text, menu(*arrange_in_rows(buttons), [(say("menu-back"), "/friends")])
+
+    def friend_link_menu(self, link: str, *, is_replaced: bool) -> Menu:
+        """Show the reader's link, with buttons that send and replace it."""
+        say = self._say
+        text = join_paragraphs(
+            say("friend-link-replaced") if is_replaced else "",
+            say("friend-link", link=link, limit=MAX_FRIENDS),
+        )
+        return text, menu(
+            [(say("share-send"), share_url(say("share-daily-compare"), link))],
+            [(say("friends-button-replace"), "/friends invite new"), (say("menu-back"), "/friends")],
+        )
+
+    def compare_with_rival_button(self, game_id: int | None) -> dict[str, Any]:
+        """Return the button below a duel's result that agrees to compare dailies with the rival."""
+        return menu([(self._say("friends-button-rival"), f"/friends rival {game_id}")])
+
+    def _add_button(self, contact: Contact, command: str) -> tuple[str, str]:
+        return self._say("friends-button-add", name=_name(self._language, contact)), command
+
+
+def result_lines(language: Language, news: News) -> list[Html]:
+    """Summarize the comparison for the reader's own daily result."""
+    requests = request_lines(language, news.requests)
+    if not news.results:
+        return requests or [language.say("friends-tip")]
+    started_rows = [row for row in news.results if row.progress is not Progress.NOT_STARTED]
+    if all(row.is_viewer for row in started_rows):
+        today_line = language.say("friends-today-alone")
+    else:
+        entries = [(row, _short_result(language, row)) for row in started_rows]
+        today_line = language.say("friends-today", results=_join_entries(language, entries))
+    return [today_line, *_week_lines(language, news.results), *requests]
+
+
+def request_lines(language: Language, requests: Sequence[Contact]) -> list[Html]:
+    """Name the players who have asked to compare with the reader, if any."""
+    return (
+        [language.say("friends-received", len(requests), names=_names(language, requests))]
+        if requests
+        else []
+    )
+
+
+def reminder_lines(language: Language, news: News) -> list[Html]:
+    """Name the leading friend for a reminder, or say that the reader won yesterday."""
+    if not news.results or not (leader := news.results[0]).is_leading:
+        return []
+    if leader.is_viewer:
+        had_opponent = any(row.progress is not Progress.NOT_STARTED for row in news.results[1:])
+        return [language.say("reminder-you-won")] if news.is_from_yesterday and had_opponent else []
+    key = "reminder-friend-won" if news.is_from_yesterday else "reminder-friend-cracked"
+    lines = [language.say(key, name=_name(language, leader), result=_guess_count(language, leader))]
+    other_count = sum(row.progress is Progress.CRACKED and not row.is_viewer for row in news.results) - 1
+    if other_count and not news.is_from_yesterday:
+        lines.append(language.say("reminder-friends-more", other_count))
+    return lines
+
+
+def _result_row(language: Language, row: FriendResult) -> Html:
+    icon = _CROWN if row.is_leading else _PROGRESS_ICONS[row.progress]
+    key = _PROGRESS_KEYS.get(row.progress)
+    result = _guess_count(language, row) if key is None else language.say(key)
+    return Html(f"{icon} {_row_name(language, row)}{_SEPARATOR}{result}")
+
+
+def _short_result(language: Language, row: FriendResult) -> str:
+    if row.progress is Progress.CRACKED:
+        return f"{row.guesses}{'💡' * row.hints}{f' {_CROWN}' if row.is_leading else ''}"
+    return (
+        _PROGRESS_ICONS[row.progress] if row.progress is Progress.MISSED else language.say("friend-playing")
+    )
+
+
+def _guess_count(language: Language, row: FriendResult) -> Html:
+    guesses = language.say("friend-guesses", row.guesses)
+    return Html(f"{guesses} {language.say('share-hints', row.hints)}") if row.hints else guesses
+
+
+def _week_lines(language: Language, results: Sequence[FriendResult]) -> list[Html]:
+    winners = sorted((row for row in results if row.days_won), key=lambda row: -row.days_won)
+    entries = [(row, str(row.days_won)) for row in winners]
+    return [language.say("friends-week", results=_join_entries(language, entries))] if entries else []
+
+
+def _join_entries(language: Language, entries: Sequence[tuple[FriendResult, str]]) -> Html:
+    """Join the first few players and the reader into one line, each followed by their value."""
+    parts = [
+        f"{_row_name(language, row)} {value}"
+        for index, (row, value) in enumerate(entries)
+        if index < _MAX_ENTRIES_PER_LINE or row.is_viewer
+    ]
+    return Html(_SEPARATOR.join(parts if len(parts) == len(entries) else [*parts, "…"]))
+
+
+def _row_name(language: Language, row: FriendResult) -> Html:
+    return language.say("friend-you") if row.is_viewer else _name(language, row)
+
+
+def _name(language: Language, player: Contact | FriendResult) -> Html:
+    return name_for_list(language, player.name, player.player_id)
+
+
+def _names(language: Language, contacts: Iterable[Contact]) -> Html:
+    return Html(", ".join(_name(language, contact) for contact in contacts))
