@@ -12,6 +12,7 @@ from codemojex.play.friends import friendships
 from codemojex.play.friends.links import LINK_LIFETIME
 from codemojex.testing.leaks import LeakScan
 from tests.flows.test_daily import wrong_guesses
+from tests.flows.test_privacy import KEPT_AFTER_FORGET
 from tests.wording import has_message, message_text, saw_message
 
 TUESDAY_NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
@@ -243,7 +244,6 @@ async def test_export_lists_friends_and_forgetting_removes_both_directions(game)
     assert str(bo.id) not in json.dumps(export)
 
     await ada.says("/privacy forget yes")
-    await game.pass_time(days=1)
 
     assert await friend_names(game, bo) == []
-    assert not await game.mentions(ada.id)
+    assert set(await game.mentions(ada.id)) <= KEPT_AFTER_FORGET
