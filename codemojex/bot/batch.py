@@ -42,7 +42,7 @@ from codemojex.bot.raw_updates import (
     text_of,
 )
 from codemojex.bot.turn import Press, Turn
-from codemojex.game.refusals import GameRefused, GuessRefused
+from codemojex.game.refusals import GameRefused, GuessRefused, WrongLength
 from codemojex.play.actions import guesses
 from codemojex.play.admission import updates
 from codemojex.play.admission.batches import BatchSnapshot, PlainMessage, Reading, Skipped, submit_plain
@@ -401,9 +401,12 @@ def _read_guess(pending: _PendingUpdate, snapshot: BatchSnapshot) -> Reading:
     if pending.plain_message is None:
         return Skipped.NEEDS_HANDLER
     try:
-        return snapshot.read(pending.plain_message)
+        reading = snapshot.read(pending.plain_message)
     except Exception:
         return Skipped.NEEDS_HANDLER
+    if isinstance(reading, WrongLength) and len(pending.plain_message.symbols) > reading.places:
+        return Skipped.NEEDS_HANDLER  # the handler looks for a guess among the extra emojis
+    return reading
 
 
 def _text_sender_ids(batch: Sequence[RawUpdate]) -> frozenset[int]:

@@ -9,7 +9,7 @@ import regex
 
 from codemojex.game import words
 from codemojex.game.keyboards import CODE_LENGTHS, Keyboard
-from codemojex.game.parsing import MAX_CODE_POINTS, is_emoji, split_graphemes
+from codemojex.game.parsing import MAX_CODE_POINTS, is_emoji, split_graphemes, strip_decorations
 from codemojex.game.words import Vocabulary
 
 MAX_WORDS: Final = 5
@@ -65,6 +65,21 @@ def extract_group_guess(text: str, keyboard: Keyboard, vocabulary: Vocabulary) -
         if not reading.unknown_words and _is_code(reading.symbols, keyboard)
         else None
     )
+
+
+def extract_near_guess(text: str, keyboard: Keyboard) -> tuple[str, ...]:
+    """Return the symbols of a group message that is plainly a guess, but one emoji short or long.
+
+    Such a message has no words, and its symbols form one run with hardly any repeats. For any other message, return
+    an empty tuple.
+    """
+    emojis = _bare_emojis(strip_decorations(text, keyboard))
+    is_near_guess = (
+        abs(len(emojis) - keyboard.places) == 1
+        and len(set(emojis)) >= keyboard.places - 1
+        and set(emojis) <= set(keyboard.chars)
+    )
+    return emojis if is_near_guess else ()
 
 
 def _bare_emojis(text: str) -> tuple[str, ...]:

@@ -12,7 +12,7 @@ from typing import Final
 
 import regex
 
-from codemojex.game.keyboards import Keyboard
+from codemojex.game.keyboards import THEMES, Keyboard
 from codemojex.game.refusals import (
     Empty,
     Repeated,
@@ -74,6 +74,21 @@ def check_guess(symbols: Sequence[str], keyboard: Keyboard) -> tuple[str, ...]:
             raise Repeated(position, first_position[symbol], symbol)
         first_position[symbol] = position
     return tuple(symbols)
+
+
+def strip_decorations(text: str, keyboard: Keyboard) -> str:
+    """Remove the emojis at either end of ``text`` that cannot be part of a guess, such as a closing 🤞.
+
+    Emojis of the game's theme are kept even if they are not on the keyboard, because the player may have meant them.
+    """
+    theme_symbols = THEMES[keyboard.theme].symbols if keyboard.theme in THEMES else ()
+    game_chars = {*keyboard.chars, *(symbol.char for symbol in theme_symbols)}
+    spans = [
+        match.span()
+        for match in _CLUSTER_PATTERN.finditer(text)
+        if match[0][0].isalnum() or not game_chars.isdisjoint(match[0])
+    ]
+    return text[spans[0][0] : spans[-1][1]] if spans else text
 
 
 def looks_like_guess(text: str) -> bool:

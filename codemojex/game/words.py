@@ -105,7 +105,7 @@ def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabular
     reading = reader.classify(tokens)
     if (
         reading.unknown_words
-        and reading.kind is not TextKind.POSSIBLE_GUESS
+        and not (reading.kind is TextKind.POSSIBLE_GUESS and any(map(is_emoji, tokens)))
         and 1 < len(tokens) <= _MAX_NAME_WORDS * max(lengths)
     ):
         lenient_reader = _Reader(keyboard, lengths, vocabulary, split_into_keys=False, allow_typos=True)
@@ -188,6 +188,7 @@ class _Reader:
         self._names = {name: char for name, char in vocabulary.names.items() if char in keyboard}
         self.symbols: list[str] = []
         self.unknown_words: list[str] = []
+        self._named_symbols: list[str] = []  # written as names or emojis, not as key letters or numbers
         self._name_count = 0
         self._unpaired_counts: Counter[tuple[str, bool]] = Counter()
 
@@ -219,11 +220,14 @@ class _Reader:
         else:
             self._unpaired_counts[char, as_emoji] += 1
             self.symbols.append(char)
+            self._named_symbols.append(char)
 
     def classify(self, tokens: Sequence[str]) -> Reading:
         """Classify the text from what `read` has collected."""
         emojis = [token for token in tokens if is_emoji(token)]
-        guess = (() if self.unknown_words else self.valid_guess(self.symbols)) or self.valid_guess(emojis)
+        # Among other words, a lone letter or number is more likely to be conversation than a key.
+        symbols = self._named_symbols if self.unknown_words else self.symbols
+        guess = self.valid_guess(symbols) or self.valid_guess(emojis)
         is_likely_guess = (
             bool(emojis) or self._name_count > 1 or self._is_near_valid_length(len(self.symbols))
         )

@@ -154,3 +154,18 @@ async def test_a_long_chain_of_joined_emojis_is_refused_as_too_long(game):
 
     assert has_message(ada.last, "refused-too-long")
     assert await ada.chat.guessed() == []
+
+
+async def test_a_guess_that_is_one_emoji_short_is_answered_unless_the_group_is_quiet(game):
+    group = await game.group("Fruit", "Bo", admins=["Ada"])
+    await group.ada.says("/new")
+    await group.bo.says(NEAR[:5])
+    answer = group.last
+    await group.ada.says("/settings quiet on")
+    message_count = len(group.messages)
+
+    await group.bo.says(*[NEAR[:5]] * 12)  # more than the rate limit for mistakes allows
+
+    assert has_message(answer, "refused-not-six", places=6, count=5)
+    assert len(group.messages) == message_count
+    assert await group.guessed() == []

@@ -56,3 +56,12 @@ async def test_help_and_rules_tolerate_typos(game):
 
     levels, mistyped_levels, animals, mistyped_animals = ada.chat.texts
     assert (mistyped_levels, mistyped_animals) == (levels, animals)
+
+
+async def test_a_guess_with_an_extra_emoji_from_the_theme_counts_once_it_is_confirmed(game):
+    ada = await game.person("Ada")
+    await ada.says("/new first", "🍎🍌🍇🍓🥝")
+
+    await ada.presses("🍎🍌🍇🍓")
+
+    assert [each.symbols for each in await ada.chat.guessed()] == ["🍎🍌🍇🍓"]

@@ -22,7 +22,7 @@ from codemojex.bot.handlers import friend_rooms, greetings
 from codemojex.bot.turn import Turn
 from codemojex.game.overheard import may_contain_guess
 from codemojex.game.parsing import looks_like_guess
-from codemojex.game.refusals import NoSuchRoom
+from codemojex.game.refusals import NoSuchRoom, WrongLength
 from codemojex.play.actions import guesses
 from codemojex.play.actions.guesses import NotAGuess, TypedText
 from codemojex.texts.deep_links import pasted_code, pasted_payload
@@ -44,7 +44,7 @@ def handle_private_text(turn: Turn) -> None:
     if turn.text.startswith("/"):
         _reply_to_unknown_command(turn)
     elif looks_like_guess(turn.text):
-        guesses.submit(turn.ctx, _typed_input(turn))
+        _submit_emojis(turn)
     elif (payload := pasted_payload(turn.text)) is not None:
         greetings.follow_link(turn, payload)
     elif not _try_enter_room(turn):
@@ -57,13 +57,17 @@ def handle_group_text(turn: Turn) -> None:
         return
     text, is_reply = without_bot_mention(turn.message), is_reply_to_bot(turn.message)
     typed_text = replace(_typed_input(turn), text=text)
-    if looks_like_guess(text):
-        is_addressed_to_bot = is_reply or text != turn.text
-        (guesses.submit if is_addressed_to_bot else guesses.submit_overheard)(turn.ctx, typed_text)
+    if looks_like_guess(text) and (is_reply or text != turn.text):
+        guesses.submit(turn.ctx, typed_text)
         return
-    was_submitted = may_contain_guess(text, typed_text.vocabulary) and guesses.submit_overheard(
-        turn.ctx, typed_text
-    )
+    try:
+        was_submitted = (
+            looks_like_guess(text) or may_contain_guess(text, typed_text.vocabulary)
+        ) and guesses.submit_overheard(turn.ctx, typed_text)
+    except WrongLength:
+        if turn.quiet:
+            return  # a refusal counts as a mistake, and too many of those draw a warning even in a quiet group
+        raise
     if is_reply and not was_submitted:
         _submit_words(turn)
 
@@ -100,6 +104,18 @@ def _try_enter_room(turn: Turn) -> bool:
     except NoSuchRoom:
         return False  # the text may be an ordinary word that only looks like a code
     return True
+
+
+def _submit_emojis(turn: Turn) -> None:
+    """Submit a message of emojis. If it has too many but contains a valid guess, offer that guess on a button."""
+    typed_text = _typed_input(turn)
+    try:
+        guesses.submit(turn.ctx, typed_text)
+    except WrongLength:
+        suggestion = guesses.find_suggestion(turn.ctx, typed_text)
+        if suggestion is None:
+            raise
+        turn.reply(*turn.texts.confirm_guess(suggestion))
 
 
 def _submit_words(turn: Turn) -> None:

@@ -6,10 +6,10 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 
 from codemojex.game import words
-from codemojex.game.overheard import extract_group_guess
-from codemojex.game.parsing import MAX_CODE_POINTS, looks_like_guess
+from codemojex.game.overheard import extract_group_guess, extract_near_guess
+from codemojex.game.parsing import MAX_CODE_POINTS, looks_like_guess, split_graphemes, strip_decorations
 from codemojex.game.pins import Slots, read_guess
-from codemojex.game.refusals import Forwarded, GameOver, NotAName
+from codemojex.game.refusals import Forwarded, GameOver, NotAName, WrongLength
 from codemojex.game.words import Reading, TextKind, Vocabulary
 from codemojex.play.actions.action import action
 from codemojex.play.admission import routing
@@ -97,12 +97,23 @@ def submit_words(ctx: Context, message: TypedText) -> SubmittedGuess | NotAGuess
     return NotAGuess(game, unknown_symbols=tuple(symbol for symbol in named_symbols if symbol not in keys))
 
 
+@action(keeps_cache=True)
+def find_suggestion(ctx: Context, message: TypedText) -> tuple[str, ...] | None:
+    """Return the guess that a message contains among other emojis or words, for the player to confirm."""
+    game = ctx.running(ctx.target_room())
+    if game is None:
+        return None
+    reading = _parse_words(message, game, ctx.pinned(game))
+    return reading.symbols if reading.kind is TextKind.POSSIBLE_GUESS else None
+
+
 @action(cost=(RateLimitKind.GUESS,), keeps_cache=True)
 def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
     """Submit a group message if it is plainly a guess for the group's game. Return None for conversation.
 
     Raises:
         GameOver: the message is a guess for a game that has just ended.
+        WrongLength: the message is plainly a guess, but one emoji short or long.
         GuessRefused: for the same reasons as in `submit`.
     """
     room = ctx.room()
@@ -114,7 +125,11 @@ def submit_overheard(ctx: Context, message: TypedText) -> SubmittedGuess | None:
     if len(message.text) > MAX_CODE_POINTS and looks_like_guess(message.text):
         return _submit(ctx, message)  # the refusal explains how long a guess is
     reading = extract_group_guess(message.text, game.keyboard, message.vocabulary)
-    if reading is None or not _is_meant_as_guess(ctx, reading.symbols, game):
+    if reading is None:
+        return None
+    if not _is_meant_as_guess(ctx, reading.symbols, game):
+        if not message.forwarded and (near_guess := extract_near_guess(message.text, game.keyboard)):
+            raise WrongLength(len(near_guess), game.places)
         return None
     code = "".join(reading.symbols)
     if reading.with_words and (message.forwarded or routing.was_guessed(ctx.tx, game.id, code)):
@@ -145,16 +160,38 @@ def _submit(ctx: Context, message: TypedText, game_id: int | None = None) -> Sub
 
 
 def _parse_words(message: TypedText, game: GameView, pins: Slots) -> Reading:
-    return words.read(message.text, game.keyboard.chars, (len(pins), pins.count(None)), message.vocabulary)
+    """Read a message, ignoring the emojis around it if the rest is a complete guess."""
+    lengths, keys = _valid_lengths(pins), game.keyboard.chars
+    reading = words.read(message.text, keys, lengths, message.vocabulary)
+    if reading.kind is TextKind.GUESS and len(reading.symbols) in lengths and not reading.unknown_words:
+        return reading
+    text = strip_decorations(message.text[:MAX_CODE_POINTS], game.keyboard)
+    if text != message.text:
+        plain_reading = words.read(text, keys, lengths, message.vocabulary)
+        if plain_reading.kind is TextKind.GUESS and len(plain_reading.symbols) in lengths:
+            return plain_reading
+    return reading
+
+
+def _valid_lengths(pins: Slots) -> tuple[int, int]:
+    """Return the lengths of a full guess and of one that fills only the unpinned positions."""
+    return len(pins), pins.count(None)
 
 
 def _as_emojis(message: TypedText, game: GameView, pins: Slots) -> str:
-    """Replace symbol names with their emojis. Raise `NotAName` for a word that is not a symbol name."""
-    if len(message.text) > MAX_CODE_POINTS or looks_like_guess(message.text):
+    """Return the emojis that a message guesses. Raise `NotAName` for a word that is not a symbol name."""
+    if len(message.text) > MAX_CODE_POINTS:
         return message.text
+    if looks_like_guess(message.text):
+        texts = (message.text, strip_decorations(message.text, game.keyboard))
+        return next(
+            (text for text in texts if len(split_graphemes(text)) in _valid_lengths(pins)), message.text
+        )
     reading = _parse_words(message, game, pins)
     if reading.unknown_words and reading.kind is not TextKind.POSSIBLE_GUESS:
         raise NotAName(reading.unknown_words, reading.suggestion)
+    if reading.unknown_words and not all(symbol in message.text for symbol in reading.symbols):
+        raise NotAName(reading.unknown_words, reading.symbols)  # the other words may be misspelled names
     return "".join(reading.symbols)
 
 
