@@ -4,13 +4,36 @@ from __future__ import annotations
 
 import random
 from collections.abc import Iterable, Sequence
+from typing import NotRequired, TypedDict
 
 from codemojex.game.candidates import Answer, Pegs, Total, all_codes
-from codemojex.game.coaching import Fact, GuessResult, GuessReview, PositionFact, deduce, review
-from codemojex.game.scoring import EXACT_POINTS
+from codemojex.game.coaching import (
+    Fact,
+    GuessResult,
+    GuessReview,
+    Hint,
+    PositionFact,
+    deduce,
+    is_cracked,
+    review,
+)
 from codemojex.play.aids.coaching import OpenQuestion, Question, ScoredGuess
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
+
+
+class _Advice(TypedDict):
+    """A guess that the coach recommends; see `coaching.Advice`."""
+
+    symbols: str
+    can_win: bool
+    leaves: int
+
+
+class _AdvisedGuess(payloads.ReviewedGuess):
+    """A reviewed guess with its advice, if any. Reviews from version 0.2.0 have none."""
+
+    advice: NotRequired[_Advice]
 
 
 def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
@@ -26,7 +49,7 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
     if not turns:
         return reply_to(question, kinds.COACH_WAITS, edits)
     if question.is_help:
-        tip = _tip_data(request.symbols, turns, random.Random(seed))
+        tip = _tip_data(request.symbols, turns, _to_hints(request), random.Random(seed))
         return reply_to(question, kinds.COACH_HELPS, payloads.CoachTip({**tip, **edits}))
     rng = random.Random("".join(guess.symbols for guess in request.guesses))
     review_data = _review_data(request.symbols, turns, rng)
@@ -46,14 +69,24 @@ def _to_turn(request: OpenQuestion, guess: ScoredGuess) -> GuessResult:
     if kind is None:
         raise ValueError(f"the coach is not available in {request.mode} mode")
     answer: Answer = Pegs(guess.exact, guess.misplaced) if kind is Pegs else Total(guess.points)
-    return GuessResult(tuple(request.symbols.index(symbol) for symbol in guess.symbols), answer)
+    code = tuple(request.symbols.index(symbol) for symbol in guess.symbols)
+    return GuessResult(code, answer, _to_hints(request)[: guess.hint_count])
 
 
-def _tip_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachTip:
+def _to_hints(request: OpenQuestion) -> tuple[Hint, ...]:
+    return tuple(
+        Hint(request.symbols.index(hint.symbol), None if hint.position is None else hint.position - 1)
+        for hint in request.hints
+    )
+
+
+def _tip_data(
+    symbols: str, turns: Sequence[GuessResult], hints: Sequence[Hint], rng: random.Random
+) -> payloads.CoachTip:
     previous_codes = remaining_codes = all_codes(len(symbols), len(turns[0].guess))
     for turn in turns:
         previous_codes, remaining_codes = remaining_codes, remaining_codes.after(turn.guess, turn.answer)
-    fact = deduce(remaining_codes, previous_codes, turns, rng)
+    fact = deduce(remaining_codes, previous_codes, turns, rng, hints)
     return {"left": len(remaining_codes), "fact": None if fact is None else _fact_data(symbols, fact)}
 
 
@@ -69,24 +102,25 @@ def _review_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random)
 
 
 def _verdict_data(symbols: str, turn: GuessResult, verdict: GuessReview) -> payloads.ReviewedGuess:
-    return {
+    data: _AdvisedGuess = {
         "symbols": _to_symbols(symbols, turn.guess),
         "before": verdict.before,
         "after": verdict.after,
         "skill": verdict.skill,
         "luck": verdict.luck,
-        "cracked": turn.answer == _winning_feedback(turn),
+        "cracked": is_cracked(turn),
         "best": None if verdict.best is None else _to_symbols(symbols, verdict.best),
         "out": _to_symbols(symbols, verdict.ruled_out),
         "misplaced": [[symbols[symbol], place + 1] for symbol, place in verdict.misplaced],
         "against": None if verdict.contradicts is None else verdict.contradicts + 1,
     }
-
-
-def _winning_feedback(turn: GuessResult) -> Answer:
-    """Return the feedback that a correct guess receives."""
-    places = len(turn.guess)
-    return Pegs(places, 0) if isinstance(turn.answer, Pegs) else Total(EXACT_POINTS * places)
+    if advice := verdict.advice:
+        data["advice"] = {
+            "symbols": _to_symbols(symbols, advice.guess),
+            "can_win": advice.can_win,
+            "leaves": advice.leaves,
+        }
+    return data
 
 
 def _to_symbols(symbols: str, indexes: Iterable[int]) -> str:

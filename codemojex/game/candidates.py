@@ -161,6 +161,16 @@ class Candidates:
         )
         return Candidates(self.symbols, self.places, tuple(part for part in parts if part[1]))
 
+    def with_symbol(self, symbol: int, place: int | None = None) -> Candidates:
+        """Return the candidates that contain ``symbol``, at the zero-based ``place`` if one is given."""
+        tables = _tables(self.symbols, self.places)
+        parts = []
+        for first_symbol, bitset in self.parts:
+            table = tables[first_symbol]
+            if codes := bitset & (table.containing[symbol] if place is None else table.at[symbol][place]):
+                parts.append((first_symbol, codes))
+        return Candidates(self.symbols, self.places, tuple(parts))
+
     def intersection(self, other: Candidates) -> Candidates:
         """Return the codes that are also in ``other``, which must use the same keyboard."""
         other_parts = dict(other.parts)

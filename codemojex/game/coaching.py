@@ -3,16 +3,19 @@
 A guess is valued by the information its feedback gives, in bits, and by its chance of being the secret. The best
 alternative is sought in a random sample of possible and impossible codes. When very many codes remain,
 guesses are evaluated against a sample of them. The count of possible codes is always exact.
+
+Advice has a stricter measure, the number of guesses that it would save, so that sound play is left alone.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import reduce
-from itertools import combinations
+from itertools import combinations, pairwise
 from math import log2
 from operator import and_
+from typing import NamedTuple
 
 from codemojex.game.candidates import (
     Answer,
@@ -21,26 +24,57 @@ from codemojex.game.candidates import (
     Pegs,
     RandomSource,
     Table,
+    Total,
     all_codes,
     build_table,
     count_symbols_in_code,
     feedback_digits,
     filter_by_answer,
 )
+from codemojex.game.scoring import EXACT_POINTS
 
 MAX_SCORE = 99
 """The maximum of the skill and luck scores. The minimum is 0."""
 
 _SAMPLE_SIZE = 500  # the maximum number of possible codes that a guess is evaluated against
 _POSSIBLE_ALTERNATIVES, _RANDOM_ALTERNATIVES = 100, 50
+_MIN_GAIN = 0.5  # the guesses that an alternative must save on average to be recommended
+_MIN_PROBE_GAIN = (
+    0.25  # the guesses that an impossible code must save over the best possible one to be preferred
+)
+_MAX_ENDGAME_CODES = 13  # as many as can differ in one symbol on the largest keyboard
+_BITS_PER_GUESS = 2.6  # roughly what a sound guess reveals
+
+
+@dataclass(frozen=True, slots=True)
+class Hint:
+    """A symbol that a hint showed to be in the code, and its zero-based place if the hint showed that too."""
+
+    symbol: int
+    place: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class GuessResult:
-    """A guess and the feedback that it received."""
+    """A guess, the feedback that it received, and the hints that the player had when making it."""
 
     guess: Code
     answer: Answer
+    hints: tuple[Hint, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Advice:
+    """A guess that is clearly better than the one that was made.
+
+    Attributes:
+        can_win: it could have been the code. Otherwise it is a probe, whose only use is to tell codes apart.
+        leaves: the number of possible codes that it leaves on average, rounded.
+    """
+
+    guess: Code
+    can_win: bool
+    leaves: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,10 +85,11 @@ class GuessReview:
         before, after: the number of possible codes before the guess and after its feedback.
         skill: the guess's value relative to the best guess found. None for a first guess, as all are equally good.
         luck: the chance that the feedback could have been worse, leaving more possible codes; 50 is average.
-        best: a better guess, or None if none was found.
+        best: a guess of higher value, however slightly, or None if none was found.
         ruled_out: the guessed symbols that were already known not to be in the code.
         misplaced: the guessed symbols, with their zero-based places, that were known not to be at those places.
         contradicts: the index of the first earlier guess whose feedback rules out this guess as the code.
+        advice: the guess to recommend instead, or None if no guess offers a real gain.
     """
 
     before: int
@@ -65,6 +100,7 @@ class GuessReview:
     ruled_out: tuple[int, ...] = ()
     misplaced: tuple[tuple[int, int], ...] = ()
     contradicts: int | None = None
+    advice: Advice | None = None
 
 
 def review(symbols: int, turns: Sequence[GuessResult], rng: RandomSource) -> list[GuessReview]:
@@ -80,7 +116,21 @@ def review(symbols: int, turns: Sequence[GuessResult], rng: RandomSource) -> lis
         next_candidates = candidates.after(turn.guess, turn.answer)
         reviews.append(_review_guess(candidates, len(next_candidates), turn, turns[:number], rng))
         candidates = next_candidates
-    return reviews
+    return _add_advice(reviews, symbols, turns, rng)
+
+
+def _add_advice(
+    reviews: Sequence[GuessReview], symbols: int, turns: Sequence[GuessResult], rng: RandomSource
+) -> list[GuessReview]:
+    """Return the reviews with their advice. Once only one code is left, it is recommended only once."""
+    advised_reviews = [reviews[0]]
+    candidates = all_codes(symbols, len(turns[0].guess))
+    for (previous_turn, turn), guess_review in zip(pairwise(turns), reviews[1:], strict=True):
+        candidates = candidates.after(previous_turn.guess, previous_turn.answer)
+        is_repeat = advised_reviews[-1].before == 1
+        advice = None if is_repeat else _advise(_narrow_by_hints(candidates, turn.hints), turn, rng)
+        advised_reviews.append(replace(guess_review, advice=advice))
+    return advised_reviews
 
 
 def _review_guess(
@@ -95,9 +145,7 @@ def _review_guess(
     luck = _luck(table, turn)
     if not earlier_turns:
         return GuessReview(len(candidates), count_after, None, luck)
-    random_codes = [
-        tuple(rng.sample(range(candidates.symbols), candidates.places)) for _ in range(_RANDOM_ALTERNATIVES)
-    ]
+    random_codes = _random_codes(candidates, rng)
     alternatives = [*rng.sample(sample, min(len(sample), _POSSIBLE_ALTERNATIVES)), *random_codes]
     best_value, best_guess = max(
         ((_guess_value(table, code, answer_type), code) for code in alternatives), key=lambda each: each[0]
@@ -127,12 +175,113 @@ def _review_guess(
     )
 
 
+def _narrow_by_hints(candidates: Candidates, hints: Sequence[Hint]) -> Candidates:
+    for hint in hints:
+        candidates = candidates.with_symbol(hint.symbol, hint.place)
+    return candidates
+
+
+class _Outlook(NamedTuple):
+    """What a guess leads to on average: the guesses still needed after it, and the codes that it leaves."""
+
+    guesses_needed: float
+    codes_left: float
+    guess: Code
+
+
+class _Forecast:
+    """Evaluates guesses against a sample of the possible codes."""
+
+    def __init__(self, candidates: Candidates, answer_type: type[Answer], rng: RandomSource) -> None:
+        self.sample = candidates.sample(_SAMPLE_SIZE, rng)
+        self._table, self._answer_type = build_table(self.sample, candidates.symbols), answer_type
+        self._scale = len(candidates) / len(self.sample)
+        self._guesses_by_codes: dict[int, float] = {}
+        self._partitions = [
+            _partition_by_answer(self._table, code, answer_type)
+            for code in (self.sample if len(self.sample) <= _MAX_ENDGAME_CODES else ())
+        ]
+
+    def outlook(self, guess: Code) -> _Outlook:
+        """Return what ``guess`` leads to on average."""
+        parts = _partition_by_answer(self._table, guess, self._answer_type)
+        guess_count = sum(map(self._total_guesses, parts)) - _count_wins(self._table, guess)
+        code_count = sum(codes.bit_count() ** 2 for codes in parts) * self._scale
+        return _Outlook(guess_count / len(self.sample), code_count / len(self.sample), guess)
+
+    def _total_guesses(self, codes: int) -> float:
+        """Return the guesses needed to crack each of ``codes``, summed, if every guess is a possible code.
+
+        An endgame is played out, because codes that differ in one symbol take far longer than their number suggests.
+        """
+        size = codes.bit_count()
+        if not self._partitions:
+            count = size * self._scale
+            return size * max(2 - 1 / count, 1 + log2(count) / _BITS_PER_GUESS)
+        if size <= 1:
+            return size
+        if codes not in self._guesses_by_codes:
+            self._guesses_by_codes[codes] = size + min(
+                sum(self._total_guesses(codes & part & ~(1 << index)) for part in parts)
+                for index, parts in enumerate(self._partitions)
+                if codes >> index & 1
+            )
+        return self._guesses_by_codes[codes]
+
+
+def _advise(candidates: Candidates, turn: GuessResult, rng: RandomSource) -> Advice | None:
+    """Return a guess that saves at least `_MIN_GAIN` guesses on average, preferring one that can win.
+
+    A guess that turned out better than the alternative does on average gets no advice.
+    """
+    if is_cracked(turn):
+        return None
+    forecast = _Forecast(candidates, type(turn.answer), rng)
+    target = forecast.outlook(turn.guess).guesses_needed - _MIN_GAIN
+    count_after = len(candidates.after(turn.guess, turn.answer))
+    possible_codes = rng.sample(forecast.sample, min(len(forecast.sample), _POSSIBLE_ALTERNATIVES))
+    contender = min(map(forecast.outlook, possible_codes))
+    if contender.guesses_needed <= target and count_after >= contender.codes_left:
+        return Advice(contender.guess, True, round(contender.codes_left))
+    if not _is_possible(candidates, turn.guess):
+        return None  # it would be confusing to fault an impossible guess and then recommend another
+    probe = min(map(forecast.outlook, _random_codes(candidates, rng)))
+    is_worthwhile = probe.guesses_needed <= min(target, contender.guesses_needed - _MIN_PROBE_GAIN)
+    if is_worthwhile and count_after > round(probe.codes_left):
+        return Advice(probe.guess, _is_possible(candidates, probe.guess), round(probe.codes_left))
+    return None
+
+
+def _is_possible(candidates: Candidates, code: Code) -> bool:
+    return len(candidates.after(code, _winning_pegs(code))) == 1
+
+
+def is_cracked(turn: GuessResult) -> bool:
+    """Return whether a guess was the code."""
+    return turn.answer in (_winning_pegs(turn.guess), Total(EXACT_POINTS * len(turn.guess)))
+
+
+def _winning_pegs(guess: Code) -> Pegs:
+    return Pegs(len(guess), 0)
+
+
+def _count_wins(table: Table, guess: Code) -> int:
+    """Return 1 if ``guess`` is one of the table's codes, otherwise 0."""
+    return reduce(and_, (table.at[symbol][place] for place, symbol in enumerate(guess))).bit_count()
+
+
+def _random_codes(candidates: Candidates, rng: RandomSource) -> list[Code]:
+    """Return random guesses, whether or not they can be the code."""
+    return [
+        tuple(rng.sample(range(candidates.symbols), candidates.places)) for _ in range(_RANDOM_ALTERNATIVES)
+    ]
+
+
 def _guess_value(table: Table, guess: Code, answer_type: type[Answer]) -> float:
     """Return the expected information of a guess in bits, plus its chance of being the code."""
     count = table.all_codes.bit_count()
     sizes = [codes.bit_count() for codes in _partition_by_answer(table, guess, answer_type)]
-    winning_codes = reduce(and_, (table.at[symbol][place] for place, symbol in enumerate(guess))).bit_count()
-    return log2(count) - sum(size * log2(size) for size in sizes) / count + winning_codes / count
+    return log2(count) - sum(size * log2(size) for size in sizes) / count + _count_wins(table, guess) / count
 
 
 def _luck(table: Table, turn: GuessResult) -> int:
@@ -189,7 +338,11 @@ Fact = CountFact | PositionFact
 
 
 def deduce(
-    candidates: Candidates, earlier_candidates: Candidates, turns: Sequence[GuessResult], rng: RandomSource
+    candidates: Candidates,
+    earlier_candidates: Candidates,
+    turns: Sequence[GuessResult],
+    rng: RandomSource,
+    hints: Sequence[Hint] = (),
 ) -> Fact | None:
     """Return one fact that holds for every remaining code, or None if there is no simple one.
 
@@ -198,9 +351,13 @@ def deduce(
     Args:
         candidates: the possible codes after all ``turns``.
         earlier_candidates: the possible codes before the last turn.
+        hints: the player's hints. A fact that follows from them alone is never returned.
     """
     best_fact, best_obviousness = None, 4
+    hinted_codes = _narrow_by_hints(all_codes(candidates.symbols, candidates.places), hints)
     for fact in _certain_facts(candidates, rng):
+        if hints and _is_certain(hinted_codes, fact):
+            continue
         obviousness = 2 * any(_is_stated_by(turn, fact) for turn in turns) + _is_certain(
             earlier_candidates, fact
         )

@@ -9,11 +9,8 @@ from codemojex.game.keyboards import Level
 from codemojex.play.outbox import payloads
 from codemojex.texts import options
 from codemojex.texts.buttons import menu
-from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
+from codemojex.texts.language import Language, TextsMixin, rows
 from codemojex.texts.markup import Html, fits_in_message
-
-_SEPARATOR = " · "
-_GOOD_SKILL_THRESHOLD = 90  # a guess with at least this skill is not criticized
 
 
 class CoachTexts(TextsMixin):
@@ -62,85 +59,79 @@ def _describe_deduction(language: Language, fact: Mapping[str, Any] | None) -> H
 
 
 def review(language: Language, data: payloads.CoachReview) -> Html:
-    """Render a review: the main lesson, skill and luck, and each guess in a collapsed quote."""
+    """Render a review: the main lesson, and each guess in a collapsed quote."""
     guesses = data["guesses"]
-    skill, luck = skill_and_luck(guesses)
-    scores = language.say("coach-marks-luck" if skill is None else "coach-marks", skill=skill, luck=luck)
-    explanations = [] if skill is None else [language.say("coach-about-skill")]
-    explanations.append(language.say("coach-about-luck"))
     guess_reviews = [_guess_review(language, number, guess) for number, guess in enumerate(guesses, 1)]
     while True:
-        details = join_paragraphs(rows(language.say("coach-after-each"), *guess_reviews), rows(*explanations))
-        text = rows(
-            join_paragraphs(lesson(language, guesses), scores),
-            f"<blockquote expandable>{details}</blockquote>",
-        )
+        details = rows(language.say("coach-after-each"), *guess_reviews)
+        text = rows(lesson(language, guesses), f"<blockquote expandable>{details}</blockquote>")
         if fits_in_message(text) or len(guess_reviews) == 1:
             return text
-        guess_reviews = guess_reviews[
-            1:
-        ]  # drop the earliest guess, since the later ones are more instructive
+        del guess_reviews[0]  # the later guesses are more instructive
 
 
 def skill_and_luck(guesses: Sequence[Mapping[str, Any]]) -> tuple[int | None, int]:
-    """Return the mean skill and luck of a review's guesses. Skill is None if only the opening guess was made."""
+    """Return the mean skill and luck of a review, for the API. Skill is None if there was only one guess."""
     skills = [guess["skill"] for guess in guesses if guess["skill"] is not None]
     return _mean(skills) if skills else None, _mean([guess["luck"] for guess in guesses])
 
 
 def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
-    """Return the main takeaway from a game: a missed win, the weakest guess, or praise."""
-    numbered_guesses, last_guess = list(enumerate(guesses, 1)), guesses[-1]
+    """Return the main takeaway from a game: a missed win, praise, or the costliest guess."""
+    numbered_guesses, first_guess, last_guess = list(enumerate(guesses, 1)), guesses[0], guesses[-1]
+    if first_guess["cracked"]:
+        return language.say("coach-lesson-lucky", before=first_guess["before"])
+    is_cracked = any(guess["cracked"] for guess in guesses)
     for number, guess in numbered_guesses:
         if guess["before"] == 1 and not guess["cracked"]:
-            return language.say("coach-lesson-solvable", number=number)
-    is_cracked = any(guess["cracked"] for guess in guesses)
+            return language.say(
+                "coach-lesson-sooner" if is_cracked else "coach-lesson-solvable", number=number
+            )
     if last_guess["after"] == 1 and not is_cracked:
         return language.say("coach-lesson-almost")
-    if weak_guesses := [(number, guess) for number, guess in numbered_guesses if _is_weak(guess)]:
-        number, guess = min(weak_guesses, key=lambda pair: pair[1]["skill"])
-        better_guess_text = language.say("coach-best", symbols=guess["best"])
-        if guess["against"] is None:
-            return rows(language.say("coach-lesson-weak", number=number), better_guess_text)
-        return rows(
-            language.say("coach-lesson-impossible", number=number),
-            _explain_rating(language, guess),
-            better_guess_text,
-        )
-    if guesses[0]["cracked"]:
-        return language.say("coach-lesson-lucky", before=guesses[0]["before"])
     if len(guesses) > 1 and all(guess["against"] is None for guess in guesses):
         return language.say("coach-lesson-consistent")
-    return language.say("coach-lesson-narrowed", before=guesses[0]["before"], after=last_guess["after"])
+    if costly_guesses := [(number, guess) for number, guess in numbered_guesses if _is_costly(guess)]:
+        number, guess = min(costly_guesses, key=lambda pair: pair[1]["skill"])
+        return rows(language.say("coach-lesson-impossible", number=number), comment(language, guess))
+    if is_cracked:
+        return language.say("coach-lesson-progress")
+    return language.say("coach-lesson-narrowed", before=first_guess["before"], after=last_guess["after"])
 
 
-def _is_weak(guess: Mapping[str, Any]) -> bool:
-    return guess["best"] is not None and guess["skill"] < _GOOD_SKILL_THRESHOLD and not guess["cracked"]
+def _is_costly(guess: Mapping[str, Any]) -> bool:
+    """Return whether a guess could not be the code, and either ruled nothing out or had a clearly better option."""
+    return guess["against"] is not None and ("advice" in guess or guess["after"] == guess["before"])
 
 
 def _guess_review(language: Language, number: int, guess: Mapping[str, Any]) -> Html:
-    """Render the rating of one guess, and the reason for it."""
-    codes_before, codes_after = guess["before"], guess["after"]
-    heading_parts = [
-        language.say(
-            "coach-guess", number=number, symbols=guess["symbols"], before=codes_before, after=codes_after
-        )
-    ]
-    if guess["skill"] is not None:
-        heading_parts.append(language.say("coach-skill", skill=guess["skill"]))
-    heading_parts.append(language.say("coach-luck", luck=guess["luck"]))
-    return rows(_SEPARATOR.join(heading_parts), comment(language, guess))
+    """Render one guess, the codes that it left, and the comment on it."""
+    values = {"number": number, "symbols": guess["symbols"]}
+    heading = (
+        language.say("coach-guess-cracked", **values)
+        if guess["cracked"]
+        else language.say("coach-guess", **values, before=guess["before"], after=guess["after"])
+    )
+    return rows(heading, comment(language, guess))
 
 
 def comment(language: Language, guess: Mapping[str, Any]) -> Html:
-    """Explain the rating of one guess, and name a stronger guess if it was weak."""
-    sentences = [_explain_rating(language, guess)]
-    if _is_weak(guess):
-        sentences.append(language.say("coach-best", symbols=guess["best"]))
+    """Say whether a guess fit the earlier results, and recommend another if that offers a real gain."""
+    sentences = [_describe_guess(language, guess)]
+    if advice := guess.get("advice"):
+        sentences.append(_describe_advice(language, advice, guess["before"]))
+    elif guess["against"] is not None and 2 * guess["after"] <= guess["before"]:
+        sentences.append(language.say("coach-useful"))
     return Html(" ".join(sentences))
 
 
-def _explain_rating(language: Language, guess: Mapping[str, Any]) -> Html:
+def _describe_advice(language: Language, advice: Mapping[str, Any], codes_before: int) -> Html:
+    if not advice["can_win"]:
+        return language.say("coach-probe", advice["leaves"], symbols=advice["symbols"])
+    return language.say("coach-best-only" if codes_before == 1 else "coach-best", symbols=advice["symbols"])
+
+
+def _describe_guess(language: Language, guess: Mapping[str, Any]) -> Html:
     if guess["before"] == 1 and guess["cracked"]:
         return language.say("coach-only")
     if guess["cracked"]:

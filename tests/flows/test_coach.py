@@ -10,7 +10,7 @@ FAR = "🍋🍉🍎🍌🍇🍓"
 
 
 async def test_coach_gives_tips_during_a_game_and_a_review_after_it(game):
-    """In a game the coach gives the number of possible codes and one deduction. Later it rates each guess."""
+    """In a game the coach gives the number of possible codes and one deduction. Later it reviews each guess."""
     ada = await game.person("Ada")
     await ada.says("/coach")
     assert message_text("refused-nothing-to-review") in ada.last
@@ -30,6 +30,7 @@ async def test_coach_gives_tips_during_a_game_and_a_review_after_it(game):
     assert len(ada.chat.messages) == asked + 1
 
     # Having agreed once, she is not asked again.
+    await ada.says("/hint")
     await ada.guesses(NEAR)
     await ada.says("/coach")
     again = ada.last

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from codemojex.game.candidates import Pegs, Total, all_codes
-from codemojex.game.coaching import CountFact, GuessResult, PositionFact, deduce, review
+from codemojex.game.coaching import CountFact, GuessResult, Hint, PositionFact, deduce, review
 from tests.game.test_candidates import answer, random_games
 
 
@@ -96,3 +96,25 @@ def test_review_lists_guessed_symbols_that_were_already_ruled_out():
     verdicts = review(7, turns, random.Random(1))
 
     assert [each.ruled_out for each in verdicts] == [(), (0,), (1,)]
+
+
+@pytest.mark.parametrize("hint", [Hint(3), Hint(3, 3)])
+def test_advice_agrees_with_the_hints_that_the_player_had(hint):
+    secret, guess = (0, 1, 2, 3), (4, 1, 0, 2)
+    turns = [GuessResult(guess, answer(secret, guess, Pegs), hints) for hints in ((), (hint,))]
+
+    for seed in range(10):
+        advice = review(6, turns, random.Random(seed))[1].advice
+
+        assert advice.can_win
+        assert hint.symbol in advice.guess
+        assert hint.place in (None, advice.guess.index(hint.symbol))
+
+
+def test_a_deduction_does_not_repeat_a_hint():
+    turn = GuessResult((0, 1, 2, 3), Pegs(1, 1))
+    before = all_codes(6, 4)
+
+    fact = deduce(before.after(turn.guess, turn.answer), before, [turn], random.Random(1), [Hint(4, 0)])
+
+    assert fact == CountFact((5,), 1)

@@ -11,7 +11,7 @@ import pytest
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.miniapp import errors
 from tests.miniapp.raw import Api
-from tests.wording import has_message, message_text
+from tests.wording import has_message
 
 pytestmark = pytest.mark.game(secret="🍎🍌🍇🍓")
 SECRET, MISS = list("🍎🍌🍇🍓"), list("🍌🍎🍇🍒")
@@ -201,7 +201,8 @@ async def test_a_review_has_the_same_sentences_as_in_the_chat(game, api):
     await ada.says("/coach")
     chat = await ada.sees(review["lesson"])
     assert all(each["comment"] in chat.text for each in review["guesses"])
-    assert message_text("coach-marks", skill=review["skill"], luck=review["luck"]) in chat.text
+    assert review["skill"] == review["guesses"][1]["skill"]
+    assert 0 <= review["luck"] <= 99
 
 
 async def test_friends_join_a_room_play_and_leave(game, api):

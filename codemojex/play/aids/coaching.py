@@ -24,7 +24,7 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms.games import GameState, GameView
-from codemojex.store.schema import coachings, finishes, games, guesses, rooms
+from codemojex.store.schema import coachings, finishes, games, guesses, hints, rooms
 from codemojex.store.statements import in_list, upsert
 
 
@@ -48,13 +48,26 @@ class Question:
 
 
 @dataclass(frozen=True, slots=True)
+class GivenHint:
+    """A symbol that a hint revealed, and its 1-based position if the hint revealed that too."""
+
+    symbol: str
+    position: int | None
+
+
+@dataclass(frozen=True, slots=True)
 class ScoredGuess:
-    """A guess and its score. The game's mode decides which fields its player has seen."""
+    """A guess and its score. The game's mode decides which fields its player has seen.
+
+    Attributes:
+        hint_count: the number of hints that the player had taken before the guess.
+    """
 
     symbols: str
     points: int
     exact: int
     misplaced: int
+    hint_count: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,12 +77,14 @@ class OpenQuestion:
     Attributes:
         symbols: the game's keyboard.
         guesses: the player's scored guesses, in order.
+        hints: the player's hints, in order.
     """
 
     question: Question
     mode: Mode
     symbols: str
     guesses: Sequence[ScoredGuess]
+    hints: Sequence[GivenHint] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,13 +131,22 @@ def find_question(tx: Connection, job_id: str) -> OpenQuestion | None:
     row = tx.execute(_SELECT_OPEN_QUESTION, {"job": job_id}).one_or_none()
     if row is None:
         return None
-    guess_rows = tx.execute(_SELECT_SCORED_GUESSES, {"game": row.game_id, "player": row.player_id})
+    player_in_game = {"game": row.game_id, "player": row.player_id}
+    hint_rows = tx.execute(_SELECT_HINTS, player_in_game).all()
     scored_guesses = [
-        ScoredGuess(each.symbols, each.points, each.exact, each.misplaced) for each in guess_rows
+        ScoredGuess(
+            each.symbols,
+            each.points,
+            each.exact,
+            each.misplaced,
+            sum(hint.asked_at <= each.admitted_at for hint in hint_rows),
+        )
+        for each in tx.execute(_SELECT_SCORED_GUESSES, player_in_game)
     ]
+    given_hints = [GivenHint(hint.symbol, hint.position) for hint in hint_rows]
     is_review = row.state == GameState.CLOSED or row.day is not None
     question = Question(row.game_id, row.player_id, not is_review, row.thread_id, row.edits)
-    return OpenQuestion(question, Mode(row.mode), row.keyboard, scored_guesses)
+    return OpenQuestion(question, Mode(row.mode), row.keyboard, scored_guesses, given_hints)
 
 
 def answer(tx: Connection, job_id: str, draft: NewNotice, mint: Mint, now: datetime) -> list[NoticeRef]:
@@ -219,9 +243,14 @@ _SELECT_OPEN_QUESTION = (
 )
 _PLAYER_GUESSES = guesses.c.game_id == bindparam("game"), guesses.c.player_id == bindparam("player")
 _SELECT_SCORED_GUESSES = (
-    select(guesses.c.symbols, guesses.c.points, guesses.c.exact, guesses.c.misplaced)
+    select(guesses.c.symbols, guesses.c.points, guesses.c.exact, guesses.c.misplaced, guesses.c.admitted_at)
     .where(*_PLAYER_GUESSES, guesses.c.scored_at.is_not(None), guesses.c.late.is_(False))
     .order_by(guesses.c.number)
+)
+_SELECT_HINTS = (
+    select(hints.c.symbol, hints.c.position, hints.c.asked_at)
+    .where(hints.c.game_id == bindparam("game"), hints.c.player_id == bindparam("player"))
+    .order_by(hints.c.number)
 )
 _SELECT_LAST_GUESS_TIME = select(func.max(guesses.c.admitted_at)).where(*_PLAYER_GUESSES)
 _MARK_ANSWERED = (

@@ -11,14 +11,30 @@ def samples(texts: Texts, name: str) -> list[Html]:
     six, best = "🍎🍌🍇🍓🍒🍍", "🥝🍑🍋🍉🍈🍐"
     nothing = {"best": None, "out": "", "misplaced": [], "against": None, "cracked": False}
     usual = {"symbols": six, "before": 13_366_080, "after": 1_029_600, "skill": 71, "luck": 99} | nothing
+    advice = {"symbols": best, "can_win": True, "leaves": 1}
     guesses = [
         usual | {"skill": None},
         *(usual | {"best": best, "out": six[:n]} for n in (1, 2, 6)),
         usual | {"misplaced": [["🍎", 6]]},
         usual | {"against": 2},
+        *(
+            usual | {"against": 2, "advice": advice | {"can_win": False, "leaves": n}}
+            for n in (1, 2, 21, 1_000)
+        ),
+        usual | {"advice": advice},
+        usual | {"against": 2, "before": 1, "after": 1, "advice": advice},
         usual | {"skill": 99},
         usual | {"cracked": True, "after": 1},
         usual | {"cracked": True, "before": 1, "after": 1},
+    ]
+    opening, win = guesses[0], usual | {"cracked": True, "after": 1}
+    reviews = [
+        guesses[:1],
+        guesses,
+        guesses * 4,
+        [opening, usual | {"against": 1, "before": 1, "after": 1}],
+        [opening, usual | {"against": 1}, win],
+        [opening, usual | {"against": 1, "advice": advice}, win],
     ]
     facts = [
         None,
@@ -37,5 +53,5 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(texts.notice(kind, {}) for kind in ("coach_waits", "coach_fails")),
         *(texts.notice("coach_helps", {"left": 1_029_600, "fact": fact}) for fact in facts),
         *(texts.notice("coach_helps", {"left": left, "fact": None}) for left in (1, 2, 21)),
-        *(texts.notice("coach_reviews", {"guesses": some}) for some in (guesses[:1], guesses, guesses * 4)),
+        *(texts.notice("coach_reviews", {"guesses": some}) for some in reviews),
     ]

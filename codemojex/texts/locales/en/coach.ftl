@@ -35,25 +35,23 @@ coach-nothing = I have no tip yet. Try another guess.
 coach-lesson-solvable =
     🔎 <b>You could have cracked it on guess { $number }.</b>
     By then, only one code fit your results.
+coach-lesson-sooner =
+    🔎 <b>You got there!</b>
+    Guess { $number } could have won it: by then, only one code fit your results.
 coach-lesson-almost =
     🔎 <b>You were one guess away!</b>
     After your last guess, only one code fit your results.
 coach-lesson-impossible = 🔎 <b>Guess { $number } couldn't have been the code.</b>
-coach-lesson-weak = 🔎 <b>You had a better option on guess { $number }.</b>
 coach-lesson-consistent = 🔎 <b>Solid logic!</b> Every guess fit your earlier results.
+coach-lesson-progress = 🔎 <b>Well played!</b> Every guess brought you closer.
 coach-lesson-lucky = 🔎 <b>Cracked on the first guess!</b> There were { NUMBER($before) } possible codes.
 coach-lesson-narrowed = 🔎 <b>You narrowed { NUMBER($before) } possible codes down to { NUMBER($after) }.</b>
 
 ## The rest of a review
 
-coach-marks = Skill <b>{ $skill }</b>/99 · Luck <b>{ $luck }</b>/99
-coach-marks-luck = Luck <b>{ $luck }</b>/99
-coach-about-skill = Skill: how your guesses compare with the best possible ones.
-coach-about-luck = Luck: how helpful your results happened to be. 50 is average.
-coach-skill = skill { $skill }
-coach-luck = luck { $luck }
 coach-after-each = Possible codes before → after each guess:
 coach-guess = <b>{ $number }.</b> { $symbols } { NUMBER($before) } → { NUMBER($after) }
+coach-guess-cracked = <b>{ $number }.</b> { $symbols } 🎉
 coach-first = All opening guesses are equally good.
 coach-only = This was the only possible code.
 coach-hit = You picked the right one out of { NUMBER($n) } possible codes!
@@ -66,7 +64,15 @@ coach-and = { $others } and { $last }
 coach-not-there = Your earlier results ruled out { $symbol } in spot { $place }.
 coach-against = It didn't fit the result of guess { $number }.
 coach-fitted = It fit all your earlier results.
-coach-best = { $symbols } would have been a stronger guess.
+coach-useful = It was still a useful test.
+coach-best = { $symbols } was a stronger guess, and it could have won.
+coach-best-only = Only { $symbols } still fit.
+# $symbols is a guess that could not be the code. It leaves $n possible codes on average.
+coach-probe =
+    { $n ->
+        [1] { $symbols } couldn't win, but it was a better test: its result would usually leave just one code.
+       *[other] { $symbols } couldn't win, but it was a better test: its result would leave only about { NUMBER($n) } codes.
+    }
 
 ## Refusals
 
