@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import TypeVar
 
 from aiohttp import web
@@ -49,3 +50,13 @@ def parse_body(body: bytes, model: type[_B]) -> _B:
         first_error = error.errors(include_url=False, include_input=False)[0]
         location = ".".join(map(str, first_error["loc"]))[:64] or "body"
         raise ApiError("bad_request", f"{location}: {first_error['msg']}") from None
+
+
+def check_choice(name: str, value: str | None, choices: Collection[str]) -> None:
+    """Check an optional field or query parameter.
+
+    Raises:
+        ApiError: ``value`` is neither None nor one of ``choices``.
+    """
+    if value not in (None, *choices):
+        raise ApiError("bad_request", f"{name} must be one of: {', '.join(choices)}")

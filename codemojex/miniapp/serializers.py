@@ -38,6 +38,7 @@ def game(snapshot: GameSnapshot, language: Language) -> Json:
         "kind": snapshot.kind,
         "level": view.level,
         "mode": view.mode,
+        "theme": view.theme,
         "reveals": sorted(view.mode.spec.reveals),
         "places": view.places,
         "keys": view.keyboard.chars,

@@ -6,9 +6,13 @@ With ``app=True``, a link opens the bot's main Mini App instead, which receives 
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass
 from typing import Protocol
 
 from codemojex.play.rooms.members import CODE_ALPHABET, CODE_LENGTH
+
+SOLO_PAYLOAD = "new"
+"""The payload that starts or resumes a solo game in the Mini App."""
 
 _DAILY = "daily"
 _ROOM_PREFIX = "r_"
@@ -16,6 +20,8 @@ _CHALLENGE_PREFIX = "c_"
 _GROUP_PREFIX = "g_"
 _CHALLENGE_PAYLOAD = re.compile(r"c_[A-Za-z0-9]{1,12}")
 _ROOM_PAYLOAD = re.compile(r"r_([A-Za-z0-9]{1,12})")
+_GAME_PAYLOAD = re.compile(r"(game|rematch)_([1-9][0-9]{0,17})")
+_FRIEND_TOKEN = re.compile(r"[A-Za-z0-9_-]{1,64}")
 
 
 class NamedBot(Protocol):
@@ -90,6 +96,39 @@ def parse_room_code(payload: str) -> str | None:
     """Return the room code in a ``/start`` payload, if any."""
     match = _ROOM_PAYLOAD.fullmatch(payload)
     return None if match is None else match[1]
+
+
+def game_payload(game_id: int) -> str:
+    """Return the payload that opens a game in the Mini App."""
+    return f"game_{game_id}"
+
+
+def rematch_payload(game_id: int) -> str:
+    """Return the payload that starts or accepts, in the Mini App, the rematch of a duel."""
+    return f"rematch_{game_id}"
+
+
+@dataclass(frozen=True, slots=True)
+class AppTarget:
+    """What a payload asks the Mini App to open. ``code`` is an unverified code, friend token or game id."""
+
+    kind: str
+    code: str | None = None
+
+
+def parse_app_target(payload: str) -> AppTarget | None:
+    """Return the target of any payload except a group's; None if it is not valid."""
+    if payload == SOLO_PAYLOAD:
+        return AppTarget("solo")
+    if (match := _GAME_PAYLOAD.fullmatch(payload)) is not None:
+        return AppTarget(match[1], match[2])
+    if (code := parse_challenge_code(payload)) is not None:
+        return AppTarget("challenge", code)
+    if (code := parse_room_code(payload)) is not None:
+        return AppTarget("room", code)
+    if (token := parse_daily(payload)) is not None:  # a link with a damaged token still opens the daily
+        return AppTarget("daily", token if _FRIEND_TOKEN.fullmatch(token) else None)
+    return None
 
 
 _PASTED_LINK = re.compile(

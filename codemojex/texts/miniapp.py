@@ -11,7 +11,7 @@ from typing import TypedDict
 from fluent.syntax import ast
 
 from codemojex.config.locales import DEFAULT
-from codemojex.game.keyboards import Level
+from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.texts import options, symbols
 from codemojex.texts.catalog import CatalogError
@@ -32,6 +32,7 @@ class Strings(TypedDict):
     symbols: dict[str, str]
     levels: dict[str, str]
     modes: dict[str, str]
+    themes: dict[str, str]
     mode_descriptions: dict[str, Message]
 
 
@@ -54,6 +55,7 @@ def export_strings(language: str) -> Strings:
         "symbols": {char: to_plain_text(symbols.name(lang, char)) for char in symbols.NAME_KEYS_BY_SYMBOL},
         "levels": {level.value: options.name(lang, level).capitalize() for level in Level},
         "modes": {mode.value: options.name(lang, mode).capitalize() for mode in Mode},
+        "themes": {theme: options.name(lang, theme).capitalize() for theme in THEMES},
         "mode_descriptions": {mode.value: messages[f"mode-{mode}"] for mode in Mode},
     }
 

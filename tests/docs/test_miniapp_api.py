@@ -7,7 +7,7 @@ from pathlib import Path
 
 from codemojex.miniapp import serializers
 from codemojex.miniapp.errors import STATUS_BY_REASON
-from codemojex.miniapp.routes import ROUTES, session
+from codemojex.miniapp.routes import ROUTES, friends, records, session, settings
 
 PAGE = (Path(__file__).parents[2] / "docs/contributing/miniapp-api.md").read_text("utf-8")
 
@@ -27,7 +27,10 @@ def test_each_reason_is_listed_with_its_status():
 
 
 def test_each_serialized_field_is_described():
-    source = "".join(Path(module.__file__).read_text("utf-8") for module in (serializers, session))
+    source = "".join(
+        Path(module.__file__).read_text("utf-8")
+        for module in (serializers, friends, records, session, settings)
+    )
     fields = set(re.findall(r'"(\w+)": ', source))
     assert len(fields) > 50
     assert fields - set(re.findall(r"(\w+)[:}]", PAGE)) == set()

@@ -92,7 +92,9 @@ class Request:
             return error.response
 
 
-def requests(app: MiniApp, challenge: str = "none", room: str = "none") -> list[Request]:
+def requests(
+    app: MiniApp, challenge: str = "none", room: str = "none", friend: str = "none"
+) -> list[Request]:
     """Return a request for every route, about the game on ``app``'s screen.
 
     If that is an open challenge, and the codes are valid, they all succeed in this order.
@@ -104,8 +106,11 @@ def requests(app: MiniApp, challenge: str = "none", room: str = "none") -> list[
     return [
         Request("GET", "api/session"),
         Request("GET", "api/stats"),
+        Request("GET", "api/leaderboard"),
+        Request("GET", "api/settings"),
+        Request("PUT", "api/settings", {"language": "en", "named": True}),
         Request("GET", "api/events"),
-        Request("PUT", "api/reminder", {"enabled": True, "time_zone": "Europe/Berlin"}),
+        Request("PUT", "api/reminder", {"enabled": True, "time": "08:30", "time_zone": "Europe/Berlin"}),
         Request("POST", "api/challenges/{code}", values={"code": challenge}),
         Request("GET", "api/games/{id}", values=ids),
         Request("GET", "api/events?game={id}", values=ids),
@@ -116,6 +121,12 @@ def requests(app: MiniApp, challenge: str = "none", room: str = "none") -> list[
         Request("POST", "api/games/{id}/review", values=ids),
         Request("POST", "api/games/{id}/share", values=ids),
         Request("POST", "api/games/{id}/rematch", values=ids),
+        Request("GET", "api/friend-links/{code}", values={"code": friend}),
+        Request("POST", "api/friends", {"token": friend}),
+        Request("GET", "api/friends"),
+        Request("DELETE", "api/friends/{code}", values={"code": "none"}),
+        Request("PUT", "api/friend-link"),
+        Request("POST", "api/friend-link"),
         Request("POST", "api/games", {"level": "easy"}),
         Request("POST", "api/daily"),
         Request("PUT", "api/room"),
@@ -123,6 +134,11 @@ def requests(app: MiniApp, challenge: str = "none", room: str = "none") -> list[
         Request("DELETE", "api/room"),
         Request("POST", "api/rooms/{code}/members", values={"code": room}),
     ]
+
+
+async def friend_token_of(app: MiniApp) -> str:
+    """Return the token in a player's friend link."""
+    return (await app.client.call("PUT", "api/friend-link"))["link"].partition("=daily_")[2]
 
 
 def error_of(response: Response) -> tuple[int, str | None]:
@@ -141,7 +157,12 @@ async def every_route(game: Game) -> tuple[Participant, list[Request]]:
     """Return Ada, and requests to every route that succeed in order when she sends them."""
     playing = await scene(game, "challenge")
     await playing.other.invite()
-    all_requests = requests(playing.app, playing.link.partition("=c_")[2], playing.other.room.code)
+    all_requests = requests(
+        playing.app,
+        playing.link.partition("=c_")[2],
+        playing.other.room.code,
+        await friend_token_of(playing.other),
+    )
     for app in (playing.app, playing.other):
         await app.close()
     covered = {(each.method, each.template.partition("?")[0]) for each in all_requests}

@@ -132,16 +132,16 @@ async def test_the_daily_ends_with_a_streak_and_offers_a_reminder(game, api):
     (stored,) = await game.played()
     await guess(api, ada, id, list(stored.secret))
     body = {"enabled": True, "time_zone": "Asia/Tokyo"}
-    assert await api.ok(ada, "PUT", "api/reminder", body) == {"enabled": True}
+    assert (await api.ok(ada, "PUT", "api/reminder", body))["enabled"] is True
 
     daily = (await api.ok(ada, "POST", "api/daily"))["game"]["ending"]["daily"]
     assert (daily["streak"], daily["players"], daily["rank"], daily["reminder"]) == (1, 1, 1, True)
     assert daily["next_at"].endswith("T00:00:00Z")
-    assert (await api.ok(ada, "POST", f"api/games/{id}/share"))["link"].endswith("?startapp=daily")
+    assert "?startapp=daily_" in (await api.ok(ada, "POST", f"api/games/{id}/share"))["link"]
     for zone in ("../../nowhere", "\0", "Asia"):
         reply = await api.request(ada, "PUT", "api/reminder", {"enabled": False, "time_zone": zone})
         assert reply.error == (422, "unknown_argument")
-    assert await api.ok(ada, "PUT", "api/reminder", {"enabled": False}) == {"enabled": False}
+    assert (await api.ok(ada, "PUT", "api/reminder", {"enabled": False}))["enabled"] is False
 
 
 async def test_a_shared_result_matches_the_chat_and_starts_a_rivalry(game, api):
@@ -149,8 +149,7 @@ async def test_a_shared_result_matches_the_chat_and_starts_a_rivalry(game, api):
     id = (await play(api, ada, MISS, SECRET))["id"]
     shared = await api.ok(ada, "POST", f"api/games/{id}/share")
     await ada.says("/share")
-    in_chat = shared["link"].replace("?startapp=", "?start=")
-    assert (ada.last, shared["challenge"]) == (f"{shared['text']}\n{in_chat}", True)
+    assert (ada.last, shared["challenge"]) == (f"{shared['text']}\n{shared['link']}", True)
     assert (await ada.person.send_prepared(shared["prepared_id"])).text == shared["text"]
 
     path = f"api/challenges/{shared['link'].partition('?startapp=c_')[2]}"

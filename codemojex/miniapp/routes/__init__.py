@@ -3,12 +3,25 @@
 from __future__ import annotations
 
 from codemojex.miniapp.router import Route
-from codemojex.miniapp.routes import events, friends, games, reviews, rooms, session, sharing
+from codemojex.miniapp.routes import (
+    events,
+    friends,
+    games,
+    records,
+    reviews,
+    rooms,
+    session,
+    settings,
+    sharing,
+)
 
 ROUTES = (
     Route("GET", "api/session", session.get_session),
-    Route("GET", "api/stats", session.get_stats),
-    Route("PUT", "api/reminder", session.set_reminder, takes_body=True),
+    Route("GET", "api/stats", records.get_stats),
+    Route("GET", "api/leaderboard", records.get_leaderboard),
+    Route("GET", "api/settings", settings.get_settings),
+    Route("PUT", "api/settings", settings.change_settings, takes_body=True),
+    Route("PUT", "api/reminder", settings.set_reminder, takes_body=True),
     Route("POST", "api/games", games.start_game, takes_body=True),
     Route("POST", "api/daily", games.start_daily),
     Route("POST", "api/challenges/{code}", games.accept_challenge),

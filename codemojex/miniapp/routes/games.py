@@ -9,14 +9,14 @@ from typing import Annotated
 from aiohttp import web
 from pydantic import Field
 
-from codemojex.game.keyboards import Level
+from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.miniapp import serializers
-from codemojex.miniapp.bodies import Body
+from codemojex.miniapp.bodies import Body, check_choice
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.responses import json_response, no_content
-from codemojex.play.actions.miniapp import games, guesses, views
+from codemojex.play.actions.miniapp import games, guesses, solo, views
 from codemojex.play.actions.miniapp.types import Entered, GameSnapshot, Notes
 from codemojex.play.actions.types import RequestedOptions
 
@@ -30,7 +30,9 @@ class NewGame(Body):
 
     level: Level | None = None
     mode: Mode | None = None
+    theme: str | None = None
     group: bool = False
+    solo: bool = False
 
 
 class Guess(Body):
@@ -49,11 +51,15 @@ class NewNotes(Body):
 async def start_game(call: Call) -> web.Response:
     """Start a game, or resume the open one."""
     body = call.body(NewGame)
+    check_choice("theme", body.theme, THEMES)
+    if body.group and body.solo:
+        raise ApiError("bad_request", "group and solo must not both be true")
     if body.group and call.actor.private:
         raise ApiError("bad_request", "group: the app must have been opened from a group's board")
-    return game_response(
-        call, await call.run(games.start, RequestedOptions(body.level, body.mode), in_group=body.group)
-    )
+    options = RequestedOptions(body.level, body.mode, body.theme)
+    if body.solo:
+        return game_response(call, await call.run(solo.start, options))
+    return game_response(call, await call.run(games.start, options, in_group=body.group))
 
 
 async def start_daily(call: Call) -> web.Response:

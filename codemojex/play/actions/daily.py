@@ -91,8 +91,7 @@ def set_zone(ctx: Context, zone: str) -> Reminder:
     Raises:
         UnknownArgument: there is no such zone.
     """
-    if not zones.is_valid(zone):
-        raise UnknownArgument("/daily", zone)
+    check_zone(zone)
     player_id = _prepare_subscriber(ctx)
     reminders.set_zone(ctx.tx, player_id, zone, ctx.now, ctx.rules.tz)
     return _reminder(ctx, player_id)
@@ -119,6 +118,12 @@ def set_clock(ctx: Context, minute: int, fallback_zones: Sequence[str] = zones.P
         ctx.rules.tz,
     )
     return _reminder(ctx, player_id)
+
+
+def check_zone(zone: str) -> None:
+    """Raise `UnknownArgument` if there is no such time zone."""
+    if not zones.is_valid(zone):
+        raise UnknownArgument("/daily", zone)
 
 
 def _check_minute(minute: int) -> None:

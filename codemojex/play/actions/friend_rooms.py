@@ -80,6 +80,7 @@ def start(ctx: Context, requested_options: RequestedOptions | None = None) -> St
     player = ctx.player()
     if (game := ctx.running(room)) is not None:
         daily.end(ctx.tx, player.id)
+        members.mark_active(ctx.tx, room, player.id, ctx.now)
         ctx.send_card(game, player.id)
         return Resumed(game)
     return open_game(

@@ -40,7 +40,7 @@ class IfRunning(Flag):
     REPLACE_UNPLAYED = auto()
     """In a solo game: discard the open game if it has no guesses yet."""
     DISCARD_MISMATCHED = auto()
-    """Checked first: discard a solo game that has no guesses and whose level or mode differs from the request."""
+    """Checked first: discard a solo game that has no guesses and whose level, mode or theme is not as requested."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +49,7 @@ class Started:
 
     Attributes:
         left_daily: the actor had not finished the daily, and their guesses now go to this game.
-        dormant_room: their friends' room, if this is their first solo game since it went dormant.
+        dormant_room: their friends' room, if this is their first solo game since it went dormant from disuse.
     """
 
     game: GameView
@@ -75,9 +75,16 @@ class Queued:
 
 @action()
 def start(
-    ctx: Context, requested_options: RequestedOptions, if_running: IfRunning = IfRunning.REFUSE
+    ctx: Context,
+    requested_options: RequestedOptions,
+    if_running: IfRunning = IfRunning.REFUSE,
+    *,
+    solo: bool = False,
 ) -> Started | Resumed | Queued:
     """Open a game in the group or, in a private chat, in the player's active friends' room or else as a solo game.
+
+    Args:
+        solo: in a private chat, first pause the player's friends' room. They stay a member.
 
     Raises:
         OnlyAdminsStartGames: the group lets only admins start games.
@@ -86,6 +93,8 @@ def start(
     """
     requested_options.check()
     player = ctx.register()
+    if solo and ctx.actor.private:
+        members.pause(ctx.tx, player.id)
     room, dormant_membership = _room_for_new_game(ctx)
     if (
         IfRunning.DISCARD_MISMATCHED in if_running
@@ -109,7 +118,11 @@ def start(
     elif IfRunning.REPLACE_UNPLAYED in if_running and room.alone:
         discard_unplayed(ctx, room)
     result = open_game(ctx, room, player, options)
-    if dormant_membership is not None and not _played_solo_since(ctx, room, dormant_membership.used_at):
+    if (
+        dormant_membership is not None
+        and not dormant_membership.paused
+        and not _played_solo_since(ctx, room, dormant_membership.used_at)
+    ):
         return replace(result, dormant_room=dormant_membership.room)
     return result
 
@@ -171,6 +184,7 @@ def open_game(ctx: Context, room: Room, opener: Player, options: GameOptions) ->
         members.set_auto_start_size(ctx.tx, room, None)
     if room.kind is RoomKind.LINK:
         members.mark_active(ctx.tx, room, ctx.actor.id, ctx.now)
+        members.end_pauses(ctx.tx, room)
     if room.group_id is None:
         return Started(game, room, left_daily=_send_cards_to_members(ctx, room, game, opener))
     languages.adopt_language(ctx.tx, room.group_id, opener.language)
@@ -231,7 +245,9 @@ def _give_up(ctx: Context, room: Room, player: Player) -> None:
 
 def _differs_from_request(game: GameView | None, requested_options: RequestedOptions) -> bool:
     return game is not None and (
-        requested_options.level not in (None, game.level) or requested_options.mode not in (None, game.mode)
+        requested_options.level not in (None, game.level)
+        or requested_options.mode not in (None, game.mode)
+        or requested_options.theme not in (None, game.theme)
     )
 
 

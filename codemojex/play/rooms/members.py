@@ -1,14 +1,14 @@
 """Membership of friends' rooms (`RoomKind.LINK`), which are joined with a code. A player belongs to at most one.
 
-A room goes dormant for a member who has not used it for `DORMANT_AFTER`. They remain a member, but play solo until a
-game is started there or they open the room again.
+A room goes dormant for a member who has not used it for `DORMANT_AFTER`, or who pauses it. They remain a member, but
+play solo until a game is started there or they open the room again.
 """
 
 from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from functools import cache
 from typing import Any
 
@@ -30,6 +30,9 @@ CODE_ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
 CODE_LENGTH = 6
 DORMANT_AFTER = timedelta(hours=24)
 _MAX_CODE_ATTEMPTS = 5
+# The ``active_at`` of a member who has paused their room, so that any later use of the room ends the pause. Version
+# 0.2.0 ignores it, because it is earlier than ``joined_at``.
+_PAUSED = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,15 +50,17 @@ class Membership:
     Attributes:
         playing: the room has an open game.
         used_at: when the player last joined or opened the room, or started or finished a game there.
+        paused: the player has since chosen to play solo.
     """
 
     room: Room
     playing: bool
     used_at: datetime
+    paused: bool
 
     def is_dormant(self, now: datetime) -> bool:
-        """Return whether the player has not used the room for `DORMANT_AFTER`, and so plays solo again."""
-        return not self.playing and now - self.used_at >= DORMANT_AFTER
+        """Return whether the player plays solo: they paused the room, or have not used it for `DORMANT_AFTER`."""
+        return self.paused or (not self.playing and now - self.used_at >= DORMANT_AFTER)
 
 
 def get_or_create_room(tx: Connection, player: Player, now: datetime, rng: RandomSource) -> Room:
@@ -106,6 +111,18 @@ def mark_active(tx: Connection, room: Room, player_id: int, now: datetime) -> No
     """Record that a member has used their room, which keeps it from being dormant for them."""
     conditions = members.c.room_id == room.id, members.c.player_id == player_id
     tx.execute(update(members).where(*conditions).values(active_at=now))
+
+
+def pause(tx: Connection, player_id: int) -> None:
+    """Make the player's friends' room dormant for them, if they are in one, even while it has an open game."""
+    conditions = members.c.player_id == player_id, _IS_CURRENT_MEMBER
+    tx.execute(update(members).where(*conditions).values(active_at=_PAUSED))
+
+
+def end_pauses(tx: Connection, room: Room) -> None:
+    """End the pause of every member of a room, so that they all take part in its new game."""
+    conditions = members.c.room_id == room.id, members.c.active_at == _PAUSED
+    tx.execute(update(members).where(*conditions).values(active_at=None))
 
 
 def leave(tx: Connection, player: Player, now: datetime) -> Room | None:
@@ -180,7 +197,7 @@ def membership(tx: Connection, player_id: int) -> Membership | None:
     if row is None:
         return None
     used_at = max(at for at in (row.joined_at, row.active_at, row.played_at) if at is not None)
-    return Membership(as_room(row), row.playing, used_at)
+    return Membership(as_room(row), row.playing, used_at, paused=row.active_at == _PAUSED)
 
 
 def active_room(tx: Connection, player_id: int, now: datetime) -> Room | None:
@@ -280,5 +297,5 @@ def _insert_room(dialect: str) -> Any:
 def _upsert_member(dialect: str) -> Any:
     """Build a statement that adds a member to a room, or reactivates their earlier membership."""
     statement = upsert(dialect, members)
-    rejoin_values = {"joined_at": statement.excluded.joined_at, "left_at": null()}
+    rejoin_values = {"joined_at": statement.excluded.joined_at, "left_at": null(), "active_at": null()}
     return statement.on_conflict_do_update(index_elements=["room_id", "player_id"], set_=rejoin_values)

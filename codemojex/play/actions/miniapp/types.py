@@ -2,7 +2,10 @@
 
 from codemojex.game.notes import Notes
 from codemojex.play.actions.miniapp.games import Entered
+from codemojex.play.daily.reminders import Reminder
+from codemojex.play.daily.streaks import Mark
 from codemojex.play.rooms.rivalries import Standing
+from codemojex.play.views.leaderboards import Leader, LeaderBoard
 from codemojex.play.views.miniapp.snapshots import (
     DailyResult,
     Duel,
@@ -12,6 +15,7 @@ from codemojex.play.views.miniapp.snapshots import (
     RoomSnapshot,
 )
 from codemojex.play.views.miniapp.versions import Version
+from codemojex.play.views.points import PointsBoard, PointsRow
 
 __all__ = [
     "DailyResult",
@@ -19,7 +23,13 @@ __all__ = [
     "Ending",
     "Entered",
     "GameSnapshot",
+    "Leader",
+    "LeaderBoard",
+    "Mark",
     "Notes",
+    "PointsBoard",
+    "PointsRow",
+    "Reminder",
     "Rival",
     "RoomSnapshot",
     "Standing",

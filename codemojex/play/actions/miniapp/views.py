@@ -12,12 +12,15 @@ from enum import StrEnum
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver, GameRefused
+from codemojex.play.actions import records
 from codemojex.play.actions.action import action
 from codemojex.play.actions.miniapp.access import find_seats, snapshot
+from codemojex.play.actions.records import Leaders
 from codemojex.play.admission import routing
 from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
-from codemojex.play.daily import daily
+from codemojex.play.daily import daily, streaks
+from codemojex.play.daily.streaks import Mark
 from codemojex.play.people import players
 from codemojex.play.people.languages import language_for
 from codemojex.play.rooms import games, group_links, preferences, rivalries, rooms
@@ -27,6 +30,7 @@ from codemojex.play.rooms.rivalries import Standing
 from codemojex.play.rooms.rooms import ChatRef, Room, RoomKind
 from codemojex.play.views import cards as card_views
 from codemojex.play.views import stats as stats_view
+from codemojex.play.views.leaderboards import Period
 from codemojex.play.views.miniapp import games as game_views
 from codemojex.play.views.miniapp import rooms as room_views
 from codemojex.play.views.miniapp import versions as version_views
@@ -57,7 +61,7 @@ class AppSession:
         learning: this is the player's first game in their private chat, and they have not turned tips off.
         game: in a group, its latest game; otherwise the open game that guesses in the chat would go to.
         day: today in DAILY_TZ, as YYYY-MM-DD.
-        level, mode: the defaults for a new game in the actor's chat.
+        level, mode, theme: the defaults for a new game in the actor's chat.
     """
 
     registered_at: datetime | None
@@ -69,12 +73,18 @@ class AppSession:
     daily: DailyState
     level: Level
     mode: Mode
+    theme: str
     rivals: Sequence[Standing]
 
 
 @dataclass(frozen=True, slots=True)
 class AppStats:
-    """The /stats totals over all levels. ``distribution`` holds (guess count, codes cracked) pairs, ascending."""
+    """The /stats totals over all levels.
+
+    Attributes:
+        distribution: (guess count, codes cracked) pairs, ascending.
+        calendar: the recent dailies, oldest first, ending with ``today``.
+    """
 
     games: int
     cracked: int
@@ -82,6 +92,9 @@ class AppStats:
     streak: int
     best_streak: int
     distribution: Sequence[tuple[int, int]]
+    games_until_rated: int
+    today: str
+    calendar: Sequence[Mark]
 
 
 @_read_action
@@ -105,6 +118,7 @@ def session(ctx: Context) -> AppSession:
         daily=_daily_state(ctx),
         level=options.level,
         mode=options.mode,
+        theme=options.theme,
         rivals=rivalries.standings(tx, actor.id, _MAX_RIVALS),
     )
 
@@ -130,8 +144,23 @@ def stats(ctx: Context) -> AppStats:
     """Return the actor's statistics."""
     view = stats_view.stats(ctx.tx, ctx.actor.id, ctx.today)
     cracks = sum((Counter(level.cracked) for level in view.levels), Counter[int]())
-    distribution = sorted(cracks.items())
-    return AppStats(view.games, view.cracked, view.rating, view.streak.days, view.streak.best, distribution)
+    return AppStats(
+        games=view.games,
+        cracked=view.cracked,
+        rating=view.rating,
+        streak=view.streak.days,
+        best_streak=view.streak.best,
+        distribution=sorted(cracks.items()),
+        games_until_rated=view.games_until_ranked,
+        today=ctx.today,
+        calendar=[Mark(mark) for mark in streaks.calendar(ctx.tx, ctx.actor.id, ctx.today)],
+    )
+
+
+@_read_action
+def leaderboard(ctx: Context, period: Period) -> tuple[Leaders, bool]:
+    """Return the global leaderboards, and whether they show the actor's name to other players."""
+    return records.leaderboard(ctx, period), preferences.chosen(ctx.tx, ctx.actor.id).get("name") == "shown"
 
 
 def game_snapshots(

@@ -1,0 +1,71 @@
+"""Routes for the player's statistics and the global leaderboards."""
+
+from __future__ import annotations
+
+from aiohttp import web
+
+from codemojex.miniapp import serializers
+from codemojex.miniapp.bodies import check_choice
+from codemojex.miniapp.call import Call
+from codemojex.miniapp.responses import json_response
+from codemojex.miniapp.serializers import Json
+from codemojex.play.actions.miniapp import views
+from codemojex.play.actions.miniapp.types import Leader, LeaderBoard, Mark, PointsBoard, PointsRow
+from codemojex.play.actions.types import Period
+
+_DAY_STATE_BY_MARK = {
+    Mark.DONE: "cracked",
+    Mark.LOST: "missed",
+    Mark.MISSED: "skipped",
+    Mark.FROZEN: "frozen",
+    Mark.OPEN: "open",
+}
+
+
+async def get_stats(call: Call) -> web.Response:
+    """Return the player's statistics and streak calendar."""
+    stats = await call.run(views.stats)
+    return json_response(
+        {
+            "games": stats.games,
+            "cracked": stats.cracked,
+            "rating": stats.rating,
+            "games_until_rated": stats.games_until_rated,
+            "streak": stats.streak,
+            "best_streak": stats.best_streak,
+            "distribution": [{"guesses": guesses, "games": count} for guesses, count in stats.distribution],
+            "calendar": {
+                "today": stats.today,
+                "first_weekday": call.language.first_weekday,
+                "days": [_DAY_STATE_BY_MARK[mark] for mark in stats.calendar],
+            },
+        }
+    )
+
+
+async def get_leaderboard(call: Call) -> web.Response:
+    """Return the global leaderboards of the period in the query."""
+    period_name = call.request.query.get("period", Period.TODAY)
+    check_choice("period", period_name, tuple(Period))
+    period = Period(period_name)
+    leaders, is_named = await call.run(views.leaderboard, period)
+    return json_response(
+        {
+            "period": period,
+            "named": is_named,
+            "points": _board(call, leaders.points),
+            "ratings": _board(call, leaders.ratings) if period.has_ratings else None,
+        }
+    )
+
+
+def _board(call: Call, board: PointsBoard | LeaderBoard) -> Json:
+    def serialize(row: PointsRow | Leader) -> Json:
+        return {
+            "rank": row.rank,
+            "name": None if row.name is None else serializers.name(row.name, call.language),
+            "you": row.player_id == call.actor.id,
+            "value": row.points if isinstance(row, PointsRow) else row.rating,
+        }
+
+    return {"rows": [serialize(row) for row in board.rows], "mine": board.mine and serialize(board.mine)}
