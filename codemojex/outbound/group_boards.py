@@ -68,7 +68,9 @@ class GroupBoard:
         if self.card.message_id is None:
             return self._new_board(pending, requests)
         unseen_results = [
-            notice for notice in pending if _is_typed(notice) and not self._is_visible_to_guesser(notice)
+            notice
+            for notice in pending
+            if cards.is_typed_result(notice) and not self._is_visible_to_guesser(notice)
         ]
         if self._should_move_for_ending(unseen_results):
             return self._board(pending, self._target_thread(requests or unseen_results))
@@ -84,7 +86,7 @@ class GroupBoard:
 
     def _new_board(self, pending: Sequence[Notice], requests: Sequence[Notice]) -> Outgoing:
         """Return a new message for a board that has no message yet, in the thread of the latest request or guess."""
-        typed_results = [notice for notice in pending if _is_typed(notice)]
+        typed_results = [notice for notice in pending if cards.is_typed_result(notice)]
         return self._board(pending, self._target_thread(requests or typed_results or pending))
 
     def _should_move_for_ending(self, unseen_results: Sequence[Notice]) -> bool:
@@ -214,7 +216,9 @@ class GroupBoard:
     def _guesses_to_delete(self, results: Sequence[Notice]) -> tuple[int, ...]:
         """Return the guess messages to delete, if the group has the `clean` setting on."""
         message_ids = (
-            notice.reply_to for notice in results if _is_typed(notice) and self._is_enabled("clean")
+            notice.reply_to
+            for notice in results
+            if cards.is_typed_result(notice) and self._is_enabled("clean")
         )
         return tuple(id for id in message_ids if id is not None)
 
@@ -222,14 +226,9 @@ class GroupBoard:
         return preferences.is_chosen(self.chat, setting, "on")
 
 
-def _is_typed(notice: Notice) -> bool:
-    """Return whether a notice is the result of a typed guess, as opposed to one composed with buttons."""
-    return notice.card_id is None and notice.reply_to is not None and notice.reply_to > 0
-
-
 def choose_reaction(result: Notice) -> Reaction | None:
     """Return the reaction to a typed guess. It reveals no more than the game's mode does."""
-    if result.kind != kinds.RESULT.name or result.reply_to is None or not _is_typed(result):
+    if result.kind != kinds.RESULT.name or result.reply_to is None or not cards.is_typed_result(result):
         return None
     places = len(result.data["symbols"])
     if result.data["total"] == max_points(places) or result.data.get("exact") == places:

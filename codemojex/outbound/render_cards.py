@@ -12,6 +12,7 @@ from codemojex.outbound.messages import Outgoing, guess_ids_of
 from codemojex.play.outbox import cards as card_queries
 from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.outbox.outbox import Notice
+from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.cards import CardView, card_views
 from codemojex.play.views.posts import post_view
 from codemojex.texts import Texts
@@ -44,7 +45,7 @@ def render(
 ) -> Outgoing | None:
     """Return the message that updates a player's own card or a daily post. `group_boards` handles a group's board.
 
-    It edits the card's message, unless that message has scrolled out of view or is in another topic.
+    It edits the card's message, unless the player typed a guess, or that message is out of view or in another topic.
 
     Args:
         pending: refreshes of the card and at most 50 results, all with the same number of earlier sends.
@@ -60,6 +61,9 @@ def render(
     # the buttons while the player is using them.
     is_requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))
     should_repost = is_requested or (has_new_content and (view.out_of_sight or topic != view.topic))
+    # Telegram accepts an edit of a message that the player has cleared from their chat, so only a new message is sure
+    # to be seen. After the last guess, that message is the ending.
+    should_repost |= any(map(card_queries.is_typed_result, results)) and not _has_ending(view)
     should_repost |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
     rendered_card = texts.card(view, now, screen_reader=texts.in_words)
     return Outgoing(
@@ -77,6 +81,11 @@ def render(
         replaces=card.message_id if should_repost else None,
         silent=should_repost and card.message_id is not None,
     )
+
+
+def _has_ending(view: CardView) -> bool:
+    """Return whether the player gets a separate message about the end of the game, or of their daily puzzle."""
+    return not view.game.open or (view.kind is RoomKind.DAILY and not view.playing)
 
 
 def is_needed(tx: Connection, card: Card, pending: Sequence[Notice], view: CardView) -> bool:

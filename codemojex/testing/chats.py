@@ -43,7 +43,7 @@ class Chat:
     def messages(self) -> list[Message]:
         """The bot's messages in their current form, oldest first."""
         chat = self._game.telegram.world.chats.get(self.id)
-        all_messages = [] if chat is None else list(chat.messages.values())
+        all_messages = [] if chat is None else chat.visible_messages
         return [each for each in all_messages if self._is_bot_message_here(each)]
 
     @property

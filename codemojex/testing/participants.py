@@ -111,6 +111,11 @@ class Participant:
         await self.person.delete(message or self.said)
         await self._game.rest()
 
+    async def clears_history(self, *messages: Message) -> None:
+        """Delete messages of their private chat only for themselves. The default is all of them."""
+        await self.person.clear_history(*messages)
+        await self._game.rest()
+
     async def throws(self, emoji: str = "🎲") -> None:
         """Send a dice emoji."""
         await self.person.dice(emoji, where=self._group)

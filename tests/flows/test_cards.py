@@ -17,19 +17,18 @@ def cards(chat) -> list[str]:
     return [each.text for each in chat.messages if each.callback_data(KEYS)]
 
 
-async def test_one_card_shows_all_guesses_and_is_resent_when_it_scrolls_away(game):
-    """Each game has one card per chat. It is sent again when it has scrolled out of view."""
+async def test_one_card_shows_all_guesses_and_is_resent_after_each_typed_guess(game):
+    """Each game has one card per chat. It is sent again below each typed guess."""
     ada = await game.person("Ada")
     await ada.says("/new pegs")
     first = ada.chat.messages[-1].message_id
 
-    # The card is edited while one message is below it, and sent again once there are two.
     message_ids = []
     for guess in (NEAR, FAR, MISS, WRONG[5]):
         await ada.guesses(guess)
         message_ids.append(ada.chat.messages[-1].message_id)
 
-    assert message_ids[0] == first < message_ids[1] == message_ids[2] < message_ids[3]
+    assert first < message_ids[0] < message_ids[1] < message_ids[2] < message_ids[3]
     [card] = cards(ada.chat)
     assert f"{NEAR}  🟢4 🔶2\n{FAR}  🟢0 🔶6\n{MISS}  🟢0 🔶0\n{WRONG[5]} " in card
     assert message_text("result-left", n=8) in card

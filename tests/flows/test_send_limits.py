@@ -65,7 +65,7 @@ async def test_flood_wait_in_one_chat_does_not_delay_other_chats(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
     await bo.says("/new")
-    game.telegram.fail_next("editMessageText", ada.id, 429, retry_after=15)
+    game.telegram.fail_next("sendMessage", ada.id, 429, retry_after=15)
 
     async with game.hurry():
         await ada.guesses(NEAR)
@@ -79,7 +79,7 @@ async def test_flood_wait_in_one_chat_does_not_delay_other_chats(game):
 async def test_a_message_whose_api_response_is_lost_is_repeated_at_most_once(game):
     ada = await game.person("Ada")
     await ada.says("/new")
-    game.telegram.lose_answer("editMessageText", ada.id)
+    game.telegram.lose_answer("sendMessage", ada.id)
 
     async with game.hurry():
         await ada.guesses(NEAR)

@@ -116,11 +116,11 @@ async def test_card_that_scrolled_out_of_view_is_resent_and_the_old_one_is_delet
     [first] = _bot_messages(harness, ada)
     await deliver_all(harness, await harness.write_text(ada.id, "an aside"))
 
-    # Guess with one message below the card, and again with two.
-    await deliver_all(harness, *await match.guess(NEAR, ada))
+    # Submit a guess with the buttons with one message below the card, and again with two.
+    await deliver_all(harness, *await match.submit(NEAR, ada))
     near = [each.message_id for each in _bot_messages(harness, ada) if NEAR in each.text]
     await deliver_all(harness, await harness.write_text(ada.id, "one more"))
-    await deliver_all(harness, *await match.guess(FAR_OFF, ada))
+    await deliver_all(harness, *await match.submit(FAR_OFF, ada))
 
     [card] = [each for each in _bot_messages(harness, ada) if NEAR in each.text]
     assert near == [first.message_id]

@@ -41,7 +41,7 @@ class ChatView:
     def messages(self) -> list[Message]:
         """The chat's current messages from all senders, oldest first."""
         chat = self._world.chats.get(self.id)
-        return [] if chat is None else list(chat.messages.values())
+        return [] if chat is None else chat.visible_messages
 
     @property
     def pinned(self) -> list[Message]:

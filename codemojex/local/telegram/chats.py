@@ -58,6 +58,8 @@ class Chat:
     """The reaction emojis, by message id and then by user id."""
     pinned: list[int] = field(default_factory=list)
     """Ids of the pinned messages, the newest last."""
+    hidden: set[int] = field(default_factory=set)
+    """Ids of the messages that a private chat's person deleted only for themselves. The bot can still edit them."""
     migrated_to: int | None = None
     linked: int | None = None
     """For a channel, the id of its discussion group. For that group, the id of the channel."""
@@ -83,6 +85,11 @@ class Chat:
         """The name of the chat's message id counter. Each supergroup and channel has its own."""
         return f"message:{self.id}" if self.kind in ("supergroup", "channel") else "message"
 
+    @property
+    def visible_messages(self) -> list[Message]:
+        """The messages that a client shows, oldest first."""
+        return [message for id, message in self.messages.items() if id not in self.hidden]
+
     def keep(self, message: Message, most: int) -> None:
         """Store a new or edited message. If the chat then has more than ``most`` messages, drop the oldest."""
         self.messages[message.message_id] = message
@@ -95,6 +102,7 @@ class Chat:
             del self.versions[oldest_id]
             self.remove(oldest_id)
             self.reactions.pop(oldest_id, None)
+            self.hidden.discard(oldest_id)
 
     def remove(self, message_id: int) -> None:
         """Delete and unpin a message, but keep its edit history."""

@@ -345,6 +345,15 @@ class Person(ChatView):
         chat.remove(stored_message.message_id)
         self._world.emit(EventKind.DELETED, chat, stored_message, by=self.id)
 
+    async def clear_history(self, *messages: Message) -> None:
+        """Delete messages of the private chat only for this person. The default is all of them.
+
+        The bot is not notified, and its edits of these messages still succeed.
+        """
+        for message in messages or self.messages:
+            self.chat.hidden.add(message.message_id)
+            self._world.emit(EventKind.DELETED, self.chat, message, by=self.id)
+
     async def block(self) -> None:
         """Block the bot. It receives an update, and later sends are refused with 403."""
         self._set_bot_status(Status.MEMBER, Status.KICKED)
@@ -357,7 +366,7 @@ class Person(ChatView):
     def commands(self) -> list[tuple[str, str]]:
         """The bot's command menu as this person's client shows it: (name, description)."""
         for scope in ("all_private_chats", "default"):
-            for language in (self.user.language_code or "", ""):
+            for language in (self._language, ""):
                 menu = self._world.commands.get((f'{{"type": "{scope}"}}', language))
                 if menu:
                     return [(each["command"], each["description"]) for each in menu]
@@ -367,9 +376,12 @@ class Person(ChatView):
     def description(self) -> str:
         """The bot's description in this person's language, or else the default description."""
         profile = self._world.profile
-        return profile.get(("description", self.user.language_code or "")) or profile.get(
-            ("description", ""), ""
-        )
+        return profile.get(("description", self._language)) or profile.get(("description", ""), "")
+
+    @property
+    def _language(self) -> str:
+        """The two-letter code that selects the bot's menu and description: ``pt`` for a client set to ``pt-br``."""
+        return (self.user.language_code or "").partition("-")[0]
 
     def _chat(self) -> Chat:
         return self._world.open_chat(self.user.private_chat())

@@ -335,6 +335,8 @@ class World:
         link: str = "",
     ) -> None:
         """Send an event to the listeners. The arguments are the fields of `Event`."""
+        if kind is EventKind.EDITED and message is not None and message.message_id in chat.hidden:
+            return
         listeners = [*self._listeners.get(chat.id if to is None else to, ()), *self._listeners.get(None, ())]
         if listeners:
             at = datetime.fromtimestamp(self.options.clock(), UTC)

@@ -94,6 +94,11 @@ def is_final(notice: Notice) -> bool:
     return notice.kind == kinds.CARD.name and notice.data.items() >= FINAL.items()
 
 
+def is_typed_result(notice: Notice) -> bool:
+    """Return whether a notice is the result of a typed guess, as opposed to one composed with buttons."""
+    return notice.card_id is None and notice.reply_to is not None and notice.reply_to > 0
+
+
 def get_or_create_board(tx: Connection, game_id: int, chat_id: int, thread_id: int = 0) -> int:
     """Return the id of a game's board in a group, creating the card if necessary. Nothing is sent."""
     return _get_or_create(tx, CardKind.BOARD, chat_id, thread_id, game_id, None).id
