@@ -11,8 +11,11 @@ from typing import Any
 import babel
 from fluent.runtime import FluentBundle
 from fluent.runtime.types import fluent_number
-from fluent.syntax import FluentParser, ast
+from fluent.syntax import ast
+from fluent.syntax.visitor import Visitor
 
+from codemojex.texts.entries import CatalogError as CatalogError
+from codemojex.texts.entries import Entries, Entry
 from codemojex.texts.markup import Html, as_html
 
 _TEMPLATE_CACHE_SIZE = 8_192
@@ -27,10 +30,6 @@ _Argument = str | float | date | None
 """A value for Fluent's resolver; None stands for a placeholder."""
 
 
-class CatalogError(ValueError):
-    """A Fluent file is invalid, or one of its messages cannot be formatted."""
-
-
 class Catalog:
     """The messages and terms of one language.
 
@@ -43,29 +42,25 @@ class Catalog:
     """
 
     def __init__(self, code: str, sources: Mapping[str, str], fallback: Catalog | None = None) -> None:
-        """Parse ``sources``, which maps file names to their text.
+        """Index ``sources``, which maps file names to their text. A message is parsed when it is first used.
 
         Args:
             fallback: supplies the messages and terms that this catalog lacks.
 
         Raises:
-            CatalogError: a file has a syntax error, or an id is defined twice.
+            CatalogError: an id is defined twice.
         """
-        self.entries: dict[str, ast.Message | ast.Term] = {}
-        self._locations: dict[str, str] = {}
+        self.entries = Entries(sources)
         self._fallback = fallback
-        for file, source in sources.items():
-            self._parse(file, source)
+        # A translation can refer to an untranslated message or term.
+        self._referable_entries = self.entries if fallback is None else fallback.entries | self.entries
+        self._loaded_ids: set[str] = set()
         self._variant_keys: set[str] = {
             key for text in sources.values() for key in _VARIANT_KEY.findall(text)
         }
         functions: dict[str, Any] = {"NUMBER": _number, "ORDINAL": babel.Locale.parse(code).ordinal_form}
         self._bundle = FluentBundle([code], functions=functions, use_isolating=False)
-        self._bundle.add_resource(ast.Resource(list(self.entries.values())))
         if fallback is not None:
-            # Add the fallback's entries so that a translation can refer to an untranslated message or term. The bundle
-            # keeps the first definition of each id, so translations are not overridden.
-            self._bundle.add_resource(ast.Resource(list(fallback.entries.values())))
             self._variant_keys |= fallback._variant_keys
         self._template = lru_cache(maxsize=_TEMPLATE_CACHE_SIZE)(self._resolve)
 
@@ -80,7 +75,8 @@ class Catalog:
 
         Raises:
             KeyError: there is no such message.
-            CatalogError: the message uses a variable that was not given, or refers to something undefined.
+            CatalogError: the message has a syntax error, uses a variable that was not given, or refers to something
+                undefined.
         """
         arguments: list[tuple[str, _Argument]] = []
         texts: dict[str, str] = {}
@@ -94,32 +90,22 @@ class Catalog:
                 arguments.append((name, text if text in self._variant_keys else None))
         return Html(self._template(key, *arguments).format_map(texts))
 
-    def _parse(self, file: str, source: str) -> None:
-        source = source.removeprefix("\N{BYTE ORDER MARK}")
-
-        def location(node: ast.SyntaxNode) -> str:
-            line = source.count("\n", 0, node.span.start if node.span else 0) + 1
-            return f"{file}:{line}"
-
-        for entry in FluentParser().parse(source).body:
-            if isinstance(entry, ast.Junk):
-                error = entry.annotations[0]
-                raise CatalogError(f"{location(entry)}: invalid Fluent syntax: {error.message}")
-            if isinstance(entry, (ast.Message, ast.Term)):
-                key = f"-{entry.id.name}" if isinstance(entry, ast.Term) else entry.id.name
-                if key in self.entries:
-                    raise CatalogError(
-                        f"{location(entry.id)}: {key} is already defined at {self._locations[key]}"
-                    )
-                self.entries[key], self._locations[key] = entry, location(entry.id)
-
     def _pattern(self, key: str) -> Any:
         """Return this catalog's own compiled pattern for ``key``, or None."""
         name, _, attribute = key.partition(".")
-        if not isinstance(self.entries.get(name), ast.Message):
+        if name not in self.entries or name.startswith("-"):
             return None
+        if name not in self._loaded_ids:
+            self._load(name)
         message = self._bundle.get_message(name)
         return message.attributes.get(attribute) if attribute else message.value
+
+    def _load(self, id: str) -> None:
+        """Add an entry to the bundle, with every entry that it refers to, directly or not."""
+        references = _References(self._referable_entries)
+        references.follow(id)
+        self._bundle.add_resource(ast.Resource(list(references.found.values())))
+        self._loaded_ids.add(id)  # last, so that another thread never formats a partly loaded message
 
     def _resolve(self, key: str, *arguments: tuple[str, _Argument]) -> str:
         """Return the message as a template for `str.format_map`."""
@@ -133,8 +119,30 @@ class Catalog:
             pattern, {name: _to_fluent_value(name, value) for name, value in arguments}
         )
         if errors:
-            raise CatalogError(f"{self._locations[key.partition('.')[0]]}: cannot format {key}: {errors[0]}")
+            raise CatalogError(
+                f"{self.entries.location(key.partition('.')[0])}: cannot format {key}: {errors[0]}"
+            )
         return _PLACEHOLDER.sub(r"{\1}", str(text).replace("{", "{{").replace("}", "}}"))
+
+
+class _References(Visitor):
+    """Collects the entries that are reachable from an entry. Formatting reports any that are undefined."""
+
+    def __init__(self, entries: Mapping[str, Entry]) -> None:
+        self._entries = entries
+        self.found: dict[str, Entry] = {}
+
+    def follow(self, id: str) -> None:
+        if id in self._entries and id not in self.found:
+            self.found[id] = self._entries[id]
+            self.visit(self.found[id])
+
+    def visit_MessageReference(self, node: ast.MessageReference) -> None:  # noqa: N802
+        self.follow(node.id.name)
+
+    def visit_TermReference(self, node: ast.TermReference) -> None:  # noqa: N802
+        self.follow(f"-{node.id.name}")
+        self.generic_visit(node)
 
 
 def _to_fluent_value(name: str, argument: _Argument) -> object:

@@ -90,7 +90,7 @@ def language(code: str) -> Language:
     """Load a language from its folder and cache it. Missing messages fall back to English.
 
     Raises:
-        CatalogError: one of its files is invalid.
+        CatalogError: its files define an id twice.
     """
     files = sorted((LOCALES_DIR / code).iterdir(), key=lambda file: file.name)
     sources = {str(file): file.read_text(encoding="utf-8") for file in files if file.name.endswith(".ftl")}

@@ -118,6 +118,15 @@ def test_an_error_names_the_file_and_line(source: str, error: str) -> None:
         Catalog("en", {"a.ftl": "a = 1", "b.ftl": source}).format("key", {})
 
 
+def test_only_a_message_and_its_references_are_parsed_when_it_is_used() -> None:
+    source = "a = { b }\nbroken = {\n# A comment\nb = { -c }\n-c = text\n"
+    catalog = Catalog("en", {"a.ftl": source})
+
+    assert catalog.format("a", {}) == "text"
+    with pytest.raises(CatalogError, match=r"^a\.ftl:2: invalid Fluent syntax"):
+        dict(catalog.entries)
+
+
 def test_a_byte_order_mark_and_windows_line_endings_are_accepted() -> None:
     assert Catalog("en", {"a.ftl": "\ufeffa =\r\n    x\r\n    y\r\n"}).format("a", {}) == "x\ny"
 
