@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Annotated
 
 import typer
@@ -14,6 +14,7 @@ from codemojex.cli.common import Json
 from codemojex.cli.output import format_minute, show_result
 from codemojex.cli.transaction import read, transact
 from codemojex.config.errors import CommandError
+from codemojex.config.locales import LANGUAGES
 
 MAX_LENGTH = 4_000
 
@@ -34,9 +35,11 @@ def broadcast(
             callback=require_utf8, help="The message. Omit to show the last broadcast's progress."
         ),
     ] = None,
-    ru: Annotated[
-        str, typer.Option(callback=require_utf8, help="The message for Russian-speaking players.")
-    ] = "",
+    translation: Annotated[
+        list[str] | None,
+        typer.Option(metavar="CODE=TEXT", help="The message in one language. Repeat for other languages."),
+    ] = None,
+    ru: Annotated[str, typer.Option(callback=require_utf8, help="The same as --translation ru=RU.")] = "",
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Show the preview and send nothing.")] = False,
     stop: Annotated[bool, typer.Option("--stop", help="Cancel the running broadcast.")] = False,
     yes: Yes = False,
@@ -49,14 +52,15 @@ def broadcast(
     """
     if stop:
         _stop(as_json)
-    elif text is None and not dry_run and not ru:
+    elif text is None and not dry_run and not ru and not translation:
         _show_progress(as_json)
     elif text is None or not text.strip():
         raise CommandError("The message must not be empty. Usage: codemojex broadcast TEXT")
     else:
         if not yes and not dry_run:
             _reject_subcommand_like_text(text)
-        _send(_render(text, ru), dry_run=dry_run, yes=yes, as_json=as_json)
+        translations = _parse_translations([*(translation or ()), *([f"ru={ru}"] if ru.strip() else ())])
+        _send(_render(text, translations), dry_run=dry_run, yes=yes, as_json=as_json)
 
 
 def _stop(as_json: bool) -> None:
@@ -116,14 +120,27 @@ def _reject_subcommand_like_text(text: str) -> None:
             )
 
 
-def _render(text: str, ru: str) -> dict[str, str]:
-    """Return the message in each language, as Telegram HTML."""
-    from codemojex.play.people.languages import LANGUAGES
+def _parse_translations(arguments: Sequence[str]) -> dict[str, str]:
+    """Return the texts of ``CODE=TEXT`` arguments by language."""
+    translations: dict[str, str] = {}
+    for argument in arguments:
+        require_utf8(argument)
+        code, _, text = argument.partition("=")
+        if code not in LANGUAGES or not text.strip():
+            raise CommandError(
+                f"--translation must be CODE=TEXT, where CODE is one of {', '.join(LANGUAGES)}; got {argument!r}."
+            )
+        if code in translations:
+            raise CommandError(f"Each language must have at most one translation, got two for {code}.")
+        translations[code] = text
+    return translations
+
+
+def _render(text: str, translations: Mapping[str, str]) -> dict[str, str]:
+    """Return the message in each language, as Telegram HTML. A language without a translation gets ``text``."""
     from codemojex.texts import texts_in
 
-    messages = {
-        code: str(texts_in(code).news(ru if code == "ru" and ru.strip() else text)) for code in LANGUAGES
-    }
+    messages = {code: str(texts_in(code).news(translations.get(code, text))) for code in LANGUAGES}
     if (length := max(map(len, messages.values()))) > MAX_LENGTH:
         raise CommandError(
             f"The message must be at most {MAX_LENGTH:,} characters with its footer, got {length:,}."

@@ -7,6 +7,8 @@ from collections.abc import Mapping
 from functools import lru_cache
 from types import MappingProxyType
 
+from codemojex.config.locales import DEFAULT
+from codemojex.game.folding import fold
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.game.spelling import closest_match
@@ -23,12 +25,12 @@ OPTIONS: Mapping[str, tuple[str, ...]] = MappingProxyType(
 
 def option(word: str) -> Option | None:
     """Return the option for a name or prefix in any language, or None if it is unknown or ambiguous."""
-    return _options_by_prefix().get(_normalize(word))
+    return _options_by_prefix().get(fold(word))
 
 
 def closest_name(word: str) -> str | None:
     """Return the option name, in any language, that ``word`` is probably a misspelling of."""
-    return closest_match(_normalize(word), {known_name: known_name for known_name in _options_by_name()})
+    return closest_match(fold(word), {known_name: known_name for known_name in _options_by_name()})
 
 
 def name(lang: Language, value: str) -> str:
@@ -57,25 +59,38 @@ def describe_modes(lang: Language) -> Html:
 
 @lru_cache
 def _options_by_name() -> Mapping[str, Option]:
-    """Map every name in every language, and each option's own value, to its option."""
-    options_by_name = {value: (kind, value) for kind, values in OPTIONS.items() for value in values}
-    for code in languages():
-        for kind, values in OPTIONS.items():
-            for value in values:
-                options_by_name |= {_normalize(name): (kind, value) for name in _names(language(code), value)}
-    return MappingProxyType(options_by_name)
+    """Map every name in every language, and each option's own value, to its option. English takes precedence."""
+    return {
+        name: target for code in reversed(languages()) for name, target in _options_in(language(code)).items()
+    }
 
 
 @lru_cache
 def _options_by_prefix() -> Mapping[str, Option]:
-    """Map each name, and each prefix that fits only one option, to that option."""
+    """Map each name, and each prefix that fits only one option, to that option.
+
+    A prefix that fits one option in English keeps that meaning, so a new language cannot break `/new cl`.
+    """
+    options_by_name = _options_by_name()
+    english_prefixes = _unique_prefixes(_options_in(language(DEFAULT)))
+    return {**_unique_prefixes(options_by_name), **english_prefixes, **options_by_name}
+
+
+def _options_in(lang: Language) -> dict[str, Option]:
+    return {
+        fold(name): (kind, value)
+        for kind, values in OPTIONS.items()
+        for value in values
+        for name in (value, *_names(lang, value))
+    }
+
+
+def _unique_prefixes(options_by_name: Mapping[str, Option]) -> dict[str, Option]:
     meanings: defaultdict[str, set[Option]] = defaultdict(set)
-    for name, target in _options_by_name().items():
+    for name, target in options_by_name.items():
         for length in range(1, len(name)):
             meanings[name[:length]].add(target)
-    return {prefix: target.pop() for prefix, target in meanings.items() if len(target) == 1} | dict(
-        _options_by_name()
-    )
+    return {prefix: targets.pop() for prefix, targets in meanings.items() if len(targets) == 1}
 
 
 def _names(lang: Language, value: str) -> list[str]:
@@ -84,7 +99,3 @@ def _names(lang: Language, value: str) -> list[str]:
 
 def _split_message(lang: Language, key: str) -> list[str]:
     return to_plain_text(lang.say(key)).split(", ")
-
-
-def _normalize(word: str) -> str:
-    return word.lower().replace("ё", "е")

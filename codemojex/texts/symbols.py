@@ -19,26 +19,38 @@ from codemojex.texts.markup import Html, as_html, to_plain_text
 @cache
 def vocabulary() -> Vocabulary:
     """Return the names of all emojis and the filler words, from all languages."""
-    loaded_languages = [language(code) for code in languages()]
-    fillers = " ".join(to_plain_text(lang.say("fillers")) for lang in loaded_languages)
-    synonyms = dict(_synonyms())
-    # An emoji's own name takes precedence over another emoji's synonym.
-    return Vocabulary(synonyms | dict(_names()), frozenset(normalize_name(fillers).split()), synonyms)
+    return build_vocabulary([language(code) for code in languages()])
 
 
-def _synonyms() -> Iterator[tuple[str, str]]:
-    for code in languages():
-        for entry in to_plain_text(language(code).say("other-names")).split(","):
-            char, _, name = entry.strip().partition(" ")
-            yield normalize_name(name), char
+def build_vocabulary(all_languages: Sequence[Language]) -> Vocabulary:
+    """Merge the words of several languages.
+
+    If a word names two emojis, an emoji's own name takes precedence over a synonym, and then the earlier language does.
+    The other meaning applies if only its emoji is on the keyboard.
+    """
+    meanings = [pair for read in (_names, _synonyms) for lang in all_languages for pair in read(lang)]
+    filler_text = " ".join(to_plain_text(lang.say("fillers")) for lang in all_languages)
+    fillers = frozenset(normalize_name(filler_text).split()) - {name for name, _ in meanings}
+    names: dict[str, str] = {}
+    second_meanings: dict[str, str] = {}
+    for name, char in meanings:
+        # Fillers are dropped from a guess before its names are read, even the "de" of "estrella de mar".
+        name_without_fillers = " ".join(word for word in name.split() if word not in fillers)
+        for spelling in (name, name_without_fillers or name):
+            if names.setdefault(spelling, char) != char:
+                second_meanings.setdefault(spelling, char)
+    return Vocabulary(names, fillers, second_meanings)
 
 
-def _names() -> Iterator[tuple[str, str]]:
-    for code in languages():
-        yield from (
-            (normalize_name(to_plain_text(language(code).say(key))), char)
-            for char, key in NAME_KEYS_BY_SYMBOL.items()
-        )
+def _synonyms(lang: Language) -> Iterator[tuple[str, str]]:
+    for entry in to_plain_text(lang.say("other-names")).split(","):
+        char, _, name = entry.strip().partition(" ")
+        yield normalize_name(name), char
+
+
+def _names(lang: Language) -> Iterator[tuple[str, str]]:
+    for char, key in NAME_KEYS_BY_SYMBOL.items():
+        yield normalize_name(to_plain_text(lang.say(key))), char
 
 
 _NAMES_PER_ROW = 3

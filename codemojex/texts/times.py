@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from functools import cache
 from typing import NamedTuple
 
 from codemojex.game.calendar import read_clock
+from codemojex.game.folding import fold
+from codemojex.texts import zones
 from codemojex.texts.language import Language, language, languages
 from codemojex.texts.markup import to_plain_text
 
 _MINUTES_PER_DAY = 24 * 60
 _MAX_TIME_WORDS = 5  # as in "8 : 30 p. m."
+_MAX_PLACE_WORDS = 6  # as in "Rio de Janeiro time every day"
+_SPACED_MERIDIEM = re.compile(r"\b([ap])\.? m\b\.?", re.IGNORECASE)  # its "a" is a filler in some languages
 
 
 class _DayPart(NamedTuple):
@@ -38,9 +43,26 @@ KEYWORDS = ("remind", "usual", "off", "clock", "zone", _FILLER, *_DAY_PARTS)
 
 
 def translate_keywords(words: Sequence[str]) -> list[str]:
-    """Translate known words to their English keywords, and drop fillers such as "at"."""
-    translated_words = (_keywords_by_spelling().get(_normalize(word), word.strip(",!")) for word in words)
-    return [word for word in translated_words if word and word != _FILLER]
+    """Translate known words to their English keywords, and drop fillers such as "at".
+
+    A final place name is kept as typed, because "La Paz" and "Rio de Janeiro" contain fillers of some languages.
+    """
+    words = _SPACED_MERIDIEM.sub(r"\1m", " ".join(words)).split()
+    keywords = [_keywords_by_spelling().get(_normalize(word), word.strip(",!")) for word in words]
+    place = _final_place(words, keywords)
+    keywords[place] = [word.strip(",!") for word in words[place]]
+    return [word for word in keywords if word and word != _FILLER]
+
+
+def _final_place(words: Sequence[str], keywords: Sequence[str]) -> slice:
+    """Return the longest place name that only fillers follow, or an empty slice. The first word is never part of it."""
+    for start in range(max(1, len(words) - _MAX_PLACE_WORDS), len(words)):
+        for end in range(len(words), start, -1):
+            if zones.find(" ".join(words[start:end])) is not None:
+                return slice(start, end)
+            if keywords[end - 1] != _FILLER:
+                break
+    return slice(0)
 
 
 def spelling(lang: Language, keyword: str) -> str:
@@ -78,7 +100,7 @@ def _parse_minute_of_day(words: Sequence[str]) -> int | None:
 def _keywords_by_spelling() -> Mapping[str, str]:
     return {
         _normalize(word): keyword
-        for code in languages()
+        for code in reversed(languages())  # English takes precedence
         for keyword in KEYWORDS
         for word in _spellings(language(code), keyword)
     }
@@ -89,4 +111,4 @@ def _spellings(lang: Language, keyword: str) -> list[str]:
 
 
 def _normalize(word: str) -> str:
-    return word.lower().replace("ё", "е").replace("’", "'").strip(".,!")
+    return fold(word).strip(".,!¡")

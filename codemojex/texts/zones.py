@@ -49,7 +49,7 @@ def _places() -> Iterator[tuple[str, str]]:
         yield zone, zone
         if "/" in zone and not zone.startswith("Etc/"):  # skip Etc/ names, whose sign is inverted
             yield zone.rpartition("/")[2], canonical_names.get(zone, zone)
-    for code in languages():
+    for code in reversed(languages()):  # English takes precedence
         locale = babel.Locale.parse(code)
         for country, country_zones in get_global("territory_zones").items():
             if len(country_zones) == 1 and country in locale.territories:

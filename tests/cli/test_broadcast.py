@@ -8,6 +8,7 @@ import sys
 
 import pytest
 
+from codemojex.config.locales import LANGUAGES
 from codemojex.upkeep.queries import broadcasts
 from tests.play.makers import open_table
 
@@ -34,7 +35,7 @@ async def test_non_interactive_broadcast_needs_no_confirmation(cli, store):
 
     assert "4,000" in (await cli("broadcast", "x" * 4_000, code=1)).stderr
     assert (await run("Hello", "--dry-run"))["started"] is False
-    assert (await run("Stop by on Sunday"))["recipients"] == {"en": 1, "ru": 0}
+    assert (await run("Stop by on Sunday"))["recipients"] == dict.fromkeys(LANGUAGES, 0) | {"en": 1}
     assert (await run())["remaining"] == 1
     assert await run("--stop") == {"stopped": True, "skipped": 1}
     assert await run("--stop") == {"stopped": False, "skipped": 0}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from codemojex.local.telegram import Event, EventKind
 from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS
+from codemojex.texts.language import languages, native_name
 from tests.wording import has_message, message_text, option_name
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
@@ -44,8 +45,7 @@ async def test_the_settings_menu_shows_current_values_and_changes_them_in_place(
 
     # The menu is edited in place, and returns to its first page.
     assert choices == [
-        "English",
-        "Русский",
+        *map(native_name, languages()),
         message_text("setting-chosen", word=message_text("language-auto")),
         message_text("menu-back"),
     ]

@@ -124,9 +124,10 @@ def test_every_message_is_used(code: str) -> None:
     assert set(variables(code)) - collect_keys().words - COMPUTED_KEYS - referenced(code) == set()
 
 
-def test_russian_translation_is_complete() -> None:
-    english, russian = variables("en"), variables("ru")
-    assert {key: russian.get(key) for key in english} == english
+@pytest.mark.parametrize("code", LANGUAGES[1:])
+def test_translation_is_complete(code: str) -> None:
+    english, translation = variables("en"), variables(code)
+    assert {key: translation.get(key) for key in english} == english
 
 
 @pytest.mark.parametrize("code", LANGUAGES)
@@ -247,7 +248,8 @@ def test_every_emoji_of_every_theme_has_a_name_of_its_own_in_each_language() -> 
         symbol.name for symbol in symbols
     ]
     assert [ENGLISH.say(f"theme-{name}") for name in THEMES] == [theme.title for theme in THEMES.values()]
-    assert len({RUSSIAN.say(NAME_KEYS_BY_SYMBOL[symbol.char]) for symbol in symbols}) == len(symbols)
+    for lang in map(language, LANGUAGES):
+        assert len({lang.say(NAME_KEYS_BY_SYMBOL[symbol.char]) for symbol in symbols}) == len(symbols)
 
 
 @pytest.mark.parametrize(

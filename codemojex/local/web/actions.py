@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 from dataclasses import asdict
-from typing import Annotated, Literal
+from typing import Annotated
 
-from pydantic import BaseModel, ConfigDict, Field
+from pydantic import BaseModel, ConfigDict, Field, field_validator
 
+from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.local.telegram import CannotDo, Group, Message, Person
 from codemojex.local.telegram.model import Raw
 from codemojex.local.web import rendering
@@ -28,7 +29,14 @@ class _Request(BaseModel):
 
 class NewPerson(_Request):
     name: ShortText = ""
-    language: Literal["en", "ru"] = "en"
+    language: str = DEFAULT
+
+    @field_validator("language")
+    @classmethod
+    def _require_supported(cls, code: str) -> str:
+        if code not in LANGUAGES:
+            raise ValueError(f"must be one of {', '.join(LANGUAGES)}")
+        return code
 
 
 class NewGroup(_Request):

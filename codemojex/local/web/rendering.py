@@ -9,6 +9,7 @@ from typing import Any
 from codemojex.local.telegram import Group, LocalTelegram, Message, Person
 from codemojex.local.telegram.message_methods import EFFECTS
 from codemojex.local.telegram.model import Raw
+from codemojex.texts.language import languages, native_name
 
 _MAX_NAME_LENGTH = 64
 _MAX_EXCERPT_LENGTH = 40
@@ -103,6 +104,7 @@ def render_state(telegram: LocalTelegram, symbols: Symbols) -> Raw:
             *(render_group(telegram, each) for each in telegram.groups.values()),
         ],
         "symbols": {"names": dict(symbols.names), "keys": list(symbols.keys)},
+        "languages": [{"code": code, "name": native_name(code)} for code in languages()],
     }
 
 

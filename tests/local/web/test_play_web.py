@@ -13,6 +13,7 @@ import urllib.request
 
 import pytest
 
+from codemojex.config.locales import LANGUAGES
 from tests.commands import run_codemojex
 from tests.ports import held
 
@@ -103,6 +104,7 @@ def test_play_web_accepts_game_options_and_saves_nothing_if_ephemeral(short_fold
         _interrupt_and_check(run)
 
     assert len(state["symbols"]["keys"]) == 8
+    assert [each["code"] for each in state["languages"]] == list(LANGUAGES)
     assert state["symbols"]["names"][state["symbols"]["keys"][0]] == "dog"
     assert list(short_folder.iterdir()) == []
 

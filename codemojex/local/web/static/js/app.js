@@ -89,7 +89,7 @@ function openNewMenu(event) {
       icon: "group",
       run: () => askGroup([...store.people.values()], store.me, createGroup),
     },
-    { label: "New person …", icon: "person", run: () => askPerson(createPerson) },
+    { label: "New person …", icon: "person", run: () => askPerson(store.languages, createPerson) },
   ]);
 }
 

@@ -121,7 +121,7 @@ function position(box, anchor) {
 }
 
 /** Ask for a name and a language, then call `done({name, language})`. */
-export function askPerson(done) {
+export function askPerson(languages, done) {
   const name = h("input", {
     name: "name",
     maxlength: 64,
@@ -132,8 +132,7 @@ export function askPerson(done) {
   const language = h(
     "select",
     { name: "language" },
-    h("option", { value: "en" }, "English"),
-    h("option", { value: "ru" }, "Русский"),
+    ...languages.map((each) => h("option", { value: each.code }, each.name)),
   );
   const fields = [h("label", {}, "Name", name), h("label", {}, "Language in Telegram", language)];
   showFormDialog("New person", "Add", fields, () => done({ name: name.value, language: language.value }));

@@ -10,6 +10,7 @@ export class Store extends EventTarget {
     this.people = new Map();
     this.chats = new Map();
     this.symbols = { names: {}, keys: [] };
+    this.languages = [];
     this.me = null; // id of the current person
     this.chatId = null; // id of the open chat
     this.runId = ""; // identifies the server run that the feed's sequence numbers belong to
@@ -23,6 +24,7 @@ export class Store extends EventTarget {
   load(state) {
     this.bot = state.bot;
     this.symbols = state.symbols;
+    this.languages = state.languages;
     this.n = state.n;
     this.runId = state.life;
     this.people = new Map(state.people.map((person) => [person.id, person]));
