@@ -167,7 +167,8 @@ remembers three answers is the *careful player*, the baseline for ratings. The l
 guesses that this player needs.
 
 `python -m bench.balance` simulates 150 to 4,000 games per level, and generates both this page and the table that
-ratings use.
+ratings and par use. Par is the careful player's mean number of guesses in a win, rounded up. The `first` level and the
+daily have a par but are unrated.
 
 {tables}
 

@@ -321,7 +321,7 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
 def _is_win(notice: Notice) -> bool:
     """Return whether a notice announces a win in a private chat. Telegram allows message effects only there."""
     if notice.kind == kinds.ENDED.name:  # for a daily, this arrives at midnight, long after the win
-        has_won = notice.data.get("you_won") and not notice.data.get("day")
+        has_won = notice.data.get("you_won") and not (notice.data.get("day") or notice.data.get("lost_duel"))
     else:
         has_won = notice.kind == kinds.DAILY_DONE.name and notice.data.get("cracked")
     return notice.chat_id > 0 and bool(has_won)

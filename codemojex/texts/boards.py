@@ -51,7 +51,7 @@ def row(
     """
     display_name = language.name(row.name, row.player_id) if name is None else name
     score = _score(language, row, game, short=short)
-    details = [] if not row.hints else [_hints(language, row.hints, game)]
+    details = [] if not row.hints else [_hints(language, row, game)]
     details.append(language.say("board-guesses", row.guesses))
     return Html(
         _SEPARATOR.join([Html(f"{_rank_label(language, row, game)} {display_name}"), *score, *details])
@@ -76,11 +76,11 @@ def _rank_label(language: Language, row: BoardRow, game: GameView) -> Html:
     return language.say("board-rank", rank=row.rank)
 
 
-def _hints(language: Language, hints: int, game: GameView) -> Html:
-    """Describe the point cost of a player's hints, or the hint count if the mode does not rank by points."""
-    if game.mode.spec.ranks_by_points:
-        return language.say("board-hints", cost=hints * HINT_COST)
-    return language.say("board-hinted", hints=hints)
+def _hints(language: Language, row: BoardRow, game: GameView) -> Html:
+    """Describe the point cost of a player's hints. For the winner, or in a mode without points, give their number."""
+    if game.mode.spec.ranks_by_points and game.winner_id != row.player_id:
+        return language.say("board-hints", cost=row.hints * HINT_COST)
+    return language.say("board-hinted", hints=row.hints)
 
 
 def _score(language: Language, row: BoardRow, game: GameView, *, short: bool) -> list[Html]:

@@ -8,6 +8,7 @@ from typing import Any, cast
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode, feedback
+from codemojex.game.par import par_for
 from codemojex.game.scoring import max_points
 from codemojex.play.outbox import payloads
 from codemojex.play.results.periods import GROUP_ROOM_KINDS
@@ -25,30 +26,36 @@ Button = tuple[str, str]
 
 
 def render_ending(language: Language, data: payloads.Ending) -> Html:
-    """Announce the end of a game: the outcome, the code, the reader's result and their rating.
+    """Announce the end of a game: the outcome, par, the code, the reader's result and their daily streak.
+
+    The rating is left out on purpose, because a slow win can lower it.
 
     Args:
         data: the notice's payload. If an earlier release wrote it, it may lack ``level``, ``game``, ``of``,
-            ``rating`` and ``room``. A missing ``room`` means a solo game.
+            ``hints`` and ``room``. A missing ``room`` means a solo game.
     """
-    code = language.say("ended-code", symbols="".join(data["secret"]))
-    own_result = _own_result(language, data)
-    lines = [
+    own_result, streak = _own_result(language, data), data.get("streak")
+    return rows(
         _headline(language, data),
-        code,
+        *_par(language, data),
+        language.say("ended-code", symbols="".join(data["secret"])),
         *([" ".join(own_result)] if own_result else []),
-        *_rating(language, data),
-    ]
-    return rows(*lines, *([language.say("ended-next")] if data.get("next") else []))
+        *([language.say("ended-streak", streak)] if streak else []),
+        *([language.say("ended-next")] if data.get("next") else []),
+    )
 
 
-def _rating(language: Language, data: payloads.Ending) -> list[Html]:
-    if "rating" not in data:
+def _par(language: Language, data: payloads.Ending) -> list[Html]:
+    """Compare the reader's win with par, counting each hint as a guess. A win over par only states par."""
+    if not data["you_won"] or data.get("level") not in list(Level) or _room_kind(data) is RoomKind.DAILY:
         return []
-    change = data["moved"]
-    key = "ended-rating-up" if change > 0 else "ended-rating-down" if change < 0 else "ended-rating"
-    advice = [language.say("ended-rating-how")] if change < 0 and data["you_won"] else []
-    return [language.say(key, rating=data["rating"], change=abs(change)), *advice]
+    par = par_for(Level(data["level"]), Mode(data["mode"]))
+    if par is None:
+        return []
+    guesses_used = data["guesses"] + data.get("hints", 0)
+    if guesses_used > par or data.get("lost_duel"):
+        return [language.say("ended-par", par)]
+    return [language.say("ended-par-beaten" if guesses_used < par else "ended-par-matched", par)]
 
 
 def _room_kind(data: payloads.Ending) -> RoomKind:
@@ -59,22 +66,23 @@ def _own_result(language: Language, data: payloads.Ending) -> list[Html]:
     """Describe the reader's best guess and rank, unless they won."""
     if not data["best"] or data["you_won"]:
         return []
-    parts = [_best_guess(language, data)]
+    parts = _best_guess(language, data)
     if data.get("rank") and data["of"] > 1:
         parts.append(language.say("ended-rank", rank=language.say("rank", data["rank"], of=data["of"])))
     return parts
 
 
-def _best_guess(language: Language, data: payloads.Ending) -> Html:
+def _best_guess(language: Language, data: payloads.Ending) -> list[Html]:
     """Describe the reader's best guess. Notices written by earlier releases contain only points."""
-    visible_feedback = feedback(
-        Mode(data["mode"]), data["best"], data.get("exact"), data.get("misplaced"), over=True
-    )
+    mode = Mode(data["mode"])
+    visible_feedback = feedback(mode, data["best"], data.get("exact"), data.get("misplaced"), over=True)
     if visible_feedback.exact is not None:
-        return marks.describe_marks(
-            language, "ended-best", visible_feedback.exact, visible_feedback.misplaced
-        )
-    return language.say("ended-best", best=data["best"], most=max_points(len(data["secret"])))
+        return [
+            marks.describe_marks(language, "ended-best", visible_feedback.exact, visible_feedback.misplaced)
+        ]
+    if not mode.spec.ranks_by_points:
+        return []
+    return [language.say("ended-best", best=data["best"], most=max_points(len(data["secret"])))]
 
 
 def _headline(language: Language, data: payloads.Ending) -> Html:
@@ -82,7 +90,9 @@ def _headline(language: Language, data: payloads.Ending) -> Html:
     if kind is RoomKind.DAILY:
         return _daily_headline(language, data)
     if data["you_won"]:
-        return language.say("ended-you-won", data["guesses"])
+        return language.say(
+            "ended-you-cracked" if data.get("lost_duel") else "ended-you-won", data["guesses"]
+        )
     if reason == "cracked":
         return language.say("ended-other-won", winner=_winner_name(language, data))
     key = f"ended-{reason.replace('_', '-')}"
@@ -105,7 +115,7 @@ def _winner_name(language: Language, data: payloads.Ending) -> Html:
 
 
 def buttons(language: Language, data: payloads.Ending, share_buttons: Sequence[Button]) -> dict[str, Any]:
-    """Return the buttons under an ending: play again, change level, share and review.
+    """Return the buttons under an ending: the next game, share, review and, in a friends' room, compare.
 
     Args:
         share_buttons: the Share button. It is omitted if the reader has nothing to share.
@@ -116,17 +126,30 @@ def buttons(language: Language, data: payloads.Ending, share_buttons: Sequence[B
             [(say("step-daily"), "/daily"), (say("step-top"), "/top")],
             share_buttons if data["you_won"] else [],
         )
-    play_again_buttons = [] if data.get("next") else [(say("step-again"), "/new")]
     participation_count = data.get("of", 1) if kind in GROUP_ROOM_KINDS else data["guesses"]
     review_button = (say("step-coach"), f"/coach {data['game']}" if "game" in data else "/coach")
     result_buttons = [*share_buttons, review_button] if Mode(data["mode"]).spec.coach else share_buttons
+    return menu(
+        *_next_game_rows(language, data),
+        result_buttons if participation_count else [],
+        [(say("step-compare"), "/friends")] if kind is RoomKind.LINK else [],
+    )
+
+
+def _next_game_rows(language: Language, data: payloads.Ending) -> list[list[Button]]:
+    """Return the rows of buttons that start a game. The first is the suggested level, if any, or else Play again."""
+    play_again_buttons: list[Button] = [] if data.get("next") else [(language.say("step-again"), "/new")]
     level_buttons = _level_buttons(language, data)
-    next_game_rows = (
+    if next_level := data.get("next_level"):
+        command = f"/new {next_level}"
+        label = language.say("step-next-level", level=options.name(language, next_level).capitalize())
+        other_buttons = [button for button in level_buttons if button[1] != command]
+        return [[(label, command)], [*play_again_buttons, *other_buttons]]
+    return (
         [play_again_buttons, level_buttons]
         if len(level_buttons) > 1
         else [play_again_buttons + level_buttons]
     )
-    return menu(*next_game_rows, result_buttons if participation_count else [])
 
 
 def _level_buttons(language: Language, data: payloads.Ending) -> list[Button]:

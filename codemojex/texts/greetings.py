@@ -7,7 +7,7 @@ from enum import StrEnum
 from typing import Any
 
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard
-from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES
+from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.rooms.games import MAX_MINUTES, MIN_MINUTES, GameView
 from codemojex.texts import marks, options, symbols
@@ -120,8 +120,8 @@ class GreetingTexts(TextsMixin):
             if keyboard is None
             else rows(self._say("rules-names"), *symbols.name_rows(self._language, keyboard.chars))
         )
-        rating = self._say("rules-rating", start=INITIAL_RATING, games=PROVISIONAL_GAMES)
-        return join_paragraphs(self._say("rules", cost=HINT_COST), collapsed_quote(rating), emoji_names)
+        rating = self._say("rules-rating", games=PROVISIONAL_GAMES)
+        return join_paragraphs(self._say("rules"), collapsed_quote(rating), emoji_names)
 
     def rules_buttons(self, *, playing: bool = False) -> dict[str, Any]:
         """Return a button per theme that lists its emoji names, plus a Resume button if the reader is ``playing``."""

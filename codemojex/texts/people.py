@@ -10,7 +10,7 @@ from typing import Any
 from codemojex.game.keyboards import Level
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import FeedLine
-from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period
+from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period, ViewerStatus
 from codemojex.play.views.points import PointsBoard, PointsRow
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
 from codemojex.texts import cards, daily, options
@@ -43,7 +43,7 @@ class PeopleTexts(TextsMixin):
         )
         if not (view.games or view.group_games or view.totals.games or view.duels.played):
             return rows(heading, self._say("stats-none"), *streak_lines)
-        lines = [*self._rating(view), *daily.pending_rating_lines(self._language, view.pending_rating)]
+        lines = self._rating(view)
         if view.games:
             percent = round(100 * view.cracked / view.games)
             lines.append(self._say("stats-cracked", view.cracked, games=view.games, percent=percent))
@@ -114,44 +114,55 @@ class PeopleTexts(TextsMixin):
         return self._say("replay-none")
 
     def top(
-        self, ratings: LeaderBoard, group: str | None, period: Period, points: PointsBoard = _NO_POINTS
+        self,
+        ratings: LeaderBoard,
+        group: str | None,
+        period: Period,
+        points: PointsBoard = _NO_POINTS,
+        viewer: ViewerStatus | None = None,
     ) -> Html:
         """Render the leaderboards of a period: by rating (if the period has ratings) and by points.
 
-        If both are shown, the points leaderboard is in a collapsed quote.
+        If both are shown, the second is in a collapsed quote. Points come first for a viewer who has no rating to find.
 
         Args:
             group: the title of the group whose players are ranked; None for the global leaderboard.
+            viewer: the reader's own state, in their private chat.
         """
         scope = self._say("top-leaderboard") if group is None else self._language.title(group)
         title = self._say("top-title", scope=scope, period=self._say(f"top-{period}"))
         points_ranking = self._ranking(points)
+        notes = [self._say("top-you-anonymous")] if points_ranking and viewer and viewer.is_anonymous else []
         if not period.has_ratings:
-            return rows(title, *points_ranking or [self._say("top-no-points")])
-        points_section = rows(self._say("top-by-points"), *points_ranking) if points_ranking else ""
-        if not ratings.rows:
-            return join_paragraphs(
-                title, points_section, self._say("top-none" if group is None else "top-none-here")
+            return join_paragraphs(rows(title, *points_ranking or [self._say("top-no-points")]), rows(*notes))
+        sections = []
+        if ratings.rows:
+            has_rating = any(row.rating is not None for row in ratings.rows)
+            sections.append(
+                rows(*[self._say("top-by-rating")] if has_rating else [], *self._ranking(ratings))
             )
-        heading_lines = (
-            [self._say("top-by-rating")] if any(row.rating is not None for row in ratings.rows) else []
-        )
-        note = [self._say("top-provisional")] if any(row.provisional for row in ratings.rows) else []
-        text = join_paragraphs(
-            title,
-            rows(*heading_lines, *self._ranking(ratings), *note),
-            points_section and collapsed_quote(points_section),
-        )
+        if points_ranking:
+            sections.append(rows(self._say("top-by-points"), *points_ranking))
+        if viewer is not None and viewer.games_until_ranked:
+            sections.reverse()
+            notes.insert(0, self._say("stats-provisional", viewer.games_until_ranked))
+        first_section, *other_sections = sections or [
+            self._say("top-no-points" if group is None else "top-none-here")
+        ]
+        text = join_paragraphs(title, first_section, *map(collapsed_quote, other_sections), rows(*notes))
         if points.rows and not fits_in_message(text):  # with long names, the two lists can exceed one message
-            return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]))
+            return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]), viewer)
         return text
 
-    def top_buttons(self, period: Period, *, in_group: bool, group_only: bool) -> dict[str, Any]:
+    def top_buttons(
+        self, period: Period, *, in_group: bool, group_only: bool, viewer: ViewerStatus | None = None
+    ) -> dict[str, Any]:
         """Return buttons for the periods and, in a group, for switching between its leaderboard and the global one.
 
         Args:
             in_group: the message is sent to a group.
             group_only: it shows that group's leaderboard.
+            viewer: the reader's own state, in their private chat. An anonymous reader is offered to be named.
         """
         scope = "" if group_only or not in_group else " global"
         scopes = [
@@ -174,6 +185,7 @@ class PeopleTexts(TextsMixin):
             ]
             if in_group
             else [],
+            [(self._say("top-show-name"), f"/top {period} shown")] if viewer and viewer.is_anonymous else [],
         )
 
     def ranked(self, rating: int) -> Html:
@@ -200,10 +212,8 @@ class PeopleTexts(TextsMixin):
         return collapsed_quote(rows(*lines))
 
     def _rating(self, view: StatsView) -> list[Html]:
-        if view.rating is None:
-            return []
-        if view.games_until_ranked:
-            return [self._say("stats-provisional", view.games_until_ranked, rating=view.rating)]
+        if view.rating is None or view.games_until_ranked:
+            return [self._say("stats-provisional", view.games_until_ranked)] if view.games else []
         parts = [self._say("stats-rating", rating=view.rating)]
         if view.trend:
             parts.append(self._say("stats-up" if view.trend > 0 else "stats-down", by=abs(view.trend)))
@@ -242,7 +252,7 @@ def _bar(games: int, highest_count: int) -> str:
 
 
 def _history_row(language: Language, number: int, game: PlayedGame) -> Html:
-    """Return one row of the history: the result, the level or kind of game, the day and the rating change."""
+    """Return one row of the history: the result, the level or kind of game and the day."""
     result = language.say("played-cracked", game.guesses) if game.cracked else language.say("played-missed")
     kind, day = Html(options.name(language, game.level)), game.closed_at.date()
     if game.day is not None:  # a daily closes after midnight, so use its own date, not the closing date
@@ -250,8 +260,6 @@ def _history_row(language: Language, number: int, game: PlayedGame) -> Html:
     elif game.challenge:
         kind = language.say("played-challenge")
     parts = [result, kind, Html(language.day(day))]
-    if game.moved is not None:
-        parts.append(Html(f"{game.moved:+}".replace("-", "−")))
     return Html(f"{language.say('board-rank', rank=number)} {_SEPARATOR.join(parts)}")
 
 
@@ -264,9 +272,11 @@ def _row(language: Language, row: Leader | PointsRow) -> Html:
     if isinstance(row, PointsRow):
         parts.append(language.say("top-points", row.points))
     elif row.rating is not None:
-        parts.append(Html(f"<b>{row.rating}</b>{'?' if row.provisional else ''}"))
+        parts.append(Html(f"<b>{row.rating}</b>"))
     if row.wins:
         parts.append(language.say("top-wins", row.wins))
+    if isinstance(row, Leader) and row.games_until_ranked:
+        parts.append(language.say("top-provisional", row.games_until_ranked))
     return Html(_SEPARATOR.join(parts))
 
 

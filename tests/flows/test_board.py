@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from codemojex.game.rating import INITIAL_RATING
 from codemojex.local.telegram import EventKind, message_methods
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
@@ -97,14 +96,12 @@ async def test_tips_appear_in_the_first_private_game_however_the_player_arrived(
     assert not any(has_message(ada.last, key) for key in ("card-legend-pegs", "card-pegs"))
 
 
-async def test_win_message_has_an_animation_effect_and_shows_the_rating_change(game):
+async def test_only_the_message_of_a_win_has_an_animation_effect(game):
     ada = await playing(game, "/new", SECRET)
     win = ada.chat.messages[-1]
     await ada.says("/new", WRONG, "/giveup yes")
 
     assert message_methods.EFFECTS[win.raw["effect_id"]] == "🎉"
-    rating, gain = map(int, re.search(r"(\d+) \(\+(\d+)\)", win.text).groups())
-    assert rating == INITIAL_RATING + gain
     assert "effect_id" not in ada.chat.messages[-1].raw
 
 

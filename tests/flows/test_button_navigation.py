@@ -72,13 +72,3 @@ async def test_share_defaults_to_the_game_finished_last(game, daily_last, minute
     await ada.says("/share")
 
     assert ("?start=daily" if daily_last else "?start=c_") in ada.last
-
-
-@pytest.mark.parametrize(("misses", "explained"), [(0, False), (2, True)])
-async def test_a_win_that_lowers_the_rating_says_how_to_raise_it(game, misses, explained):
-    ada = await game.person("Ada")
-    wrong = [SECRET[1:] + SECRET[0], SECRET[::-1]][:misses]
-
-    await ada.says("/new", *wrong, *["/hint"] * misses, SECRET)
-
-    assert ada.saw(message_text("ended-rating-how")) is explained

@@ -30,10 +30,10 @@ async def test_stats_count_a_finished_daily_before_and_after_settlement(game, cr
     await game.pass_time(hours=13)
     after = await _stats(game, ada)
 
-    assert (unfinished.games, unfinished.pending_rating) == (0, None)
+    assert unfinished.games == 0
     assert (before.games, before.cracked) == (1, cracks)
     assert (before.levels, before.totals) == (after.levels, after.totals)
-    assert (after.rating, after.pending_rating) == (1500 + before.pending_rating, None)
+    assert (before.rated, after.rated, after.rating) == (0, 0, None)
 
 
 async def test_history_shows_an_open_daily_only_in_private(game):

@@ -69,7 +69,7 @@ async def test_a_solo_player_can_replace_their_open_game(game):
     # She wins, plays again, and picks a harder level before guessing.
     await ada.guesses(now.secret)
     await ada.presses(message_text("step-again"))
-    await ada.presses(message_text("step-level-up", level=level_name("normal")))
+    await ada.presses(message_text("step-next-level", level=level_name("normal")))
 
     # A game without guesses is replaced without confirmation.
     assert [each.closed_reason for each in ada.chat.games][2:] == ["replaced", None]

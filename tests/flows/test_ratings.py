@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from codemojex.play.views import stats
 from tests.wording import has_message, message_text, option_name
 
 # A Monday that is the last day of its month.
@@ -22,9 +23,8 @@ async def win_game(player, *options, before=0):
     await player.guesses(*misses, code)
 
 
-def rating(text):
-    """Return the first four-digit number in ``text``."""
-    return next(int(word) for word in text.replace(",", " ").split() if word.isdigit() and len(word) == 4)
+async def stats_of(game, player):
+    return await game.app.store.read(lambda tx: stats.stats(tx, player.id, "2026-11-30"))
 
 
 async def test_a_player_is_ranked_after_ten_games_and_asked_once_to_show_their_name(game):
@@ -35,7 +35,10 @@ async def test_a_player_is_ranked_after_ten_games_and_asked_once_to_show_their_n
     await ada.says("/stats")
     before = ada.last
     await ada.says("/top")
-    assert message_text("top-none") in ada.last
+    assert has_message(ada.last, "stats-provisional", n=1)
+    provisional_rating = str((await stats_of(game, ada)).rating)
+    await ada.says("/stats games")
+    assert not any(provisional_rating in text for text in (before, *ada.chat.texts[-2:]))
 
     await win_game(ada, "easy", "pegs")
     await bo.says("/top")
@@ -62,23 +65,58 @@ async def test_fewer_guesses_and_harder_levels_earn_more_rating_than_giving_up(g
         player = await game.person(name)
 
         await win_game(player, level, "pegs", before=before)
-        await player.says("/stats")
-        found[name] = rating(player.last)
+        found[name] = (await stats_of(game, player)).rating
     dot = await game.person("Dot")
     await dot.says("/new easy pegs")
     await dot.guesses("".join(dot.chat.played.keyboard[:5]))
     await dot.says("/giveup yes")
-    await dot.says("/stats")
 
-    assert found["Ada"] > found["Bo"] > rating(dot.last)
+    assert found["Ada"] > found["Bo"] > (await stats_of(game, dot)).rating
     assert found["Cy"] > found["Bo"]
+
+
+async def test_a_slow_first_win_is_unrated_and_leads_to_the_next_level_once(game):
+    ada = await game.person("Ada")
+    await ada.says("/daily")
+    await ada.guesses(game.games[0].secret)
+    await ada.says("/new first pegs")
+    code = ada.chat.secret
+    await ada.guesses(*(code[n:] + code[:n] for n in (1, 2, 3)), code[::-1], code[1::-1] + code[2:], code)
+    first_ending = ada.chat.messages[-1]
+    await win_game(ada, "first", "pegs")
+
+    assert has_message(first_ending.text, "ended-you-won", n=6)
+    assert has_message(first_ending.text, "ended-par")
+    assert has_message(first_ending.text, "ended-streak", n=1)
+    assert [button["callback_data"] for button in first_ending.keyboard[0]] == ["/new easy"]
+    assert ada.chat.messages[-1].keyboard[0][0]["callback_data"] == "/new"
+    view = await stats_of(game, ada)
+    assert (view.games, view.cracked, view.rated, view.rating) == (3, 3, 0, None)
+
+
+async def test_a_player_of_the_daily_alone_is_on_the_points_leaderboard_and_can_be_named(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await ada.says("/daily")
+    await ada.guesses(game.games[0].secret)
+    await game.pass_time(hours=13)
+
+    await ada.says("/top all")
+    anonymous_board = ada.last
+    await ada.presses(message_text("top-show-name"))
+    await bo.says("/top all")
+
+    assert f"1. Ada · {message_text('top-points', n=500)}" in anonymous_board
+    assert has_message(anonymous_board, "stats-provisional", n=10)
+    assert has_message(anonymous_board, "top-you-anonymous")
+    assert not has_message(ada.last, "top-you-anonymous")
+    assert "1. Ada" in bo.last
+    assert (await stats_of(game, ada)).rating is None
 
 
 async def test_group_games_are_unrated_but_count_as_wins_on_the_leaderboard(game):
     group = await game.group("Fruit", "Bo", admins=["Ada"])
     await win_game(group.bo.alone)
-    await group.bo.alone.says("/stats")
-    before = rating(group.bo.alone.last)
+    before = (await stats_of(game, group.bo)).rating
 
     # One game is given up, one times out, and Ada wins the third.
     await group.ada.says("/new")
@@ -92,10 +130,11 @@ async def test_group_games_are_unrated_but_count_as_wins_on_the_leaderboard(game
     await group.bo.alone.says("/stats")
     await group.ada.says("/top")
 
-    assert rating(group.bo.alone.last) == before
+    assert (await stats_of(game, group.bo)).rating == before
     assert message_text("stats-together", first=0, n=2) in group.bo.alone.last
-    assert f"1. Bo · {before}?" in group.last
-    assert f"2. Ada · {message_text('top-wins', n=1)}" in group.last
+    assert f"2. Bo · {message_text('top-provisional', n=9)}" in group.last
+    assert str(before) not in group.last
+    assert f"1. Ada · {message_text('top-wins', n=1)}" in group.last
 
 
 async def test_top_switches_between_periods_in_the_same_message(game):
@@ -188,7 +227,7 @@ async def test_points_and_totals_are_shown_in_russian(game):
     today = ada.last
     await ada.says("/stats")
 
-    assert today == "🏆 Таблица лидеров · сегодня\n1. Ada · 400 очков · 1 победа"
+    assert today.startswith("🏆 Таблица лидеров · сегодня\n1. Ada · 400 очков · 1 победа\n")
     assert (
         "Игр: 1 · Разгадано кодов: 1\nОчков: 400 · Лучшая игра: 400 · В среднем: 400\nПопыток: 2" in ada.last
     )

@@ -79,7 +79,11 @@ async def test_new_player_gets_from_a_challenge_link_to_a_rematch_using_only_but
 
     assert bo.last.splitlines()[-1] == message_text("duel-score", won=1, lost=0, name="Ada")
     assert ada.last.splitlines()[-1] == message_text("duel-score", won=0, lost=1, name="Bo")
-    assert buttons(ada) == buttons(bo) == [f"/rematch {bo.chat.played.id}"]
+    assert (
+        buttons(ada)
+        == buttons(bo)
+        == [f"/rematch {bo.chat.played.id}", f"/friends rival {bo.chat.played.id}"]
+    )
 
     # Ada plays a new code first, and Bo accepts it.
     await press(ada, "/rematch")
@@ -229,5 +233,14 @@ def test_a_duel_notice_of_the_previous_release_renders_with_a_rematch_button():
     data["theirs"] = {"cracked": False, "guesses": 10}
 
     assert to_plain_text(TEXTS.notice("duel", data)).startswith(message_text("duel-won", name="Bo"))
-    [[button]] = TEXTS.buttons("duel", data, 7)["inline_keyboard"]
+    button = TEXTS.buttons("duel", data, 7)["inline_keyboard"][0][0]
     assert button["callback_data"] == "/rematch 7"
+
+
+@pytest.mark.parametrize(("guesses", "has_trophy"), [(2, True), (3, False)])
+async def test_cracking_the_code_of_a_lost_duel_gets_no_trophy_and_no_confetti(game, guesses, has_trophy):
+    _, bo = await duel(game, first=2, second=guesses)
+
+    assert bo.saw(message_text("ended-you-won" if has_trophy else "ended-you-cracked", n=guesses))
+    assert any("🏆" in text for text in bo.chat.texts) is has_trophy
+    assert any("effect_id" in message.raw for message in bo.chat.messages) is has_trophy

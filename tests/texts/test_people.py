@@ -8,12 +8,14 @@ from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.daily.streaks import Streak
-from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period
+from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period, ViewerStatus
+from codemojex.play.views.points import PointsBoard, PointsRow
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
 from codemojex.texts import daily, texts_in
 from codemojex.texts.language import language
 from codemojex.texts.markup import to_plain_text
 from tests.texts import makers
+from tests.wording import has_message, message_text
 
 TEXTS, RUSSIAN = texts_in("en"), texts_in("ru")
 
@@ -78,9 +80,10 @@ def test_stats_chart_a_requested_level_only_if_it_was_played() -> None:
     ]
 
 
-def test_a_rating_is_provisional_until_ten_games_have_counted() -> None:
+def test_a_rating_is_hidden_until_ten_games_have_counted() -> None:
     young = StatsView(1_512, 12, (LevelStats(Level.FIRST, {2: 9}, 0),))
-    assert "1512 · play 1 more game to get ranked" in visible_text(TEXTS.stats(young))
+    assert has_message(visible_text(TEXTS.stats(young)), "stats-provisional", n=1)
+    assert "1512" not in TEXTS.stats(young)
     assert "ещё 1 игра" in visible_text(RUSSIAN.stats(young))
 
 
@@ -91,11 +94,11 @@ def test_stats_without_finished_games_still_show_the_streak() -> None:
     assert "🔥 Day 1 of your streak" in text
 
 
-def test_the_history_shows_each_games_result_and_rating_change() -> None:
+def test_the_history_shows_each_games_result_but_no_rating_change() -> None:
     game = PlayedGame(7, Level.EASY, Mode.PEGS, 5, 10, True, True, -4, makers.NOON, None)
     lost = replace(game, cracked=False, moved=None)
     assert visible_text(TEXTS.history([game, lost])).splitlines()[1:] == [
-        "1. ✅ 5 guesses · easy · November 29 · −4",
+        "1. ✅ 5 guesses · easy · November 29",
         "2. ❌ Not cracked · easy · November 29",
     ]
 
@@ -110,13 +113,25 @@ def test_top_lists_the_leaders_and_the_viewers_own_rank() -> None:
     )
     far = LeaderBoard(board.rows, replace(board.rows[0], rank=MAX_RANK + 1))
     assert f"You: {MAX_RANK}+. " in visible_text(TEXTS.top(far, None, Period.LAST))
-    assert "No one has a rating yet" in TEXTS.top(LeaderBoard(()), None, Period.ALL)
+    assert has_message(TEXTS.top(LeaderBoard(()), None, Period.ALL), "top-no-points")
 
 
-def test_a_group_leaderboard_shows_wins_and_marks_provisional_ratings() -> None:
-    board = LeaderBoard((Leader(1, 5, "Ada", 1_540, provisional=True), Leader(2, 6, "Bo", None, wins=3)))
+def test_top_collapses_the_ratings_instead_of_the_points_for_a_viewer_without_a_rating() -> None:
+    ratings, points = (
+        LeaderBoard((Leader(1, 5, "Ada", 1_642),)),
+        PointsBoard((PointsRow(1, 6, "Bo", 500, 0),)),
+    )
+
+    for games_left, visible_name in ((0, "Ada"), (10, "Bo")):
+        text = TEXTS.top(ratings, None, Period.MONTH, points, ViewerStatus(games_left))
+        assert visible_name in visible_text(text.partition("<blockquote")[0])
+
+
+def test_a_group_leaderboard_shows_wins_and_the_games_left_until_a_rating() -> None:
+    board = LeaderBoard((Leader(1, 5, "Ada", 1_540), Leader(2, 6, "Bo", None, games_until_ranked=4, wins=3)))
     text = visible_text(TEXTS.top(board, "<Gang>", Period.ALL))
-    assert text.startswith("🏆 <Gang> · all time\n\n⭐ Rating\n1. Ada · 1540?\n2. Bo · 3 wins\nA “?” marks")
+    games_left = message_text("top-provisional", n=4)
+    assert text == f"🏆 <Gang> · all time\n\n⭐ Rating\n1. Ada · 1540\n2. Bo · 3 wins · {games_left}"
     buttons = TEXTS.top_buttons(Period.ALL, in_group=True, group_only=True)["inline_keyboard"]
     assert [[button["callback_data"] for button in row] for row in buttons] == [
         ["/top today", "/top week"],

@@ -46,12 +46,3 @@ def test_an_ending_offers_other_levels_and_only_buttons_that_work(changes: Any, 
     markup = TEXTS.buttons("ended", makers.ended(**changes), 7)
     assert markup is not None
     assert [button["callback_data"] for row in markup["inline_keyboard"] for button in row] == commands
-
-
-@pytest.mark.parametrize(("moved", "shown"), [(12, "1512 (+12)"), (-8, "1512 (−8)"), (0, "1512 (no change)")])
-def test_an_ending_shows_the_rating_change(moved: int, shown: str) -> None:
-    assert (
-        visible_text(TEXTS.notice("ended", makers.ended(rating=1512, moved=moved)))
-        .splitlines()[2]
-        .endswith(shown)
-    )

@@ -61,10 +61,12 @@ def top(turn: Turn) -> None:
         else:
             raise UnknownArgument(turn.command, argument, (*Period, _CHAT, _GLOBAL))
     leaders = records.leaderboard(turn.ctx, period, of_chat=is_chat_only, name=name)
-    text = turn.texts.top(
-        leaders.ratings, turn.message.chat.title if is_chat_only else None, period, leaders.points
+    group = turn.message.chat.title if is_chat_only else None
+    text = turn.texts.top(leaders.ratings, group, period, leaders.points, leaders.viewer)
+    buttons = turn.texts.top_buttons(
+        period, in_group=in_group, group_only=is_chat_only, viewer=leaders.viewer
     )
-    turn.show(text, turn.texts.top_buttons(period, in_group=in_group, group_only=is_chat_only))
+    turn.show(text, buttons)
 
 
 def _show_history(turn: Turn, page: int) -> None:

@@ -13,7 +13,7 @@ from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.play.views import leaderboards, stats
 from codemojex.play.views.boards import FeedLine
-from codemojex.play.views.leaderboards import LeaderBoard, Period
+from codemojex.play.views.leaderboards import LeaderBoard, Period, ViewerStatus
 from codemojex.play.views.points import PointsBoard, points_board
 from codemojex.play.views.stats import PlayedGame, StatsView
 
@@ -32,10 +32,15 @@ class History:
 
 @dataclass(frozen=True, slots=True)
 class Leaders:
-    """The leaderboards of one period. Short periods have no ratings."""
+    """The leaderboards of one period. Short periods have no ratings.
+
+    Attributes:
+        viewer: None unless the actor is in their private chat.
+    """
 
     ratings: LeaderBoard
     points: PointsBoard
+    viewer: ViewerStatus | None
 
 
 @action()
@@ -84,4 +89,5 @@ def leaderboard(ctx: Context, period: Period, *, of_chat: bool = False, name: st
     else:
         ratings = leaderboards.global_leaderboard(ctx.tx, period, ctx.at, tz, actor.id)
     scope = actor.chat.id if of_chat else GLOBAL_SCOPE
-    return Leaders(ratings, points_board(ctx.tx, scope, period, ctx.today, actor.id))
+    viewer = leaderboards.viewer_status(ctx.tx, actor.id) if actor.private else None
+    return Leaders(ratings, points_board(ctx.tx, scope, period, ctx.today, actor.id), viewer)

@@ -1,11 +1,10 @@
 """Dailies that a player has finished but that are still open for others.
 
-Results and ratings are written when the day ends. A player's own statistics include these games before then.
+Results are written when the day ends. A player's own statistics include these games before then.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -13,7 +12,6 @@ from sqlalchemy import Connection, bindparam, select
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import Attempt, Puzzle, compute_rating_change
 from codemojex.play.results.standings import PlayerStanding, standings_among
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import days, games, rooms
@@ -23,7 +21,7 @@ _MAX_DAILIES = 7  # more than two dailies are open only while the sweeper is dow
 
 @dataclass(frozen=True, slots=True)
 class UnsettledDaily:
-    """A daily that one player has finished, but whose results and ratings have not been written yet."""
+    """A daily that one player has finished, but whose results have not been written yet."""
 
     game_id: int
     day: str
@@ -43,16 +41,6 @@ def of(tx: Connection, player_id: int) -> list[UnsettledDaily]:
         for row in rows
         if row.id in standings and (place := standings[row.id].of(player_id)) is not None
     ]
-
-
-def rating_change(dailies: Iterable[UnsettledDaily], rating: int, rated_games: int) -> int:
-    """Return how these dailies will change a rating at settlement, if no other game changes it first."""
-    total = 0
-    for count, daily in enumerate(dailies, rated_games):
-        puzzle = Puzzle(daily.level.places, daily.level.size, daily.limit, daily.mode)
-        attempt = Attempt(daily.place.guesses + daily.place.hints, daily.place.cracked)
-        total += compute_rating_change(rating + total, count, puzzle, attempt) or 0
-    return total
 
 
 _RECENT_DAYS = (

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import asdict
 
 from sqlalchemy import Connection
 
-from codemojex.game.duels import DuelResult
+from codemojex.game.duels import DuelResult, Outcome, outcome
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
@@ -64,3 +65,13 @@ def ending_notices(tx: Connection, game: AnyRow, standings: Standings) -> list[N
             rival_id, {**player_data, "theirs": target_result}, player_id=player.id, game_id=game.id
         ),
     ]
+
+
+def losers(notices: Iterable[NewNotice]) -> set[tuple[int | None, int]]:
+    """Return (game id, player id) for each recipient of `ending_notices` who lost their duel."""
+    return {
+        (notice.game_id, notice.chat_id)
+        for notice in notices
+        if notice.kind == kinds.DUEL.name
+        and outcome(DuelResult(**notice.data["mine"]), DuelResult(**notice.data["theirs"])) is Outcome.LOST
+    }

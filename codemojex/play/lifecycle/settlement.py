@@ -15,10 +15,10 @@ from datetime import datetime
 
 from sqlalchemy import Connection, bindparam, delete, func, select, union, update
 
-from codemojex.game.calendar import day_end
+from codemojex.game.calendar import day_end, local_day
 from codemojex.play.daily import puzzles
 from codemojex.play.daily.daily import GRACE_PERIOD
-from codemojex.play.lifecycle import duels, schedules
+from codemojex.play.lifecycle import duels, progress, schedules
 from codemojex.play.lifecycle.scores import (
     SELECT_RESULTS,
     result_data,
@@ -356,8 +356,11 @@ def settle_all(
         for draft in _final_notices(tx, batch, game, daily_results, continued_game_ids)
     ]
     recorded_results = _record_results(tx, batch, now, tz)
-    drafts = [_with_rating(draft, recorded_results) for draft in drafts] + recorded_results.questions
-    drafts += [draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])]
+    duel_notices = [
+        draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])
+    ]
+    drafts = _complete_endings(tx, batch, drafts, recorded_results, duel_notices, local_day(now, tz))
+    drafts += recorded_results.questions + duel_notices
     refs = _announce(tx, batch, drafts, now, mint, app_user)
     return SettledGames(batch.causes, batch.winners, refs)
 
@@ -509,14 +512,41 @@ def _is_shown_in_app(draft: NewNotice, app_endings: Collection[tuple[int | None,
     return draft.guess_id is None and (draft.game_id, draft.chat_id) in app_endings
 
 
-def _with_rating(draft: NewNotice, recorded_results: seasons.RecordedResults) -> NewNotice:
-    """Add the recipient's rating change to the ending of a rated game."""
-    change = (
-        recorded_results.ratings.get((draft.game_id, draft.chat_id))
-        if draft.kind == kinds.ENDED.name
-        else None
+def _complete_endings(
+    tx: Connection,
+    batch: _ClosedBatch,
+    drafts: Sequence[NewNotice],
+    recorded_results: seasons.RecordedResults,
+    duel_notices: Sequence[NewNotice],
+    today: str,
+) -> list[NewNotice]:
+    """Add the recipient's rating change, streak, next level and duel outcome to each ending in a private chat.
+
+    The notices that close a daily at midnight are left as they are: a player's daily ends when they finish it.
+    """
+    game_ids = {game.id for game in batch.games if game.kind in (RoomKind.PRIVATE, RoomKind.LINK)}
+
+    def is_personal_ending(draft: NewNotice) -> bool:
+        return draft.kind == kinds.ENDED.name and draft.game_id in game_ids
+
+    streaks = progress.load_streaks(
+        tx, {draft.chat_id for draft in drafts if is_personal_ending(draft)}, today
     )
-    return draft if change is None else replace(draft, data={**draft.data, **change})
+    next_levels = progress.load_next_levels(
+        tx, [game.id for game in batch.games if game.kind == RoomKind.PRIVATE and game.id in batch.winners]
+    )
+    duel_losers = duels.losers(duel_notices)
+
+    def complete(draft: NewNotice) -> NewNotice:
+        key = draft.game_id, draft.chat_id
+        fields = {
+            "streak": streaks.get(draft.chat_id, 0),
+            "next_level": next_levels.get(draft.data["game"]),
+            "lost_duel": key in duel_losers,
+        }
+        return replace(draft, data={**draft.data, **recorded_results.ratings.get(key, {}), **fields})
+
+    return [complete(draft) if is_personal_ending(draft) else draft for draft in drafts]
 
 
 def _may_have_next_round(game: AnyRow, cause: EndReason, final_standings: Standings) -> bool:

@@ -1,10 +1,9 @@
 """Players' ratings, games played and games won, by month and for all time.
 
-A game counts for the month in which play ended, even if it was settled later. A daily counts for its own day.
+A game counts for the month in which play ended, even if it was settled later.
 
-In a group everyone sees all guesses, which favours players who wait, so group games are unrated and count only towards
-games played and won. Ratings come from games in which players see only their own guesses: solo games, friends' rooms
-and the daily.
+Ratings come from solo games and friends' rooms; see `unrated.is_unrated`. Group games count only towards the games
+played and won in their group.
 """
 
 from __future__ import annotations
@@ -25,8 +24,8 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results import points
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, GROUP_ROOM_KINDS, month_of
 from codemojex.play.results.standings import PlayerStanding, Standings
+from codemojex.play.results.unrated import is_unrated
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.schema import AnyRow, coachings, finishes, players, seasons
 from codemojex.store.statements import in_list, upsert
 
@@ -85,18 +84,18 @@ def record(tx: Connection, ended_games: Sequence[EndedGame], tz: str) -> Recorde
     Args:
         tz: DAILY_TZ, an IANA time zone name.
     """
-    rated_games = [ending for ending in ended_games if ending.game.kind not in GROUP_ROOM_KINDS]
+    rated_games = [ending for ending in ended_games if not is_unrated(ending.game)]
     ratings = _load_ratings(tx, rated_games)
     finish_rows: list[dict[str, Any]] = []
     sums: dict[tuple[int, str, int], dict[str, Any]] = {}
     results = RecordedResults([], {})
     for ending in sorted(ended_games, key=lambda ending: ending.over_at):
-        month = month_of(ending.game.day or local_day(ending.over_at, tz))
+        month = month_of(local_day(ending.over_at, tz))
         for standing in _registered_standings(ending):
             player_rating = ratings.get(standing.player_id)
             delta = (
                 None
-                if player_rating is None or ending.game.kind in GROUP_ROOM_KINDS
+                if player_rating is None or is_unrated(ending.game)
                 else _apply_rating(player_rating, ending, standing)
             )
             finish_rows.append(_finish_row(ending, standing, delta))
@@ -157,13 +156,10 @@ def _load_ratings(tx: Connection, ended_games: Sequence[EndedGame]) -> dict[int,
 
 
 def _apply_rating(player_rating: _Rating, ending: EndedGame, standing: PlayerStanding) -> int | None:
-    """Apply a game to a player's rating and return the change, or None if the game is unrated."""
+    """Apply a game to a player's rating and return the change, or None if the result cannot be rated."""
     game = ending.game
-    if game.challenge_id is not None:  # the challenger knows the code
-        return None
     puzzle = Puzzle(len(game.secret), len(game.keyboard), game.guess_limit, Mode(game.mode))
-    # A game can be cut short by another player, and a daily by midnight.
-    is_interruptible = len(ending.standings.players) > 1 or game.kind == RoomKind.DAILY
+    is_interruptible = len(ending.standings.players) > 1  # another player can end the game
     was_stopped = is_interruptible and standing.guesses < game.guess_limit
     attempt = Attempt(
         standing.guesses + standing.hints,

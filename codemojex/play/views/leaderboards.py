@@ -7,9 +7,10 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
-from sqlalchemy import Connection, and_, bindparam, func, literal, or_, select
+from sqlalchemy import Connection, and_, bindparam, case, func, literal, or_, select
 
 from codemojex.game.calendar import day_before, local_day
+from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.play.people.players import full_name
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, month_of, week_of
 from codemojex.store.schema import AnyRow, players, seasons
@@ -41,8 +42,8 @@ class Leader:
     Attributes:
         rank: 1-based, and ties share a rank, as in 1, 2, 2, 4. `MAX_RANK` + 1 stands for every later rank.
         name: untrusted text that must be escaped; None if the player has not agreed to be named.
-        rating: the rating at the end of the period; None if the player has none.
-        provisional: the player has too few rated games.
+        rating: the rating at the end of the period; None if the player has none, or if it is provisional.
+        games_until_ranked: the rated games left if the player has a provisional rating, otherwise 0.
         wins: the number of games won in the group; 0 on the global leaderboard.
     """
 
@@ -50,7 +51,7 @@ class Leader:
     player_id: int
     name: str | None
     rating: int | None
-    provisional: bool = False
+    games_until_ranked: int = 0
     wins: int = 0
 
 
@@ -65,6 +66,19 @@ class LeaderBoard:
 
     rows: tuple[Leader, ...]
     mine: Leader | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class ViewerStatus:
+    """The viewer's own state on the global leaderboard.
+
+    Attributes:
+        games_until_ranked: the number of rated games left until their rating is shown.
+        is_anonymous: they are registered, and have not agreed to be named.
+    """
+
+    games_until_ranked: int = PROVISIONAL_GAMES
+    is_anonymous: bool = False
 
 
 def period_key(period: Period, day: str) -> str:
@@ -115,13 +129,21 @@ def group_leaderboard(
             row.player_id,
             _player_name(row),
             row.rating,
-            row.rating is not None and not row.ranked,
+            max(0, PROVISIONAL_GAMES - row.rated_games) if row.rated_games and row.rating is None else 0,
             row.wins,
         )
         for row in tx.execute(_SELECT_GROUP_LEADERBOARD, params)
     ]
     viewer_row = rows[TOP_SIZE] if len(rows) > TOP_SIZE else None
     return LeaderBoard(tuple(rows[:TOP_SIZE]), viewer_row)
+
+
+def viewer_status(tx: Connection, player_id: int) -> ViewerStatus:
+    """Return what the global leaderboard tells a player about themselves. An unknown player gets the defaults."""
+    row = tx.execute(_SELECT_VIEWER_STATUS, {"player": player_id}).one_or_none()
+    if row is None:
+        return ViewerStatus()
+    return ViewerStatus(max(0, PROVISIONAL_GAMES - (row.games or 0)), is_anonymous=not row.named)
 
 
 def _player_name(row: AnyRow) -> str:
@@ -133,6 +155,16 @@ _SELECT_ROWS = (
     select(seasons.c.player_id, seasons.c.rating, *_NAME_COLUMNS)
     .join(players, players.c.id == seasons.c.player_id)
     .where(players.c.banned_at.is_(None))
+)
+_SELECT_VIEWER_STATUS = (
+    select(players.c.named, seasons.c.games)
+    .outerjoin(
+        seasons,
+        and_(
+            seasons.c.scope == GLOBAL_SCOPE, seasons.c.period == ALL_TIME, seasons.c.player_id == players.c.id
+        ),
+    )
+    .where(players.c.id == bindparam("player"))
 )
 _IS_GLOBALLY_RANKED = and_(
     seasons.c.scope == GLOBAL_SCOPE, seasons.c.period == bindparam("period"), seasons.c.ranked.is_(True)
@@ -163,7 +195,8 @@ _COUNT_BANNED_AHEAD = (
 def _group_query() -> Any:
     """Build the query for a group's top players and the viewer.
 
-    A player who has no rated game in the period is shown with their current rating.
+    A player who has no rated game in the period is shown with their current rating. A provisional rating is
+    neither selected nor used for the order.
     """
     group_season, period_season, all_time_season = (
         seasons.alias("here"),
@@ -178,15 +211,15 @@ def _group_query() -> Any:
             season.c.player_id == group_season.c.player_id,
         )
 
-    rating = func.coalesce(period_season.c.rating, all_time_season.c.rating)
     is_ranked = func.coalesce(period_season.c.ranked, all_time_season.c.ranked, False)
-    order = (is_ranked.desc(), func.coalesce(rating, 0).desc(), group_season.c.wins.desc())
+    rating = case((is_ranked, func.coalesce(period_season.c.rating, all_time_season.c.rating)))
+    order = (rating.desc().nulls_last(), group_season.c.wins.desc())
     candidates = (
         select(
             group_season.c.player_id,
             group_season.c.wins,
             rating.label("rating"),
-            is_ranked.label("ranked"),
+            all_time_season.c.games.label("rated_games"),
             *_NAME_COLUMNS,
         )
         .add_columns(func.rank().over(order_by=order).label("place"))

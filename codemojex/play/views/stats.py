@@ -8,17 +8,18 @@ from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
 from functools import reduce
 
-from sqlalchemy import Connection, bindparam, func, literal, or_, select, union_all
+from sqlalchemy import Connection, bindparam, case, func, or_, select, union_all
 
 from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.game.rating import INITIAL_RATING, PROVISIONAL_GAMES
+from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.play.daily import daily, streaks, unsettled
 from codemojex.play.daily.streaks import Streak
 from codemojex.play.daily.unsettled import UnsettledDaily
 from codemojex.play.results import trend
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
+from codemojex.play.results.unrated import IS_UNRATED_RESULT, UNRATED_SCOPE
 from codemojex.play.rooms import games as games_
 from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.games import GameView
@@ -47,7 +48,7 @@ class Totals:
 
 @dataclass(frozen=True, slots=True)
 class LevelStats:
-    """A player's rated games and challenge games on one level.
+    """A player's games on one level, apart from group games.
 
     Attributes:
         cracked: the number of cracked codes, keyed by the number of guesses needed.
@@ -69,13 +70,12 @@ class StatsView:
     """Statistics of the games that a player has finished, including a daily that is still open for other players.
 
     Attributes:
-        rating: None until the player has finished a rated game.
-        pending_rating: the rating change expected when a finished daily is settled; None if no daily is unsettled.
+        rating: None until the player has finished a rated game. It is provisional while `games_until_ranked` is not 0.
         trend: the net change over the last ten rated games.
         levels: the levels played, the easiest first.
         group_games, group_wins: the number of group games played, and won.
         duels: the score over all challenges, sent or accepted.
-        unrated: how many of the games in ``levels`` were friends' challenges, which are not rated.
+        unrated: how many of the games in ``levels`` were unrated.
     """
 
     rating: int | None = None
@@ -112,7 +112,7 @@ class StatsView:
 
     @property
     def games_until_ranked(self) -> int:
-        """The number of games left until the rating is no longer provisional."""
+        """The number of rated games left until the rating is no longer provisional."""
         return max(0, PROVISIONAL_GAMES - self.rated)
 
 
@@ -146,11 +146,7 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
         duels=rivalries.total_score(tx, player_id),
         unrated=sum(row.unrated for row in level_rows),
     )
-    if dailies := unsettled.of(tx, player_id):
-        view = replace(
-            view, pending_rating=unsettled.rating_change(dailies, view.rating or INITIAL_RATING, view.rated)
-        )
-    return reduce(_with_daily, dailies, view)
+    return reduce(_with_daily, unsettled.of(tx, player_id), view)
 
 
 def _with_daily(view: StatsView, result: UnsettledDaily) -> StatsView:
@@ -170,7 +166,8 @@ def _with_daily(view: StatsView, result: UnsettledDaily) -> StatsView:
         points=old_totals.points + standing.net,
         best=max(old_totals.best, standing.net),
     )
-    return replace(view, levels=tuple(levels[level] for level in Level if level in levels), totals=totals)
+    sorted_levels = tuple(levels[level] for level in Level if level in levels)
+    return replace(view, levels=sorted_levels, totals=totals, unrated=view.unrated + 1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -269,12 +266,16 @@ _SELECT_RESULTS_BY_LEVEL = union_all(
     select(games.c.level, finishes.c.cracked, finishes.c.guesses, func.count().label("games"))
     .add_columns(func.count().filter(finishes.c.moved.is_(None)).label("unrated"))
     .join(games, games.c.id == finishes.c.game_id)
-    .where(_BELONGS_TO_PLAYER, finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None))
+    .join(rooms, rooms.c.id == games.c.room_id)
+    .where(
+        _BELONGS_TO_PLAYER,
+        finishes.c.moved.is_not(None) | games.c.challenge_id.is_not(None) | IS_UNRATED_RESULT,
+    )
     .group_by(games.c.level, finishes.c.cracked, finishes.c.guesses),
     # Totals of the games that retention has deleted. Challenge games are never deleted.
-    select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games, literal(0)).where(
-        sums.c.scope == GLOBAL_SCOPE, sums.c.player_id == bindparam("player")
-    ),
+    select(sums.c.level, sums.c.guesses > 0, sums.c.guesses, sums.c.games)
+    .add_columns(case((sums.c.scope == UNRATED_SCOPE, sums.c.games), else_=0))
+    .where(sums.c.scope.in_([GLOBAL_SCOPE, UNRATED_SCOPE]), sums.c.player_id == bindparam("player")),
 ).order_by("guesses")
 _SELECT_TOTALS = select(*(totals.c[each.name] for each in fields(Totals))).where(
     totals.c.player_id == bindparam("player")

@@ -36,6 +36,7 @@ from codemojex.play.admission.updates import HELD_MARKER
 from codemojex.play.outbox.outbox import PENDING
 from codemojex.play.results import points, trend
 from codemojex.play.results.periods import GLOBAL_SCOPE, GROUP_ROOM_KINDS
+from codemojex.play.results.unrated import IS_UNRATED_RESULT, UNRATED_SCOPE
 from codemojex.store.deployment import record_deletions
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
@@ -249,7 +250,7 @@ def _in_games(table: Table, *, by_player: bool) -> ColumnElement[bool]:
 
 @cache
 def _sum_upserts(dialect: str, *, by_player: bool) -> Sequence[Any]:
-    """Build the upserts that add finishes to their players' sums on the global and group leaderboards."""
+    """Build the upserts that add finishes to their players' sums of rated, unrated and group games."""
     condition = _in_games(finishes, by_player=by_player) & (finishes.c.player_id > 0)
     return [
         _sum_upsert(
@@ -257,6 +258,9 @@ def _sum_upserts(dialect: str, *, by_player: bool) -> Sequence[Any]:
             literal_column(str(GLOBAL_SCOPE)),
             finishes.c.cracked,
             condition & finishes.c.moved.is_not(None),
+        ),
+        _sum_upsert(
+            dialect, literal_column(str(UNRATED_SCOPE)), finishes.c.cracked, condition & IS_UNRATED_RESULT
         ),
         _sum_upsert(
             dialect,

@@ -35,16 +35,14 @@ class Table:
         self.runner, self.rng = runner, rng
         self.player, self.host = (Actor.in_private(Person(next(self._ids), name)) for name in ("Ada", "Bo"))
 
-    async def open(self, kind):
+    async def open(self, kind, level=Level.EASY):
         if kind == "room":
             lobby = await self.runner.run(self.host, friend_rooms.invite)
             await self.runner.run(self.player, friend_rooms.join, lobby.room.code)
         if kind == "daily":
             opened = await self.runner.run(self.player, daily.start)
         else:
-            options = RequestedOptions(
-                self.rng.choice([Level.FIRST, Level.EASY]), minutes=self.rng.choice([None, 5])
-            )
+            options = RequestedOptions(level, minutes=self.rng.choice([None, 5]))
             opened = (await self.runner.run(self.player, games.start, options)).game
         [self.game] = await rows(self.runner.store, schema.games, id=opened.id)
         codes = ("".join(code) for code in itertools.permutations(self.game.keyboard, opened.places))
@@ -105,15 +103,17 @@ class Table:
         return result
 
 
-@pytest.mark.parametrize("kind", ["solo", "room", "daily"])
-async def test_no_action_avoids_the_rating_drop_of_a_certain_loss_or_hides_it_from_stats(runner, kind):
+@pytest.mark.parametrize(
+    ("kind", "level"), [("solo", Level.EASY), ("room", Level.EASY), ("room", Level.FIRST), ("daily", None)]
+)
+async def test_no_action_avoids_the_rating_drop_of_a_certain_loss_or_hides_it_from_stats(runner, kind, level):
     rng = random.Random(kind)
     names = list(Table(runner, rng).moves(kind))
     # Each move leads one sequence, so that none is hidden by an earlier move that ends the game.
     for first in names:
         # Miss so often that even a crack with the next guess loses rating.
         table = Table(runner, rng)
-        await table.open(kind)
+        await table.open(kind, level)
         game, missed = table.game, table.game.guess_limit - rng.randint(1, 3)
         for _ in range(missed):
             await table.guess(table.player, next(table.misses))
@@ -127,10 +127,12 @@ async def test_no_action_avoids_the_rating_drop_of_a_certain_loss_or_hides_it_fr
         result = await table.finish()
 
         stats = await runner.run(table.player, records.statistics)
-        assert result.moved is not None, sequence
-        assert result.moved <= at_best, sequence
-        assert stats.rating == INITIAL_RATING + result.moved, sequence
         assert (stats.games, stats.cracked) == (1, result.cracked), sequence
+        if kind == "daily" or game.level == Level.FIRST:
+            assert (result.moved, stats.rating) == (None, None), sequence
+        else:
+            assert result.moved <= at_best, sequence
+            assert stats.rating == INITIAL_RATING + result.moved, sequence
 
 
 async def test_a_coached_win_counts_but_gains_no_rating(runner):

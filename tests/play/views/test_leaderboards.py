@@ -113,14 +113,14 @@ async def test_group_leaderboard_is_ordered_by_rating_then_wins(store):
 
     month, ever = await group_board(store, Period.MONTH), await group_board(store)
 
-    assert [(row.rank, row.player_id, row.rating, row.provisional, row.wins) for row in month.rows] == [
-        (1, 2, 1_650, False, 0),
-        (2, 1, 1_600, False, 0),
-        (3, 3, 1_900, True, 0),
-        (4, 5, None, False, 2),
-        (5, 4, None, False, 0),
+    assert [(row.rank, row.player_id, row.rating, row.wins) for row in month.rows] == [
+        (1, 2, 1_650, 0),
+        (2, 1, 1_600, 0),
+        (3, 5, None, 2),
+        (4, 3, None, 0),
+        (4, 4, None, 0),
     ]
-    assert [row.player_id for row in ever.rows] == [1, 2, 3, 5, 4]
+    assert [row.player_id for row in ever.rows] == [1, 2, 5, 3, 4]
     assert {row.name for row in ever.rows} == {f"P{id}" for id in range(1, 6)}
 
 

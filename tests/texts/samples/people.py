@@ -8,7 +8,7 @@ from codemojex.game.duels import DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.daily.streaks import Streak
-from codemojex.play.views.leaderboards import Leader, LeaderBoard, Period
+from codemojex.play.views.leaderboards import Leader, LeaderBoard, Period, ViewerStatus
 from codemojex.play.views.points import PointsBoard, PointsRow
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
 from codemojex.texts import Texts
@@ -17,7 +17,9 @@ from tests.texts import makers
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    first = tuple(Leader(n, n, name, 2_000 - n, provisional=n > 5, wins=10**6) for n in range(1, 11))
+    first = tuple(
+        Leader(n, n, name, 2_000 - n, games_until_ranked=max(0, n - 5), wins=10**6) for n in range(1, 11)
+    )
     board = LeaderBoard((*first, Leader(11, 11, None, None, wins=1)), Leader(10**6, 77, name, 900))
     scorers = tuple(PointsRow(n, n, name, 10**9 - n, 10**6) for n in range(1, 11))
     points = PointsBoard(scorers, PointsRow(10**6, 77, name, 1, 0))
@@ -46,6 +48,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
     return [
         *(texts.top(board, scope, period, points) for scope in (name, None) for period in Period),
         *(texts.top(LeaderBoard(()), scope, period) for scope in (name, None) for period in Period),
+        *(texts.top(board, None, period, points, ViewerStatus(2, is_anonymous=True)) for period in Period),
         *(
             texts.stats(view, name=who, bars=bars)
             for view in views

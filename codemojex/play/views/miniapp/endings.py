@@ -10,14 +10,16 @@ from sqlalchemy import Connection, select
 
 from codemojex.game.calendar import day_end, local_day
 from codemojex.game.duels import DuelResult
+from codemojex.game.par import par_for
 from codemojex.play.daily import puzzles
 from codemojex.play.daily.puzzles import FinishedDaily
+from codemojex.play.lifecycle import progress
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.miniapp.rivals import Opponent
 from codemojex.play.views.miniapp.seats import Seat
-from codemojex.play.views.miniapp.snapshots import DailyResult, Duel, Ending, OwnGuess, RatingChange
+from codemojex.play.views.miniapp.snapshots import DailyResult, Duel, Ending, GameKind, OwnGuess, RatingChange
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnyRow, finishes, seasons
 from codemojex.store.statements import pair_in_list
@@ -61,7 +63,26 @@ def read(
         endings[seat.key] = _daily_ending(
             seat, finished_daily, _rating_change(finish_rows.get(seat.key)), now, tz
         )
-    return endings
+    return _with_progress(tx, [seat for seat in seats if seat.key in endings], endings, local_day(now, tz))
+
+
+def _with_progress(
+    tx: Connection, seats: Sequence[Seat], endings: Mapping[_Key, Ending], today: str
+) -> dict[_Key, Ending]:
+    """Return the endings of these seats with their par, streak and next level."""
+    streaks = progress.load_streaks(tx, {seat.player_id for seat in seats}, today)
+    next_levels = progress.load_next_levels(
+        tx, {seat.game.id for seat in seats if seat.kind is GameKind.SOLO and endings[seat.key].won}
+    )
+    return {
+        seat.key: replace(
+            endings[seat.key],
+            par=None if seat.kind is GameKind.GROUP else par_for(seat.game.level, seat.game.mode),
+            streak=streaks.get(seat.player_id, 0),
+            next_level=next_levels.get(seat.game.id),
+        )
+        for seat in seats
+    }
 
 
 def _closed_game_ending(seat: Seat, finish: AnyRow | None) -> Ending:

@@ -5,6 +5,12 @@ ended-you-won =
         [1] 🏆 <b>You cracked it on your first guess!</b> Incredible!
        *[other] 🏆 <b>You cracked it in { $n } guesses!</b>
     }
+# The reader cracked the code of a challenge, but their rival did better.
+ended-you-cracked =
+    { $n ->
+        [one] ✅ <b>You cracked it in { $n } guess.</b>
+       *[other] ✅ <b>You cracked it in { $n } guesses.</b>
+    }
 ended-other-won = 🏆 <b>{ $winner } cracked the code!</b>
 ended-gave-up = 🏳️ <b>You gave up.</b> Better luck next time!
 ended-gave-up-together = 🏳️ <b>You all gave up.</b> Better luck next time!
@@ -20,13 +26,24 @@ ended-best = Your best: { $best }/{ $most }.
 ended-best-pegs = Your best: 🟢{ $exact } 🔶{ $misplaced }.
 ended-rank = You finished { $rank }.
 ended-code = 🔓 The code: { $symbols }
-ended-rating = Rating: <b>{ $rating }</b> (no change)
-ended-rating-up = 📈 Rating: <b>{ $rating }</b> (+{ $change })
-ended-rating-down = 📉 Rating: <b>{ $rating }</b> (−{ $change })
-ended-rating-how = Use fewer guesses and hints to raise it.
+# Par, as in golf: the number of guesses that a good game takes.
+ended-par =
+    { $n ->
+        [one] ⛳ Par for this level is { $n } guess.
+       *[other] ⛳ Par for this level is { $n } guesses.
+    }
+ended-par-matched = ⛳ Par is { $n }, and you matched it!
+ended-par-beaten = ⛳ Par is { $n }, and you beat it!
+ended-streak =
+    { $n ->
+        [one] 🔥 Daily streak: { $n } day
+       *[other] 🔥 Daily streak: { $n } days
+    }
 ended-next = ▶️ The next round starts in a minute.
 step-again = 🔁 Play again
+step-next-level = ⬆️ Next level: { $level }
 step-level-down = ⬇️ { $level } level
 step-level-up = ⬆️ { $level } level
 step-coach = 🧠 Review my game
+step-compare = 👥 Compare dailies
 step-top = 🏆 Leaderboard

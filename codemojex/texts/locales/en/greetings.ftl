@@ -64,7 +64,7 @@ help-playing =
     app ban gra str
     abcd or 1234 (in the order of the buttons)
 
-    Stuck? /hint reveals one emoji in the code.
+    Stuck? /hint reveals an emoji and its spot, and counts as one guess.
     Sure of a spot? /pin 3 🍌 keeps 🍌 in spot 3 of your next guesses.
 help-levels =
     <b>Levels</b>
@@ -79,16 +79,20 @@ help-score =
     { $modes }
 
     Players are ranked by their best guess. In a tie, the earlier guess wins.
-    Each hint takes { $cost } points off your score and counts as one guess for your rating.
+    A hint counts as one guess. In points and blind modes, it also takes { $cost } off your score.
 help-daily =
     <b>Daily puzzle</b>
     Everyone gets the same code, and there's a new one every day.
+    Your result counts as soon as you finish, and never affects your rating.
     Play daily to build a streak. You can miss one day in seven without losing it.
 
     Share your result, spoiler-free: /share
+    Whoever opens your link can compare with you in one tap.
+    See how your friends did today: /friends
     Get a reminder: <code>/daily remind 20:00</code>
 help-groups =
     <b>With friends</b>
+    Share your daily result, and /friends shows who needed the fewest guesses.
     Finish a game and tap Share to challenge a friend to the same code. /rivals shows who's ahead.
     Or open a room with /invite and race each other, each in your own chat.
 
@@ -103,7 +107,7 @@ rules =
     <b>Rules</b>
     Find the right emojis in the right order. No emoji repeats.
     The first player to crack the code wins.
-    /hint reveals one emoji in the code. You get two hints per game, and each costs { $cost } points.
+    /hint reveals an emoji and its spot. You get two hints per game, and each counts as one guess in your result.
     Typos and repeats don't use up a guess.
     Edited and forwarded messages don't count.
 rules-names = <b>Emoji names</b>
@@ -121,7 +125,7 @@ command-pin = Keep an emoji in one spot: /pin 3 🍌
     .synonyms = lock
 command-unpin = Unpin the emoji in a spot: /unpin 3
     .synonyms = unlock
-command-hint = Reveal one emoji in the code
+command-hint = Reveal an emoji and its spot
     .synonyms = clue
 command-coach = Get a tip, or review your last game
     .synonyms = review, tip, analyze, analysis
@@ -132,7 +136,7 @@ command-daily = Play the daily puzzle
 command-share = Share your result or challenge a friend
     .synonyms = challenge, duel
 command-invite = Open a room for your friends
-    .synonyms = room, friends, multiplayer
+    .synonyms = room, multiplayer
 command-join = Join a friend's room
 command-leave = Leave a room or the daily puzzle
     .synonyms = exit

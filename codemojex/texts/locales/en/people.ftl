@@ -6,8 +6,8 @@ stats-none = No finished games yet. Send /new to play!
 stats-rating = ⭐ Rating <b>{ $rating }</b>
 stats-provisional =
     { $n ->
-        [one] ⭐ Rating <b>{ $rating }</b> · play { $n } more game to get ranked
-       *[other] ⭐ Rating <b>{ $rating }</b> · play { $n } more games to get ranked
+        [one] ⭐ Rating appears after { $n } more rated game (solo or in a room, Easy level and up).
+       *[other] ⭐ Rating appears after { $n } more rated games (solo or in a room, Easy level and up).
     }
 stats-up = 📈 +{ $by } in your last ten games
 stats-down = 📉 −{ $by } in your last ten games
@@ -75,19 +75,24 @@ top-wins =
        *[other] { $n } wins
     }
 top-no-points = No points yet. Send /new and be the first!
-top-none = No one has a rating yet. Finish ten games to get yours!
 top-none-here = No games finished here in this period. Send /new to start one!
 top-mine = You: { $place }
-top-provisional = A “?” marks a provisional rating (fewer than ten games).
+top-provisional =
+    { $n ->
+        [one] rating in { $n } game
+       *[other] rating in { $n } games
+    }
+top-you-anonymous = 🎭 Other players see you as Anonymous.
+top-show-name = 👤 Show my name
 
 ranked = ⭐ <b>You're ranked, with a rating of { $rating }!</b> Show your name on the global leaderboard?
 ranked-yes = Yes, show my name
 ranked-no = No, stay anonymous
 
 rules-rating =
-    <b>Rating and points</b>
-    Your rating starts at { $start } and goes up when you crack codes in fewer guesses. Finish { $games } games to get ranked.
-    Solo games, rooms and the daily puzzle are rated. Group games and challenges aren't.
-    A hint counts as one guess. If you ask the coach mid-game, your rating can go down but not up. Giving up a solo game counts as a loss.
+    <b>Par and rating</b>
+    Par is the number of guesses that a good game takes on a level.
+    Your rating goes up when you crack codes in fewer guesses. It appears in /stats and /top after { $games } rated games.
+    Solo games and rooms are rated. The first level, the daily puzzle, challenges, group games and blind games aren't.
+    If you ask the coach mid-game, your rating can go down but not up. Giving up a solo game counts as a loss.
     Each level has a rating cap, so try harder levels to climb higher.
-    You also earn points for your best guess in each game, unless you give up. Hints cost points.

@@ -8,6 +8,12 @@ ended-you-won =
         [few] 🏆 <b>Победа! Код разгадан за { $n } попытки!</b>
        *[many] 🏆 <b>Победа! Код разгадан за { $n } попыток!</b>
     }
+ended-you-cracked =
+    { $n ->
+        [one] ✅ <b>Код разгадан за { $n } попытку.</b>
+        [few] ✅ <b>Код разгадан за { $n } попытки.</b>
+       *[many] ✅ <b>Код разгадан за { $n } попыток.</b>
+    }
 ended-other-won = 🏆 <b>Код разгадан! Побеждает { $winner }.</b>
 ended-gave-up = 🏳️ <b>Сдаёмся.</b> В следующий раз получится!
 ended-gave-up-together = 🏳️ <b>Вы сдались.</b> В следующий раз получится!
@@ -23,13 +29,25 @@ ended-best = Твой лучший результат: { $best }/{ $most }.
 ended-best-pegs = Твой лучший результат: 🟢{ $exact } 🔶{ $misplaced }.
 ended-rank = У тебя { $rank }.
 ended-code = 🔓 Код: { $symbols }
-ended-rating = Рейтинг: <b>{ $rating }</b> (без изменений)
-ended-rating-up = 📈 Рейтинг: <b>{ $rating }</b> (+{ $change })
-ended-rating-down = 📉 Рейтинг: <b>{ $rating }</b> (−{ $change })
-ended-rating-how = Чтобы он рос, трать меньше попыток и подсказок.
+ended-par =
+    { $n ->
+        [one] ⛳ Норма на этом уровне: { $n } попытка.
+        [few] ⛳ Норма на этом уровне: { $n } попытки.
+       *[many] ⛳ Норма на этом уровне: { $n } попыток.
+    }
+ended-par-matched = ⛳ Норма: { $n }. У тебя ровно столько!
+ended-par-beaten = ⛳ Норма: { $n }. У тебя лучше!
+ended-streak =
+    { $n ->
+        [one] 🔥 Серия в загадке дня: { $n } день
+        [few] 🔥 Серия в загадке дня: { $n } дня
+       *[many] 🔥 Серия в загадке дня: { $n } дней
+    }
 ended-next = ▶️ Следующий раунд начнётся через минуту.
 step-again = 🔁 Играть ещё
+step-next-level = ⬆️ Следующий уровень: { $level }
 step-level-down = ⬇️ { $level }
 step-level-up = ⬆️ { $level }
 step-coach = 🧠 Разбор игры
+step-compare = 👥 Сравнить загадки дня
 step-top = 🏆 Таблица лидеров

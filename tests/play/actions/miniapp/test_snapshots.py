@@ -13,6 +13,7 @@ from codemojex.game.duels import DuelResult, DuelScore
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Feedback, Mode
 from codemojex.game.notes import Notes
+from codemojex.game.par import par_for
 from codemojex.game.refusals import NotYourGame
 from codemojex.play.actions import chats, settings
 from codemojex.play.actions.miniapp import games, rooms, views
@@ -151,9 +152,22 @@ async def test_the_daily_ends_for_each_player_when_they_finish_it(app):
     await app.store.transact(
         lambda tx: settlement.settle(tx, game_id, T0 + timedelta(days=2), emq.mint, tz="UTC")
     )
-    rated, unfinished = (await app.see(ADA, game_id)).ending, (await app.see(CY, game_id)).ending
-    assert (rated.won, rated.rating.change > 0) == (True, True)
+    finished, unfinished = (await app.see(ADA, game_id)).ending, (await app.see(CY, game_id)).ending
+    assert (finished.won, finished.rating) == (True, None)
     assert (unfinished.reason, unfinished.winner, unfinished.can_share) == (EndReason.DAY_OVER, None, False)
+
+
+async def test_an_ending_has_par_and_the_next_level_after_the_first_solo_win_only(app):
+    game_ids = []
+    for _ in range(2):
+        game_ids.append(await app.solo(ADA))
+        await app.guess(ADA, game_ids[-1], SECRET)
+
+    first, second = [await app.see(ADA, game_id) for game_id in game_ids]
+
+    assert first.ending.par == par_for(first.game.level, first.game.mode) is not None
+    assert first.ending.rating.change > 0
+    assert (first.ending.next_level, second.ending.next_level) == (Level.EXPERT, None)
 
 
 async def test_a_duel_and_its_rematch_show_the_rival_and_the_score(app):
@@ -218,7 +232,7 @@ async def test_snapshots_take_a_constant_number_of_statements(app, statements):
         return sum(statement.startswith("SELECT") for statement in sent)
 
     await app.runner.load_gate()
-    assert await count(views.game_snapshots, watched[:4]) == await count(views.game_snapshots, watched) == 9
+    assert await count(views.game_snapshots, watched[:4]) == await count(views.game_snapshots, watched) == 11
     assert await count(views.game_snapshots, [(ADA, await app.solo())]) == 3
     assert await count(views.versions, watched) == 2
     assert await app.batch(views.game_snapshots, watched) == [await app.see(*pair) for pair in watched]
