@@ -56,11 +56,14 @@ def aid_checks() -> Iterator[Check]:
     )
     yield Check(
         "hint_untrue",
-        "A hint is a symbol of the secret that the player has not already been given.",
+        "A hint is a symbol of the secret, in its true position, that the player has not already been given.",
         _games_with_hints(
             or_(
                 ~games.c.secret.contains(hints.c.symbol),
                 func.length(hints.c.symbol) != 1,
+                # Both conditions are null, and so pass, for a hint without a position.
+                hints.c.position < 1,  # SQLite counts a negative position from the end
+                func.substr(games.c.secret, hints.c.position, 1) != hints.c.symbol,
                 exists().where(
                     _hint.c.game_id == hints.c.game_id,
                     _hint.c.player_id == hints.c.player_id,

@@ -25,7 +25,7 @@ def keys(language: Language, view: CardView) -> dict[str, Any] | None:
     elif not view.playing:
         rows = []
     else:
-        rows = _player_rows(language, view) if view.page == _KEYS_PAGE else _menu_rows(language, view)
+        rows = _menu_rows(language, view) if view.shows_menu else _player_rows(language, view)
     return {"inline_keyboard": rows} if rows else None
 
 
@@ -54,7 +54,7 @@ def _player_rows(language: Language, view: CardView) -> Rows:
         complete=is_full and GAP not in view.draft,
     )
     taps = {"card-last": Tap(game.id, ButtonAction.LAST, view.version)} if view.guesses else {}
-    if view.hints < hints.MAX_HINTS:
+    if len(view.hints) < hints.MAX_HINTS:
         taps["card-hint"] = Tap(game.id, ButtonAction.HINT, None)
     taps["card-more"] = Tap(game.id, ButtonAction.PAGE, _MENU_PAGE)
     return [

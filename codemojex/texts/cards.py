@@ -6,6 +6,7 @@ The rules appear only before the first guess.
 
 from __future__ import annotations
 
+from calendar import SATURDAY
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta
@@ -82,15 +83,15 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     game = view.game
     before_first_guess = view.playing and not view.guesses
     header = [_header(language, view, now)]
-    if before_first_guess or not game.open:
+    if view.shows_menu or (not view.learning and (before_first_guess or not game.open)):
         header.append(_fingerprint(language, game))
     guesses = [render_guess_line(language, guess, game) for guess in view.guesses[-MAX_FEED_LINES:]]
     middle_lines = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
     draft = _tip_and_draft(language, view)
-    # With a tip, omit the blank line before the draft, or the newest result would be pushed off a small screen.
+    # With a tip or hints, omit the blank line before the draft, or the newest result would leave a small screen.
     body = (
         rows(*middle_lines, draft)
-        if guesses and tip(language, view)
+        if guesses and (view.hints or tip(language, view))
         else join_paragraphs(rows(*middle_lines), draft)
     )
     return join_paragraphs(rows(*header), _rival_standings(language, view), body)
@@ -106,6 +107,7 @@ def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Ht
     return join_paragraphs(
         rows(result, *_explanation(language, view._replace(learning=False))),
         _header(language, view, now),
+        _fingerprint(language, view.game) if view.shows_menu else "",
         _tip_and_draft(language, view),
         rows(language.say("aloud-earlier"), *history) if history else "",
         _rival_standings(language, view),
@@ -152,6 +154,8 @@ def _rules(language: Language, view: CardView) -> list[Html]:
     """Return the goal and the legend. For a new player, add an explanation of the mode and the emojis' names."""
     game, say = view.game, language.say
     lines = [say("new-title", places=game.places), _legend(language, game)]
+    if view.day is not None and date.fromisoformat(view.day).weekday() >= SATURDAY:
+        lines.insert(0, say("card-weekend"))
     if view.learning:
         lines.append(say(f"new-{game.mode}"))
         lines.append(collapsed_quote(rows(*symbols.name_rows(language, game.keyboard.chars))))
@@ -169,12 +173,23 @@ def _fingerprint(language: Language, game: GameView) -> Html:
 
 
 def _tip_and_draft(language: Language, view: CardView) -> Html:
-    """Render the tutorial tip, if any, and the draft of the next guess."""
+    """Render the tutorial tip and the hints, if any, and the draft of the next guess."""
     if not view.playing:
         return Html("")
     advice = tip(language, view)
     draft = symbols.composer_line(language, view.draft, view.pins or no_pins(view.game.places))
-    return draft if advice is None else rows(advice, draft)
+    return rows(*filter(None, (advice, _hint_line(language, view), draft)))
+
+
+def _hint_line(language: Language, view: CardView) -> Html:
+    """List the player's hints on one line, in the order of their spots."""
+    descriptions = [
+        language.say("card-hint-symbol", symbol=symbol)
+        if position is None
+        else language.say("card-hint-spot", symbol=symbol, position=position)
+        for symbol, position in sorted(view.hints, key=lambda hint: hint.position or 0)
+    ]
+    return Html(f"💡 {_SEPARATOR.join(descriptions)}" if descriptions else "")
 
 
 def render_guess_line(language: Language, guess: FeedLine, game: GameView) -> Html:

@@ -16,17 +16,28 @@ class HintTexts(TextsMixin):
     def hint_notice(self, data: payloads.Hint) -> Html:
         """Render a ``hint`` notice."""
         mode = Mode(data.get("mode", Mode.CLASSIC))
-        return self.hint(data["symbol"], data["left"], mode, in_group=data.get("in_group", False))
+        in_group, position = data.get("in_group", False), data.get("position")
+        return self.hint(data["symbol"], data["left"], mode, in_group=in_group, position=position)
 
     def hint(
-        self, symbol: str, hints_left: int, mode: Mode = Mode.CLASSIC, *, in_group: bool = False
+        self,
+        symbol: str,
+        hints_left: int,
+        mode: Mode = Mode.CLASSIC,
+        *,
+        in_group: bool = False,
+        position: int | None = None,
     ) -> Html:
-        """Reveal one symbol of the code, with the hint's cost in this mode and the number of hints left."""
-        headline = self._say("hint", symbol=symbol, name=symbols.name(self._language, symbol))
+        """Reveal a symbol and its 1-based position, with the hint's cost in this mode and the number of hints left."""
+        name = symbols.name(self._language, symbol)
+        if position is None:
+            headline = self._say("hint-symbol", symbol=symbol, name=name)
+        else:
+            headline = self._say("hint", symbol=symbol, name=name, position=position)
         if mode.spec.ranks_by_points:
             cost = self._say("hint-cost", cost=HINT_COST)
         else:
-            cost = self._say("hint-cost-board" if in_group else "hint-cost-rating")
+            cost = self._say("hint-cost-board" if in_group else "hint-cost-guess")
         return rows(headline, f"{cost} {self._say('hint-left', hints_left)}")
 
     def hint_in_private(self) -> Html:

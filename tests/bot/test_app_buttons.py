@@ -56,7 +56,7 @@ async def test_greeting_more_menu_and_group_board_each_link_to_the_mini_app(game
     await ada.says("/new")
     assert app_links(ada.chat.messages[-1]) == []
     await ada.presses(message_text("card-more"))
-    assert app_links(ada.chat.messages[-1]) == [URL]
+    assert app_links(ada.chat.messages[-1]) == [f"{URL}?start=game_{ada.chat.played.id}"]
 
     group = await game.group("Fruit", "Ada", forum=True)
     topic = game.telegram.groups[group.id].topic("Games")

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import itertools
+from datetime import UTC, datetime
 
 import pytest
 
 from tests.play.makers import FAR, MISS, NEAR, WRONG
-from tests.wording import level_name, message_text
+from tests.wording import has_message, level_name, message_text
 
 KEYS = "✅"
 
@@ -162,3 +163,36 @@ async def test_button_reply_overwrites_a_menu_but_never_a_board_or_a_result(game
 
     assert ada.chat.texts[:-1] == before
     assert any(ada.chat.secret in text for text in before)
+
+
+async def test_a_newcomer_finds_the_fingerprint_under_more_and_in_verify(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    commitment = ada.chat.played.commitment
+    assert not has_message(ada.last, "card-fingerprint")
+
+    await ada.presses(message_text("card-more"))
+    assert has_message(ada.last, "card-fingerprint", fingerprint=commitment[:16])
+    await ada.presses(message_text("card-back"))
+    assert not has_message(ada.last, "card-fingerprint")
+    await ada.says("/verify")
+    assert commitment in ada.last
+
+    await ada.guesses(ada.chat.secret)
+    assert not any(has_message(text, "card-fingerprint") for text in ada.chat.texts)
+    await ada.says("/new")
+    assert has_message(ada.last, "card-fingerprint")
+
+
+@pytest.mark.game(secret=None, at=datetime(2026, 12, 4, 12, tzinfo=UTC))  # a Friday
+async def test_a_weekend_daily_says_that_it_is_harder_until_the_first_guess(game):
+    ada = await game.person("Ada")
+    await ada.says("/daily")
+    assert not has_message(ada.last, "card-weekend")
+    await game.pass_time(days=1)
+
+    bo = await game.person("Bo")
+    await bo.says("/start daily")
+    assert has_message(bo.last, "card-weekend")
+    await bo.guesses(game.games[-1].secret[::-1])
+    assert not has_message(bo.last, "card-weekend")

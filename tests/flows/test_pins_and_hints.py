@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.wording import has_message, saw_message
+from tests.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
@@ -74,7 +74,6 @@ async def test_two_hints_reveal_two_symbols_of_the_secret_and_cost_sixty_points_
     """A hint names one symbol of the secret. Each of the two hints costs 60 points of the final best."""
     ada = await game.person("Ada")
     await ada.says("/new 15")
-    await ada.guesses(NEAR)
 
     hinted = []
     for _ in range(2):
@@ -83,6 +82,7 @@ async def test_two_hints_reveal_two_symbols_of_the_secret_and_cost_sixty_points_
         hinted += [symbol for symbol in ada.chat.secret if symbol in ada.last]
     await ada.says("/hint")
     refused = ada.last
+    await ada.guesses(NEAR)
     await game.pass_time(minutes=15)
 
     assert len(set(hinted)) == len(hinted) == 2
@@ -94,9 +94,9 @@ async def test_a_correct_guess_wins_despite_hint_costs(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new")
     await group.bo.alone.starts()
-    await group.ada.guesses(NEAR)
 
     await group.bo.says("/hint", "/hint")
+    await group.ada.guesses(NEAR)
     await group.bo.guesses(group.secret)
 
     assert group.winner == "Bo"
@@ -146,3 +146,31 @@ async def test_a_player_without_points_is_unranked(game):
     await ada.says("/hint", "/giveup yes")
 
     assert [(each.points, each.rank) for each in await game.finishes(ada.chat.played)] == [(0, None)]
+
+
+@pytest.mark.game(secret="🍎🍌🍇🍓", usual="")
+async def test_a_hint_names_a_spot_and_stays_on_the_board(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    await ada.guesses("🍌🍎🍓🍇")  # all four emojis are in the code, and all are misplaced
+
+    await ada.presses(message_text("card-hint"))
+
+    assert has_message(ada.last, "hint", symbol="🍎", position=1)
+    assert has_message(ada.last, "hint-cost-guess")
+    assert has_message(ada.chat.texts[-2], "card-hint-spot", symbol="🍎", position=1)
+    await ada.guesses("🍎🍓🍌🍇")
+    assert has_message(ada.last, "card-hint-spot", symbol="🍎", position=1)
+
+
+@pytest.mark.game(secret="🍎🍌🍇🍓", usual="")
+async def test_a_hint_is_free_once_the_results_prove_the_code(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    await ada.guesses("🍌🍎🍇🍓", "🍎🍌🍓🍇", "🍎🍇🍌🍓", "🍎🍌🍇🍒")
+
+    await ada.says("/hint")
+
+    assert has_message(ada.last, "refused-hint-not-needed")
+    await ada.guesses(ada.chat.secret)
+    assert [each.hints for each in await game.finishes(ada.chat.played)] == [0]

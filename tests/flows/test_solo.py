@@ -112,6 +112,7 @@ async def test_new_is_refused_while_a_game_is_open(game):
 async def test_the_initial_commitment_matches_the_revealed_secret_and_nonce(game):
     ada = await game.person("Ada")
     await ada.says("/new")
+    await ada.presses(message_text("card-more"))
     short = re.search(r"\b[0-9a-f]{16}\b", ada.last)
     await ada.says("/verify")
     shown = re.search(r"[0-9a-f]{64}", ada.last)

@@ -76,16 +76,17 @@ async def change_code(game, playing, code):
 async def play(game, kind, mode, *, twin):
     """Play an unfinished game, and return everything that Ada could see of it.
 
-    The twin run differs in all that is hidden from her: the code, in which her two hints change places; the nonce; the
-    hidden scores, and so whether she or Bo leads by them; and Bo's symbols, unless they are in a group.
+    The twin run differs in all that is hidden from her: the code, in which two symbols that she has no hint for
+    change places; the nonce; the hidden scores, and so whether she or Bo leads by them; and Bo's symbols, unless they
+    are in a group.
     """
     playing = await scene(game, kind, mode)
     app, played = playing.app, playing.app.played
     await app.hint()
     await app.hint()
-    first, second = app.board.hints
-    rest = [each for each in played.secret if each not in (first, second)]
-    code = "".join([*rest[:2], first, second, *rest[2:]])
+    code = played.secret
+    assert [code[position - 1] for position in app.board.hint_positions] == list(app.board.hints)
+    first, second = [each for each in code if each not in app.board.hints][:2]
     swap = str.maketrans(first + second, second + first)
     hers, another = look_alikes(mode, played.keyboard, code, code.translate(swap))
     his = (another if twin and kind != "group" else hers).translate(swap)
@@ -151,12 +152,13 @@ async def test_response_comparison_detects_a_leak_that_the_scan_misses(fresh_gam
     for twin in (False, True):
         async with fresh_game() as game:
 
-            def hints_in_code_order(board, game=game):
+            def with_first_unhinted_symbol(board, game=game):
                 code = next((each.secret for each in game.games if each.id == board["id"]), "")
-                return board | {"hints": sorted(board["hints"], key=code.find)} if board["guesses"] else board
+                unhinted_symbols = [each for each in code if each not in board["hints"]]
+                return board | {"note": unhinted_symbols[0]} if board["guesses"] else board
 
             with monkeypatch.context() as patch:
-                plant(patch, hints_in_code_order)
+                plant(patch, with_first_unhinted_symbol)
                 seen.append(await play(game, "solo", "pegs", twin=twin))
                 await game.miniapps.aclose()
 

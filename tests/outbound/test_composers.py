@@ -12,7 +12,7 @@ from codemojex.local.telegram import Message
 from codemojex.local.telegram import Person as TelegramPerson
 from codemojex.outbound.messages import Unsent
 from codemojex.play.aids import drafts
-from codemojex.play.outbox import buttons
+from codemojex.play.outbox import buttons, once
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.people.players import Person
 from codemojex.play.rooms import preferences
@@ -42,6 +42,15 @@ async def _nothing_pending(harness: Harness, chat_id: int) -> bool:
     return not await harness.waiting(chat_id)
 
 
+async def match_without_tips(harness: Harness, person: TelegramPerson) -> Match:
+    """Open a solo game for a player who has turned off tips, so that their card shows the fingerprint."""
+    match = await solo_match(harness, person)
+    await harness.store.transact(
+        lambda tx: once.record_if_new(tx, person.id, once.NO_TIPS_SUBJECT, match.table.at(0))
+    )
+    return match
+
+
 async def tap(match: Match, key: Any, version: int = 0) -> drafts.DraftView:
     """Tap a button as the game's player."""
     table = match.table
@@ -65,7 +74,7 @@ async def compose(match: Match, symbols: str, version: int) -> list[NoticeRef]:
 
 async def test_a_composer_is_the_games_first_message_with_its_buttons(harness: Harness) -> None:
     ada = await harness.person()
-    match = await solo_match(harness, ada)
+    match = await match_without_tips(harness, ada)
 
     await deliver_all(harness, await match.refresh())
 
@@ -79,7 +88,7 @@ async def test_a_composer_is_the_games_first_message_with_its_buttons(harness: H
 
 async def test_taps_and_pins_are_shown_by_editing_the_same_message(harness: Harness) -> None:
     ada = await harness.person()
-    match = await solo_match(harness, ada)
+    match = await match_without_tips(harness, ada)
     await deliver_all(harness, await match.refresh())
     table = match.table
     player = table.people[ada.id]
@@ -166,7 +175,7 @@ async def test_replacement_card_is_sent_only_after_the_old_one_is_deleted(harnes
 async def test_card_keeps_its_fingerprint_through_taps_and_the_end_of_the_game(harness: Harness) -> None:
     # /new sends the card with a repost.
     ada = await harness.person()
-    match = await solo_match(harness, ada)
+    match = await match_without_tips(harness, ada)
     await deliver_all(harness, await match.repost())
 
     await tap(match, match.table.game.keyboard.chars.index(APPLE))
@@ -200,7 +209,7 @@ async def test_card_keeps_its_fingerprint_and_loses_its_buttons_after_a_composed
     harness: Harness,
 ) -> None:
     ada = await harness.person()
-    match = await solo_match(harness, ada)
+    match = await match_without_tips(harness, ada)
     await deliver_all(harness, await match.refresh())
     await compose(match, SECRET, 0)
     settled = await match.table.settle()
@@ -236,7 +245,7 @@ async def test_card_of_a_game_that_ended_before_it_was_sent_still_shows_the_fing
 ) -> None:
     # The player gives up before the first message is sent.
     ada = await harness.person()
-    match = await solo_match(harness, ada)
+    match = await match_without_tips(harness, ada)
     first = await match.repost()
 
     await deliver_all(harness, first, *await match.end())
@@ -250,7 +259,7 @@ async def test_card_of_a_game_that_ended_before_it_was_sent_still_shows_the_fing
 async def test_fingerprint_is_sent_after_the_game_ends_if_the_first_send_failed(harness: Harness) -> None:
     # The first message is claimed, but the connection fails.
     ada = await harness.person()
-    match = await solo_match(harness, ada)
+    match = await match_without_tips(harness, ada)
     await match.repost()
     claimed = await harness.outbox().claim(ada.id)
     assert claimed.message is not None

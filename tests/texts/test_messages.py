@@ -138,12 +138,12 @@ def test_notice_raises_key_error_for_an_unknown_kind() -> None:
 
 
 @pytest.mark.parametrize("learning", [True, False])
-def test_a_new_game_shows_its_fingerprint_and_names_the_emojis_only_to_a_new_player(learning: bool) -> None:
+def test_a_new_game_shows_a_new_player_the_emoji_names_and_others_the_fingerprint(learning: bool) -> None:
     text = visible_text(TEXTS.card(makers.card(makers.game(minutes=15), learning=learning), makers.NOON).text)
 
     assert text.startswith("🔐 Hard level · 12 guesses left · ⏳ 15 min\n")
     assert ("🍎 apple · 🍌 banana · 🍇 grapes" in text) == learning
-    assert makers.COMMITMENT[:16] in text
+    assert (makers.COMMITMENT[:16] in text) != learning
     assert makers.COMMITMENT not in text
 
 

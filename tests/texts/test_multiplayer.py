@@ -50,15 +50,6 @@ def test_a_vote_notice_names_the_voter_and_the_votes_needed() -> None:
     assert text == "🏳️ <Ada> wants to give up.\n2 of 3 votes to give up."
 
 
-def test_a_hint_names_its_symbol_and_its_cost() -> None:
-    text = visible_text(TEXTS.hint("🍌", 1))
-    assert text == "💡 🍌 (banana) is in the code.\nThis hint costs 60 points. You have one more hint."
-    assert "last hint" in TEXTS.hint("🍌", 0)
-    assert "(банан)" in RUSSIAN.hint("🍌", 1)
-    assert "one guess toward your rating" in TEXTS.hint("🍌", 1, Mode.PEGS)
-    assert "lower your score" in TEXTS.hint("🍌", 1, Mode.PEGS, in_group=True)
-
-
 @pytest.mark.parametrize("kind", [RoomKind.GROUP, RoomKind.TOPIC, RoomKind.LINK])
 def test_a_multiplayer_ending_does_not_use_the_solo_headline(kind: RoomKind) -> None:
     assert "You gave up" in ending_text(reason="gave_up")

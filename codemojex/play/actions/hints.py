@@ -12,7 +12,7 @@ from codemojex.play.rooms import rooms
 
 @action()
 def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
-    """Reveal one symbol of the secret in the player's private chat. See `hints.ask` for refusals.
+    """Reveal a symbol and its position in the player's private chat. See `hints.ask` for refusals.
 
     Args:
         game_id: the game; by default the one that the player's guesses go to.
@@ -25,17 +25,17 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
     if not (is_private or ctx.actor.in_app) and not rooms.has_private_chat(ctx.tx, player_id):
         return None
     player = ctx.player_in(game)
-    hint = hints.ask(ctx.tx, game, player, ctx.now, ctx.rules.rng)
+    hint = hints.ask(ctx.tx, game, player, ctx.now)
     data = payloads.Hint(
         symbol=hint.symbol,
+        position=hint.position,
         number=hint.number,
         left=hint.remaining_count,
         mode=str(game.mode),
         in_group=not is_private,
     )
     ctx.write(kinds.HINT.to(player.id, data, player_id=player.id, game_id=game.id))
-    if not hint.remaining_count:
-        ctx.redraw(game)  # removes the Hint button
+    ctx.redraw(game)
     return hint
 
 

@@ -1,23 +1,28 @@
-"""Hints, each of which reveals one symbol of the secret. A player gets two per game, at 60 points each."""
+"""Hints, each of which reveals one symbol of the secret and its position. A player gets two per game."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Final
+from random import Random
+from typing import Any, Final
 
-from sqlalchemy import Connection, exists, func, insert, select
+from sqlalchemy import ColumnElement, Connection, Label, exists, func, insert, select, update
 
+from codemojex.game.candidates import Pegs, Total
+from codemojex.game.hints import MAX_CLUES, Clue, RevealedSymbol, choose_position
 from codemojex.game.refusals import AlreadySolved, GameOver, NoHintsLeft, OutOfGuesses
-from codemojex.game.secret import RandomSource
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
+from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
 from codemojex.store.locks import lock_game
-from codemojex.store.schema import games, guesses, hints
+from codemojex.store.predicates import is_published
+from codemojex.store.schema import AnyRow, games, guesses, hints, rooms
 
 MAX_HINTS: Final = 2
+
+_COLUMN_NAMES: Final = [(f"hint_symbol_{n}", f"hint_position_{n}") for n in range(1, MAX_HINTS + 1)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,28 +30,31 @@ class Hint:
     """A symbol of the secret, for one player only.
 
     Attributes:
-        number: the 1-based position among this player's hints in this game.
+        position: the symbol's 1-based position in the secret.
+        number: the 1-based number among this player's hints in this game.
         remaining_count: the number of hints remaining.
     """
 
     symbol: str
+    position: int
     number: int
     remaining_count: int
 
 
-def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: RandomSource) -> Hint:
-    """Give the player a symbol of the secret that they have not been given yet.
+def ask(tx: Connection, game: GameView, player: Player, now: datetime, _rng: object = None) -> Hint:
+    """Reveal the symbol at a position that the player's visible results and earlier hints leave open.
 
     Raises:
         GameOver, DayOver: the game no longer takes guesses, or any further guess would be late.
         NoHintsLeft: they have used all their hints.
         OutOfGuesses, AlreadySolved: they have no further guess to make, so a hint would be useless.
+        NoUsefulHint: no position is known to be open. Nothing is stored.
     """
     # The lock ensures that no hint is given, or charged, after the game is settled.
     locked_game = lock_game(tx, game.id, now)
     locked_game.check_open()
-    known_symbols = revealed_symbols(tx, game.id, player.id)
-    if len(known_symbols) >= MAX_HINTS:
+    earlier_hints = revealed_symbols(tx, game.id, player.id)
+    if len(earlier_hints) >= MAX_HINTS:
         raise NoHintsLeft(MAX_HINTS)
     if _count_guesses(tx, game.id, player.id) >= game.guess_limit:
         raise OutOfGuesses(game.guess_limit)
@@ -54,19 +62,48 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime, rng: Rand
         raise GameOver
     if locked_game.day is not None and _is_cracked(tx, game.id, player.id):
         raise AlreadySolved
-    symbol = _draw(tx, game, known_symbols, rng)
-    number = len(known_symbols) + 1
-    values = {"game_id": game.id, "player_id": player.id, "number": number, "symbol": symbol, "asked_at": now}
-    tx.execute(insert(hints), values)
+    position = choose_position(game.keyboard, _visible_clues(tx, game, player.id), earlier_hints, Random)
+    symbol = _read_symbol_at(tx, game.id, position)
+    number = len(earlier_hints)
+    if RevealedSymbol(symbol, None) in earlier_hints:
+        # A hint from before version 0.3.0 named this symbol. A symbol is stored once per player, so that hint gains
+        # the position at no charge.
+        is_same_hint = hints.c.game_id == game.id, hints.c.player_id == player.id, hints.c.symbol == symbol
+        tx.execute(update(hints).where(*is_same_hint).values(position=position))
+    else:
+        number += 1
+        values = {"number": number, "symbol": symbol, "position": position, "asked_at": now}
+        tx.execute(insert(hints).values(game_id=game.id, player_id=player.id, **values))
     # In a shared game, a hint can change everyone's rank.
     changes.note(tx, changes.game(game.id) if locked_game.day is None else changes.player(player.id))
-    return Hint(symbol, number, MAX_HINTS - number)
+    return Hint(symbol, position, number, MAX_HINTS - number)
 
 
-def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[str]:
-    """Return the symbols that a player was given in a game, in order."""
-    query = select(hints.c.symbol).where(hints.c.game_id == game_id, hints.c.player_id == player_id)
-    return list(tx.execute(query.order_by(hints.c.number)).scalars())
+def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[RevealedSymbol]:
+    """Return the hints that a player was given in a game, in order."""
+    query = select(hints.c.symbol, hints.c.position).where(
+        hints.c.game_id == game_id, hints.c.player_id == player_id
+    )
+    return [RevealedSymbol(*row) for row in tx.execute(query.order_by(hints.c.number))]
+
+
+def hint_columns(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> list[Label[Any]]:
+    """Return the columns that add a player's hints to a query. Read them with `hints_in_row`."""
+    own_hints = hints.c.game_id == game_id, hints.c.player_id == player_id
+    return [
+        select(column).where(*own_hints, hints.c.number == number).label(name)
+        for number, names in enumerate(_COLUMN_NAMES, 1)
+        for column, name in zip((hints.c.symbol, hints.c.position), names, strict=True)
+    ]
+
+
+def hints_in_row(row: AnyRow) -> tuple[RevealedSymbol, ...]:
+    """Return the hints in a row that has the `hint_columns`, in order."""
+    return tuple(
+        RevealedSymbol(symbol, getattr(row, position_name))
+        for symbol_name, position_name in _COLUMN_NAMES
+        if (symbol := getattr(row, symbol_name)) is not None
+    )
 
 
 def _is_cracked(tx: Connection, game_id: int, player_id: int | None = None) -> bool:
@@ -86,13 +123,24 @@ def _count_guesses(tx: Connection, game_id: int, player_id: int) -> int:
     return tx.execute(query).scalar_one()
 
 
-def _draw(tx: Connection, game: GameView, known_symbols: Collection[str], rng: RandomSource) -> str:
-    """Draw another symbol of the secret. Candidates are in keyboard order, so the draw reveals no position.
-
-    This reads the secret of an open game, which must not leave this function.
-    """
-    secret = tx.execute(select(games.c.secret).where(games.c.id == game.id)).scalar_one()
-    [symbol] = rng.sample(
-        [char for char in game.keyboard.chars if char in secret and char not in known_symbols], 1
+def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]:
+    """Return the results that a player can see: their own, or everyone's in a group, as far as the mode shows them."""
+    answer_type = game.mode.spec.coach
+    if answer_type is None:
+        return []
+    query = select(guesses.c.symbols, guesses.c.points, guesses.c.exact, guesses.c.misplaced).where(
+        guesses.c.game_id == game.id, guesses.c.points.is_not(None), ~guesses.c.late, is_published()
     )
-    return symbol
+    room_kind = tx.execute(select(rooms.c.kind).where(rooms.c.id == game.room_id)).scalar_one()
+    if room_kind not in (RoomKind.GROUP, RoomKind.TOPIC):
+        query = query.where(guesses.c.player_id == player_id)
+    return [
+        Clue(row.symbols, Pegs(row.exact, row.misplaced) if answer_type is Pegs else Total(row.points))
+        for row in tx.execute(query.limit(MAX_CLUES + 1))
+    ]
+
+
+def _read_symbol_at(tx: Connection, game_id: int, position: int) -> str:
+    """Return one symbol of the secret. The rest of the secret stays in the database."""
+    query = select(func.substr(games.c.secret, position, 1)).where(games.c.id == game_id)
+    return str(tx.execute(query).scalar_one())

@@ -7,8 +7,10 @@ from typing import NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
 
+from codemojex.game.hints import RevealedSymbol
 from codemojex.game.pins import no_pins
 from codemojex.play.aids.drafts import load_pins
+from codemojex.play.aids.hints import hint_columns, hints_in_row
 from codemojex.play.lifecycle import votes
 from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox.cards import Card
@@ -24,7 +26,6 @@ from codemojex.store.schema import (
     drafts,
     games,
     guesses,
-    hints,
     notices,
     pins,
     rooms,
@@ -59,7 +60,7 @@ class CardView(NamedTuple):
         out_of_sight: later messages have pushed the card off screen.
         topic: the topic that the card is in.
         learning: this is the player's first game in their private chat, and they have not turned tips off.
-        hints: the number of hints that the player has taken.
+        hints: the hints that the player has taken.
         voted: the player has voted to give up this game in a friends' room.
         challenge: the game was opened from a friend's challenge.
         app_link: a URL that opens the game in the Mini App; None if the app is unavailable.
@@ -83,7 +84,7 @@ class CardView(NamedTuple):
     out_of_sight: bool = False
     topic: int = 0
     learning: bool = False
-    hints: int = 0
+    hints: Sequence[RevealedSymbol] = ()
     voted: bool = False
     challenge: bool = False
     app_link: str | None = None
@@ -92,6 +93,11 @@ class CardView(NamedTuple):
     def shared(self) -> bool:
         """Whether this is a group's shared card."""
         return self.player_id is None
+
+    @property
+    def shows_menu(self) -> bool:
+        """Whether a player's card shows the More menu in place of the keys."""
+        return not self.shared and self.playing and self.page > 1
 
 
 def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, CardView]:
@@ -131,7 +137,7 @@ def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, C
             >= (OFF_SCREEN_MESSAGE_COUNT if row.player_id is None else _PRIVATE_OFF_SCREEN_MESSAGE_COUNT),
             topic=row.topic,
             learning=row.learning,
-            hints=row.hints,
+            hints=hints_in_row(row),
             voted=row.voted,
             challenge=row.challenge,
         )
@@ -155,7 +161,6 @@ def _card_query() -> AnySelect:
     own_guesses = guesses.c.game_id == game, guesses.c.player_id == player
     is_solved = exists().where(*own_guesses, is_crack())
     has_pins = exists().where(pins.c.game_id == game, pins.c.player_id == player)
-    hint_count = select(func.count()).where(hints.c.game_id == game, hints.c.player_id == player)
     is_standalone = (
         notices.c.message_id.is_not(None) & notices.c.guess_id.is_(None) & notices.c.card_id.is_(None)
     )
@@ -164,9 +169,7 @@ def _card_query() -> AnySelect:
         .add_columns(rooms.c.kind, rooms.c.code, rooms.c.day)
         .add_columns(drafts.c.symbols, drafts.c.version, is_solved.label("solved"), has_pins.label("pins"))
         .add_columns(and_(player.is_not(None), _is_learning_condition(game, player)).label("learning"))
-        .add_columns(
-            hint_count.scalar_subquery().label("hints"), games.c.challenge_id.is_not(None).label("challenge")
-        )
+        .add_columns(*hint_columns(game, player), games.c.challenge_id.is_not(None).label("challenge"))
         .add_columns(select(func.count()).where(*own_guesses).scalar_subquery().label("used"))
         .add_columns(
             _count_later_messages(updates).label("received"),

@@ -1,14 +1,20 @@
-"""Hints: each reveals a symbol of the secret and costs 60 points. A player gets two."""
+"""Hints: each reveals a symbol of the secret and its position, and costs 60 points. A player gets two."""
 
 from __future__ import annotations
 
 import asyncio
+import itertools
 import random
 
 import pytest
+from sqlalchemy import delete, insert, update
 
-from codemojex.game.modes import Mode
-from codemojex.game.refusals import AlreadySolved, DayOver, GameOver, NoHintsLeft, OutOfGuesses
+from codemojex.audit import audit
+from codemojex.game.hints import choose_position
+from codemojex.game.keyboards import Level, keyboard
+from codemojex.game.modes import Mode, feedback
+from codemojex.game.refusals import AlreadySolved, DayOver, GameOver, NoHintsLeft, NoUsefulHint, OutOfGuesses
+from codemojex.game.scoring import score
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.aids import hints
 from codemojex.play.rooms.games import EndReason
@@ -30,12 +36,18 @@ from tests.play.makers import (
     rows,
 )
 
+SHORT_SECRET = SECRET[:4]
+PROOF = ("🍌🍎🍇🍓", "🍎🍌🍓🍇", "🍎🍇🍌🍓", "🍎🍌🍇🍒")  # only SHORT_SECRET gives their results
 
-async def _ask(table, person=ADA, seconds=1, seed=1):
+
+async def _ask(table, person=ADA, seconds=1):
     player = table.people[person.id]
-    return await table.store.transact(
-        lambda tx: hints.ask(tx, table.game, player, table.at(seconds), random.Random(seed))
-    )
+    return await table.store.transact(lambda tx: hints.ask(tx, table.game, player, table.at(seconds)))
+
+
+async def _violations(table):
+    report = await table.store.read(lambda tx: audit(tx, table.at(2)))
+    return [violation.name for violation in report.violations]
 
 
 async def _board(table, viewer=None):
@@ -60,19 +72,107 @@ async def test_third_hint_is_refused(table):
     assert len(await rows(table.store, schema.hints)) == 2
 
 
-async def test_first_hint_can_be_any_symbol_of_the_secret_and_nothing_else(store):
-    table = await group(store, [Person(8_000_000_000 + n, "Di") for n in range(40)])
-    given = {(await _ask(table, Person(id, "Di"), seed=id)).symbol for id in table.people}
-    assert given == set(SECRET)
+async def test_hint_names_a_symbol_at_its_position_and_stores_both(table):
+    given = [await _ask(table), await _ask(table)]
+
+    assert all(SECRET[hint.position - 1] == hint.symbol for hint in given)
+    stored = sorted(await rows(table.store, schema.hints), key=lambda row: row.number)
+    assert [(row.symbol, row.position) for row in stored] == [(hint.symbol, hint.position) for hint in given]
 
 
-async def test_hint_reveals_no_position(store):
-    """The same seed gives the same symbol, however the secret is ordered."""
-    symbols = set()
-    for n, secret in enumerate((SECRET, SECRET[::-1], SECRET[3:] + SECRET[:3])):
-        person = Person(8_100_000_000 + n, "Di")
-        symbols.add((await _ask(await open_table(store, [person], secret=secret), person)).symbol)
-    assert len(symbols) == 1
+@pytest.mark.parametrize(
+    ("open_game", "mode", "guesser", "is_scored", "is_visible"),
+    [
+        (friends_room, Mode.PEGS, ADA, True, True),
+        (friends_room, Mode.CLASSIC, ADA, True, True),
+        (group, Mode.PEGS, BO, True, True),
+        (friends_room, Mode.PEGS, BO, True, False),
+        (group, Mode.PEGS, ADA, False, False),
+        (group, Mode.BLIND, ADA, True, False),
+    ],
+)
+async def test_hint_uses_only_the_results_that_the_player_can_see(
+    store, open_game, mode, guesser, is_scored, is_visible
+):
+    table = await open_game(store, mode=mode, level=Level.FIRST, secret=SHORT_SECRET)
+    receipts = await table.admit(*((guess, guesser) for guess in PROOF))
+    if is_scored:
+        await table.score(*receipts)
+
+    if is_visible:
+        with pytest.raises(NoUsefulHint) as refusal:
+            await _ask(table)
+        assert refusal.value.is_code_proven
+        assert await rows(store, schema.hints) == []
+    else:
+        assert (await _ask(table)).position == choose_position(table.game.keyboard, [], [], random.Random)
+
+
+async def test_hint_ignores_scores_that_are_not_published(store):
+    table = await group(store, mode=Mode.PEGS, level=Level.FIRST, secret=SHORT_SECRET)
+    await table.score(*await table.admit(*((guess, BO) for guess in PROOF)))
+    await store.transact(lambda tx: tx.execute(delete(schema.notices)))
+
+    assert (await _ask(table)).number == 1
+
+
+async def test_daily_hint_ignores_the_results_of_other_players(store):
+    table = await puzzle(store)
+    position = (await _ask(table, ADA)).position
+    await table.score(*await table.admit((NEAR, ADA), (FAR, ADA)))
+
+    assert (await _ask(table, BO)).position == position
+
+
+@pytest.mark.parametrize("mode", Mode)
+async def test_position_is_the_same_for_all_secrets_that_give_the_same_visible_results(store, mode):
+    rng, chars = random.Random(str(mode)), keyboard(level=Level.FIRST).chars
+    codes = list(map("".join, itertools.permutations(chars, 4)))
+
+    def visible_result(secret, guess):
+        result = score(secret, guess)
+        return feedback(mode, result.total, result.exact, result.misplaced)
+
+    for round_number in range(3):
+        secret, guess = rng.sample(codes, 2)
+        twins = [
+            code
+            for code in codes
+            if code != guess and visible_result(code, guess) == visible_result(secret, guess)
+        ]
+        positions = set()
+        for n, twin in enumerate(rng.sample(twins, 3)):
+            person = Person(8_100_000_000 + 10 * round_number + n, "Di")
+            table = await open_table(store, [person], mode=mode, level=Level.FIRST, secret=twin)
+            await table.score(await table.guess(guess, person))
+            positions.add((await _ask(table, person)).position)
+        assert len(positions) == 1
+
+
+@pytest.mark.parametrize(
+    ("old_symbol", "expected_hints"), [("🍎", [("🍎", 1)]), ("🍌", [("🍌", None), ("🍎", 1)])]
+)
+async def test_hint_without_a_position_gains_it_for_free_if_its_symbol_is_revealed(
+    store, old_symbol, expected_hints
+):
+    table = await open_table(store, level=Level.FIRST, secret=SHORT_SECRET)
+    old_hint = {"game_id": table.game.id, "player_id": ADA.id, "number": 1, "asked_at": table.at(0)}
+    await store.transact(lambda tx: tx.execute(insert(schema.hints).values(**old_hint, symbol=old_symbol)))
+
+    hint = await _ask(table)
+
+    assert (hint.symbol, hint.position, hint.remaining_count) == ("🍎", 1, 2 - len(expected_hints))
+    assert await store.read(lambda tx: hints.revealed_symbols(tx, table.game.id, ADA.id)) == expected_hints
+    assert await _violations(table) == []
+
+
+@pytest.mark.parametrize("wrong_position", [-6, 0, 2, 7])
+async def test_audit_reports_a_hint_with_a_wrong_position(table, wrong_position):
+    await _ask(table)
+    change = update(schema.hints).values(symbol=SECRET[0], position=wrong_position)
+    await table.store.transact(lambda tx: tx.execute(change))
+
+    assert await _violations(table) == ["hint_untrue"]
 
 
 async def test_hint_limit_is_per_player(store):
@@ -141,7 +241,9 @@ async def test_each_hint_costs_sixty_points_in_the_ranking(store):
     ]  # fmt: skip
 
     # With two hints, it ranks below.
-    await _ask(table, ADA)
+    second_hint = {"number": 2, "symbol": "🍍", "position": 6, "asked_at": table.at(6)}
+    add_hint = insert(schema.hints).values(game_id=table.game.id, player_id=ADA.id, **second_hint)
+    await store.transact(lambda tx: tx.execute(add_hint))  # the results leave nothing to reveal
 
     board = await _board(table, ADA.id)
     assert [(row.name, row.rank, row.best, row.hints) for row in board.rows] == [

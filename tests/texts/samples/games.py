@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from codemojex.game.hints import RevealedSymbol
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.lifecycle.votes import Vote
@@ -14,6 +15,7 @@ from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from tests.texts import makers
 
+HINTS = (RevealedSymbol("🍌", None), RevealedSymbol("🍎", 3))
 PINS = (None, "🍌", None, None, None, "🍎")
 
 
@@ -38,6 +40,8 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(texts.hint("🍎", 1, Mode.PEGS, in_group=each) for each in (False, True)),
         *(texts.give_up_prompt(), *texts.give_up_buttons(), texts.given_up(), texts.give_up_cancelled()),
         texts.confirm_guess(makers.SECRET)[0],
+        texts.hint("🍎", 1, position=3),
+        texts.card(makers.card(timed[0], hints=HINTS, day="2026-11-29"), makers.NOON).text,
         texts.hint_in_private(),
         *(texts.hint_needs_start(bot) for bot in ("codemojex_bot", None)),
         *(texts.vote(votes, 30) for votes in (1, 21)),

@@ -11,14 +11,14 @@ from sqlalchemy import BigInteger, Connection, case, select
 
 from codemojex.game.calendar import local_day
 from codemojex.game.modes import feedback
-from codemojex.play.aids.hints import MAX_HINTS
+from codemojex.play.aids.hints import MAX_HINTS, hint_columns, hints_in_row
 from codemojex.play.aids.notes import as_notes
 from codemojex.play.views.miniapp import endings, rivals, shared
 from codemojex.play.views.miniapp.seats import Seat
 from codemojex.play.views.miniapp.snapshots import GameSnapshot, OwnGuess
 from codemojex.store.predicates import is_published
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnyRow, guesses, hints, notes
+from codemojex.store.schema import AnyRow, guesses, notes
 from codemojex.store.statements import pair_in_list_by_index, rows_from_json
 
 
@@ -49,7 +49,7 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
             endings_by_seat.get(seat.key),
         )
         opponent = opponents.get(game.id)
-        hint_symbols = tuple(symbol for symbol in aid[-MAX_HINTS:] if symbol is not None)
+        hints = hints_in_row(aid)
         within_time_limit = game.takes_guesses(now) and seat.day in (None, today)
         return GameSnapshot(
             game=game,
@@ -59,8 +59,9 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
             guesses=tuple(own_guesses),
             feed=shared_games.feed(seat),
             players=shared_games.players(seat),
-            hints=hint_symbols,
-            hints_left=MAX_HINTS - len(hint_symbols),
+            hints=tuple(hint.symbol for hint in hints),
+            hint_positions=tuple(hint.position for hint in hints),
+            hints_left=MAX_HINTS - len(hints),
             notes=as_notes(aid.crossed_out, aid.locked, game.places),
             vote=shared_games.vote(seat),
             rival=None if opponent is None else opponent.rival,
@@ -98,16 +99,15 @@ _SELECT_OWN_GUESSES = (
 
 @cache
 def _notes_and_hints_query(dialect: str) -> Any:
-    """Build the query for each seat's notes and hints. The hints are the last `MAX_HINTS` columns."""
+    """Build the query for each seat's notes and hints."""
     row = rows_from_json(dialect, "seats", game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c
     # Subqueries, not joins: PostgreSQL estimates 100 input rows, and would scan whole tables to join them.
     own_notes = notes.c.game_id == seat.game_id, notes.c.player_id == seat.player_id
-    hint = select(hints.c.symbol).where(hints.c.game_id == seat.game_id, hints.c.player_id == seat.player_id)
     return (
         select(seat.game_id, seat.player_id)
         .add_columns(
             *(select(notes.c[name]).where(*own_notes).label(name) for name in ("crossed_out", "locked"))
         )
-        .add_columns(*(hint.where(hints.c.number == n).label(f"hint_{n}") for n in range(1, MAX_HINTS + 1)))
+        .add_columns(*hint_columns(seat.game_id, seat.player_id))
     )

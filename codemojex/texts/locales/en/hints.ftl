@@ -1,9 +1,11 @@
 ### Hints.
 
-hint = 💡 { $symbol } ({ $name }) is in the code.
-hint-cost = This hint costs { $cost } points.
-hint-cost-rating = A hint counts as one guess toward your rating.
-hint-cost-board = Hints lower your score in this game.
+hint = 💡 { $symbol } ({ $name }) is in spot { $position }.
+# A hint from before version 0.3.0, which has no spot.
+hint-symbol = 💡 { $symbol } ({ $name }) is in the code.
+hint-cost = This hint costs { $cost } points and counts as one guess.
+hint-cost-guess = A hint counts as one guess in your result.
+hint-cost-board = A hint counts as one guess and can lower your rank in this game.
 hint-left =
     { $n ->
         [0] That was your last hint in this game.
