@@ -51,7 +51,7 @@ async def test_quick_taps_are_coalesced_and_the_result_does_not_wait(harness: Ha
             await advance_until_idle(harness, notifier, 0.5)
         assert len(match.requests("editMessageText")) == 1
 
-        await deliver_now(harness, notifier, *await match.guess(NEAR, ada))  # the clock stands still
+        await deliver_now(harness, notifier, *await match.submit(NEAR, ada))  # the clock stands still
 
     assert len(match.requests("editMessageText")) == 2
     assert await harness.waiting(ada.id) == []
