@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import random
 from collections.abc import Iterable, Sequence
-from typing import NotRequired, TypedDict
 
 from codemojex.game.candidates import Answer, Pegs, Total, all_codes
 from codemojex.game.coaching import (
@@ -20,20 +19,6 @@ from codemojex.game.coaching import (
 from codemojex.play.aids.coaching import OpenQuestion, Question, ScoredGuess
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
-
-
-class _Advice(TypedDict):
-    """A guess that the coach recommends; see `coaching.Advice`."""
-
-    symbols: str
-    can_win: bool
-    leaves: int
-
-
-class _AdvisedGuess(payloads.ReviewedGuess):
-    """A reviewed guess with its advice, if any. Reviews from version 0.2.0 have none."""
-
-    advice: NotRequired[_Advice]
 
 
 def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
@@ -102,7 +87,7 @@ def _review_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random)
 
 
 def _verdict_data(symbols: str, turn: GuessResult, verdict: GuessReview) -> payloads.ReviewedGuess:
-    data: _AdvisedGuess = {
+    data: payloads.ReviewedGuess = {
         "symbols": _to_symbols(symbols, turn.guess),
         "before": verdict.before,
         "after": verdict.after,

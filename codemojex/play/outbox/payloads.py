@@ -238,6 +238,14 @@ class CoachTip(Replacing):
     fact: PlaceFact | CountFact | None
 
 
+class CoachAdvice(TypedDict):
+    """A guess that the coach recommends; see `coaching.Advice`."""
+
+    symbols: str
+    can_win: bool
+    leaves: int
+
+
 class ReviewedGuess(TypedDict):
     """The coach's review of one guess; see `coaching.GuessReview`."""
 
@@ -251,6 +259,7 @@ class ReviewedGuess(TypedDict):
     out: str
     misplaced: list[list[str | int]]
     against: int | None
+    advice: NotRequired[CoachAdvice]  # absent from reviews written by version 0.2.0
 
 
 class CoachReview(Replacing):
