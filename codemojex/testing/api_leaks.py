@@ -15,6 +15,7 @@ from codemojex.game.modes import Mode
 from codemojex.testing import facts
 from codemojex.testing.api_traffic import Received
 from codemojex.testing.facts import StoredGame
+from codemojex.testing.hint_leaks import HintLeakScan
 from codemojex.testing.secret_search import Leak, pattern_of, unescaped
 
 _SCORE_FIELDS = ("exact", "misplaced", "points")
@@ -35,12 +36,14 @@ class ApiLeakScan:
         self._guesses: dict[tuple[int, int, str], datetime] = {}
         self._finish_times: dict[tuple[int, int], datetime] = {}
         self._sent_sequences: dict[int, set[str]] = defaultdict(set)
+        self._hints = HintLeakScan()
 
     def refresh(self, tx: Connection) -> None:
         """Load the games and guesses from the database. Call this after the responses arrive and before `check`."""
         self._games |= {game.id: game for game in facts.all_games(tx)}
         self._guesses |= facts.guess_times(tx)
         self._finish_times |= facts.daily_finish_times(tx)
+        self._hints.refresh(tx)
 
     def check(self, received: Received) -> Iterator[Leak]:
         """Yield the leaks in one response or event."""
@@ -63,6 +66,7 @@ class ApiLeakScan:
             for each in objects:
                 if each.get("id") == game.id and "fingerprint" in each:
                     findings += _hidden_fields(game, each)
+                    findings += self._hints.in_snapshot(player, each)
             yield from (Leak(game.id, location, finding) for finding in findings)
 
     def _is_hidden(self, game: StoredGame, received: Received) -> bool:

@@ -13,6 +13,7 @@ from codemojex.local.telegram import Request
 from codemojex.testing import queues
 from codemojex.testing.facts import StoredGame, finishers_of
 from codemojex.testing.game import Game
+from codemojex.testing.hint_leaks import HintLeakScan
 from codemojex.testing.logs import Log, kept_log
 from codemojex.testing.secret_search import Leak, pattern_of, unescaped
 
@@ -45,6 +46,7 @@ class LeakScan:
     def __init__(self, game: Game) -> None:
         self._game = game
         self._requests_scanned = self._lines_scanned = self._api_leaks_reported = 0
+        self._hints = HintLeakScan()
         self.searched = 0
         """The number of texts searched so far."""
 
@@ -56,6 +58,7 @@ class LeakScan:
         self.searched += len(outputs)
         games = await self._game.played()
         finishers = await self._game.app.store.read(finishers_of)
+        await self._game.app.store.read(self._hints.refresh)
         reveal_times = _code_reveal_times(games)
         apps = self._game.miniapps
         await apps.scan()
@@ -68,10 +71,9 @@ class LeakScan:
                 if revealed_at is not None and revealed_at <= self._game.clock.shown_at(each.at):
                     continue
                 if self._was_open(game, each.at) and (each.chat_id, game.id) not in finishers:
-                    leaks += [
-                        Leak(game.id, each.where, secret_text)
-                        for secret_text in _find_matches(patterns, each.text)
-                    ]
+                    findings = _find_matches(patterns, each.text)
+                    findings += self._hints.in_message(game, each.chat_id, each.text)
+                    leaks += [Leak(game.id, each.where, finding) for finding in findings]
         return leaks
 
     def _was_open(self, game: StoredGame, system_time: datetime) -> bool:

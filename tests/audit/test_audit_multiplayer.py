@@ -66,7 +66,7 @@ async def _play_games(store):
     def use_aids(tx):
         drafts.pin(tx, table.game, bo, 3, "🍇", T0)
         for _ in range(2):
-            hints.ask(tx, table.game, bo, T0, random.Random(1))
+            hints.ask(tx, table.game, bo, T0)
 
     await store.transact(use_aids)
     await table.score(*await table.admit((NEAR, BO), (SECRET, ADA)))

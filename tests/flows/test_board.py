@@ -156,5 +156,4 @@ async def test_the_readme_transcript_matches_a_real_game(game):
 
     ada = await playing(game, "/new", *re.findall(r"^(\S{4}) +[🟢🎉]", transcript, re.MULTILINE))
 
-    fingerprint = re.search("[0-9a-f]{16}", transcript)[0]
-    assert "\n\n".join(ada.chat.texts).replace(ada.chat.played.commitment[:16], fingerprint) == transcript
+    assert "\n\n".join(ada.chat.texts) == transcript

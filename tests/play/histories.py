@@ -64,7 +64,7 @@ def _play_game(tx, rng, room, playing, ending, now):
         tx, room, playing[0], GameOptions(level, mode, fixed_secret=secret), now, rng, NONCE, NO_RATE_LIMIT
     )
     if room.alone and rng.random() < 0.2:
-        hints.ask(tx, game, playing[0], now, rng)
+        hints.ask(tx, game, playing[0], now)
     admission = Guesses(tx, now, mint, NO_RATE_LIMIT, tz=TZ)
     ids = [
         admission.submit(game, player, list(code), Source(room.chat_id or player.id, next(_messages), now)).id

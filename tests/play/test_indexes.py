@@ -146,7 +146,7 @@ async def _player(table):
         drafts.unpin(tx, game, ada, 1)
         drafts.tap(tx, game, ada, 0, None, now)
         drafts.start_next_version(tx, drafts.draft_of(tx, game.id, ADA.id))
-        hints.ask(tx, game, ada, now, random.Random(1))
+        hints.ask(tx, game, ada, now)
         boards.board(tx, game.id, BO.id)
 
     await table.store.transact(play)

@@ -41,7 +41,7 @@ class Hint:
     remaining_count: int
 
 
-def ask(tx: Connection, game: GameView, player: Player, now: datetime, _rng: object = None) -> Hint:
+def ask(tx: Connection, game: GameView, player: Player, now: datetime) -> Hint:
     """Reveal the symbol at a position that the player's visible results and earlier hints leave open.
 
     Raises:

@@ -1,0 +1,59 @@
+"""Find hints that reach someone who has not taken them. A search for the whole code would miss these."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from sqlalchemy import Connection, select
+
+from codemojex.play.people.pseudonyms import is_pseudonym
+from codemojex.store.schema import hints
+from codemojex.testing.facts import StoredGame
+
+# In every language, a hint is a line with this icon. A board joins several hints with the separator.
+_HINT_LINE_PATTERN = re.compile(r"^💡.*", re.MULTILINE)
+_SEPARATOR = " · "
+
+
+class HintLeakScan:
+    """Compares the hints in messages and snapshots with those that their recipient has taken."""
+
+    def __init__(self) -> None:
+        # Entries are never removed, because retention drops rows that earlier messages refer to.
+        self._takers: dict[tuple[str, int | None], set[int]] = {}
+
+    def refresh(self, tx: Connection) -> None:
+        """Load the hints from the database. Call this after the output arrives and before checking it."""
+        for player_id, symbol, position in tx.execute(
+            select(hints.c.player_id, hints.c.symbol, hints.c.position)
+        ):
+            for known_position in (position, None):
+                self._takers.setdefault((symbol, known_position), set()).add(player_id)
+
+    def in_message(self, game: StoredGame, chat_id: int | None, text: str) -> Iterator[str]:
+        """Yield the hints in a text that are true of the game's secret, but were not taken by this chat's player."""
+        parts = [part for line in _HINT_LINE_PATTERN.findall(text) for part in line.split(_SEPARATOR)]
+        shown_hints = [
+            (symbol, position)
+            for position, symbol in enumerate(game.secret, 1)
+            if any(symbol in part and re.search(rf"\b{position}\b", part) for part in parts)
+        ]
+        return self._untaken(chat_id, shown_hints)
+
+    def in_snapshot(self, player_id: int, snapshot: dict[str, Any]) -> Iterator[str]:
+        """Yield the hints in a game's snapshot that its recipient has not taken."""
+        symbols = snapshot.get("hints", [])
+        positions = [*snapshot.get("hint_positions", []), *[None] * len(symbols)]
+        return self._untaken(player_id, zip(symbols, positions, strict=False))
+
+    def _untaken(
+        self, recipient_id: int | None, shown_hints: Iterable[tuple[str, int | None]]
+    ) -> Iterator[str]:
+        is_player = recipient_id is not None and recipient_id > 0
+        for symbol, position in shown_hints:
+            takers = self._takers.get((symbol, position), set())
+            # A forgotten player's hints belong to a pseudonym, which cannot be traced to the recipient.
+            if not (is_player and (recipient_id in takers or any(map(is_pseudonym, takers)))):
+                yield f"an untaken hint: {symbol} at position {position}"

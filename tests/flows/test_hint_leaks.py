@@ -1,0 +1,47 @@
+"""The leak scan accepts a hint that reaches the player who took it, and reports any other."""
+
+from __future__ import annotations
+
+import httpx
+import pytest
+
+from codemojex.testing.leaks import LeakScan
+from tests.miniapp.scenes import scene
+from tests.miniapp.test_leaks import plant
+from tests.wording import message_text
+
+
+async def test_scan_reports_a_hint_in_the_chat_of_anyone_but_its_taker(game):
+    group = await game.group("Fruit", "Ada", "Bo")
+    for member in (group.ada, group.bo):
+        await member.alone.starts()
+    await group.ada.says("/new", "/hint")
+    hint, scan = group.ada.alone.last, LeakScan(game)
+    assert await scan.look() == []
+    board_line = "💡 " + " · ".join(
+        message_text("card-hint-spot", language="ru", symbol=symbol, position=position)
+        for position, symbol in enumerate(group.secret, 1)
+    )
+
+    for chat_id, text in ((group.id, hint), (group.bo.id, hint), (group.ada.id, board_line)):
+        async with httpx.AsyncClient() as http:
+            url = f"{game.telegram.url}/bot{game.telegram.token}/sendMessage"
+            await http.post(url, json={"chat_id": chat_id, "text": text})
+        assert {leak.where for leak in await scan.look()} == {f"sendMessage to {chat_id}"}
+
+
+@pytest.mark.game(miniapp=True, secret=None, dice=7, usual="")
+async def test_scan_reports_the_hint_of_another_player_in_a_snapshot(game, monkeypatch):
+    playing = await scene(game, "room", "pegs")
+    await playing.other.hint()
+    other_board, scan = playing.other.board, LeakScan(game)
+    for app in (playing.app, playing.other):
+        await app.close()
+    assert await scan.look() == []
+
+    leak = {"hints": list(other_board.hints), "hint_positions": other_board.hint_positions}
+    plant(monkeypatch, lambda board: board | leak)
+    await playing.app.client.call("GET", f"api/games/{other_board.id}")
+
+    assert [leak.game_id for leak in await scan.look()] == [other_board.id]
+    game.miniapps.leaks.clear()
