@@ -31,7 +31,7 @@ class Script:
         return cls(name, text, hashlib.sha1(text.encode(), usedforsecurity=False).hexdigest())
 
     @property
-    def native_command(self) -> str | None:
+    def twin(self) -> str | None:
         """The native command with the same keys, arguments and replies, if there is one."""
         return NATIVE_COMMANDS.get(self.name)
 

@@ -320,7 +320,7 @@ class Connector:
             Stale, NotActive, WrongKind, ServerRefused: the script or the server rejected the call.
             NotSent, Uncertain: the connection failed.
         """
-        if script.native_command is None:
+        if script.twin is None:
             frames = [pack_script(script.sha, keys, args)]
             (reply,) = await self._delivery(frames, slot(keys[0]), script, migration_timeout_s).run()
         else:
@@ -376,17 +376,17 @@ class Connector:
             Uncertain: some replies were lost; ``.replies`` contains the replies that arrived.
             NoNative: ``wire=6`` was requested, but a primary no longer has the native command.
         """
-        if script.native_command is None or not calls:
+        if script.twin is None or not calls:
             return await self._flush_scripts(script, calls, unanswered)
         self._check_usable()
         if not await self._executors.native():
             self._executors.last = "scripts"
             return await self._flush_scripts(script, calls, unanswered)
         self._executors.last = "native"
-        packed_calls = [pack_items((script.native_command,), *call) for call in calls]
+        packed_calls = [pack_items((script.twin,), *call) for call in calls]
         frames = LazySequence(len(packed_calls), packed_calls.__getitem__, unanswered)
         replies = await self._delivery(frames, slot(calls[0][0][0]), None).run()
-        indexes = [index for index, reply in enumerate(replies) if is_missing(script.native_command, reply)]
+        indexes = [index for index, reply in enumerate(replies) if is_missing(script.twin, reply)]
         if indexes:
             self._executors.fall_back_to_scripts()
             missing_calls = [calls[index] for index in indexes]

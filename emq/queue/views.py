@@ -72,9 +72,9 @@ class Rate:
     per_ms: int
 
 
-def rate_of(stored_rate: bytes | None) -> Rate | None:
+def rate_of(kept: bytes | None) -> Rate | None:
     """Parse a stored rate limit, which has the form 'jobs ms'."""
-    jobs, _, per_ms = map(read_number, (stored_rate or b"").partition(b" "))
+    jobs, _, per_ms = map(read_number, (kept or b"").partition(b" "))
     return None if jobs is None or per_ms is None else Rate(jobs, per_ms)
 
 
