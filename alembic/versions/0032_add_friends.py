@@ -45,6 +45,6 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    op.drop_table("friend_links")
-    op.drop_table("friendships")
+    op.drop_table("friend_links", if_exists=True)
+    op.drop_table("friendships", if_exists=True)
     op.drop_column("hints", "position")

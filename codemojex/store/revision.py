@@ -12,7 +12,7 @@ from functools import cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from sqlalchemy import URL, Connection, Engine, create_engine, event, text
+from sqlalchemy import URL, Connection, Engine, create_engine, event, inspect, text
 from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import version_table
@@ -48,6 +48,7 @@ __all__ = [
     "check",
     "check_indexes",
     "check_tables",
+    "create_omitted_tables",
     "create_schema",
     "current",
     "differences",
@@ -314,6 +315,7 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
             copy_note = _copy_before_change(target, current_revision)
         _run_migrations(connection, tz)
     is_current = read_revision(connection) == head()
+    created_tables = create_omitted_tables(connection) if is_current else []
     created_indexes = repair_indexes(connection) if is_current else []
     dropped_note = (
         " Dropped obsolete indexes."
@@ -324,7 +326,11 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
         drop_obsolete_indexes(connection)
     rerun_note = _RERUN_ADVICE if has_obsolete_indexes(connection) else ""
     notes = f"{copy_note}{rerun_note}"
-    created_note = f" Created missing indexes: {', '.join(created_indexes)}." if created_indexes else ""
+    created_note = "".join(
+        f" Created missing {kind}: {', '.join(names)}."
+        for kind, names in (("tables", created_tables), ("indexes", created_indexes))
+        if names
+    )
     if current_revision == head():
         return (
             f"The database at {display_url(target)} is at revision "
@@ -332,6 +338,21 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
         )
     change = f"went from {current_revision or 'no tables'} to revision {head()}"
     return f"The database at {display_url(target)} {change}.{created_note}{notes}"
+
+
+def create_omitted_tables(connection: Connection) -> list[str]:
+    """Create the tables that an older, compatible release left out of its backup, and return their names.
+
+    Such a backup records the newer revision all the same. The migrations that the release does not know are safe to
+    repeat, so they run again.
+    """
+    stamp = version_table.read(connection)
+    absent_names = set(metadata.tables).difference(inspect(connection).get_table_names())
+    if stamp is None or stamp.oldest_compatible == stamp.revision or not absent_names:
+        return []
+    version_table.write(connection, stamp.oldest_compatible)
+    _migrate(connection, stamp.revision)
+    return sorted(absent_names.intersection(inspect(connection).get_table_names()))
 
 
 def _copy_before_change(target: URL, current_revision: str) -> str:

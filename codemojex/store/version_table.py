@@ -45,7 +45,7 @@ class Stamp(NamedTuple):
 def read(tx: Connection) -> Stamp | None:
     """Return the database's stamp, or None if it has none."""
     try:
-        names = {column_info["name"] for column_info in inspect(tx).get_columns(TABLE_NAME)}
+        names = _column_names(tx)
     except NoSuchTableError:
         return None
     row = tx.execute(
@@ -69,6 +69,14 @@ def create(tx: Connection, revision: str) -> None:
     tx.execute(_TABLE.insert(), _row_for_revision(revision))
 
 
+def write(tx: Connection, revision: str) -> None:
+    """Record that the database is at ``revision``."""
+    values: dict[str, str | None] = {**_row_for_revision(revision)}
+    if "latest_num" in _column_names(tx):
+        values.setdefault("latest_num", None)
+    tx.execute(_TABLE.update().values(values))
+
+
 @contextmanager
 def plain_alembic_version(tx: Connection) -> Iterator[None]:
     """Put the actual revision in ``version_num`` while migrations run, because Alembic reads it from there.
@@ -78,9 +86,11 @@ def plain_alembic_version(tx: Connection) -> Iterator[None]:
     if (original_revision := read_revision(tx)) is not None:
         tx.execute(_TABLE.update().values(version_num=original_revision))
     yield
-    tx.execute(
-        _TABLE.update().values(_row_for_revision(tx.execute(select(_TABLE.c.version_num)).scalar_one()))
-    )
+    write(tx, tx.execute(select(_TABLE.c.version_num)).scalar_one())
+
+
+def _column_names(tx: Connection) -> set[str]:
+    return {column_info["name"] for column_info in inspect(tx).get_columns(TABLE_NAME)}
 
 
 def _row_for_revision(revision: str) -> dict[str, str]:

@@ -10,6 +10,7 @@ from sqlalchemy import MetaData, NullPool, UniqueConstraint, create_engine, text
 from alembic import command
 from codemojex.store import backups, revision, version_table
 from codemojex.store.backups import pg_archives, tables
+from codemojex.store.backups.errors import DamagedBackup
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url
@@ -125,11 +126,44 @@ def test_backup_of_an_upgraded_database_made_by_version_0_2_can_be_restored(
     pg_archives.dump(database_url(postgres_url), oldest.tables, tmp_path / "backup")
 
     backups.restore(empty_postgres_url, tmp_path / "backup")
-    revision.upgrade(empty_postgres_url)
 
     assert contents(empty_postgres_url) == contents(postgres_url)
     with connected(empty_postgres_url) as tx:
-        assert revision.differences(tx) == []
+        assert (version_table.read(tx), revision.differences(tx)) == ((revision.head(), "0030"), [])
+
+
+@pytest.mark.usefixtures("starts_processes")
+def test_backup_that_lacks_only_one_of_the_newer_tables_is_refused(
+    oldest, postgres_url, empty_postgres_url, tmp_path
+):
+    pg_archives.dump(database_url(postgres_url), [*oldest.tables, "friend_links"], tmp_path / "backup")
+
+    with pytest.raises(DamagedBackup, match="friendships"):
+        backups.restore(empty_postgres_url, tmp_path / "backup")
+
+
+def drop_newer_tables(url):
+    """Leave the database as version 0.2.0 does when it restores its own backup."""
+    for name in ("friendships", "friend_links"):
+        execute(url, f"DROP TABLE {name}")
+
+
+def test_upgrade_creates_the_tables_that_a_restore_by_version_0_2_left_out(own_database_url):
+    drop_newer_tables(own_database_url)
+
+    assert "friend_links, friendships" in revision.upgrade(own_database_url)
+
+    with connected(own_database_url) as tx:
+        assert (version_table.read(tx), revision.differences(tx)) == ((revision.head(), "0030"), [])
+
+
+def test_downgrade_succeeds_after_a_restore_by_version_0_2(own_database_url):
+    drop_newer_tables(own_database_url)
+
+    revision.downgrade(own_database_url, to="0030")
+
+    with connected(own_database_url) as tx:
+        assert (version_table.read_revision(tx), tables.columns(tx)) == ("0030", tables.columns_at("0030"))
 
 
 def migrate_to_the_future(url, oldest_compatible):

@@ -16,7 +16,7 @@ from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup,
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url, display_url
-from codemojex.store.version_table import read_revision
+from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION, read_revision
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,6 +103,8 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
     backup_revision = _known_revision(target, file, pg_archives.validate(file))
     with _transaction_with_tables_dropped(target, replace) as (tx, replaced_players):
         pg_archives.load(file, access.raw_connection(tx))
+        if _has_only_oldest_tables(tx):
+            revision.create_omitted_tables(tx)
         _require_complete(tx, file, backup_revision)
         if tables.HEARTBEATS_TABLE in tables.existing_names(tx):
             tx.exec_driver_sql("DELETE FROM heartbeats")
@@ -111,6 +113,12 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
         return RestoreResult(
             backup_revision, players, replaced_players=replaced_players, maintenance=in_maintenance
         )
+
+
+def _has_only_oldest_tables(tx: Connection) -> bool:
+    """Return whether the tables are exactly those that the oldest compatible release puts in a backup."""
+    oldest_names = {name.partition(".")[0] for name in tables.columns_at(OLDEST_COMPATIBLE_REVISION)}
+    return set(tables.existing_names(tx)) == {*oldest_names, tables.VERSION_TABLE}
 
 
 @contextmanager
