@@ -1,4 +1,4 @@
-"""Add friendships, friend links, and the position that a hint reveals."""
+"""Add friendships, friend links, the position that a hint reveals, and the points of unsettled dailies."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ revision = "0032"
 down_revision = "0031"
 branch_labels = None
 depends_on = None
+
+_HAS_UNSETTLED_POINTS = sa.text("unsettled_points > 0")
 
 
 def _player_column(table: str, name: str) -> sa.Column[int]:
@@ -23,6 +25,17 @@ def upgrade() -> None:
     inspector = sa.inspect(op.get_bind())
     if "position" not in {column["name"] for column in inspector.get_columns("hints")}:
         op.add_column("hints", sa.Column("position", sa.Integer()))
+    if "unsettled_points" not in {column["name"] for column in inspector.get_columns("points")}:
+        op.add_column(
+            "points", sa.Column("unsettled_points", sa.Integer(), nullable=False, server_default=sa.text("0"))
+        )
+        op.create_index(
+            "ix_points_unsettled",
+            "points",
+            ["scope", "period", sa.text("(points + unsettled_points) DESC"), "player_id"],
+            sqlite_where=_HAS_UNSETTLED_POINTS,
+            postgresql_where=_HAS_UNSETTLED_POINTS,
+        )
     if not inspector.has_table("friendships"):
         op.create_table(
             "friendships",
@@ -47,4 +60,6 @@ def upgrade() -> None:
 def downgrade() -> None:
     op.drop_table("friend_links", if_exists=True)
     op.drop_table("friendships", if_exists=True)
+    op.drop_index("ix_points_unsettled", "points", if_exists=True)
+    op.drop_column("points", "unsettled_points")
     op.drop_column("hints", "position")

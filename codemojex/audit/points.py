@@ -9,11 +9,25 @@ from sqlalchemy import ColumnElement, Table, and_, case, exists, func, or_, sele
 
 from codemojex.audit.check import Check
 from codemojex.audit.standings import is_being_forgotten
+from codemojex.game.scoring import HINT_COST
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, GROUP_ROOM_KINDS
+from codemojex.play.results.standings import GUESS_VALUE
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.deployment import HAS_DELETED_GAMES
-from codemojex.store.schema import AnySelect, finishes, games, points, rooms, totals
+from codemojex.store.schema import (
+    CURRENT_POINTS,
+    AnySelect,
+    days,
+    finishes,
+    games,
+    guesses,
+    hints,
+    points,
+    rooms,
+    totals,
+)
 
+_DAY_PATTERN = "____-__-__"
 _RESULTS = finishes.join(games, games.c.id == finishes.c.game_id).join(rooms, rooms.c.id == games.c.room_id)
 _EARNED_POINTS = case((games.c.closed_reason == EndReason.GAVE_UP, 0), else_=finishes.c.points)
 _BOARD_AGGREGATES: dict[str, ColumnElement[Any]] = {
@@ -44,7 +58,11 @@ def points_checks() -> Iterator[Check]:
         "points_wrong",
         "A player's all-time points on each leaderboard match their games.",
         _players_where(
-            points, points.c.period == ALL_TIME, _differs_from_results(points, _BOARD_AGGREGATES, is_in_scope)
+            points,
+            or_(
+                (points.c.period == ALL_TIME) & _differs_from_results(points, _BOARD_AGGREGATES, is_in_scope),
+                (points.c.unsettled_points != 0) & _has_wrong_unsettled_points(),
+            ),
         ),
     )
     lacks_totals = ~exists().where(totals.c.player_id == finishes.c.player_id)
@@ -56,13 +74,40 @@ def points_checks() -> Iterator[Check]:
         "Every counted result is in its player's totals and on its group's points leaderboard.",
         _players_where(finishes, finishes.c.counted, lacks_totals | lacks_group_row).select_from(_RESULTS),
     )
-    signed_points = case((points.c.period == ALL_TIME, points.c.points), else_=-points.c.points)
+    signed_points = case((points.c.period == ALL_TIME, CURRENT_POINTS), else_=-CURRENT_POINTS)
     yield Check(
         "points_months_wrong",
         "Monthly points add up to all-time points.",
         _players_where(points, (points.c.period == ALL_TIME) | points.c.period.like("____-__"))
         .group_by(points.c.scope, points.c.player_id)
         .having(_is_unexplained(func.sum(signed_points))),
+    )
+
+
+def _has_wrong_unsettled_points() -> ColumnElement[bool]:
+    """Return SQL that is true if a row's unsettled points are not those of dailies that its player has finished.
+
+    A day's row must match that day's daily, and the all-time row must be the sum of the days. Points that version 0.2.0
+    did not add, or did not remove at settlement, are no violation, because the sweep corrects them.
+    """
+    player_id = points.c.player_id
+    daily = rooms.c.day == points.c.period, games.c.room_id == rooms.c.id
+    best_value = select(func.max(GUESS_VALUE)).where(
+        *daily, guesses.c.game_id == games.c.id, guesses.c.player_id == player_id
+    )
+    hint_count = select(func.count()).where(
+        *daily, hints.c.game_id == games.c.id, hints.c.player_id == player_id
+    )
+    earned_points = best_value.scalar_subquery() - HINT_COST * hint_count.scalar_subquery()
+    has_finished = exists().where(days.c.player_id == player_id, days.c.day == points.c.period)
+    day_rows = points.alias("day_rows")
+    sum_of_days = select(func.coalesce(func.sum(day_rows.c.unsettled_points), 0)).where(
+        day_rows.c.player_id == player_id, day_rows.c.period.like(_DAY_PATTERN)
+    )
+    return or_(
+        points.c.period.like(_DAY_PATTERN) & (~has_finished | (points.c.unsettled_points != earned_points)),
+        (points.c.period == ALL_TIME)
+        & _is_unexplained(points.c.unsettled_points - sum_of_days.scalar_subquery()),
     )
 
 

@@ -5,7 +5,9 @@ A missing unique index makes the upserts that depend on it fail. Any other missi
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterator
+from contextlib import contextmanager
 
 from sqlalchemy import (
     Connection,
@@ -93,6 +95,14 @@ def has_obsolete_indexes(connection: Connection) -> bool:
     return not set(OBSOLETE_INDEXES).isdisjoint(
         connection.execute(_SELECT_INDEX_NAMES[connection.dialect.name]).scalars()
     )
+
+
+@contextmanager
+def skip_expression_indexes() -> Iterator[None]:
+    """Silence the warnings that SQLite's indexes on expressions cannot be reflected. `missing_indexes` covers them."""
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", ".*expression-based index")
+        yield
 
 
 def _declared_indexes(dialect: str) -> Iterator[tuple[str, Index | Constraint]]:

@@ -26,6 +26,7 @@ from codemojex.store.indexes import (
     has_obsolete_indexes,
     missing_indexes,
     repair_indexes,
+    skip_expression_indexes,
 )
 from codemojex.store.schema import metadata
 from codemojex.store.sqlite import begin, copy, prepare
@@ -166,7 +167,8 @@ def differences(connection: Connection) -> list[str]:
         return name in metadata.tables if kind == "table" else name not in OBSOLETE_INDEXES
 
     options = {"compare_type": True, "compare_server_default": True, "include_name": is_ours}
-    raw_differences = compare_metadata(MigrationContext.configure(connection, opts=options), metadata)
+    with skip_expression_indexes():
+        raw_differences = compare_metadata(MigrationContext.configure(connection, opts=options), metadata)
     changes = [
         difference[0] if isinstance(difference, list) else difference for difference in raw_differences
     ]

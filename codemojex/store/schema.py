@@ -505,6 +505,8 @@ points = Table(
     Column("points", BigInteger, nullable=False),
     Column("wins", Integer, nullable=False),
     Column("games", Integer, nullable=False),
+    # The points of dailies that the player has finished but that are still open. Settlement moves them to `points`.
+    Column("unsettled_points", Integer, nullable=False, server_default=text("0")),
     Index(None, "player_id"),
 )
 
@@ -682,6 +684,18 @@ Index(
     seasons.c.player_id,
 )
 Index("ix_points_board", points.c.scope, points.c.period, points.c.points.desc(), points.c.player_id)
+# The points that a leaderboard shows. The sum is indexed, so the order holds when version 0.2.0 adds to `points`.
+CURRENT_POINTS = points.c.points + points.c.unsettled_points
+HAS_UNSETTLED_POINTS = text("unsettled_points > 0")
+Index(
+    "ix_points_unsettled",
+    points.c.scope,
+    points.c.period,
+    CURRENT_POINTS.self_group().desc(),
+    points.c.player_id,
+    sqlite_where=HAS_UNSETTLED_POINTS,
+    postgresql_where=HAS_UNSETTLED_POINTS,
+)
 UNCOUNTED = text("NOT counted")
 _define_partial_index("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.text)
 _define_partial_index("ix_players_banned", players.c.id, "banned_at IS NOT NULL")

@@ -31,7 +31,7 @@ from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
 from codemojex.upkeep import unreadable_notices
-from codemojex.upkeep.queries import broadcasts, future_times, sweep
+from codemojex.upkeep.queries import broadcasts, future_times, sweep, unsettled_points
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from emq import mint
@@ -40,6 +40,8 @@ log = structlog.get_logger(__name__)
 
 _BATCH_SIZE = 1_000
 _RESCHEDULE_BATCH_SIZE = 100  # rows per transaction; kept small because some rows need their own statement
+_POINTS_BATCH_SIZE = 250  # players per transaction; each has a row in four leaderboards
+_OMITTED_FINISHERS_INTERVAL = timedelta(minutes=1)
 _INFREQUENT_STEP_INTERVAL = timedelta(minutes=10)
 _SHUTDOWN_TIMEOUT_S = 0.5
 # Transient errors, which the next sweep retries.
@@ -122,6 +124,8 @@ class Sweeper:
             (reconciler.repair_notices, _INFREQUENT_STEP_INTERVAL),
             (self._forget_unregistered, _INFREQUENT_STEP_INTERVAL),
             (self._add_uncounted_points, None),
+            (self._clear_unsettled_points, None),
+            (self._add_omitted_finishers, _OMITTED_FINISHERS_INTERVAL),
             (self._move_stranded_points, _INFREQUENT_STEP_INTERVAL),
             (self._requeue, None),
             (reconciler.repair_jobs, _INFREQUENT_STEP_INTERVAL),
@@ -249,6 +253,34 @@ class Sweeper:
         """Add the results that version 0.1.0 wrote during a rolling upgrade to the points and totals."""
         if await self._store.read(points.has_uncounted_results):
             await self._store.transact(lambda tx: points.catch_up(tx, self._intervals.tz, _BATCH_SIZE))
+
+    async def _clear_unsettled_points(self, now: datetime) -> None:
+        """Remove the unsettled points of a daily that version 0.2.0 has settled, which would otherwise count twice."""
+        for period in await self._store.read(unsettled_points.find_stale_periods):
+            clear = partial(
+                unsettled_points.clear, period=period, tz=self._intervals.tz, limit=_POINTS_BATCH_SIZE
+            )
+            has_more = True
+            while has_more and not self._stop.is_set():
+                has_more = await self._store.transact(clear) == _POINTS_BATCH_SIZE
+
+    async def _add_omitted_finishers(self, now: datetime) -> None:
+        """Add the points of the players who finished an open daily under version 0.2.0.
+
+        This reads every player of the daily, so it runs only in the first sweep and during a rolling upgrade.
+        """
+        if self._add_omitted_finishers in self._last_run_at and not await self._store.read(
+            partial(unsettled_points.has_older_release_run, now=now)
+        ):
+            return
+        for daily in await self._store.read(unsettled_points.open_dailies):
+            find = partial(unsettled_points.find_omitted_finishers, daily=daily, limit=_POINTS_BATCH_SIZE)
+            add = partial(unsettled_points.add_finishers, daily=daily, now=now)
+            after: int | None = 0
+            while after is not None and not self._stop.is_set():
+                player_ids, after = await self._store.read(partial(find, after=after))
+                if player_ids:
+                    await self._store.transact(partial(add, player_ids=player_ids))
 
     async def _move_stranded_points(self, now: datetime) -> None:
         await self._store.transact(migration.move_stranded_points)

@@ -244,7 +244,7 @@ async def test_upgrade_keeps_points_and_the_blind_mode_preference(old_database, 
 
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 
-    assert set(await rows(store, schema.points)) == boards
+    assert set(await rows(store, schema.points)) == {(*row, 0) for row in boards}
     assert [row.mode for row in await rows(store, schema.players)] == ["blind"]
     assert set(await store.read(lambda tx: inspect(tx).get_table_names())) == {
         *schema.metadata.tables,

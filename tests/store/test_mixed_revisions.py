@@ -13,6 +13,7 @@ from codemojex.store.backups import pg_archives, tables
 from codemojex.store.backups.errors import DamagedBackup
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaAhead
+from codemojex.store.indexes import skip_expression_indexes
 from codemojex.store.urls import database_url
 from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION
 from tests.commands import run_codemojex
@@ -25,7 +26,8 @@ def schema_at(wanted, *changes):
         tables.create_all(tx, wanted)
         for change in changes:
             tx.exec_driver_sql(change)
-        found.reflect(tx)
+        with skip_expression_indexes():
+            found.reflect(tx)
     return found
 
 

@@ -77,12 +77,14 @@ async def test_partial_indexes_have_the_declared_conditions(migrated):
     """Alembic's schema comparison ignores these conditions."""
 
     def conditions(connection):
-        dialect = connection.dialect.name
+        if connection.dialect.name == "sqlite":  # reflection would skip indexes on expressions
+            query = text("SELECT name, sql FROM sqlite_master WHERE type = 'index' AND sql LIKE '% WHERE %'")
+            return {name: sql.partition(" WHERE ")[2] for name, sql in connection.execute(query)}
         return {
-            index["name"]: index["dialect_options"][f"{dialect}_where"]
+            index["name"]: index["dialect_options"]["postgresql_where"]
             for table in inspect(connection).get_table_names()
             for index in inspect(connection).get_indexes(table)
-            if f"{dialect}_where" in index.get("dialect_options", {})
+            if "postgresql_where" in index.get("dialect_options", {})
         }
 
     found = await migrated.read(conditions)

@@ -23,6 +23,7 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.people.players import full_name
 from codemojex.play.people.pseudonyms import MIN_CHAT_ID
+from codemojex.play.results import points
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import GameState
@@ -262,7 +263,7 @@ def _write_notices(
     mint: Mint,
     tz: str,
 ) -> list[NoticeRef]:
-    """Write the notices of these results and of the dailies that they finish, and refresh cards and posts."""
+    """Write the notices of these results, record the dailies that they finish, and refresh cards and posts."""
     dailies = [result for result in results if result.day is not None]
     if not dailies:
         return outbox.write_many(tx, mint, now, result_notices(results, standings_by_game))
@@ -272,10 +273,26 @@ def _write_notices(
     finishers = {
         (draft.player_id, draft.game_id) for draft in done_notices if draft.player_id and draft.game_id
     }
+    points.add_unsettled(tx, _daily_points(dailies, standings_by_game, finishers))
     # Sending the last result removes the daily card's buttons. Mini App results are not sent, so refresh those cards.
     app_players = {(result.player_id, result.game_id) for result in dailies if result.in_app}
     refs += cards.refresh_composers(tx, mint, now, finishers & app_players)
     return refs + posts.refresh(tx, mint, now, finishers)
+
+
+def _daily_points(
+    results: Sequence[Result],
+    standings_by_game: Mapping[int, Standings],
+    finishers: Collection[tuple[int, int]],
+) -> dict[tuple[str, int], int]:
+    """Return the points by day and player id of the ``finishers``, which are (player id, game id) pairs."""
+    day_by_game = {result.game_id: str(result.day) for result in results}
+    return {
+        (day, standing.player_id): standing.net
+        for game_id, day in day_by_game.items()
+        for standing in standings_by_game[game_id].players
+        if (standing.player_id, game_id) in finishers
+    }
 
 
 def _unscored_query(condition: ColumnElement[bool]) -> AnySelect:

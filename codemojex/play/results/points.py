@@ -1,7 +1,11 @@
 """Add finished games to the points leaderboards and to each player's totals.
 
-A game counts for the local day, ISO week and month in which it was closed. A game that was given up earns no points:
-otherwise one good guess and `/giveup`, repeated, would beat playing to the end.
+A game counts for the local day, ISO week and month in which it was closed, and a daily for its own day. A game that
+was given up earns no points: otherwise one good guess and `/giveup`, repeated, would beat playing to the end.
+
+A daily is settled after midnight, but counts as soon as a player finishes it. Until settlement, its points are in the
+column `unsettled_points`, which version 0.2.0 neither audits nor adds to. A day has one daily, so the day's row records
+how much to take out of the week, month and all-time rows again.
 
 Settlement adds its results immediately. Version 0.1.0 does not know these tables, so results that it writes during a
 rolling upgrade keep `finishes.counted` false until the sweep calls `catch_up`.
@@ -10,7 +14,7 @@ rolling upgrade keep `finishes.counted` false until the sweep calls `catch_up`.
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime, timedelta
 from functools import cache
 from typing import Any, NamedTuple
@@ -49,24 +53,74 @@ class Result(NamedTuple):
         return 0 if self.reason == EndReason.GAVE_UP else self.score
 
 
+class BoardChanges:
+    """Increments to rows of `points`, written in one statement."""
+
+    def __init__(self) -> None:
+        self._sums: defaultdict[tuple[Any, ...], Counter[str]] = defaultdict(Counter)
+
+    def add(
+        self, periods: Iterable[str], player_id: int, scope: int = GLOBAL_SCOPE, **increments: int
+    ) -> None:
+        """Add ``increments``, by column name, to a player's row in each of these periods."""
+        for period in periods:
+            self._sums[scope, period, player_id].update(increments)
+
+    def write(self, tx: Connection) -> None:
+        """Apply the increments."""
+        _add_sums(tx, points, self._sums)
+
+
+def add_unsettled(tx: Connection, daily_points: Mapping[tuple[str, int], int]) -> None:
+    """Add the points of finished dailies to the leaderboards. Call this once for each result, while its daily is open.
+
+    Args:
+        daily_points: the points by day and player id. Forgotten players are skipped.
+    """
+    changes = BoardChanges()
+    for (day, player_id), earned_points in daily_points.items():
+        if player_id > 0 and earned_points:
+            changes.add(periods_of(day), player_id, unsettled_points=earned_points)
+    changes.write(tx)
+
+
 def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
-    """Add results to the leaderboards and totals, with days in the time zone ``tz``."""
-    boards: defaultdict[tuple[Any, ...], Counter[str]] = defaultdict(Counter)
+    """Add results to the leaderboards and totals, with days in the time zone ``tz``.
+
+    The statement that adds the result of a daily also removes its unsettled points.
+    """
+    results = list(results)
+    unsettled_points = _lock_unsettled_points(tx, [result for result in results if result.day is not None])
+    changes = BoardChanges()
     players: defaultdict[tuple[Any, ...], Counter[str]] = defaultdict(Counter)
     for result in results:
         increments = {"points": result.points, "wins": int(result.won), "games": 1}
-        for period in periods_of(local_day(result.closed_at, tz)):
-            boards[GLOBAL_SCOPE, period, result.player_id].update(increments)
-            if result.group_id is not None:
-                boards[result.group_id, period, result.player_id].update(increments)
+        periods = periods_of(result.day or local_day(result.closed_at, tz))
+        early_points = unsettled_points.get((result.day, result.player_id), 0)
+        changes.add(periods, result.player_id, **increments, unsettled_points=-early_points)
+        if result.group_id is not None:
+            changes.add(periods, result.player_id, result.group_id, **increments)
         total = players[result.player_id,]
         total.update(increments, cracks=int(result.cracked), guesses=result.guesses)
         total["best"] = max(total["best"], result.points)
-    for table, sums in ((points, boards), (totals, players)):
-        names = table.primary_key.columns.keys()
-        # Sorted, so that concurrent transactions lock rows in the same order.
-        if rows := [dict(zip(names, key, strict=True), **sums[key]) for key in sorted(sums)]:
-            tx.execute(_upsert_sums(tx.dialect.name, table), {"rows": rows})
+    changes.write(tx)
+    _add_sums(tx, totals, players)
+
+
+def _lock_unsettled_points(tx: Connection, results: Collection[Result]) -> dict[tuple[str | None, int], int]:
+    """Return the unsettled points of these results of dailies, by day and player id."""
+    params = {"days": {each.day for each in results}, "players": {each.player_id for each in results}}
+    rows = tx.execute(_LOCK_DAY_ROWS, params) if results else ()
+    return {(row.period, row.player_id): row.unsettled_points for row in rows}
+
+
+def _add_sums(tx: Connection, table: Table, sums: Mapping[tuple[Any, ...], Counter[str]]) -> None:
+    """Add ``sums``, by primary key, to the rows of a table."""
+    names = table.primary_key.columns.keys()
+    zeros = dict.fromkeys(table.c.keys(), 0)
+    # Sorted, so that concurrent transactions lock rows in the same order.
+    if rows := [{**zeros, **dict(zip(names, key, strict=True)), **sums[key]} for key in sorted(sums)]:
+        tx.execute(_upsert_sums(tx.dialect.name, table), {"rows": rows})
 
 
 def has_uncounted_results(tx: Connection) -> bool:
@@ -100,16 +154,30 @@ def _upsert_sums(dialect: str, table: Table) -> Any:
     }
     if table is totals:
         merged_values["best"] = case((new_row.best > totals.c.best, new_row.best), else_=totals.c.best)
+    else:
+        # The sweep may have cleared a week or month already; see upkeep/queries/unsettled_points.py.
+        remainder = merged_values["unsettled_points"]
+        merged_values["unsettled_points"] = case((remainder > 0, remainder), else_=0)
     return insert.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=merged_values)
 
 
+_LOCK_DAY_ROWS = (
+    select(points.c.period, points.c.player_id, points.c.unsettled_points)
+    .where(
+        points.c.scope == GLOBAL_SCOPE,
+        in_list(points.c.period, "days"),
+        in_list(points.c.player_id, "players"),
+    )
+    .order_by(points.c.period, points.c.player_id)
+    .with_for_update()
+)
 _SELECT_ANY_UNCOUNTED = select(finishes.c.game_id).where(UNCOUNTED).limit(1)
 _SELECT_UNCOUNTED_RESULTS = (
     select(
         finishes.c.game_id, finishes.c.player_id, case((rooms.c.kind.in_(GROUP_ROOM_KINDS), rooms.c.chat_id))
     )
     .add_columns(finishes.c.closed_at, games.c.closed_reason, finishes.c.points)
-    .add_columns(finishes.c.guesses, finishes.c.won, finishes.c.cracked)
+    .add_columns(finishes.c.guesses, finishes.c.won, finishes.c.cracked, rooms.c.day)
     .join_from(finishes, games, games.c.id == finishes.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
     .where(UNCOUNTED)

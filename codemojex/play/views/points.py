@@ -1,15 +1,21 @@
-"""Read a points leaderboard."""
+"""Read a points leaderboard.
+
+Two indexes hold its order: one of all rows by settled points, and one of the rows that also have unsettled points, by
+the sum of both. Each query reads a bounded range of each.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import reduce
+from operator import add
 
-from sqlalchemy import ColumnElement, Connection, bindparam, func, select
+from sqlalchemy import ColumnElement, Connection, Subquery, bindparam, func, select, union
 
 from codemojex.play.people.players import full_name
 from codemojex.play.results.periods import GLOBAL_SCOPE
 from codemojex.play.views.leaderboards import MAX_RANK, TOP_SIZE, Period, period_key
-from codemojex.store.schema import AnyRow, players, points
+from codemojex.store.schema import CURRENT_POINTS, HAS_UNSETTLED_POINTS, AnyRow, AnySelect, players, points
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,24 +69,60 @@ _SELECT_LISTED_PLAYERS = select(points.c.player_id).where(
     points.c.period == bindparam("period"),
     points.c.player_id.not_in(_BANNED_PLAYER_IDS),
 )
+_SELECT_UNSETTLED_PLAYERS = _SELECT_LISTED_PLAYERS.where(HAS_UNSETTLED_POINTS)
 _SELECT_ROWS = (
-    _SELECT_LISTED_PLAYERS.add_columns(
-        points.c.points, points.c.wins, players.c.first_name, players.c.last_name, players.c.named
-    )
+    _SELECT_LISTED_PLAYERS.add_columns(CURRENT_POINTS.label("points"), points.c.wins)
+    .add_columns(players.c.first_name, players.c.last_name, players.c.named)
     .join(players, players.c.id == points.c.player_id)
-    .where(points.c.points > 0)
 )
-_SELECT_TOP_PLAYERS = _SELECT_ROWS.order_by(points.c.points.desc(), points.c.player_id).limit(TOP_SIZE)
-_SELECT_VIEWER_ROW = _SELECT_ROWS.where(points.c.player_id == bindparam("player"))
+_SELECT_VIEWER_ROW = _SELECT_ROWS.where(points.c.player_id == bindparam("player"), CURRENT_POINTS > 0)
 
 
-def _count(*conditions: ColumnElement[bool]) -> ColumnElement[int]:
-    rows = _SELECT_LISTED_PLAYERS.where(*conditions).limit(bindparam("max_rows")).subquery()
-    return select(func.count()).select_from(rows).scalar_subquery()
+def _select_top_players() -> AnySelect:
+    """Build the query for the top ten.
+
+    Unsettled points only move a player up, so each of the ten is also among the first ten of one of the indexes.
+    """
+    settled_rows = _SELECT_ROWS.where(points.c.points > 0).order_by(
+        points.c.points.desc(), points.c.player_id
+    )
+    unsettled_rows = _SELECT_ROWS.where(HAS_UNSETTLED_POINTS).order_by(
+        CURRENT_POINTS.desc(), points.c.player_id
+    )
+    rows = union(
+        *(select(query.limit(TOP_SIZE).subquery()) for query in (settled_rows, unsettled_rows))
+    ).subquery()
+    return select(rows).order_by(rows.c.points.desc(), rows.c.player_id).limit(TOP_SIZE)
 
 
-# Use two index range scans; a single OR would scan the whole leaderboard.
-_COUNT_AHEAD = select(
-    _count(points.c.points > bindparam("points"))
-    + _count(points.c.points == bindparam("points"), points.c.player_id < bindparam("player"))
-)
+_SELECT_TOP_PLAYERS = _select_top_players()
+
+
+def _rows_ahead(query: AnySelect, score: ColumnElement[int]) -> list[Subquery]:
+    """Return the first rows of ``query`` whose ``score`` ranks them ahead of the viewer.
+
+    Use two index range scans; a single OR would scan the whole leaderboard.
+    """
+    higher_rows = query.where(score > bindparam("points")).order_by(score.desc(), points.c.player_id)
+    tied_rows = query.where(score == bindparam("points"), points.c.player_id < bindparam("player"))
+    return [rows.limit(bindparam("max_rows")).subquery() for rows in (higher_rows, tied_rows)]
+
+
+def _select_ahead_count() -> AnySelect:
+    """Build the query for the number of players ahead of the viewer, which is exact below ``max_rows``.
+
+    A row with unsettled points is in both indexes and counts only in the second. It is skipped after the limit has been
+    applied, so that the scan stays bounded.
+    """
+    settled_ranges = _rows_ahead(
+        _SELECT_LISTED_PLAYERS.add_columns(points.c.unsettled_points), points.c.points
+    )
+    counts = [select(func.count()).where(rows.c.unsettled_points == 0) for rows in settled_ranges]
+    counts += [
+        select(func.count()).select_from(rows)
+        for rows in _rows_ahead(_SELECT_UNSETTLED_PLAYERS, CURRENT_POINTS)
+    ]
+    return select(reduce(add, (count.scalar_subquery() for count in counts)))
+
+
+_COUNT_AHEAD = _select_ahead_count()

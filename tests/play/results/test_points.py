@@ -45,7 +45,7 @@ async def test_a_group_game_counts_in_every_period_for_the_group_and_globally(st
     await table.settle()
 
     assert set(await rows(store, schema.points)) == {
-        (scope, period, *result)
+        (scope, period, *result, 0)
         for scope in (GROUP, GLOBAL_SCOPE)
         for period in ("2026-12-01", "2026-W49", "2026-12", "all")
         for result in ((ADA.id, 560, 0, 1), (BO.id, 600, 1, 1))

@@ -1,0 +1,104 @@
+"""The previous release scores, settles, audits and forgets in a database that this release also writes to."""
+
+import json
+import os
+import subprocess
+import sys
+from dataclasses import replace
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+from sqlalchemy import insert
+
+from codemojex.play.views.leaderboards import Period
+from codemojex.store import heartbeats, schema
+from codemojex.upkeep import sweeper as sweeper_module
+from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
+from tests.compat.rolling import releases
+from tests.monitoring.makers import heartbeat
+from tests.play.makers import ADA, BO, CY, SECRET, T0, puzzle, rows
+from tests.play.results.test_daily_points import (
+    DAY_OVER_S,
+    NEXT_DAY,
+    board,
+    boards,
+    crack,
+    execute,
+    points_violations,
+)
+from tests.system.test_pausing import NoOpReconciler, UnreachableLanes
+
+
+@pytest.fixture(scope="module")
+def old_process():
+    if reason := releases.unavailable():
+        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(reason)
+    command = [sys.executable, "-P", Path(__file__).with_name("old_calls.py")]
+    environment = {"PYTHONPATH": str(releases.OLD.root), "PYTHONUTF8": "1"}
+    with subprocess.Popen(
+        command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+    ) as process:
+        assert json.loads(process.stdout.readline()) == releases.OLD.version
+        yield process
+
+
+@pytest.fixture
+def old(starts_processes, old_process, store):
+    """Call a function of `old_calls` on the test's database."""
+
+    def call(name, *arguments, seconds=5):
+        url, now = store.url.render_as_string(hide_password=False), T0 + timedelta(seconds=seconds)
+        print(json.dumps([url, name, now.isoformat(), *arguments]), file=old_process.stdin, flush=True)
+        return json.loads(old_process.stdout.readline())
+
+    return call
+
+
+@pytest.mark.parametrize("settled_by", ["old", "new"])
+async def test_a_daily_that_is_open_during_the_upgrade_counts_once(store, old, settled_by, monkeypatch):
+    monkeypatch.setattr(sweeper_module, "_POINTS_BATCH_SIZE", 2)
+    table, now = await puzzle(store), T0
+    sweeper = Sweeper(
+        store, UnreachableLanes(), lambda refs: None, SweepIntervals(tz="UTC"), NoOpReconciler(), lambda: now
+    )
+    old("score", (await table.guess(SECRET, ADA)).id)
+    await crack(table, BO)
+    await sweeper.once()
+    assert await boards(store) == [{ADA.id: 600, BO.id: 600}] * 4
+
+    now += timedelta(minutes=2)
+    await store.transact(lambda tx: heartbeats.record(tx, [replace(heartbeat("worker"), seen_at=now)]))
+    old("score", (await table.guess(SECRET, CY)).id)
+    await sweeper.once()
+    expected_boards = [{ADA.id: 600, BO.id: 600, CY.id: 600}] * 4
+    assert await boards(store) == expected_boards
+    assert old("audit") == await points_violations(store) == []
+
+    now = table.at(DAY_OVER_S)
+    if settled_by == "old":
+        old("settle", table.game.id, seconds=DAY_OVER_S)
+        assert await points_violations(store) == []
+    await sweeper.once()
+
+    assert await boards(store) == expected_boards
+    assert await board(store, Period.TODAY, NEXT_DAY) == {}
+    assert {row.unsettled_points for row in await rows(store, schema.points)} == {0}
+    assert old("audit") == await points_violations(store) == []
+
+
+async def test_the_previous_release_forgets_friendships_and_unsettled_points(store, old):
+    await crack(await puzzle(store), ADA)
+    pairs = [(ADA.id, BO.id), (BO.id, ADA.id), (BO.id, CY.id)]
+    await execute(
+        store,
+        insert(schema.friendships).values([(*pair, True, T0) for pair in pairs]),
+        insert(schema.friend_links).values(token="a", player_id=ADA.id, created_at=T0),
+    )
+
+    old("forget", ADA.id)
+
+    assert [(row.player_id, row.friend_id) for row in await rows(store, schema.friendships)] == [
+        (BO.id, CY.id)
+    ]
+    assert await rows(store, schema.friend_links) == await rows(store, schema.points) == []
