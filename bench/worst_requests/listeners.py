@@ -30,11 +30,18 @@ from emq.console import server as console_server
 from emq.console.pages import TABS
 
 _API_FIELDS = {
-    "PUT api/reminder": {"enabled": True, "time_zone": "Europe/Paris"},
-    "POST api/games": {"level": "easy", "mode": "marks", "group": False},
+    "PUT api/reminder": {"enabled": True, "time": "08:30", "time_zone": "Europe/Paris"},
+    "PUT api/settings": {"language": "en", "named": True},
+    "POST api/games": {"level": "easy", "mode": "pegs", "theme": "fruit", "group": False, "solo": False},
     "POST api/games/{id}/guesses": {"symbols": ["🍎"]},
     "PUT api/games/{id}/notes": {"crossed_out": [], "locked": []},
+    "POST api/friends": {"token": "A" * 12},
     "POST api/room/games": {"level": "easy"},
+}
+_API_QUERIES = {
+    "GET api/session": {"start": "daily"},
+    "GET api/leaderboard": {"period": "all"},
+    "GET api/events": {"game": "1"},
 }
 _CONSOLE_QUERY = dict.fromkeys(("id", "offset", "before", "after", "said"), "")
 _CONSOLE_FORMS = {
@@ -86,7 +93,7 @@ async def _mini_app_requests(game: Game) -> list[Request]:
                 f"/{route.path}",
                 headers,
                 segments=dict.fromkeys(re.findall(r"\{(\w+)\}", route.path), "1"),
-                query={"game": "1"} if route.streams else {},
+                query=_API_QUERIES.get(route.name, {}),
                 fields=_API_FIELDS[route.name] if route.takes_body else None if route.method == "GET" else {},
                 body_bytes=bodies.MAX_BYTES,
             )

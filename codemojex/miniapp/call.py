@@ -26,7 +26,8 @@ _R = TypeVar("_R")
 _B = TypeVar("_B", bound=Body)
 
 _MAX_ID = 2**63 - 1
-_CODE_PATTERN = re.compile(r"[A-Za-z0-9]{1,32}")
+CODE_PATTERN = "^[A-Za-z0-9]{1,32}$"
+"""The form of a room code, a challenge code, and a friend's token or key."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +74,7 @@ class Call:
         Raises:
             ApiError: the code is malformed.
         """
-        if _CODE_PATTERN.fullmatch(self.params["code"]):
+        if re.fullmatch(CODE_PATTERN, self.params["code"]):
             return self.params["code"]
         raise ApiError("bad_request", "code must be 1 to 32 letters or digits")
 

@@ -21,7 +21,7 @@ _GROUP_PREFIX = "g_"
 _CHALLENGE_PAYLOAD = re.compile(r"c_[A-Za-z0-9]{1,12}")
 _ROOM_PAYLOAD = re.compile(r"r_([A-Za-z0-9]{1,12})")
 _GAME_PAYLOAD = re.compile(r"(game|rematch)_([1-9][0-9]{0,17})")
-_FRIEND_TOKEN = re.compile(r"[A-Za-z0-9_-]{1,64}")
+_FRIEND_TOKEN = re.compile(r"[A-Za-z0-9]{1,32}")
 
 
 class NamedBot(Protocol):

@@ -127,7 +127,7 @@ def requests(
         Request("DELETE", "api/friends/{code}", values={"code": "none"}),
         Request("PUT", "api/friend-link"),
         Request("POST", "api/friend-link"),
-        Request("POST", "api/games", {"level": "easy"}),
+        Request("POST", "api/games", {"level": "easy", "theme": "fruit", "solo": True}),
         Request("POST", "api/daily"),
         Request("PUT", "api/room"),
         Request("POST", "api/room/games", {"level": "easy"}),

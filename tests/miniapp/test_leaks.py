@@ -98,7 +98,8 @@ async def play(game, kind, mode, *, twin):
     seen = [app.board.model_dump(), app.room and app.room.model_dump()]
     ends_it = ("guesses",) if kind == "daily" else ("guesses", "give-up")
     probes = [each for each in requests(app) if each.names_game and not each.template.endswith(ends_it)]
-    probes += [Request("GET", "api/session"), Request("GET", "api/stats"), probes[0].having(id=played.id + 1)]
+    probes.append(probes[0].having(id=played.id + 1))
+    probes += [Request("GET", f"api/{path}") for path in ("session", "stats", "leaderboard", "friends")]
     probes += [Request("PUT", "api/games/{id}/hints/{n}", values={"id": played.id, "n": n}) for n in (2, 3)]
     for n, symbols in enumerate((hers, hers[1:], hers[0] * len(hers), hers[1:] + "🚀")):
         key = {"Idempotency-Key": f"refused-{n}"}

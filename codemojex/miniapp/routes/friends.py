@@ -10,7 +10,7 @@ from pydantic import Field, model_validator
 
 from codemojex.miniapp import serializers
 from codemojex.miniapp.bodies import Body
-from codemojex.miniapp.call import Call
+from codemojex.miniapp.call import CODE_PATTERN, Call
 from codemojex.miniapp.responses import json_response
 from codemojex.miniapp.serializers import Json, links_open_app
 from codemojex.play.actions import friends
@@ -22,8 +22,8 @@ from codemojex.texts.markup import to_plain_text
 class NewFriend(Body):
     """The request body that adds a friend, given their link's token, their key in a list, or a duel with them."""
 
-    token: str | None = Field(None, max_length=512)
-    key: str | None = Field(None, max_length=32)
+    token: str | None = Field(None, pattern=CODE_PATTERN)
+    key: str | None = Field(None, pattern=CODE_PATTERN)
     game_id: int | None = Field(None, gt=0, lt=2**63)
 
     @model_validator(mode="after")
@@ -40,7 +40,7 @@ async def get_friends(call: Call) -> web.Response:
 
 async def get_inviter(call: Call) -> web.Response:
     """Return the sender of a friend link, if the player could add them."""
-    sender = await call.run(friends.inviter, call.params["code"])
+    sender = await call.run(friends.inviter, call.code())
     return json_response({"name": sender and serializers.name(sender.name, call.language)})
 
 
