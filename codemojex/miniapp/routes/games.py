@@ -16,7 +16,7 @@ from codemojex.miniapp.bodies import Body, check_choice
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.errors import ApiError
 from codemojex.miniapp.responses import json_response, no_content
-from codemojex.play.actions.miniapp import games, guesses, solo, views
+from codemojex.play.actions.miniapp import games, guesses, views
 from codemojex.play.actions.miniapp.types import Entered, GameSnapshot, Notes
 from codemojex.play.actions.types import RequestedOptions
 
@@ -57,9 +57,7 @@ async def start_game(call: Call) -> web.Response:
     if body.group and call.actor.private:
         raise ApiError("bad_request", "group: the app must have been opened from a group's board")
     options = RequestedOptions(body.level, body.mode, body.theme)
-    if body.solo:
-        return game_response(call, await call.run(solo.start, options))
-    return game_response(call, await call.run(games.start, options, in_group=body.group))
+    return game_response(call, await call.run(games.start, options, in_group=body.group, solo=body.solo))
 
 
 async def start_daily(call: Call) -> web.Response:

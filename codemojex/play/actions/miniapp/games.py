@@ -17,7 +17,6 @@ from codemojex.game.refusals import (
     NoHintsLeft,
     NothingToGiveUp,
     NothingToShare,
-    NotRegistered,
     NotYourGame,
     VoteCounted,
 )
@@ -33,7 +32,6 @@ from codemojex.play.aids import hints as given_hints
 from codemojex.play.aids import notes as stored_notes
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
-from codemojex.play.people import players
 from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
@@ -63,7 +61,9 @@ class Entered:
 
 
 @action()
-def start(ctx: Context, requested_options: RequestedOptions, in_group: bool = False) -> GameSnapshot:
+def start(
+    ctx: Context, requested_options: RequestedOptions, in_group: bool = False, solo: bool = False
+) -> GameSnapshot:
     """Start a game where `games.start` would, or resume the open one.
 
     A solo game without guesses is replaced if its options differ from those requested.
@@ -78,7 +78,9 @@ def start(ctx: Context, requested_options: RequestedOptions, in_group: bool = Fa
         ctx.register()
         return snapshot(ctx, running_game.id)  # any member may join it, even where only admins start games
     with nullcontext(ctx) if in_group else in_private(ctx) as chat_ctx:
-        result = games.start(chat_ctx, requested_options, IfRunning.RESUME | IfRunning.DISCARD_MISMATCHED)
+        result = games.start(
+            chat_ctx, requested_options, IfRunning.RESUME | IfRunning.DISCARD_MISMATCHED, solo=solo
+        )
     if isinstance(result, Queued):
         raise TypeError("a game was queued without IfRunning.QUEUE")
     return snapshot(ctx, result.game.id)
@@ -173,32 +175,6 @@ def share(ctx: Context, game_id: int) -> SharedResult:
     if shared_result is None:
         raise NothingToShare
     return shared_result
-
-
-@action()
-def set_reminder(ctx: Context, enabled: bool, time_zone: str | None = None) -> bool:
-    """Turn the daily reminder on or off, keeping a time chosen in the chat, and return whether it is on.
-
-    It stays off for a person who is not registered.
-
-    Raises:
-        UnknownArgument: there is no such time zone.
-    """
-    with in_private(ctx) as chat_ctx:
-        try:
-            reminder = (
-                daily_actions.reminder(chat_ctx)
-                if time_zone is None
-                else daily_actions.set_zone(chat_ctx, time_zone)
-            )
-        except NotRegistered:
-            return False
-        if not enabled:
-            return daily_actions.stop_reminders(chat_ctx).at is not None
-        reminder = daily_actions.remind_at(chat_ctx, None if reminder.uses_usual_time else reminder.minute)
-    # The app has just obtained permission to message the player, but its initData is older and does not show it.
-    players.mark_reachable(ctx.tx, ctx.actor.id)
-    return reminder.at is not None
 
 
 _STATUS_BY_RESULT_TYPE = {
