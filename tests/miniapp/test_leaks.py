@@ -32,9 +32,9 @@ GAMES = [
     for mode in Mode
     if (kind != "daily" or mode is Mode.PEGS) and (kind in ("room", "group") or mode.spec.reveals)
 ]
-# Ids and times, which can differ between any two runs.
+# Ids, friends' keys and times, which can differ between any two runs.
 _VOLATILE = re.compile(
-    r'"(fingerprint|registered_at|closes_at|next_at|prepared_id|game_id|id)": ("[^"]*"|\d+)'
+    r'"(fingerprint|registered_at|closes_at|next_at|prepared_id|game_id|id|key)": ("[^"]*"|\d+)'
 )
 
 
