@@ -123,6 +123,15 @@ async def test_no_sequence_of_moves_repeats_an_emoji_or_moves_a_locked_one(run: 
     assert [each for each in drafts if each[1] != "c" or any(each.count(key) > 1 for key in keys)] == []
 
 
+async def test_a_hint_replaces_the_notes_that_contradict_it_unless_it_has_no_spot(run: Run) -> None:
+    notes = {"locked": ["a", "x", None, None], "crossed_out": ["b", "y"]}
+    game = {"hints": ["a", "b", "c"], "hint_positions": [2, 4, None]}
+    assert await run("logic/notes.js", "(m, all) => m.withHints(...all, 0)", [notes, game]) == {
+        "locked": [None, "a", None, "b"],
+        "crossed_out": ["y"],
+    }
+
+
 async def test_more_advanced_snapshot_is_chosen_regardless_of_argument_order(run: Run) -> None:
     def snapshot(*pending: bool, hints: str = "", ending: object = None) -> dict[str, object]:
         return {"guesses": [{"pending": each} for each in pending], "hints": list(hints), "ending": ending}
@@ -204,7 +213,7 @@ async def test_the_menu_offers_a_new_mode_without_a_javascript_change(run: Run, 
         (await import("/ui/dom.js")).patch(document.body, m.levelsMenu(session));
         return ["[aria-pressed=true]", "p"].map((selector) => document.querySelector(selector).textContent);
     }"""
-    session = {"levels": [], "modes": list(type(new_mode))}
+    session = {"levels": [], "themes": [], "modes": list(type(new_mode))}
     assert await run("views/menus.js", script, session) == ["Novel", "A new way to play."]
 
 

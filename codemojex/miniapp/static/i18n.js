@@ -3,7 +3,15 @@
 /** @import { Strings } from "./types.js" */
 
 /** @type {Strings} */
-let strings = { language: "en", messages: {}, symbols: {}, levels: {}, modes: {}, mode_descriptions: {} };
+let strings = {
+  language: "en",
+  messages: {},
+  symbols: {},
+  levels: {},
+  modes: {},
+  themes: {},
+  mode_descriptions: {},
+};
 
 /** @param {Strings} loaded */
 export function setStrings(loaded) {
@@ -40,14 +48,24 @@ export const modeName = (mode) => strings.modes[mode] ?? mode;
 /** @param {string} mode */
 export const modeDescription = (mode) => strings.mode_descriptions[mode];
 
+/** @param {string} theme */
+export const themeName = (theme) => strings.themes[theme] ?? theme;
+
 /** @param {number} value */
 export const formatNumber = (value) => value.toLocaleString(strings.language);
 
-/** @param {string} day An ISO 8601 date. */
-export function formatDay(day) {
-  return new Date(day).toLocaleDateString(strings.language, {
-    day: "numeric",
-    month: "long",
+/**
+ * @param {string | number} day An ISO 8601 date, or its midnight in UTC as a timestamp.
+ * @param {Intl.DateTimeFormatOptions} parts
+ */
+export function formatDay(day, parts = { day: "numeric", month: "long" }) {
+  return new Date(day).toLocaleDateString(strings.language, { ...parts, timeZone: "UTC" });
+}
+
+/** @param {string} time HH:MM. */
+export function formatTime(time) {
+  return new Date(`2000-01-01T${time}Z`).toLocaleTimeString(strings.language, {
+    timeStyle: "short",
     timeZone: "UTC",
   });
 }

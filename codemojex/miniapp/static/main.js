@@ -1,5 +1,6 @@
 /** The entry point: connects the state to the DOM and to Telegram, then launches. */
 
+import { loadFriends } from "./actions/friends.js";
 import { launch } from "./actions/launch.js";
 import { canGoBack, goBack } from "./actions/navigation.js";
 import { connect, refreshSession } from "./actions/sync.js";
@@ -14,6 +15,11 @@ const IDLE_REFRESH_MS = 15_000;
 
 const running = () => state.screen !== "loading" && !state.problem && !document.hidden;
 
+function refresh() {
+  refreshSession(true);
+  if (state.sheet === "friends" || (state.screen === "ending" && state.game?.day)) loadFriends();
+}
+
 onUpdate(() => {
   render();
   showBack(canGoBack());
@@ -24,10 +30,10 @@ document.addEventListener("keydown", handleShortcut);
 onResume(() => {
   if (!running()) return;
   connect();
-  refreshSession(true);
+  refresh();
 });
-window.addEventListener("focus", () => running() && refreshSession(true));
-setInterval(() => running() && state.screen !== "board" && refreshSession(true), IDLE_REFRESH_MS);
+window.addEventListener("focus", () => running() && refresh());
+setInterval(() => running() && state.screen !== "board" && refresh(), IDLE_REFRESH_MS);
 
 // Render every second while a countdown is visible.
 setInterval(() => running() && (state.game?.closes_at || state.game?.ending?.daily) && update({}), 1000);

@@ -2,17 +2,28 @@
 
 /** @import { Draft } from "./logic/draft.js" */
 /** @import { Outgoing } from "./logic/snapshots.js" */
-/** @import { Game, Notes, Review, Room, Session, Stats } from "./types.js" */
+/** @import { Contact, Friends, Game, Leaderboard, Notes, Review, Room, Session, Settings, Stats } from "./types.js" */
 
-/** @typedef {"games" | "levels" | "menu" | "help" | "stats" | "rivals" | "hint" | "give-up" | "replace" | "leave"} Sheet */
+/** @typedef {"friends" | "manage-friends" | "remove-friend" | "replace-link"} FriendsSheet */
+/** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "leaderboard" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave"} Sheet */
 /** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "link" | "gone" | "forgotten" | "unreachable" | "wait"} ProblemKind */
-/** @typedef {{ level?: string, mode?: string }} GameOptions */
+/** @typedef {{ level?: string, mode?: string, theme?: string }} GameOptions */
 
 const initial = {
   session: /** @type {Session | null} */ (null),
   room: /** @type {Room | null} */ (null),
   game: /** @type {Game | null} */ (null),
   stats: /** @type {Stats | "failed" | null} */ (null),
+  leaderboard: /** @type {Leaderboard | "failed" | null} */ (null),
+  /** The period that the leaderboard shows. */
+  period: "today",
+  settings: /** @type {Settings | "failed" | null} */ (null),
+  friends: /** @type {Friends | "failed" | null} */ (null),
+  /** The sender of the link that opened the daily, until the player agrees to compare with them. */
+  inviter: /** @type {{ token: string, name: string } | null} */ (null),
+  /** Whether the player has closed that offer on the board. The ending repeats it. */
+  offerDismissed: false,
+  friendToRemove: /** @type {Contact | null} */ (null),
   review: /** @type {Review | "loading" | "failed" | null} */ (null),
   /** The daily reminder setting that the player just chose. Unless null, it overrides the game snapshot's value. */
   reminder: /** @type {boolean | null} */ (null),

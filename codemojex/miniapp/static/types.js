@@ -16,6 +16,7 @@
  * @property {"solo" | "daily" | "challenge" | "room" | "group"} kind
  * @property {string} level
  * @property {string} mode
+ * @property {string} theme
  * @property {(keyof Score)[]} reveals
  * @property {number} places
  * @property {string[]} keys
@@ -28,6 +29,7 @@
  * @property {FeedEntry[]} feed
  * @property {Player[]} players
  * @property {string[]} hints
+ * @property {(number | null)[]} hint_positions
  * @property {number} hints_left
  * @property {Notes} notes
  * @property {{ votes: number, needed: number, voted: boolean } | null} vote
@@ -41,7 +43,9 @@
  * @property {boolean} won
  * @property {string | null} winner
  * @property {string[]} secret
- * @property {{ value: number, change: number } | null} rating
+ * @property {number | null} par
+ * @property {number} streak
+ * @property {string | null} next_level
  * @property {DailyResult | null} daily
  * @property {Duel | null} duel
  * @property {boolean} can_review
@@ -51,10 +55,6 @@
 
 /**
  * @typedef {object} DailyResult
- * @property {number} streak
- * @property {number} best_streak
- * @property {number} players
- * @property {number | null} rank
  * @property {string | null} next_at
  * @property {boolean} reminder
  */
@@ -69,6 +69,31 @@
  * @property {Duel} duel
  * @property {boolean} challenger
  * @property {"yours" | "theirs" | null} turn
+ */
+
+/** @typedef {{ key: string, name: string }} Contact */
+
+/**
+ * @typedef {object} FriendResult
+ * @property {string | null} key
+ * @property {string | null} name
+ * @property {boolean} you
+ * @property {"cracked" | "missed" | "playing" | "not_started"} progress
+ * @property {number | null} guesses
+ * @property {number} hints
+ * @property {boolean} leading
+ * @property {number} days_won
+ */
+
+/**
+ * @typedef {object} Friends
+ * @property {string} day
+ * @property {number} limit
+ * @property {FriendResult[]} results
+ * @property {{ guesses: number | null, players: number }[] | null} distribution
+ * @property {Contact[]} received
+ * @property {Contact[]} sent
+ * @property {Contact[]} suggestions
  */
 
 /**
@@ -95,7 +120,10 @@
  * @property {string[]} modes
  * @property {string} level
  * @property {string} mode
- * @property {{ kind: "challenge" | "room" | "daily" | "group", code: string | null } | null} launch
+ * @property {{ name: string, symbols: string[] }[]} themes
+ * @property {string} theme
+ * @property {string} chat_link
+ * @property {{ kind: "solo" | "daily" | "challenge" | "room" | "game" | "rematch" | "group", code: string | null } | null} launch
  */
 
 /**
@@ -114,7 +142,18 @@
  * @property {number} streak
  * @property {number} best_streak
  * @property {{ guesses: number, games: number }[]} distribution
+ * @property {number} games_until_rated
+ * @property {{ today: string, first_weekday: number, days: DayState[] }} calendar
  */
+
+/** @typedef {"cracked" | "missed" | "skipped" | "frozen" | "open"} DayState */
+
+/** @typedef {{ rank: number, name: string | null, you: boolean, value: number }} LeaderRow */
+/** @typedef {{ rows: LeaderRow[], mine: LeaderRow | null }} Board */
+/** @typedef {{ named: boolean, points: Board, ratings: Board | null }} Leaderboard */
+
+/** @typedef {{ enabled: boolean, time: string, usual: boolean, time_zone: string }} Reminder */
+/** @typedef {{ language: string, languages: { code: string, name: string }[], reminder: Reminder }} Settings */
 
 /**
  * @typedef {object} Strings
@@ -123,6 +162,7 @@
  * @property {Record<string, string>} symbols
  * @property {Record<string, string>} levels
  * @property {Record<string, string>} modes
+ * @property {Record<string, string>} themes
  * @property {Record<string, string>} mode_descriptions
  */
 

@@ -1,8 +1,8 @@
 /** Sentences about games and guesses, shared by the views and the screen reader announcements. */
 
-import { isolate, levelName, symbolNames, t } from "./i18n.js";
+import { isolate, levelName, symbolName, symbolNames, t } from "./i18n.js";
 
-/** @import { Ending, Game, Guess, Score } from "./types.js" */
+/** @import { Duel, Ending, Game, Guess, Score } from "./types.js" */
 
 /** @param {Game} game */
 export function gameTitle(game) {
@@ -59,14 +59,48 @@ export function explainResults(reveals) {
 export const maxPoints = (game) => game.places * 100;
 
 /**
+ * Return the 1-based spot that a hint revealed for an emoji. A hint from before version 0.3.0 has no spot.
+ * @param {Game} game
+ * @param {string} symbol
+ */
+export const hintedSpot = (game, symbol) => game.hint_positions[game.hints.lastIndexOf(symbol)] ?? null;
+
+/**
+ * @param {Game} game
+ * @param {string} symbol
+ */
+export function describeHint(game, symbol) {
+  const [name, spot] = [symbolName(symbol), hintedSpot(game, symbol)];
+  return spot ? t("hint-spot", { symbol, name, spot }) : t("hint-given", { symbol, name });
+}
+
+/** @param {Game} game A game that the player has won. */
+export function winningGuessNumber({ guesses, ending }) {
+  return guesses.find(({ symbols }) => symbols.join() === ending?.secret.join())?.number ?? guesses.length;
+}
+
+/** @param {Duel} duel */
+export function duelOutcome({ mine, theirs }) {
+  /** @param {Duel["mine"]} side */
+  const cost = ({ cracked, guesses, hints }) => (cracked ? guesses + hints : Number.POSITIVE_INFINITY);
+  if (cost(mine) === cost(theirs)) return "tied";
+  return cost(mine) < cost(theirs) ? "won" : "lost";
+}
+
+/**
+ * Return whether the player cracked the code, and no rival did better.
+ * @param {Ending} ending
+ */
+export const isVictory = ({ won, duel }) => won && !(duel && duelOutcome(duel) === "lost");
+
+/**
  * @param {Game} game
  * @param {Ending} ending
  * @returns {{ emoji: string, title: string }}
  */
 export function headline(game, ending) {
   if (ending.won) {
-    const winning = game.guesses.find(({ symbols }) => symbols.join() === ending.secret.join());
-    return { emoji: "🏆", title: t("ended-won", { n: winning?.number ?? game.guesses.length }) };
+    return { emoji: isVictory(ending) ? "🏆" : "✅", title: t("ended-won", { n: winningGuessNumber(game) }) };
   }
   if (ending.winner !== null && game.kind !== "daily") {
     return { emoji: "🏁", title: t("ended-winner", { name: isolate(ending.winner) }) };

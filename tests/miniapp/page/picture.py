@@ -17,7 +17,7 @@ _SCREENS = (
     ("first_game", LARGE_LIGHT, "first-2-playing"),
     ("three_friends", LARGE_DARK, "room-3-race"),
     ("first_game", LARGE_LIGHT, "first-3-won"),
-    ("daily_puzzle", LARGE_DARK, "daily-2-won"),
+    ("daily_puzzle", LARGE_DARK, "daily-4-friends"),
 )
 _WIDTH, _HEIGHT, _GAP, _RADIUS = 468, 1013, 28, 30
 

@@ -122,7 +122,15 @@ async def test_the_largest_board_and_every_sheet_fit_in_russian(game, phones):
     await app.taps("Подсказка")
     await app.check("russian-2-hint")
     await app.sheet.locator(".primary").tap()
-    await expect(app.frame.locator(".key:has(.hinted)")).to_have_count(1)
+    hinted_key = app.frame.locator(".key:has(.hinted)")
+    symbol, spot = (
+        await hinted_key.locator(".emoji").inner_text(),
+        int(await hinted_key.locator(".hinted").inner_text()),
+    )
+    assert ira.chat.played.secret[spot - 1] == symbol
+    await app.rows.last.tap()  # a copied guess keeps the hinted emoji in its spot
+    await expect(app.frame.locator(".slot.filled")).to_have_count(6)
+    await expect(app.slots.nth(spot - 1)).to_have_text(symbol)
 
     await app.taps("Меню")
     await app.check("russian-3-menu")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+
 import pytest
 from playwright.async_api import expect
 
@@ -47,7 +49,7 @@ async def test_a_crowded_expert_game_shows_four_guesses_on_a_small_phone(game, p
 @pytest.mark.game(secret=SECRET)
 async def test_a_player_can_leave_a_race_from_the_menu(game, phones):
     app = await (await phones.of("Ada")).launches()
-    await app.switches_to(message_text("app-friends"))
+    await app.switches_to(message_text("app-race"))
     await app.taps(message_text("app-room-create"), message_text("app-start"))
     await app.guesses(FAR)
     await app.taps(message_text("app-menu"))
@@ -58,6 +60,34 @@ async def test_a_player_can_leave_a_race_from_the_menu(game, phones):
     await app.taps(message_text("app-room-leave"))
     await expect(app.header).to_contain_text(message_text("app-title-solo", level=level_name("first")))
     await expect(app.rows).to_have_count(0)
+
+
+@on(SMALL_DARK)
+async def test_thirty_friends_with_hostile_names_fit_on_a_small_phone(phones):
+    names = ["<img src=x onerror=alert(1)>{n}", "W" * 64, "\u202eEve $& {name}"]
+    contacts = [{"key": f"k{index}", "name": names[index % 3]} for index in range(30)]
+    progress = itertools.cycle(["cracked", "missed", "playing", "not_started"])
+    result = {"you": False, "guesses": 10, "hints": 2, "leading": False, "days_won": 7}
+    friends = {
+        "day": "2026-01-01",
+        "limit": 30,
+        "results": [
+            {**result, "key": None, "name": None, "you": True, "progress": "cracked", "leading": True},
+            *({**result, **contact, "progress": next(progress)} for contact in contacts),
+        ],
+        "distribution": [{"guesses": n or None, "players": 3**n} for n in range(13)],
+        **dict.fromkeys(("received", "sent", "suggestions"), contacts[:3]),
+    }
+    phone = await phones.of("Ada")
+    await phone.page.route("**/api/friends", lambda route: route.fulfill(json={"friends": friends}))
+    app = await phone.launches()
+
+    await app.taps(message_text("app-menu"), message_text("app-friends"))
+
+    await expect(app.sheet.locator("ol.people li")).to_have_count(31)
+    await expect(app.sheet).to_contain_text(names[0])
+    await expect(app.frame.locator("img")).to_have_count(0)
+    await app.check("friends-1-crowded")
 
 
 @on(SMALL_LIGHT)

@@ -9,7 +9,7 @@ from playwright.async_api import expect
 
 from tests.miniapp.page.app import FAR, NEAR, SECRET, SWAPPED
 from tests.miniapp.page.devices import LARGE_DARK, LARGE_LIGHT, SMALL_DARK, SMALL_LIGHT, on
-from tests.wording import message_text
+from tests.wording import level_name, message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 
@@ -33,7 +33,9 @@ async def test_a_first_game_teaches_the_rules_and_sends_no_chat_message(game, ph
     await expect(app.frame.get_by_role("img", name=message_text("app-code-is", names=""))).to_have_text(
         SECRET
     )
-    await expect(app.frame.locator(".chip .up")).to_contain_text("+")
+    await expect(app.frame.locator(".chip")).to_contain_text(message_text("app-guess-count", n=3))
+    await expect(app.main).not_to_contain_text(message_text("app-rating"))
+    await expect(app.frame.get_by_text(message_text("app-luck"), exact=True)).to_be_hidden()
     await expect(app.frame.locator(".figure").first).to_have_text(f"1 {message_text('app-stats-played')}")
     await app.frame.get_by_text(message_text("app-review-details")).tap()
     await expect(app.frame.locator(".steps li")).to_have_count(3)
@@ -42,7 +44,10 @@ async def test_a_first_game_teaches_the_rules_and_sends_no_chat_message(game, ph
 
     await app.taps(message_text("app-change-level"))
     await app.check("first-4-levels")
-    await app.taps("Easy")
+    await app.taps(message_text("app-close"))
+    next_level = app.frame.locator(".actions .primary")
+    await expect(next_level).to_have_text(message_text("app-next-level", level=level_name("easy")))
+    await next_level.tap()
     await expect(app.slots).to_have_count(5)
 
     await game.rest()
@@ -53,8 +58,8 @@ async def test_a_first_game_teaches_the_rules_and_sends_no_chat_message(game, ph
 
 @on(LARGE_DARK)
 @pytest.mark.game(at=datetime.now(UTC).replace(hour=12))
-async def test_the_daily_puzzle_ends_with_a_streak_a_rank_a_reminder_and_a_share(game, phones):
-    await game.group("Fruit", "Ada")
+async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_makes_friends(game, phones):
+    await game.group("Fruit", "Ada", "Bo")
     phone = await phones.of("Ada")
     app = await phone.launches()
     await app.switches_to(message_text("app-daily"))
@@ -65,22 +70,48 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_rank_a_reminder_and_a_share
     await app.check("daily-1-playing")
     await app.cracks(secret)
     await app.reads(message_text("app-streak-days", n=1))
-    await expect(app.frame.get_by_role("region", name=message_text("app-daily"))).to_contain_text("#1")
+    await app.reads(message_text("app-friends-none-title"))
 
     reminder = app.frame.get_by_role("switch", name=message_text("app-remind"))
     await reminder.tap()
     await phone.page.locator("dialog").get_by_role("button", name="Allow").tap()
     await expect(reminder).to_be_checked()
     await expect(app.main).not_to_contain_text(message_text("app-other-game"))
-    await app.check("daily-2-won")
+    await app.check("daily-2-alone")
 
     await app.taps(message_text("app-share"))
     await phone.shares_to("Fruit")
-    await phone.closes_app()
-    await phone.switches_to("Fruit")
-    shared = await (await phone.sees("2/1")).inner_text()
-    assert "🟢" * len(secret) in shared
-    assert not set(secret) & set(shared)
+
+    bo_phone = await phones.of("Bo", chat="Fruit")
+    assert not set(secret) & set(await (await bo_phone.sees("2/1")).inner_text())
+    bo = await bo_phone.follows_invitation()
+    offer = bo.button(message_text("app-compare", name="Ada"))
+    await expect(offer).to_contain_text(message_text("app-compare-about"))
+    await bo.check("daily-3-invited")
+    await bo.taps(message_text("app-not-now"))
+    await expect(offer).to_be_hidden()
+    await bo.cracks(secret)
+    await expect(bo.frame.locator(".people li")).to_have_count(0)
+    await offer.tap()
+    await bo.reads(message_text("app-lead-you"))
+    await expect(bo.frame.locator(".people li")).to_contain_text([message_text("app-you"), "Ada"])
+    await expect(bo.frame.locator(".chart .own .number")).to_have_text("1")
+    await expect(offer).to_be_hidden()
+
+    await app.frame.evaluate("dispatchEvent(new Event('focus'))")
+    await app.reads(message_text("app-lead-friend", name="Bo"))
+    await app.check("daily-4-friends")
+    await app.taps(*map(message_text, ("app-friends-all", "app-friends-manage", "app-friend-remove")))
+    await expect(app.sheet).to_contain_text(message_text("app-friend-remove-text", name="Bo"))
+    await app.taps(message_text("app-friend-remove"))
+    await expect(app.sheet).to_contain_text(message_text("app-friends-none-title"))
+
+    await app.taps(*map(message_text, ("app-friends-manage", "app-link-replace", "app-link-replace")))
+    await expect(app.sheet).to_contain_text(message_text("app-link-replaced"))
+    async with bo_phone.page.expect_response("**/api/friend-links/*") as old_link:
+        await bo.frame.evaluate("setTimeout(() => location.reload())")
+    assert await (await old_link.value).json() == {"name": None}
+    await bo.reads(message_text("app-friends-none-title"))
 
 
 @on(LARGE_LIGHT)
@@ -101,6 +132,8 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await bo.reads(message_text("app-duel-won", name="Ada"))
     await expect(bo.frame.locator(".duel-score")).to_contain_text("1 : 0")
     await bo.check("duel-2-won")
+    await bo.taps(message_text("app-compare", name="Ada"))
+    await expect(bo.announcements).to_contain_text(message_text("app-friend-requested", name="Ada"))
 
     await bo.taps(message_text("app-rematch"))
     await bo.reads(message_text("app-rival-next", name="Ada"))
@@ -117,13 +150,18 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await ada.check("duel-3-rivals")
     await ada.taps(message_text("app-rivals-play"))
     await ada.reads(message_text("app-rival-cracked", name="Bo", n=2))
+    await ada.guesses(FAR)
+    await ada.guesses(NEAR)
     await ada.cracks(SECRET)
-    await ada.reads(message_text("app-duel-won", name="Bo"))
+    await ada.reads(message_text("app-duel-lost", name="Bo"))
+    await expect(ada.main).not_to_contain_text("🏆")
+    await ada.taps(message_text("app-compare", name="Bo"))
+    await expect(ada.announcements).to_contain_text(message_text("app-friend-added", name="Bo"))
 
     await bo.frame.evaluate("dispatchEvent(new Event('focus'))")
-    await bo.reads(message_text("app-duel-lost", name="Ada"))
+    await bo.reads(message_text("app-duel-won", name="Ada"))
     await bo.taps(message_text("app-rivals-open"))
-    await expect(bo.sheet.locator(".duel-score")).to_contain_text("1 : 1")
+    await expect(bo.sheet.locator(".duel-score")).to_contain_text("2 : 0")
     await expect(bo.frame.locator(".banner")).to_have_count(0)
     await bo.taps(message_text("app-rematch"))
     await bo.reads(message_text("app-rival-next", name="Ada"))
@@ -134,7 +172,7 @@ async def test_three_friends_see_each_others_progress_but_not_their_guesses(game
     await game.group("Fruit", "Ada", "Bo", "Cy")
     ada_phone = await phones.of("Ada")
     ada = await ada_phone.launches()
-    await ada.switches_to(message_text("app-friends"))
+    await ada.switches_to(message_text("app-race"))
     await ada.check("room-1-none")
     await ada.taps(message_text("app-room-create"), message_text("app-room-invite"))
     await ada_phone.shares_to("Fruit")
@@ -143,10 +181,9 @@ async def test_three_friends_see_each_others_progress_but_not_their_guesses(game
     bo_phone = await phones.of("Bo", chat="Fruit")
     bo = await bo_phone.follows_invitation("room")
     cy = await (await phones.of("Cy")).launches()
-    await cy.switches_to(message_text("app-friends"))
-    await cy.frame.get_by_role("textbox", name=message_text("app-room-code")).fill(
-        (await ada.title.inner_text()).lower()
-    )
+    await cy.switches_to(message_text("app-race"))
+    code = await ada.title.inner_text()
+    await cy.frame.get_by_role("textbox", name=message_text("app-room-code")).fill(code.lower())
     await cy.taps(message_text("app-room-join"))
     await expect(ada.frame.locator(".members li")).to_contain_text(["Ada", "Bo", "Cy"])
     await ada.check("room-2-lobby")
@@ -170,6 +207,18 @@ async def test_three_friends_see_each_others_progress_but_not_their_guesses(game
     await bo.reads(message_text("app-ended-winner", name="Cy"))
     await expect(ada.frame.locator(".standings li")).to_contain_text(["Cy", message_text("app-you"), "Bo"])
     await ada.check("room-4-lost")
+
+    await ada.taps(message_text("app-compare", name="Cy"))
+    await expect(ada.frame.locator(".offer")).to_contain_text([message_text("app-compare", name="Bo")])
+    await expect(ada.announcements).to_contain_text(message_text("app-friend-requested", name="Cy"))
+    await cy.taps(*map(message_text, ("app-menu", "app-friends")))
+    await cy.taps(f"{message_text('app-compare-short')}: Ada")
+    await expect(cy.sheet).to_contain_text(message_text("app-friend-added", name="Ada"))
+
+    await ada.switches_to(message_text("app-solo"))
+    await expect(ada.header).to_contain_text(message_text("app-title-solo", level=""))
+    await ada.frame.locator("#switcher").tap()
+    await expect(ada.sheet).to_contain_text(message_text("app-room-summary", code=code, n=3))
 
 
 @on(LARGE_LIGHT)

@@ -1,10 +1,10 @@
-/** Actions available after a game: load the review and the stats, share the result and set the daily reminder. */
+/** Actions available after a game: load the review and the stats, and share the result. */
 
 import { t } from "../i18n.js";
-import { requestWriteAccess, share } from "../platform/telegram.js";
+import { share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce } from "../ui/effects.js";
-import { call, command, toast } from "./feedback.js";
+import { call, command } from "./feedback.js";
 
 /** @import { Game, Review } from "../types.js" */
 
@@ -34,14 +34,4 @@ export async function loadReview() {
 /** @param {Game} game */
 export function shareResult({ id }) {
   return command(async () => share(await call("POST", `api/games/${id}/share`)));
-}
-
-/** @param {boolean} enabled */
-export async function setReminder(enabled) {
-  // Request the permission outside `command`, or the page would stay busy if the Telegram client never answered.
-  if (enabled && !(await requestWriteAccess())) return toast(t("reminder-needs-access"));
-  await command(async () => {
-    const zone = enabled && { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone };
-    update({ reminder: (await call("PUT", "api/reminder", { enabled, ...zone })).enabled });
-  });
 }

@@ -1,8 +1,9 @@
 /** Start, switch and end games. */
 
-import { isolate, symbolName, t } from "../i18n.js";
+import { isolate, t } from "../i18n.js";
 import { haptic } from "../platform/telegram.js";
 import { state, update } from "../state.js";
+import { describeHint } from "../wording.js";
 import { call, command, toast } from "./feedback.js";
 import { open, receive, refreshSession, setCurrentGame } from "./sync.js";
 
@@ -29,8 +30,8 @@ export async function enter(method, path, body) {
   return response;
 }
 
-/** Resume the player's game, or start one at their last level. */
-export const play = () => command(() => enter("POST", "api/games", {}));
+/** Resume the player's solo game, or start one at their last level. A member of a room stays in it. */
+export const play = () => command(() => enter("POST", "api/games", { solo: true }));
 
 export const playDaily = () => command(() => enter("POST", "api/daily"));
 
@@ -42,7 +43,7 @@ export const resume = (id) => command(() => enter("GET", `api/games/${id}`));
 export function chooseLevel() {
   const { game, session } = state;
   const current = game && game.kind !== "daily" ? game : session;
-  update({ sheet: "levels", options: { level: current?.level, mode: current?.mode } });
+  update({ sheet: "levels", options: { level: current?.level, mode: current?.mode, theme: current?.theme } });
 }
 
 /**
@@ -51,10 +52,13 @@ export function chooseLevel() {
  */
 export function playWith(options) {
   const group = state.screen === "group" || (state.screen !== "room" && state.game?.kind === "group");
+  const isRace = state.room !== null && (state.screen === "room" || state.game?.kind === "room");
   return command(async () => {
     update({ options });
-    const { game } = await enter("POST", "api/games", { ...options, ...(group && { group }) });
-    if (!game || (game.level === options.level && game.mode === options.mode)) return;
+    if (isRace && !group) await call("PUT", "api/room"); // after a solo game, this returns the player to the room
+    const { game } = await enter("POST", "api/games", { ...options, group, solo: !group && !isRace });
+    const { level, mode, theme } = options;
+    if (!game || (game.level === level && game.mode === mode && game.theme === theme)) return;
     if (game.kind === "solo" || game.kind === "challenge") update({ sheet: "replace" });
     else toast(t("finish-first"));
   });
@@ -63,7 +67,7 @@ export function playWith(options) {
 export function replaceGame() {
   return command(async () => {
     await call("POST", `api/games/${state.game?.id}/give-up`);
-    await enter("POST", "api/games", state.options);
+    await enter("POST", "api/games", { ...state.options, solo: true });
   });
 }
 
@@ -93,9 +97,8 @@ export function takeHint({ id, hints }) {
     update({ sheet: null });
     /** @type {{ game: Game }} */
     const { game } = await call("PUT", `api/games/${id}/hints/${hints.length + 1}`);
-    const symbol = game.hints.find((each) => !hints.includes(each)) ?? "";
     receive(game);
     haptic("success");
-    toast(t("hint-given", { symbol, name: symbolName(symbol) }));
+    toast(describeHint(game, game.hints[hints.length] ?? ""));
   });
 }

@@ -1,13 +1,14 @@
 /** Start the app: load the session and the translated messages, then open the first screen. */
 
-import { setStrings } from "../i18n.js";
+import { isolate, setStrings, t } from "../i18n.js";
 import { ApiError, commonHeaders, request } from "../net/api.js";
 import { isLongLimit, retry } from "../net/retry.js";
 import { load, selectPlayer } from "../platform/storage.js";
 import { clientLanguage, initData, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { adoptSession, wasForgotten } from "./account.js";
-import { explain, isMaintenance, reportIfFatal } from "./feedback.js";
+import { explain, isMaintenance, reportIfFatal, toast } from "./feedback.js";
+import { loadInviter } from "./friends.js";
 import { enter } from "./games.js";
 import { resumeSendingGuesses } from "./guesses.js";
 import { resumeSavingNotes } from "./notebook.js";
@@ -24,11 +25,12 @@ export async function launch() {
     await loadStrings(clientLanguage);
     return update({ problem: { kind: "outside" } });
   }
+  const start = new URLSearchParams(location.search).get("start");
+  const query = start ? `?start=${encodeURIComponent(start)}` : "";
   try {
     /** @type {Session} */
-    const session = await retry(() => request("GET", "api/session"), showOutage);
-    await loadStrings(session.language);
-    commonHeaders["Accept-Language"] = session.language;
+    const session = await retry(() => request("GET", `api/session${query}`), showOutage);
+    await applyLanguage(session.language);
     selectPlayer(session.player.id);
     adoptSession(session);
     update({ session, room: session.room, tips: session.learning && load("tips", true) });
@@ -39,6 +41,9 @@ export async function launch() {
     await retry(() => openFirstScreen(session), showOutage);
     update({ problem: null });
     if (!state.game) connect();
+    // A daily's payload stays in the URL, so that the offer to compare survives a reload. Opening a daily twice is harmless.
+    if (session.launch?.kind === "daily" && session.launch.code) loadInviter(session.launch.code);
+    else if (start) removeStartPayload();
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     await loadStrings(requested || clientLanguage);
@@ -51,7 +56,9 @@ export async function launch() {
 /** @param {Session} session */
 async function openFirstScreen({ launch: link, game, room, group, registered_at: registeredAt }) {
   if (await reopenAfterReload()) return;
-  if (link?.kind === "challenge")
+  if ((link?.kind === "game" || link?.kind === "rematch") && (await followGameLink(link))) return;
+  if (link?.kind === "solo") await enter("POST", "api/games", { solo: true });
+  else if (link?.kind === "challenge")
     await enter("POST", `api/challenges/${encodeURIComponent(link.code ?? "")}`);
   else if (link?.kind === "room") await enterRoom(link.code ?? "");
   else if (link?.kind === "daily") await enter("POST", "api/daily");
@@ -63,6 +70,27 @@ async function openFirstScreen({ launch: link, game, room, group, registered_at:
   else await enter("POST", "api/games", {});
 }
 
+/**
+ * Open the game or the rematch that a button asks for, and return whether a game was opened.
+ * @param {NonNullable<Session["launch"]>} link
+ */
+async function followGameLink({ kind, code }) {
+  if (kind === "game") return openIfAvailable(Number(code));
+  const response = await enter("POST", `api/games/${code}/rematch`).catch(ignoreRefusal);
+  if (response?.game) return true;
+  const isOpen = await openIfAvailable(Number(code));
+  const rival = state.game?.rival;
+  if (rival && response?.status === "pending") toast(t("rematch-pending", { name: isolate(rival.name) }));
+  return isOpen;
+}
+
+/** Remove `?start=` from the URL, so that a reload does not repeat its action. */
+function removeStartPayload() {
+  const url = new URL(location.href);
+  url.searchParams.delete("start");
+  history.replaceState(history.state, "", url);
+}
+
 /** Reopen the game that was shown before a reload, even if it has ended, and return whether a game was opened. */
 async function reopenAfterReload() {
   const [navigation] = /** @type {PerformanceNavigationTiming[]} */ (
@@ -72,16 +100,30 @@ async function reopenAfterReload() {
   const reloaded = navigation?.type === "reload" && viewing.launchId === launchId ? viewing.gameId : 0;
   const unanswered = state.session?.game || state.session?.launch ? 0 : state.outbox[0]?.gameId;
   const id = reloaded || unanswered;
-  if (!id) return false;
-  try {
-    const { game } = await request("GET", `api/games/${id}`);
-    if (game.ending?.reason === "replaced") return false;
-    open(game);
-    return true;
-  } catch (error) {
-    if (error instanceof ApiError && !error.transient) return false;
-    throw error;
-  }
+  return id ? openIfAvailable(id) : false;
+}
+
+/**
+ * Open a game unless it is gone or was replaced, and return whether it was opened.
+ * @param {number} id
+ */
+async function openIfAvailable(id) {
+  const response = await request("GET", `api/games/${id}`).catch(ignoreRefusal);
+  if (!response || response.game.ending?.reason === "replaced") return false;
+  open(response.game);
+  return true;
+}
+
+/** @param {unknown} error Thrown again, unless the server has refused the request permanently. */
+function ignoreRefusal(error) {
+  if (error instanceof ApiError && !error.transient) return null;
+  throw error;
+}
+
+/** @param {string} language The language for the page and for the server's messages. */
+export async function applyLanguage(language) {
+  await loadStrings(language);
+  commonHeaders["Accept-Language"] = language;
 }
 
 /**

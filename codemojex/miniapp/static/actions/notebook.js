@@ -1,7 +1,7 @@
 /** Save the draft in local storage, and save the notes to the server in the background. */
 
 import { draftFrom } from "../logic/draft.js";
-import { fitNotes } from "../logic/notes.js";
+import { fitNotes, withHints } from "../logic/notes.js";
 import { ApiError, request } from "../net/api.js";
 import { retry } from "../net/retry.js";
 import { load, save } from "../platform/storage.js";
@@ -24,10 +24,22 @@ let saving = false;
  */
 export function openNotebook(game) {
   const stored = load("draft", { gameId: 0, slots: /** @type {Slots} */ ([]) });
-  const notes = fitNotes(edited.get(game.id) ?? game.notes, game);
+  const notes = withHints(fitNotes(edited.get(game.id) ?? game.notes, game), game, 0);
   const slots = stored.gameId === game.id ? stored.slots : [];
   const known = slots.map((symbol) => (symbol && game.keys.includes(symbol) ? symbol : null));
   update({ notes, draft: draftFrom(known, notes.locked), noting: false });
+}
+
+/**
+ * Lock the emojis that hints have revealed, so that the next guesses start with them in place.
+ * @param {Game} game
+ * @param {number} firstIndex The index of the first new hint.
+ */
+export function lockHints(game, firstIndex) {
+  const notes = withHints(state.notes, game, firstIndex);
+  update({ notes });
+  edited.set(game.id, notes);
+  setDraft(draftFrom(state.draft.slots, notes.locked));
 }
 
 /** @param {Draft} draft */

@@ -43,7 +43,8 @@ export function joinRoom(typed) {
   command(() => enterRoom(code));
 }
 
-export const startRace = () => command(() => enter("POST", "api/room/games", { level: state.options.level }));
+/** @param {string | undefined} level */
+export const startRace = (level) => command(() => enter("POST", "api/room/games", { level }));
 
 /** @param {Room} room */
 export const invite = ({ link }) => share({ link, text: t("room-invitation") });

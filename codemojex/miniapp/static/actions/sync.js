@@ -8,11 +8,12 @@ import { save } from "../platform/storage.js";
 import { haptic, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce, reducedMotion } from "../ui/effects.js";
-import { describeGuess } from "../wording.js";
+import { describeGuess, isVictory } from "../wording.js";
 import { adoptSession, forget } from "./account.js";
 import { loadReview, loadStats } from "./ending.js";
 import { explain, isMaintenance, reportIfFatal } from "./feedback.js";
-import { openNotebook } from "./notebook.js";
+import { loadFriends } from "./friends.js";
+import { lockHints, openNotebook } from "./notebook.js";
 
 /** @import { Game, Room, Session } from "../types.js" */
 
@@ -69,6 +70,7 @@ export function receive(snapshot) {
   if (before?.id !== snapshot.id) return;
   const game = furthest(before, snapshot);
   update({ game });
+  if (game.hints.length > before.hints.length) lockHints(game, before.hints.length);
 
   const known = new Set(scored(before).map(({ id }) => id));
   const results = scored(game).filter(({ id }) => !known.has(id));
@@ -86,7 +88,7 @@ export function receive(snapshot) {
  * @param {boolean} showFinalRow
  */
 function finish(game, showFinalRow) {
-  const won = Boolean(game.ending?.won);
+  const won = game.ending !== null && isVictory(game.ending);
   const replaced = game.ending?.reason === "replaced" || state.sheet === "replace";
   if (!replaced) haptic(won ? "success" : "warning");
   if (state.sheet === "hint" || state.sheet === "give-up" || state.sheet === "menu") update({ sheet: null });
@@ -108,6 +110,10 @@ function finish(game, showFinalRow) {
 /** @param {Game} game */
 function loadEnding(game) {
   loadStats();
+  if (game.kind === "daily" || game.kind === "room" || game.rival) {
+    update({ friends: null }); // an earlier list lacks this game's result and players
+    loadFriends();
+  }
   // A review costs the server far more than a whole game, so it is loaded automatically only for new players.
   if (game.ending?.can_review && state.session?.learning) loadReview();
 }

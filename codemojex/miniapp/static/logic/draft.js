@@ -82,15 +82,17 @@ export function erase(draft, locked) {
 }
 
 /**
- * Return a draft filled with `symbols`, except that locked emojis keep their spots.
+ * Return a draft filled with `symbols`, except that locked emojis keep their spots. The emojis that they displace
+ * move to the spots that they leave.
  * @param {Slots} symbols
  * @param {Slots} locked
  * @returns {Draft}
  */
 export function draftFrom(symbols, locked) {
+  const displaced = symbols.filter((symbol, index) => symbol && locked[index] && !locked.includes(symbol));
   const slots = locked.map((lock, index) => {
     const symbol = symbols[index] ?? null;
-    return lock ?? (locked.includes(symbol) ? null : symbol);
+    return lock ?? (symbol && locked.includes(symbol) ? (displaced.shift() ?? null) : symbol);
   });
   return { slots, selected: null };
 }

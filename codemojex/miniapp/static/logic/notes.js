@@ -44,3 +44,21 @@ export function toggleLock(notes, index, symbol) {
     locked: notes.locked.map((each, at) => (at !== index ? each : each ? null : symbol)),
   };
 }
+
+/**
+ * Return notes in which each hinted emoji is locked in its spot, replacing any note that contradicts the hint.
+ * @param {Notes} notes
+ * @param {Pick<Game, "hints" | "hint_positions">} game
+ * @param {number} firstIndex Earlier hints are ignored.
+ * @returns {Notes}
+ */
+export function withHints(notes, { hints, hint_positions: positions }, firstIndex) {
+  let { locked, crossed_out: crossedOut } = notes;
+  for (const [index, symbol] of hints.entries()) {
+    const spot = positions[index];
+    if (!spot || index < firstIndex) continue;
+    locked = locked.map((each, at) => (at === spot - 1 ? symbol : each === symbol ? null : each));
+    crossedOut = crossedOut.filter((each) => each !== symbol);
+  }
+  return { locked, crossed_out: crossedOut };
+}

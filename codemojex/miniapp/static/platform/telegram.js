@@ -133,6 +133,17 @@ export function share({ text, link, prepared_id: preparedId }) {
   }
   // Avoid URLSearchParams: it encodes a space as "+", which Telegram for iOS displays literally.
   const url = `https://t.me/share/url?url=${encodeURIComponent(link)}&text=${encodeURIComponent(text)}`;
+  openLink(url);
+}
+
+/** @param {string} link A link to the chat with the bot. */
+export function switchToChat(link) {
+  openLink(link);
+  close(); // newer clients keep the app open on top of the chat
+}
+
+/** @param {string} url A t.me link. */
+function openLink(url) {
   if (app) app.openTelegramLink(url);
   else window.open(url, "_blank", "noopener");
 }

@@ -6,10 +6,11 @@ import { t } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { button, iconButton } from "./controls.js";
+import { compareOffer } from "./friends.js";
 import { rivalHeadline } from "./rivals.js";
 
 export function banner() {
-  const { game, room, screen, session } = state;
+  const { game, inviter, room, screen, session } = state;
   if (!game || screen === "room") return null;
   const race = room?.game_id;
   if (race && race !== game.id && game.kind !== "group")
@@ -24,6 +25,14 @@ export function banner() {
       h("p", {}, t("vote", { votes, needed })),
       !voted && game.guesses.length > 0 && button("quiet", t("give-up"), () => giveUp(game)),
       iconButton("close", t("close"), () => update({ dismissedVote: tally })),
+    );
+  }
+  if (inviter && game.kind === "daily" && screen === "board" && !state.offerDismissed) {
+    return h(
+      "div.banner.with-offer",
+      { key: "offer" },
+      compareOffer(inviter.name, { token: inviter.token }),
+      iconButton("close", t("not-now"), () => update({ offerDismissed: true })),
     );
   }
   const other = session?.game;

@@ -20,6 +20,7 @@ import { h } from "../ui/dom.js";
 import { gestures } from "../ui/gestures.js";
 import { icon } from "../ui/icons.js";
 import { keyLetter } from "../ui/shortcuts.js";
+import { hintedSpot } from "../wording.js";
 import { emoji } from "./controls.js";
 
 /** @import { Game } from "../types.js" */
@@ -36,7 +37,7 @@ export function composer(game, active) {
     h(
       "div.slots",
       { role: "group", "aria-label": t("draft"), vars: { places: game.places } },
-      state.draft.slots.map(slot),
+      state.draft.slots.map((symbol, index) => slot(symbol, index, game)),
     ),
     h(
       "div.keys",
@@ -50,10 +51,12 @@ export function composer(game, active) {
 /**
  * @param {string | null} symbol
  * @param {number} index
+ * @param {Game} game
  */
-function slot(symbol, index) {
+function slot(symbol, index, game) {
   const { selected, slots } = state.draft;
   const locked = Boolean(state.notes.locked[index]);
+  const hinted = locked && hintedSpot(game, symbol ?? "") === index + 1;
   const next = !state.noting && selected === null && slots.indexOf(null) === index;
   return h(
     "button.slot",
@@ -68,7 +71,7 @@ function slot(symbol, index) {
       }),
     },
     symbol && emoji(symbol),
-    locked && h("span.badge", {}, icon("lock")),
+    locked && h("span.badge", { class: hinted && "hinted" }, icon(hinted ? "bulb" : "lock")),
     symbol && selected === index && h("span.badge", {}, icon("close")),
   );
 }
@@ -82,17 +85,19 @@ function key(symbol, index, game) {
   const name = symbolName(symbol);
   const crossedOut = state.notes.crossed_out.includes(symbol);
   const hinted = game.hints.includes(symbol);
+  const spot = hintedSpot(game, symbol);
+  const hintLabel = spot ? t("key-hinted-spot", { name, spot }) : t("key-hinted", { name });
   return h(
     "button.key",
     {
       class: crossedOut && "crossed-out",
-      "aria-label": hinted ? t("key-hinted", { name }) : crossedOut ? t("key-crossed-out", { name }) : name,
+      "aria-label": hinted ? hintLabel : crossedOut ? t("key-crossed-out", { name }) : name,
       "aria-pressed": state.draft.slots.includes(symbol),
       "aria-keyshortcuts": keyLetter(index),
       ...gestures({ tap: () => tapKey(symbol), hold: () => crossOut(symbol) }),
     },
     emoji(symbol),
-    hinted && h("span.badge.hinted", {}, icon("bulb")),
+    hinted && h("span.badge.hinted", { "aria-hidden": true }, spot ?? icon("bulb")),
   );
 }
 

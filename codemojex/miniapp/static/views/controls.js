@@ -1,5 +1,6 @@
 /** Small views that several screens use. */
 
+import { t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { icon } from "../ui/icons.js";
@@ -95,6 +96,34 @@ export function segmented(label, choices, chosen, choose) {
  */
 export const card = (title, ...children) =>
   h("section.card", { key: title }, h("h2", {}, title), ...children);
+
+/**
+ * Render data from the server, or a placeholder while it loads, or a button that loads it again.
+ * @template {object} T
+ * @param {T | "failed" | null} data
+ * @param {() => unknown} load
+ * @param {(data: T) => Child[]} view
+ */
+export function whenLoaded(data, load, view) {
+  if (data === null) return [h("p.muted.placeholder", {}, t("loading"))];
+  return data === "failed" ? [button("quiet", t("load-again"), load)] : view(data);
+}
+
+/**
+ * @param {IconName} iconName
+ * @param {string} label
+ * @param {boolean} checked
+ * @param {(checked: boolean) => unknown} onchange
+ */
+export function toggle(iconName, label, checked, onchange) {
+  return h(
+    "button.switch",
+    { role: "switch", "aria-checked": checked, onclick: () => void onchange(!checked) },
+    icon(iconName),
+    h("span.item-text", {}, label),
+    h("span.track"),
+  );
+}
 
 /** The toast message. Screen readers get the same text from the live region. */
 export const toastView = () =>

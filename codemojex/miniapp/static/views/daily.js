@@ -1,38 +1,54 @@
-/** The card shown after the daily puzzle, with the rank, the countdown to the next puzzle and the reminder switch. */
+/** The cards shown after the daily puzzle: how all players did, and the countdown with the reminder switch. */
 
-import { setReminder } from "../actions/ending.js";
 import { playDaily } from "../actions/games.js";
+import { setReminder } from "../actions/settings.js";
 import { formatDuration, formatNumber, t } from "../i18n.js";
 import { msUntil } from "../net/api.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
-import { icon } from "../ui/icons.js";
-import { button } from "./controls.js";
+import { button, card, spoken, toggle } from "./controls.js";
 import { figure } from "./stats.js";
 
-/** @param {import("../types.js").DailyResult} daily */
-export function dailyCard({ rank, players, next_at: nextAt, reminder }) {
+/** @import { DailyResult, Friends } from "../types.js" */
+
+const MIN_COLUMNS = 8;
+
+/** @param {DailyResult} daily */
+export function dailyCard({ next_at: nextAt, reminder }) {
   const ms = nextAt ? msUntil(nextAt) : 0;
-  const enabled = state.reminder ?? reminder;
-  const total = { n: players, players: formatNumber(players) };
   return h(
     "section.card",
-    { "aria-label": t("daily") },
-    h(
-      "div.figures",
-      {},
-      rank
-        ? figure(t("daily-rank", { rank: formatNumber(rank) }), t("daily-of", total))
-        : figure(total.players, t("daily-players", { n: players })),
-      ms > 0 && figure(formatDuration(ms), t("daily-next")),
-    ),
-    ms <= 0 && button("primary", t("daily-play-new"), playDaily),
-    h(
-      "button.switch",
-      { role: "switch", "aria-checked": enabled, onclick: () => setReminder(!enabled) },
-      icon("bell"),
-      h("span.item-text", {}, t("remind")),
-      h("span.track"),
-    ),
+    { key: "daily", "aria-label": t("daily") },
+    ms > 0 ? figure(formatDuration(ms), t("daily-next")) : button("primary", t("daily-play-new"), playDaily),
+    toggle("bell", t("remind"), state.reminder ?? reminder, setReminder),
+  );
+}
+
+/**
+ * Chart how many guesses all players needed today.
+ * @param {Friends} friends
+ * @param {number | null | undefined} own The player's guesses: null if they missed the code, undefined if unknown.
+ */
+export function playersChart({ distribution }, own) {
+  const counts = new Map(distribution?.map(({ guesses, players }) => [guesses, players]));
+  const total = [...counts.values()].reduce((sum, n) => sum + n, 0);
+  if (total < 2) return null;
+  const highest = Math.max(...counts.values());
+  const length = Math.max(MIN_COLUMNS, ...[...counts.keys()].map(Number));
+  const columns = [...Array.from({ length }, (_, index) => index + 1), null].map((guesses) => {
+    const n = counts.get(guesses) ?? 0;
+    const label = guesses ? t("guess-count", { n: guesses }) : t("duel-missed");
+    return h(
+      "li",
+      { class: guesses === own && "own", "aria-hidden": n === 0 || null },
+      h("span.column", { vars: { share: n / highest } }),
+      h("span.number", { "aria-hidden": true }, guesses ?? "✕"),
+      spoken(`${label}: ${t("player-count", { n, players: formatNumber(n) })}`),
+    );
+  });
+  return card(
+    t("daily-everyone"),
+    h("ul.chart", {}, columns),
+    h("p.muted.small.centered", {}, t("daily-chart", { n: total, players: formatNumber(total) })),
   );
 }

@@ -2,6 +2,7 @@
 
 import { isolate, t } from "../i18n.js";
 import { h } from "../ui/dom.js";
+import { duelOutcome } from "../wording.js";
 import { card, spoken } from "./controls.js";
 
 /** @import { Duel, DuelSide, Ending, Game } from "../types.js" */
@@ -22,10 +23,10 @@ export function duelCard({ rival }, { duel }) {
  * @param {Duel} duel
  */
 export function verdict(name, duel) {
-  const [mine, theirs] = [cost(duel.mine), cost(duel.theirs)];
   const values = { name: isolate(name) };
-  if (mine === theirs) return t("duel-tied", values);
-  return mine < theirs ? t("duel-won", values) : t("duel-lost", values);
+  return { won: t("duel-won", values), tied: t("duel-tied", values), lost: t("duel-lost", values) }[
+    duelOutcome(duel)
+  ];
 }
 
 /**
@@ -50,11 +51,6 @@ export function duelView(name, duel, footer) {
     side(isolate(name), duel.theirs),
     footer,
   );
-}
-
-/** @param {DuelSide} side */
-function cost({ cracked, guesses, hints }) {
-  return cracked ? guesses + hints : Number.POSITIVE_INFINITY;
 }
 
 /**

@@ -19,7 +19,7 @@ const URGENT_MS = 60_000;
 
 export function header() {
   const game = state.screen === "board" || state.screen === "ending" ? state.game : null;
-  const title = game ? gameTitle(game) : state.screen === "group" ? t("group") : t("friends");
+  const title = game ? gameTitle(game) : state.screen === "group" ? t("group") : t("race");
   return h(
     "header",
     {},

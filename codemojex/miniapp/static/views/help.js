@@ -15,6 +15,12 @@ export function help() {
   return [
     h("p", {}, t("help-goal")),
     reveals.includes("misplaced") ? example() : h("p", {}, explainResults(reveals)),
+    h("h3", {}, t("help-results")),
+    h(
+      "ul.bullets",
+      {},
+      [t("help-par"), t("help-hint"), t("help-rating")].map((text) => h("li", {}, text)),
+    ),
     h("h3", {}, t("help-moves")),
     h(
       "ul.bullets",

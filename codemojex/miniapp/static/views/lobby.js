@@ -32,7 +32,7 @@ function withoutRoom() {
     h(
       "div.scroll",
       {},
-      h("div.hero", {}, emoji("🏁"), screenTitle(t("friends-about")), h("p.muted", {}, t("room-about"))),
+      h("div.hero", {}, emoji("🏁"), screenTitle(t("race-about")), h("p.muted", {}, t("room-about"))),
       button("primary", t("room-create"), createRoom),
       joinForm(),
     ),
@@ -93,7 +93,7 @@ function inRoom(room) {
       {},
       button(alone ? "primary" : "secondary", t("room-invite"), () => invite(room), "share"),
       race === null
-        ? button(alone ? "secondary" : "primary", t("start"), startRace)
+        ? button(alone ? "secondary" : "primary", t("start"), () => startRace(state.options.level))
         : button("primary", t("race-join"), () => resume(race)),
     ),
   ];

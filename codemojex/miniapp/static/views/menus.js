@@ -4,10 +4,11 @@ import { chooseLevel, play, playDaily, playInGroup, playWith, resume } from "../
 import { showSheet } from "../actions/navigation.js";
 import { rivalNews, showRivals } from "../actions/rivals.js";
 import { showRoom } from "../actions/room.js";
-import { isolate, levelName, modeDescription, modeName, t } from "../i18n.js";
+import { isolate, levelName, modeDescription, modeName, t, themeName } from "../i18n.js";
+import { switchToChat } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
-import { menuItem, segmented } from "./controls.js";
+import { button, menuItem, segmented } from "./controls.js";
 import { rivalHeadline } from "./rivals.js";
 
 /** @import { Session } from "../types.js" */
@@ -34,9 +35,9 @@ export function gamesMenu({ daily, group, game: latest, rivals }) {
     menuItem({
       symbol: "🎯",
       title: t("solo"),
-      detail: room ? t("solo-in-room") : t("solo-about"),
+      detail: t("solo-about"),
       current: kind === "solo" || kind === "challenge",
-      onclick: room ? () => showSheet("leave") : play,
+      onclick: play,
     }),
     menuItem({
       symbol: "📅",
@@ -46,10 +47,11 @@ export function gamesMenu({ daily, group, game: latest, rivals }) {
       fresh: daily.state === "new",
       onclick: playDaily,
     }),
+    menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
     menuItem({
-      symbol: "👥",
-      title: t("friends"),
-      detail: room ? t("room-summary", { code: room.code, n: room.members.length }) : t("friends-about"),
+      symbol: "🏁",
+      title: t("race"),
+      detail: room ? t("room-summary", { code: room.code, n: room.members.length }) : t("race-about"),
       current: kind === "room",
       onclick: showRoom,
     }),
@@ -60,17 +62,18 @@ export function gamesMenu({ daily, group, game: latest, rivals }) {
         detail: news ? rivalHeadline(news) : t("rivals-about"),
         onclick: showRivals,
       }),
-    menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
   );
 }
 
 /** @param {Session} session */
-export function levelsMenu({ levels, modes }) {
-  const { level, mode } = state.options;
-  const choices = modes.map((value) => ({ value, label: modeName(value) }));
+export function levelsMenu({ levels, modes, themes }) {
+  const { options } = state;
+  const themeChoices = themes.map(({ name, symbols }) => ({
+    value: name,
+    label: `${symbols[0]} ${themeName(name)}`,
+  }));
+  const modeChoices = modes.map((value) => ({ value, label: modeName(value) }));
   return [
-    segmented(t("mode"), choices, mode, (chosen) => update({ options: { level, mode: chosen } })),
-    h("p.muted.small.centered", {}, mode && modeDescription(mode)),
     h(
       "div.menu",
       {},
@@ -79,25 +82,43 @@ export function levelsMenu({ levels, modes }) {
           symbol: LEVEL_SYMBOLS[index] ?? "🧠",
           title: levelName(name),
           detail: t("level-size", { places, keys }),
-          current: name === level,
-          onclick: () => playWith({ level: name, mode }),
+          current: name === options.level,
+          onclick: () => playWith({ ...options, level: name }),
         }),
       ),
     ),
+    h("h3", {}, t("theme")),
+    h(
+      "div.themes",
+      {},
+      segmented(t("theme"), themeChoices, options.theme, (theme) =>
+        update({ options: { ...options, theme } }),
+      ),
+    ),
+    h("h3", {}, t("mode")),
+    segmented(t("mode"), modeChoices, options.mode, (mode) => update({ options: { ...options, mode } })),
+    h("p.muted.small.centered", {}, options.mode && modeDescription(options.mode)),
+    button("primary", t("play"), () => playWith(options)),
   ];
 }
 
-export function mainMenu() {
+/** @param {Session} session */
+export function mainMenu({ chat_link: chatLink, registered_at: registeredAt }) {
   const game = state.screen === "board" || state.screen === "ending" ? state.game : null;
   const canGiveUp = game && !game.ending && game.kind !== "daily" && !game.vote?.voted;
   return [
     h(
       "div.menu",
       {},
-      menuItem({ symbol: "📖", title: t("help"), onclick: () => showSheet("help") }),
-      menuItem({ symbol: "📊", title: t("stats"), onclick: () => showSheet("stats") }),
       menuItem({ symbol: "🎲", title: t("games"), onclick: () => showSheet("games") }),
       menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
+      // Friends and settings need a stored player, and a visitor in a group's lobby is not one yet.
+      registeredAt && menuItem({ symbol: "👥", title: t("friends"), onclick: () => showSheet("friends") }),
+      menuItem({ symbol: "📊", title: t("stats"), onclick: () => showSheet("stats") }),
+      menuItem({ symbol: "🏆", title: t("leaderboard"), onclick: () => showSheet("leaderboard") }),
+      menuItem({ symbol: "📖", title: t("help"), onclick: () => showSheet("help") }),
+      registeredAt && menuItem({ symbol: "⚙️", title: t("settings"), onclick: () => showSheet("settings") }),
+      menuItem({ symbol: "💬", title: t("play-in-chat"), onclick: () => switchToChat(chatLink) }),
       canGiveUp && menuItem({ symbol: "🏳️", title: t("give-up"), onclick: () => showSheet("give-up") }),
       game?.kind === "room" &&
         state.room &&

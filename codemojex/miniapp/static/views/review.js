@@ -41,12 +41,6 @@ function content(game) {
     t("review"),
     h("p.lesson", {}, h("b", {}, lesson), rest.length > 0 && h("span.muted", {}, ` ${rest.join(" ")}`)),
     h(
-      "div.grades",
-      {},
-      review.skill !== null && grade(t("skill"), review.skill),
-      grade(t("luck"), review.luck),
-    ),
-    h(
       "details",
       {},
       h("summary", {}, t("review-details"), icon("down")),
@@ -54,6 +48,12 @@ function content(game) {
         "ol.steps",
         { vars: { places: game.places } },
         review.guesses.map((each, index) => step(each, index + 1, game)),
+      ),
+      h(
+        "div.grades",
+        {},
+        review.skill !== null && grade(t("skill"), review.skill),
+        grade(t("luck"), review.luck),
       ),
       h("p.muted.small", {}, t("review-about")),
     ),

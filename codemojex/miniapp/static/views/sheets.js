@@ -1,16 +1,21 @@
 /** The sheet: the page's only modal dialog, which slides up from the bottom. The browser manages its focus. */
 
+import { removeFriend, replaceLink } from "../actions/friends.js";
 import { giveUp, replaceGame, takeHint } from "../actions/games.js";
-import { closeSheet } from "../actions/navigation.js";
+import { closeSheet, goBack } from "../actions/navigation.js";
 import { leaveRoom } from "../actions/room.js";
-import { symbolName, t } from "../i18n.js";
+import { isolate, t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
+import { describeHint } from "../wording.js";
 import { button, iconButton, toastView } from "./controls.js";
+import { friendsSheet, manageFriendsSheet } from "./friends.js";
 import { help } from "./help.js";
+import { leaderboardSheet } from "./leaderboard.js";
 import { gamesMenu, levelsMenu, mainMenu } from "./menus.js";
 import { rivalsList } from "./rivals.js";
-import { statsView } from "./stats.js";
+import { settingsSheet } from "./settings.js";
+import { statsSheet } from "./stats.js";
 
 /** @import { Game } from "../types.js" */
 /** @import { Child } from "../ui/dom.js" */
@@ -32,7 +37,7 @@ export function sheet() {
     content &&
       h(
         "div.sheet",
-        { key: state.sheet },
+        { key: state.sheet, "data-sheet": state.sheet },
         h(
           "div.sheet-top",
           {},
@@ -52,20 +57,45 @@ export function sheet() {
 
 /** @returns {Content | null} */
 function contentOf() {
-  const { game, session } = state;
+  const { game, session, friendToRemove } = state;
   switch (state.sheet) {
     case "games":
       return session && [t("games"), gamesMenu(session)];
     case "levels":
       return session && [t("change-level"), levelsMenu(session)];
     case "menu":
-      return [t("menu"), mainMenu()];
+      return session && [t("menu"), mainMenu(session)];
     case "help":
       return [t("help"), help()];
     case "stats":
-      return [t("stats"), statsView(null)];
+      return [t("stats"), statsSheet()];
+    case "leaderboard":
+      return [t("leaderboard"), leaderboardSheet()];
+    case "settings":
+      return [t("settings"), settingsSheet()];
     case "rivals":
       return session && [t("rivals"), rivalsList(session.rivals)];
+    case "friends":
+      return [t("friends"), friendsSheet()];
+    case "manage-friends":
+      return [t("friends-manage"), manageFriendsSheet()];
+    case "remove-friend":
+      return (
+        friendToRemove && [
+          t("friend-remove-title"),
+          confirm(
+            t("friend-remove-text", { name: isolate(friendToRemove.name) }),
+            t("friend-remove"),
+            () => removeFriend(friendToRemove),
+            t("cancel"),
+          ),
+        ]
+      );
+    case "replace-link":
+      return [
+        t("link-replace-title"),
+        confirm(t("link-replace-text"), t("link-replace"), replaceLink, t("cancel")),
+      ];
     case "hint":
       return game && [t("hint"), hint(game)];
     case "give-up":
@@ -91,9 +121,7 @@ function contentOf() {
 /** @param {Game} game */
 function hint(game) {
   return [
-    ...game.hints.map((symbol) =>
-      h("p", {}, h("b", {}, t("hint-given", { symbol, name: symbolName(symbol) }))),
-    ),
+    ...game.hints.map((symbol) => h("p", {}, h("b", {}, describeHint(game, symbol)))),
     game.hints_left > 0 && h("p", {}, t("hint-about")),
     h("p.muted", {}, t("hints-left", { n: game.hints_left })),
     game.hints_left > 0
@@ -108,5 +136,5 @@ function hint(game) {
  * @param {() => void} onclick
  */
 function confirm(text, label, onclick, cancelLabel = t("keep-playing")) {
-  return [h("p", {}, text), button("danger", label, onclick), button("secondary", cancelLabel, closeSheet)];
+  return [h("p", {}, text), button("danger", label, onclick), button("secondary", cancelLabel, goBack)];
 }

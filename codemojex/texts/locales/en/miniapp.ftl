@@ -21,23 +21,26 @@ app-games = Choose a game
 app-menu = Menu
 app-back = Back
 app-close = Close
+app-cancel = Cancel
+app-not-now = Not now
 app-loading = Loading…
 app-load-again = Couldn't load this. Try again
 app-solo = Solo
 app-solo-about = Play at your own pace
-app-solo-in-room = Leave your room to play solo
 app-daily = Daily puzzle
 app-daily-new = The same code for everyone
 app-daily-playing = Pick up where you left off
 app-daily-finished = Done for today. See your result
-app-friends = Play with friends
-app-friends-about = Race to crack the same code
+app-race = Live race
+app-race-about = Race friends to the same code
 app-group = Group game
 app-group-about = Everyone works on the same code and sees every guess. The first to crack it wins.
 app-change-level = Change level
 app-level = Level
 app-level-size = { $places } out of { $keys } emojis
+app-theme = Emojis
 app-mode = Mode
+app-play-in-chat = Play in chat
 app-mode-pegs = See how many emojis are right.
 app-mode-classic = See only a score.
 app-mode-blind = See no results until the end.
@@ -61,6 +64,7 @@ app-wrong-spot = wrong spot
 app-legend-points = Score { $most } to crack the code
 app-legend-blind = Results stay hidden until the end
 app-waiting = You're out of guesses. You'll see the code when the game ends.
+app-weekend = Weekend puzzles are much harder. Take your time!
 app-draft = Your guess
 app-draft-ready = Ready to submit: { $names }
 app-draft-full = Every spot is filled. Tap a spot to replace it.
@@ -74,6 +78,7 @@ app-keys = Emojis
 app-key-crossed-out = { $name }, crossed out
 app-key-restored = { $name }, no longer crossed out
 app-key-hinted = { $name }, in the code
+app-key-hinted-spot = { $name }, goes in spot { $spot }
 app-submit = Submit
 app-erase = Delete
 app-notes = Notes
@@ -103,6 +108,10 @@ app-help-counts = In a game you see only how many, not which ones.
 app-help-exact-only = After each guess, you see only how many emojis are in the right spot.
 app-help-points = An emoji scores 100 in the right spot, and 20 less for each spot it's off.
 app-help-blind = In blind mode, you see no results until the game ends.
+app-help-results = Your result
+app-help-par = Par is the number of guesses that a good game takes. Over par is still a win!
+app-help-hint = A hint reveals an emoji and its spot, and counts as one guess.
+app-help-rating = The first level and the daily puzzle never affect your rating.
 app-help-moves = Handy moves
 app-help-swap = Drag an emoji, or tap two spots, to swap. Tap a spot twice to empty it.
 app-help-reuse = Tap an earlier guess to start from it.
@@ -113,7 +122,7 @@ app-help-shortcuts = Letters or digits pick emojis, and with Shift they cross th
 ## Hints and giving up
 
 app-hint = Hint
-app-hint-about = A hint reveals one emoji in the code, but not its spot. It costs points and counts as a guess toward your rating.
+app-hint-about = A hint reveals one emoji and its spot, and locks it in place for you. It counts as one guess in your result.
 app-hints-left =
     { $n ->
         [0] No hints left in this game.
@@ -122,6 +131,7 @@ app-hints-left =
     }
 app-hint-take = Reveal an emoji
 app-hint-given = { $symbol } ({ $name }) is in the code.
+app-hint-spot = { $symbol } ({ $name }) goes in spot { $spot }.
 app-give-up = Give up
 app-give-up-title = Give up?
 app-give-up-text = You'll see the code, and the game will count as a loss.
@@ -153,7 +163,48 @@ app-rival-cracked =
 app-rival-missed = { $name } couldn't crack it. Can you?
 app-rival-next = { $name } gets this code after you
 
-## The friends' room
+## Comparing the daily puzzle with friends
+
+app-friends = Friends
+app-compare = Compare with { $name }
+app-compare-short = Compare
+app-compare-about = See each other's name and daily guess count, never the guesses.
+app-friend-added = You're now comparing with { $name }!
+app-friend-requested = You'll see each other's results once { $name } agrees too.
+app-friend-own-list-full = You've reached the limit of { $limit } friends. Remove one to make room for { $name }.
+app-friend-other-list-full = { $name } has reached the limit of { $limit } friends.
+app-friend-unavailable = That invitation no longer works.
+app-friends-today = Today's puzzle
+app-lead-you = You're in the lead today!
+app-lead-shared = You're tied for the lead!
+app-lead-friend = { $name } leads today
+app-friend-playing = still playing
+app-friend-not-started = not played yet
+# Days on which this player had the best result. It goes under their name, so keep it short.
+app-days-won =
+    { $n ->
+        [one] { $n } win this week
+       *[other] { $n } wins this week
+    }
+app-friends-all = All friends
+app-friends-none-title = Can your friends beat you?
+app-friends-none = Share the daily puzzle, and see who cracks it in the fewest guesses each day.
+app-friends-invite = Invite friends
+app-friends-received = Friend requests
+app-friends-suggestions = You've played with
+app-friends-sent = Waiting for an answer
+app-request-dismiss = Delete request: { $name }
+app-friends-manage = Manage friends
+app-friend-remove = Remove
+app-friend-remove-title = Remove this friend?
+app-friend-remove-text = You and { $name } will stop seeing each other's results. I won't notify them.
+app-link-about = Anyone with your link can compare daily results with you, up to { $limit } friends.
+app-link-replace = Replace link
+app-link-replace-title = Replace your link?
+app-link-replace-text = The links that you've shared will stop adding friends. You'll keep the friends you have.
+app-link-replaced = Done! Your next invitation will use the new link.
+
+## The race room
 
 app-room-about = Everyone gets the same code. You see each other's progress live, but not the guesses.
 app-room-create = Create a room
@@ -194,6 +245,8 @@ app-ended-other = This game has ended
 app-code-was = The code was
 app-code-is = The code: { $names }
 app-rating = Rating
+# Par, as in golf. It follows the player's result: "5 guesses · par 6".
+app-par = par { $par }
 app-streak-days =
     { $n ->
         [1] Day 1 of your streak
@@ -230,16 +283,17 @@ app-duel-ties =
         [one] { $n } tie
        *[other] { $n } ties
     }
-app-daily-rank = #{ $rank }
-app-daily-of =
+app-daily-everyone = Everyone today
+# The caption of a chart. $players is $n with digit grouping.
+app-daily-chart =
     { $n ->
-        [1] first to finish
-       *[other] of { $players } players
+        [one] Guesses needed · { $players } player
+       *[other] Guesses needed · { $players } players
     }
-app-daily-players =
+app-player-count =
     { $n ->
-        [one] player has finished
-       *[other] players have finished
+        [one] { $players } player
+       *[other] { $players } players
     }
 app-daily-next = until the next puzzle
 app-daily-play-new = Play today's puzzle
@@ -266,6 +320,43 @@ app-game-count =
         [one] { $n } game
        *[other] { $n } games
     }
+app-rating-pending =
+    { $n ->
+        [one] Your rating appears after { $n } more rated game.
+       *[other] Your rating appears after { $n } more rated games.
+    }
+
+## The streak calendar
+
+app-calendar = Daily streak
+app-day-cracked = cracked
+app-day-frozen = streak saved
+app-day-skipped = not played
+
+## The leaderboard. The five periods share one or two lines, so keep them short.
+
+app-leaderboard = Leaderboard
+app-period = Period
+app-period-today = Today
+app-period-week = Week
+app-period-month = Month
+app-period-last = Last month
+app-period-all = All time
+app-points = Points
+app-points-none = No points yet. Be the first!
+app-ratings-none = No one has a rating yet.
+app-anonymous = Anonymous
+app-show-name = Show my name
+app-show-name-about = While this is off, other players see you here as Anonymous.
+
+## Settings
+
+app-settings = Settings
+app-language = Language
+app-language-auto = Automatic
+# $zone is a time zone, such as Europe/Paris.
+app-reminder-time = Time ({ $zone })
+app-reminder-usual = When I usually play
 
 ## Screens that replace the game
 

@@ -22,23 +22,26 @@ app-games = Выбрать игру
 app-menu = Меню
 app-back = Назад
 app-close = Закрыть
+app-cancel = Отмена
+app-not-now = Не сейчас
 app-loading = Загрузка…
 app-load-again = Не загрузилось. Повторить
 app-solo = Одиночная игра
 app-solo-about = Играй в своём темпе
-app-solo-in-room = Сначала нужно выйти из комнаты
 app-daily = Загадка дня
 app-daily-new = Один код для всех
 app-daily-playing = Продолжи с того же места
 app-daily-finished = На сегодня всё. Смотри результат
-app-friends = Игра с друзьями
-app-friends-about = Кто быстрее разгадает код?
+app-race = Гонка
+app-race-about = Кто быстрее разгадает код?
 app-group = Игра в группе
 app-group-about = Код один на всех, и все попытки на виду. Побеждает тот, кто разгадает первым.
 app-change-level = Сменить уровень
 app-level = Уровень
 app-level-size = { $places } из { $keys } эмодзи
+app-theme = Эмодзи
 app-mode = Режим
+app-play-in-chat = Играть в чате
 app-mode-pegs = Видно, сколько эмодзи угадано.
 app-mode-classic = Видны только очки.
 app-mode-blind = Результаты скрыты до конца игры.
@@ -62,6 +65,7 @@ app-wrong-spot = на другом месте
 app-legend-points = Набери { $most }, чтобы разгадать код
 app-legend-blind = Результаты скрыты до конца игры
 app-waiting = Попытки закончились. Код откроется в конце игры.
+app-weekend = В выходные загадка намного сложнее. Не спеши!
 app-draft = Твоя попытка
 app-draft-ready = Можно проверять: { $names }
 app-draft-full = Все места заняты. Нажми на то, что хочешь заменить.
@@ -75,6 +79,7 @@ app-keys = Эмодзи
 app-key-crossed-out = { $name }, вычеркнуто
 app-key-restored = { $name }, больше не вычеркнуто
 app-key-hinted = { $name }, есть в коде
+app-key-hinted-spot = { $name }, в коде на месте { $spot }
 app-submit = Проверить
 app-erase = Стереть
 app-notes = Заметки
@@ -104,6 +109,10 @@ app-help-counts = В игре видно только, сколько угада
 app-help-exact-only = После каждой попытки видно только, сколько эмодзи на месте.
 app-help-points = Эмодзи на месте даёт 100 очков, за каждый шаг в сторону – на 20 меньше.
 app-help-blind = В игре вслепую результаты откроются только в конце.
+app-help-results = Твой результат
+app-help-par = Норма – число попыток в хорошей игре. Вышло больше? Это всё равно победа!
+app-help-hint = Подсказка открывает эмодзи и его место и считается за одну попытку.
+app-help-rating = Первый уровень и загадка дня не влияют на рейтинг.
 app-help-moves = Полезные приёмы
 app-help-swap = Чтобы поменять эмодзи местами, перетащи одно на другое или нажми на оба. Два нажатия освобождают место.
 app-help-reuse = Нажми на прошлую попытку, чтобы взять её за основу.
@@ -114,7 +123,7 @@ app-help-shortcuts = Буквы и цифры выбирают эмодзи, а 
 ## Подсказки и выход из игры
 
 app-hint = Подсказка
-app-hint-about = Подсказка откроет одно эмодзи из кода, но не его место. Она стоит очков, а в рейтинге считается за попытку.
+app-hint-about = Подсказка откроет одно эмодзи и закрепит его на нужном месте. В результате она считается за одну попытку.
 app-hints-left =
     { $n ->
         [0] Подсказок в этой игре больше нет.
@@ -124,6 +133,7 @@ app-hints-left =
     }
 app-hint-take = Открыть эмодзи
 app-hint-given = { $symbol } ({ $name }) есть в коде.
+app-hint-spot = { $symbol } ({ $name }) стоит на месте { $spot }.
 app-give-up = Сдаться
 app-give-up-title = Сдаёшься?
 app-give-up-text = Ты увидишь код, а игра будет считаться проигранной.
@@ -156,6 +166,47 @@ app-rival-cracked =
     }
 app-rival-missed = { $name }: код не поддался. А тебе?
 app-rival-next = { $name } получит этот код после тебя
+
+## Загадка дня с друзьями
+
+app-friends = Друзья
+app-compare = Сравнивать: { $name }
+app-compare-short = Сравнить
+app-compare-about = Вы увидите имена и число попыток в загадке дня, но не сами попытки.
+app-friend-added = Теперь ты и { $name } сравниваете результаты!
+app-friend-requested = Вы увидите результаты друг друга, когда { $name } тоже согласится.
+app-friend-own-list-full = Друзей может быть не больше { $limit }. Удали кого-нибудь, и { $name } попадёт в список.
+app-friend-other-list-full = { $name } больше не может добавлять друзей: их уже { $limit }.
+app-friend-unavailable = Это приглашение больше не действует.
+app-friends-today = Загадка дня
+app-lead-you = Сегодня ты впереди!
+app-lead-shared = Ты делишь первое место!
+app-lead-friend = Сегодня впереди { $name }
+app-friend-playing = ещё играет
+app-friend-not-started = не начато
+app-days-won =
+    { $n ->
+        [one] { $n } победа за неделю
+        [few] { $n } победы за неделю
+       *[many] { $n } побед за неделю
+    }
+app-friends-all = Все друзья
+app-friends-none-title = А друзья смогут лучше?
+app-friends-none = Поделись загадкой дня и узнавай, кому хватило меньше попыток.
+app-friends-invite = Позвать друзей
+app-friends-received = Заявки в друзья
+app-friends-suggestions = Вы играли вместе
+app-friends-sent = Пока не ответили
+app-request-dismiss = Удалить заявку: { $name }
+app-friends-manage = Список и ссылка
+app-friend-remove = Удалить
+app-friend-remove-title = Удалить из друзей?
+app-friend-remove-text = Ты и { $name } перестанете видеть результаты друг друга. Уведомления я не отправлю.
+app-link-about = Любой, у кого есть твоя ссылка, может сравнивать с тобой результаты. Друзей может быть до { $limit }.
+app-link-replace = Заменить ссылку
+app-link-replace-title = Заменить ссылку?
+app-link-replace-text = Прежние ссылки перестанут добавлять друзей. Те, кто уже в списке, останутся.
+app-link-replaced = Готово! В следующем приглашении будет новая ссылка.
 
 ## Комната
 
@@ -201,6 +252,7 @@ app-ended-other = Эта игра окончена
 app-code-was = Вот какой был код
 app-code-is = Код: { $names }
 app-rating = Рейтинг
+app-par = норма { $par }
 app-streak-days =
     { $n ->
         [1] Первый день серии
@@ -241,18 +293,18 @@ app-duel-ties =
         [few] { $n } ничьи
        *[many] { $n } ничьих
     }
-app-daily-rank = № { $rank }
-app-daily-of =
+app-daily-everyone = Все игроки сегодня
+app-daily-chart =
     { $n ->
-        [1] раньше всех
-        [one] из { $players } игрока
-       *[many] из { $players } игроков
+        [one] Число попыток · { $players } игрок
+        [few] Число попыток · { $players } игрока
+       *[many] Число попыток · { $players } игроков
     }
-app-daily-players =
+app-player-count =
     { $n ->
-        [one] игрок закончил
-        [few] игрока закончили
-       *[many] игроков закончили
+        [one] { $players } игрок
+        [few] { $players } игрока
+       *[many] { $players } игроков
     }
 app-daily-next = до новой загадки
 app-daily-play-new = Открыть новую загадку
@@ -280,6 +332,43 @@ app-game-count =
         [few] { $n } игры
        *[many] { $n } игр
     }
+app-rating-pending =
+    { $n ->
+        [one] Рейтинг появится через { $n } рейтинговую игру.
+        [few] Рейтинг появится через { $n } рейтинговые игры.
+       *[many] Рейтинг появится через { $n } рейтинговых игр.
+    }
+
+## Календарь серии
+
+app-calendar = Серия в загадке дня
+app-day-cracked = разгадано
+app-day-frozen = серия сохранена
+app-day-skipped = пропущено
+
+## Таблица лидеров
+
+app-leaderboard = Таблица лидеров
+app-period = Период
+app-period-today = Сегодня
+app-period-week = Неделя
+app-period-month = Месяц
+app-period-last = Прошлый месяц
+app-period-all = Всё время
+app-points = Очки
+app-points-none = Очков пока ни у кого нет. Открой счёт!
+app-ratings-none = Рейтинга пока ни у кого нет.
+app-anonymous = Аноним
+app-show-name = Показывать моё имя
+app-show-name-about = Пока это выключено, для других игроков ты здесь Аноним.
+
+## Настройки
+
+app-settings = Настройки
+app-language = Язык
+app-language-auto = Как в Telegram
+app-reminder-time = Время ({ $zone })
+app-reminder-usual = Когда обычно играю
 
 ## Экраны вместо игры
 

@@ -1,0 +1,42 @@
+/** Load and change the player's settings: the language and the daily reminder. */
+
+import { t } from "../i18n.js";
+import { requestWriteAccess } from "../platform/telegram.js";
+import { state, update } from "../state.js";
+import { call, command, toast } from "./feedback.js";
+import { applyLanguage } from "./launch.js";
+
+/** @import { Reminder, Session } from "../types.js" */
+
+export async function loadSettings() {
+  if (state.settings === "failed") update({ settings: null });
+  update({ settings: await call("GET", "api/settings").catch(() => state.settings ?? "failed") });
+}
+
+/** @param {string} language A language code, or "auto" to follow Telegram. */
+export function setLanguage(language) {
+  return command(async () => {
+    update({ settings: await call("PUT", "api/settings", { language }) });
+    /** @type {Session} */
+    const session = await call("GET", "api/session");
+    await applyLanguage(session.language);
+    update({ review: null }); // the server wrote it in the previous language
+  });
+}
+
+/**
+ * @param {boolean} enabled
+ * @param {string} [time] HH:MM in the device's time zone, or "usual".
+ */
+export async function setReminder(enabled, time) {
+  // Request the permission outside `command`, or the page would stay busy if the Telegram client never answered.
+  if (enabled && !(await requestWriteAccess())) return toast(t("reminder-needs-access"));
+  await command(async () => {
+    const zone = enabled && { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone };
+    /** @type {Reminder} */
+    const reminder = await call("PUT", "api/reminder", { enabled, time, ...zone });
+    const { settings } = state;
+    update({ reminder: reminder.enabled });
+    if (settings && settings !== "failed") update({ settings: { ...settings, reminder } });
+  });
+}

@@ -1,0 +1,76 @@
+"""What the app shares with the chat: launch buttons, settings, the leaderboard and the way back."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+import pytest
+from playwright.async_api import expect
+
+from tests.miniapp.page.app import App
+from tests.miniapp.page.devices import SMALL_LIGHT, on
+from tests.miniapp.page.phone import Phone
+from tests.wording import message_text, option_name
+
+
+async def relaunch(phone: Phone, app: App, payload: str) -> None:
+    """Load the page as a `web_app` button does, and wait for its first screen."""
+    async with phone.page.expect_response(f"**/api/session?start={payload}"):
+        await app.frame.evaluate("(start) => setTimeout(() => location.search = `?start=${start}`)", payload)
+    await expect(app.header).to_be_visible()
+
+
+@pytest.mark.game(at=datetime.now(UTC).replace(hour=12))
+@on(SMALL_LIGHT)
+async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game, phones):
+    ada = await game.person("Ada")
+    await ada.says("/daily")
+    (daily,) = await game.played()
+    await ada.guesses(daily.secret)
+    await ada.says("/new")
+    await ada.guesses(ada.chat.played.secret)
+    phone = await phones.of("Ada", timezone_id="Asia/Tokyo")
+    phone.expected.append("status of 404")
+    app = await phone.launches()
+
+    await relaunch(phone, app, f"game_{daily.id}")
+    await app.shows("ending")
+    await app.frame.wait_for_function("location.search === ''")  # so a reload does not repeat the action
+    await relaunch(phone, app, "game_999999")
+    await app.shows("board")
+
+    await app.switches_to(message_text("app-change-level"))
+    await app.sheet.get_by_role("button", name=option_name("animals")).tap()
+    await app.sheet.locator(".primary").tap()
+    await expect(app.key("🐶")).to_be_visible()
+
+    await app.taps(message_text("app-stats"))
+    await expect(app.sheet.locator(".day.cracked[aria-current]")).to_have_count(1)
+    await expect(app.sheet.locator(".figures")).not_to_contain_text(message_text("app-rating"))
+    await app.check("handover-1-stats")
+
+    await app.taps(*map(message_text, ("app-close", "app-menu", "app-leaderboard", "app-period-all")))
+    await expect(app.sheet).to_contain_text(message_text("app-ratings-none"))
+    await expect(app.sheet.locator(".leaders li")).to_contain_text([message_text("app-you")])
+    await app.sheet.get_by_role("switch").tap()
+    await expect(app.sheet.get_by_role("switch")).to_be_checked()
+    await app.check("handover-2-leaderboard")
+
+    await app.taps(*map(message_text, ("app-close", "app-menu", "app-settings")))
+    await app.sheet.get_by_role("switch").tap()
+    async with phone.page.expect_response(
+        lambda response: "19:00" in (response.request.post_data or "")
+    ) as saved:
+        await app.sheet.get_by_role("combobox").select_option("19:00")
+    assert (await (await saved.value).json())["time_zone"] == "Asia/Tokyo"
+    await expect(app.frame.locator("#app[data-busy]")).to_have_count(0)
+    await app.taps("Русский")
+    await expect(app.sheet).to_contain_text(message_text("app-settings", language="ru"))
+    await expect(app.sheet.get_by_role("combobox")).to_have_value("19:00")
+    await app.check("handover-3-settings")
+
+    await app.taps(
+        *(message_text(key, language="ru") for key in ("app-close", "app-menu", "app-play-in-chat"))
+    )
+    await phone.received("open_tg_link", path_full="/codemojex_bot")
+    await expect(phone.sheet).to_be_hidden()
