@@ -14,6 +14,7 @@ from typing import Final
 
 import regex
 
+from codemojex.game.folding import fold
 from codemojex.game.parsing import MAX_CODE_POINTS, is_emoji, without_selectors
 from codemojex.game.spelling import closest_match
 
@@ -30,15 +31,6 @@ _NUMBERING_PATTERN = regex.compile(
 )
 _PLURALS: Final = (("s", ""), ("es", ""), ("ies", "y"))
 _KEYCAP_REMOVAL_TABLE = str.maketrans("", "", "\ufe0f\u20e3")
-# Ordinary words that also spell a valid guess in the letters of an 18-key keyboard. They may be conversation.
-_AMBIGUOUS_WORDS_TEXT = """
-    able bead bike cafe cake calf chef deaf each face fade head help hide home idea jail lake lead leaf life like line
-    beach being black blind bring child climb clean doing field flick frame phone
-    backed baking behind bleach bridge broken candle chance change coding dancer danger domain dragon fickle finger
-    french friend frozen garden german hacked hiking income iphone jacked joking making marine mobile online orange
-    pencil pigeon planer poland prince region remain
-"""
-_AMBIGUOUS_WORDS = frozenset(_AMBIGUOUS_WORDS_TEXT.split())
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,11 +41,13 @@ class Vocabulary:
         names: maps each name to its emoji.
         fillers: words to ignore around a guess, as in "my guess is".
         synonyms: maps synonyms to emojis. A synonym overrides ``names`` if only its emoji is on the keyboard.
+        ordinary_words: words that also spell a valid guess in key letters, such as "face". They may be conversation.
     """
 
     names: Mapping[str, str]
     fillers: frozenset[str] = frozenset()
     synonyms: Mapping[str, str] = field(default_factory=dict)
+    ordinary_words: frozenset[str] = frozenset()
 
 
 class TextKind(Enum):
@@ -82,7 +76,7 @@ class Reading:
 
 def normalize_name(name: str) -> str:
     """Normalize a name for lookup, so that "hot_dog" and "Hot-Dog" both become "hot dog"."""
-    return name.lower().replace("_", " ").replace("-", " ").replace("ё", "е").replace("’", "'")
+    return fold(name).replace("_", " ").replace("-", " ")
 
 
 def read(text: str, keyboard: Sequence[str], lengths: Collection[int], vocabulary: Vocabulary) -> Reading:
@@ -238,7 +232,9 @@ class _Reader:
                 and self._name_count + len(self.unknown_words) in self._lengths
             )
             kind = TextKind.GUESS if is_mostly_names else kind
-        elif is_likely_guess and not (len(tokens) == 1 and normalize_name(tokens[0]) in _AMBIGUOUS_WORDS):
+        elif is_likely_guess and not (
+            len(tokens) == 1 and normalize_name(tokens[0]) in self._vocabulary.ordinary_words
+        ):
             # An extra emoji beside a full guess, such as a smiley, makes it only a possible guess.
             kind = TextKind.GUESS if len(self.symbols) in self._lengths or not guess else kind
         if kind is TextKind.CONVERSATION and guess:

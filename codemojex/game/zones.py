@@ -9,7 +9,7 @@ from functools import cache, lru_cache
 from zoneinfo import ZoneInfo, available_timezones
 
 _POPULAR_CITIES_BY_REGION = {
-    "Europe": "London Berlin Kyiv Moscow Istanbul Kaliningrad Samara",
+    "Europe": "London Berlin Kyiv Moscow Istanbul Kaliningrad Samara Madrid",
     "America": "New_York Chicago Los_Angeles Denver Sao_Paulo Mexico_City Bogota Phoenix Halifax Caracas Santiago "
     "Anchorage St_Johns Havana",
     "Asia": "Kolkata Shanghai Tokyo Jakarta Dubai Tashkent Tehran Dhaka Kathmandu Kabul Yangon Jerusalem Almaty "

@@ -45,8 +45,8 @@ def export_strings(language: str) -> Strings:
     lang = load_language(language)
     entries = load_language(DEFAULT).catalog.entries | lang.catalog.entries
     messages = {
-        key.removeprefix(APP_KEY_PREFIX): export(entry)
-        for key, entry in entries.items()
+        key.removeprefix(APP_KEY_PREFIX): export(entries[key])
+        for key in entries
         if key.startswith(APP_KEY_PREFIX)
     }
     return {

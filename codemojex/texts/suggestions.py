@@ -91,7 +91,7 @@ def _command_words(commands: tuple[str, ...]) -> Mapping[str, str]:
     """Map each command's name, and its synonyms in every language, to that name."""
     synonyms = {
         normalize_name(synonym.strip()): name
-        for lang in map(language, languages())
+        for lang in map(language, reversed(languages()))  # English takes precedence
         for name in commands
         if lang.has_message(key := f"command-{name}.synonyms")
         for synonym in to_plain_text(lang.say(key)).split(",")

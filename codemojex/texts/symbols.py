@@ -39,7 +39,8 @@ def build_vocabulary(all_languages: Sequence[Language]) -> Vocabulary:
         for spelling in (name, name_without_fillers or name):
             if names.setdefault(spelling, char) != char:
                 second_meanings.setdefault(spelling, char)
-    return Vocabulary(names, fillers, second_meanings)
+    ordinary_text = " ".join(to_plain_text(lang.say("ordinary-words")) for lang in all_languages)
+    return Vocabulary(names, fillers, second_meanings, frozenset(normalize_name(ordinary_text).split()))
 
 
 def _synonyms(lang: Language) -> Iterator[tuple[str, str]]:

@@ -43,3 +43,13 @@ async def test_a_broadcast_skips_players_known_only_from_groups_and_counts_failu
     last = await store.read(broadcasts.latest)
     assert (last.queued, last.sent, last.failed, last.pending) == (2, 1, 1, 0)
     assert not [request for request in game.telegram.requests if request.chat_id == cy.id]
+
+
+async def test_a_broadcast_that_lacks_a_players_language_is_sent_in_english(game):
+    ivan = await game.person("Ivan", language="ru")
+    await ivan.starts()
+
+    await game.app.store.transact(lambda tx: broadcasts.begin(tx, {"en": "News"}, game.clock()))
+    await game.sweep()
+
+    assert ivan.last == "News"

@@ -78,7 +78,7 @@ COMPUTED_KEYS = {
         if ENGLISH.has_message(key := f"api-{reason}".replace("_", "-"))
     ),
     *(key for key in variables("en") if key.startswith("app-")),  # see test_miniapp.py
-    *("fillers", "other-names"),  # used only to parse input
+    *("fillers", "other-names", "ordinary-words"),  # used only to parse input
 }
 
 

@@ -20,6 +20,7 @@ symbol-lemon = limón
 symbol-ice-cream = cono de helado
 symbol-dog = apple
 fillers = de la y pear
+ordinary-words = fecha
 option-easy = fácil
 option-food = comida
 option-animals = clan
@@ -115,6 +116,7 @@ class TestWithAnotherLatinLanguage:
         ("typed", "keyboard", "expected"),
         [
             ("cono de helado y la limón", "🍦🍋", "🍦🍋"),
+            ("LIMON, cono de helado", "🍦🍋", "🍋🍦"),
             ("apple pear", "🍎🍐🐶", "🍎🍐"),
             ("apple cat", "🐶🐱", "🐶🐱"),
         ],
@@ -146,3 +148,10 @@ class TestWithAnotherLatinLanguage:
 
     def test_places(self) -> None:
         assert (zones.find("medellin"), zones.find("Boston")) == ("America/Bogota", "America/New_York")
+
+    def test_an_ordinary_word_is_not_played_as_key_letters(self, spanish: Language) -> None:
+        vocabulary = symbols.build_vocabulary([language("en"), spanish])
+        assert (
+            words.read("fecha", list("🍎🍌🍇🍓🍒🍍🍋🍉"), (5,), vocabulary).kind
+            is words.TextKind.POSSIBLE_GUESS
+        )

@@ -16,7 +16,7 @@ from sqlalchemy import Connection, bindparam, exists, func, select, update
 from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
-from codemojex.play.people.languages import language_for
+from codemojex.play.people.languages import DEFAULT, language_for
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.schema import AnyRow, broadcasts, notices, players, rooms, updates
 
@@ -112,6 +112,8 @@ def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
         return []
     texts: dict[str, str] = json.loads(row.words)
     recipients = tx.execute(_SELECT_REACHABLE_PLAYERS, {"after": row.after, "limit": limit}).all()
+    # A release that lacks some of our languages may have started the broadcast.
+    texts = dict.fromkeys(map(_language, recipients), texts[DEFAULT]) | texts
     drafts = [
         kinds.TEXT.to(
             player.id, {"text": texts[_language(player)]}, priority=Priority.BULK, broadcast_id=row.id
