@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from urllib.parse import urlsplit
 
 from telegram import Bot
 
 from codemojex.play.outbox.cards import Card
 from codemojex.play.rooms import group_links
+from codemojex.texts.app_buttons import app_address
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,17 +25,10 @@ class AppLinks:
         which works only after the operator has set that up with BotFather.
         """
         if card.chat_id > 0:
-            return game_app_link(self.url, card.game_id)
+            return app_address(self.url, f"game_{card.game_id}")
         if not self.bot.bot.has_main_web_app:
             return None
         return group_app_link(self.bot.username, self.bot.token, card.chat_id, card.thread_id)
-
-
-def game_app_link(app_url: str, game_id: int) -> str:
-    """Return the Mini App's address with a ``start`` parameter that opens this game. Other parameters are kept."""
-    url = urlsplit(app_url)
-    parameters = [each for each in url.query.split("&") if each and each.partition("=")[0] != "start"]
-    return url._replace(query="&".join([*parameters, f"start=game_{game_id}"])).geturl()
 
 
 def group_app_link(username: str, bot_token: str, chat_id: int, thread_id: int = 0) -> str:

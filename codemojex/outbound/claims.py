@@ -209,7 +209,7 @@ class Outbox:
             results = dict.fromkeys(unreachable_ids, ClaimedMessage(None))
             for chat_id, selection in selections.items():
                 deadline, claimed_at = (late_send_by, marked_at) if selection.unclaimed else (send_by, now)
-                message = selection.message and _finalize(selection.message, selection.texts, claimed_at)
+                message = selection.message and _finalize(selection.message, selection, claimed_at)
                 if message is not None:
                     self.settle_later(message, NOT_STARTED)  # undoes the claim unless `claim` returns it
                 results[chat_id] = ClaimedMessage(
@@ -248,9 +248,12 @@ class Outbox:
         return [None] * len(outcomes)
 
 
-def _finalize(message: Outgoing, texts: Texts, claimed_at: datetime) -> Outgoing:
+def _finalize(message: Outgoing, selection: ChatSelection, claimed_at: datetime) -> Outgoing:
     """Return a message with its claim time set and its text adapted to the reader; see `Texts.adapt_text`."""
-    text, markup = texts.adapt_text(message.text), texts.adapt_buttons(message.markup)
+    texts, app_links = selection.texts, selection.app_links
+    # Telegram allows buttons that open the Mini App only in private chats.
+    app_url = app_links.url if app_links is not None and message.chat_id > 0 else None
+    text, markup = texts.adapt_text(message.text), texts.adapt_buttons(message.markup, app_url)
     return message._replace(text=Html(text), markup=markup, claimed_at=claimed_at)
 
 

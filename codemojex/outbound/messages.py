@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import base64
 import gzip
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, NamedTuple
@@ -245,7 +245,7 @@ class NextMessage:
     unreadable: tuple[str, ...]
 
 
-def compose(pending: Sequence[Notice], texts: Texts, now: datetime) -> NextMessage:
+def compose(pending: Iterable[Notice], texts: Texts, now: datetime) -> NextMessage:
     """Merge a chat's oldest pending notices into one message that fits Telegram's limits.
 
     Notices are merged if they have the same topic and the same number of earlier sends, so that a resent message

@@ -11,7 +11,7 @@ from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.rooms.games import MAX_MINUTES, MIN_MINUTES, GameView
 from codemojex.texts import marks, options, symbols
-from codemojex.texts.buttons import app_button, menu
+from codemojex.texts.buttons import menu
 from codemojex.texts.commands import describe_commands
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, collapsed_quote, looks_blank, sanitize, to_plain_text
@@ -53,15 +53,12 @@ class GreetingTexts(TextsMixin):
         )
         return rows(greeting, self._say("start"))
 
-    def start_buttons(self, add_to_group_url: str, app_url: str | None = None) -> dict[str, Any]:
-        """Return the greeting's buttons, given the links that add the bot to a group and open the Mini App."""
+    def start_buttons(self, add_to_group_url: str) -> dict[str, Any]:
+        """Return the greeting's buttons, given the link that adds the bot to a group."""
         add_button = self._say("start-add"), add_to_group_url
-        markup = menu(
+        return menu(
             [self._step_button("new"), self._step_button("daily")], [self._step_button("help"), add_button]
         )
-        if app_url is not None:
-            markup["inline_keyboard"].insert(1, [app_button(self._say("open-app"), app_url)])
-        return markup
 
     def step_buttons(self, *names: str) -> dict[str, Any]:
         """Return one row of buttons that suggest these commands as the next step."""

@@ -10,8 +10,9 @@ from codemojex.game.keyboards import Keyboard
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.people.languages import SCREEN_READER_SUFFIX, language_for
-from codemojex.texts import coach, daily, endings, refusals, reminders, results
+from codemojex.texts import app_buttons, coach, daily, endings, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
+from codemojex.texts.buttons import app_button
 from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
 from codemojex.texts.coach import CoachTexts
@@ -130,9 +131,29 @@ class Texts(
         """Adapt ``text``, with or without markup, for a screen reader if the reader uses one."""
         return text if self._screen_reader is None else self._screen_reader.text(text)
 
-    def adapt_buttons(self, markup: dict[str, Any] | None) -> dict[str, Any] | None:
-        """Adapt a ``reply_markup`` for a screen reader if the reader uses one."""
-        return markup if self._screen_reader is None else self._screen_reader.buttons(markup)
+    def adapt_buttons(
+        self, markup: dict[str, Any] | None, app_url: str | None = None
+    ) -> dict[str, Any] | None:
+        """Adapt a ``reply_markup`` for a screen reader if the reader uses one, or else for the Mini App.
+
+        Args:
+            app_url: the app's address, if this chat can open it; see `app_buttons.prefer_app`.
+        """
+        if self._screen_reader is not None:
+            return self._screen_reader.buttons(markup)
+        if app_url is None or markup is None or "inline_keyboard" not in markup:
+            return markup
+        return app_buttons.prefer_app(self._language, markup, app_url)
+
+    def open_app_button(self, app_url: str | None, payload: str) -> dict[str, Any] | None:
+        """Return a button that follows a deep link's ``payload`` in the Mini App; None if there is no app."""
+        if app_url is None:
+            return None
+        return {
+            "inline_keyboard": [
+                [app_button(self._say("open-app"), app_buttons.app_address(app_url, payload))]
+            ]
+        }
 
     def notice(self, kind: str, data: Mapping[str, Any]) -> Html:
         """Render an outbox notice.

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from datetime import UTC, datetime
+
 import pytest
 from structlog.testing import capture_logs
 from telegram import MenuButtonCommands, MenuButtonWebApp, WebAppInfo
@@ -10,7 +13,7 @@ from codemojex.bot.menu_button import publish_menu_button
 from codemojex.local.telegram import LocalTelegram
 from codemojex.play.rooms import group_links
 from tests.local.telegram.conftest import client
-from tests.wording import message_text
+from tests.wording import has_message, message_text
 
 URL = "https://game.example/"
 
@@ -52,8 +55,8 @@ async def test_greeting_more_menu_and_group_board_each_link_to_the_mini_app(game
     assert ada.chat.messages == []  # the service message gets no reply
 
     await ada.starts()
-    assert app_links(ada.chat.messages[-1]) == [URL]
-    await ada.says("/new")
+    assert app_links(ada.chat.messages[-1]) == [f"{URL}?start=new", f"{URL}?start=daily"]
+    await ada.presses(message_text("button-in-chat"))
     assert app_links(ada.chat.messages[-1]) == []
     await ada.presses(message_text("card-more"))
     assert app_links(ada.chat.messages[-1]) == [f"{URL}?start=game_{ada.chat.played.id}"]
@@ -74,6 +77,35 @@ async def test_greeting_more_menu_and_group_board_each_link_to_the_mini_app(game
         group.id,
         topic.id,
     )
+
+
+@served_at(URL)
+@pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
+async def test_reminders_and_challenges_open_the_app_with_the_chat_as_second_choice(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await set_main_app(game, URL)
+    await ada.says("/daily zone UTC", "/daily remind 13:00", "/new")
+    await ada.guesses(ada.chat.secret)
+    assert app_links(ada.chat.messages[-1]) == []  # "Play again" stays in the chat
+
+    await ada.says("/share")
+    await bo.says(re.search(r"\S+startapp=c_\w+", ada.last)[0])
+    assert app_links(bo.chat.messages[0]) == [f"{URL}?start=game_{bo.chat.played.id}"]
+
+    await game.pass_time(minutes=61)
+    assert app_links(ada.chat.messages[-1]) == [f"{URL}?start=daily"]
+    await ada.presses(message_text("button-in-chat"))
+    assert has_message(ada.last, "card-day")
+
+
+@served_at(URL)
+async def test_play_stays_in_the_chat_in_groups_and_for_screen_readers(game):
+    group = await game.group("Fruit", "Ada")
+    await group.ada.says("/start")
+    await group.ada.alone.says("/settings reader on", "/start")
+
+    for chat in (group, group.ada.alone.chat):
+        assert (app_links(chat.messages[-1]), chat.messages[-1].callback_data("/new")) == ([], "/new")
 
 
 async def set_main_app(game, url):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from codemojex.outbound.app_links import game_app_link
+from codemojex.texts.app_buttons import app_address
 
 
 @pytest.mark.parametrize(
@@ -16,5 +16,5 @@ from codemojex.outbound.app_links import game_app_link
         ("/?start=daily#top", "/?start=game_7#top"),
     ],
 )
-def test_game_app_link_keeps_the_path_and_other_parameters(suffix: str, expected_suffix: str) -> None:
-    assert game_app_link(f"https://example.org{suffix}", 7) == f"https://example.org{expected_suffix}"
+def test_app_address_keeps_the_path_and_other_parameters(suffix: str, expected_suffix: str) -> None:
+    assert app_address(f"https://example.org{suffix}", "game_7") == f"https://example.org{expected_suffix}"

@@ -41,7 +41,8 @@ def _reply(
         turn.reply(texts.leave_confirmation(result.left_room))
     match result:
         case ChallengeAccepted(challenge):
-            turn.show(texts.challenged(challenge))
+            app_button = texts.open_app_button(turn.ctx.rules.app_url, f"game_{challenge.game.id}")
+            turn.show(texts.challenged(challenge), app_button)
         case RematchStarted(rivalry):
             turn.show(texts.rematch_started(rivalry))
         case RematchPending(rivalry):

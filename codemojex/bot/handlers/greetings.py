@@ -63,7 +63,7 @@ def follow_link(turn: Turn, payload: str) -> None:
     else:
         person = turn.ctx.actor.person
         greeting = turn.texts.start(None if person is None else person.first_name)
-        turn.reply(greeting, turn.texts.start_buttons(group_link(turn.bot), turn.ctx.rules.app_url))
+        turn.reply(greeting, turn.texts.start_buttons(group_link(turn.bot)))
 
 
 @command("help", menu=Menu.EVERYWHERE, order=210, senders=ANYONE)

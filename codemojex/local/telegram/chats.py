@@ -58,13 +58,13 @@ class Chat:
     """The reaction emojis, by message id and then by user id."""
     pinned: list[int] = field(default_factory=list)
     """Ids of the pinned messages, the newest last."""
-    hidden: set[int] = field(default_factory=set)
-    """Ids of the messages that a private chat's person deleted only for themselves. The bot can still edit them."""
     migrated_to: int | None = None
     linked: int | None = None
     """For a channel, the id of its discussion group. For that group, the id of the channel."""
     media_forbidden: bool = False
     """Whether only admins may send photos and files."""
+    hidden: set[int] = field(default_factory=set)
+    """Ids of the messages that a private chat's person deleted only for themselves. The bot can still edit them."""
 
     @property
     def id(self) -> int:
