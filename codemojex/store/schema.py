@@ -485,7 +485,7 @@ seasons = Table(
 sums = Table(
     "sums",
     metadata,
-    Column("scope", TelegramId, primary_key=True, autoincrement=False),  # as in `seasons`
+    Column("scope", TelegramId, primary_key=True, autoincrement=False),  # as in `seasons`; 1: unrated games
     Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
     Column("level", String(16), primary_key=True),
     Column("guesses", Integer, primary_key=True, autoincrement=False),  # guesses needed; 0: not cracked

@@ -133,11 +133,6 @@ def describe_streak(language: Language, days: int, best_days: int) -> Html:
     )
 
 
-def pending_rating_lines(language: Language, change: int | None) -> list[Html]:
-    """Return the `/stats` line that shows the pending rating change from an unsettled daily, if any."""
-    return [language.say("daily-pending", change=f"{change:+}".replace("-", "−"))] if change else []
-
-
 def render_calendar(calendar: str, today: date, first_weekday: int) -> list[Html]:
     """Render the calendar as squares, one row per week. The last row is the current week, including future days.
 

@@ -188,9 +188,9 @@ class PeopleTexts(TextsMixin):
             [(self._say("top-show-name"), f"/top {period} shown")] if viewer and viewer.is_anonymous else [],
         )
 
-    def ranked(self, rating: int) -> Html:
+    def ranked(self) -> Html:
         """Announce that the reader is now on the leaderboard, and ask whether it may show their name."""
-        return self._say("ranked", rating=rating)
+        return self._say("ranked")
 
     def ranked_buttons(self) -> dict[str, Any]:
         """Return the yes and no buttons for the question in `ranked`."""

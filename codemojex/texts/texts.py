@@ -98,7 +98,7 @@ class Texts(
                 _for_kind(kinds.COACH_FAILS, lambda _: lang.say("coach-fails")),
                 _for_kind(kinds.REMIND_ASK, lambda data: self.remind_ask(data["at"])),
                 _for_kind(kinds.REMINDER, lambda data: reminders.reminder(lang, data)),
-                _for_kind(kinds.RANKED, lambda data: self.ranked(data["rating"])),
+                _for_kind(kinds.RANKED, lambda _: self.ranked()),
                 _for_kind(
                     kinds.DOCUMENT, lambda data: self.exported(data.get("part"), more=data.get("more", False))
                 ),

@@ -26,6 +26,7 @@ _SUBMIT = "g:#:submit:#"
 
 def kind_of(data: str) -> str:
     """Return callback data without its ids, so that a button is recognised when a situation is replayed."""
+    data = re.sub(r"^(/friends \w+) [0-9a-f]{8,}", r"\1 #", data)  # a contact's key
     return re.sub(r"(?<!page:)\d+", "#", data).replace(":-", ":#")
 
 

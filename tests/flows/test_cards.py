@@ -68,7 +68,7 @@ async def test_game_ending_removes_the_card_keyboard_and_offers_a_new_game(game)
     assert f"{ada.chat.secret} 🎉" in card
     assert cards(ada.chat) == []
     won, code = message_text("ended-you-won", n=2), message_text("ended-code", symbols=ada.chat.secret)
-    assert ada.last.startswith(f"{won}\n{code}\n")
+    assert ada.last.splitlines() == [won, message_text("ended-par-beaten", n=6), code]
     assert message_text("result-crack") not in card
 
     await ada.presses("/new normal")

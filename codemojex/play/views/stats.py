@@ -85,7 +85,6 @@ class StatsView:
     group_wins: int = 0
     streak: Streak = field(default_factory=lambda: Streak(0, 0))
     totals: Totals = field(default_factory=Totals)
-    pending_rating: int | None = None
     duels: DuelScore = field(default_factory=DuelScore)
     unrated: int = 0
 

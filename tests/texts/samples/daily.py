@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from codemojex.game.keyboards import Level
 from codemojex.play.views.posts import DayResult, Entrant, PostView
-from codemojex.play.views.stats import StatsView, Totals
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from tests.texts import makers
@@ -22,7 +21,6 @@ def samples(texts: Texts, name: str) -> list[Html]:
         texts.notice("daily_done", makers.finished(next_at=None, kept=False)),
         texts.notice("daily_done", makers.finished(now=makers.finished()["next_at"] - 61)),
         *(texts.notice("daily_done", {"number": n, "streak": 1, "best_streak": 1}) for n in (None, 1)),
-        texts.stats(StatsView(totals=Totals(games=1), pending_rating=-12)),
         *(
             texts.daily_already_finished(),
             texts.daily_paused(),

@@ -60,5 +60,5 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(texts.history(games[:limit], who) for limit in (0, 6) for who in whose),
         texts.replay(over, [makers.line(name, n) for n in range(30)]),
         texts.no_replay(),
-        texts.ranked(1_612),
+        texts.ranked(),
     ]

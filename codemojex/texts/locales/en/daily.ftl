@@ -31,7 +31,6 @@ daily-best-streak =
         [1] Your best is 1 day.
        *[other] Your best is { $n } days.
     }
-daily-pending = 📅 The daily puzzle will change your rating by about { $change } when the day ends.
 daily-already = You've finished today's puzzle. Your result is on its way.
 daily-left = 📅 Daily puzzle paused. You can finish it later today.
 in-daily = 📅 You're still playing the daily puzzle. Finish it first, or send /leave to switch to your room's game now.

@@ -85,7 +85,7 @@ top-provisional =
 top-you-anonymous = 🎭 Other players see you as Anonymous.
 top-show-name = 👤 Show my name
 
-ranked = ⭐ <b>You're ranked, with a rating of { $rating }!</b> Show your name on the global leaderboard?
+ranked = ⭐ <b>You've earned a rating!</b> Show your name on the global leaderboard?
 ranked-yes = Yes, show my name
 ranked-no = No, stay anonymous
 
