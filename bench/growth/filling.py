@@ -239,7 +239,8 @@ def _insert_points(tx: Connection, first: int, end: int) -> None:
         )
         tx.execute(
             insert(schema.points).from_select(
-                list(schema.points.c), rows.where(total.player_id.between(*ids))
+                ["scope", "period", "player_id", "points", "wins", "games"],
+                rows.where(total.player_id.between(*ids)),
             )
         )
 

@@ -10,6 +10,8 @@ from typing import Any
 
 from sqlalchemy import MetaData, NullPool, create_engine
 
+from codemojex.store.indexes import skip_expression_indexes
+
 Row = dict[str, Any]
 Tables = dict[str, list[Row]]
 
@@ -18,7 +20,8 @@ def read_tables(database_url: str) -> Tables:
     """Return all data in a database of any revision."""
     with create_engine(database_url, poolclass=NullPool).connect() as connection:
         found = MetaData()
-        found.reflect(connection, only=lambda name, _: name != "alembic_version")
+        with skip_expression_indexes():
+            found.reflect(connection, only=lambda name, _: name != "alembic_version")
         return {
             name: [dict(row) for row in connection.execute(table.select()).mappings()]
             for name, table in found.tables.items()

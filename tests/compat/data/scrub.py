@@ -10,6 +10,7 @@ from pathlib import Path
 
 from sqlalchemy import DateTime, MetaData, NullPool, create_engine
 
+from codemojex.store.indexes import skip_expression_indexes
 from tests.compat.data.recordings import read
 
 _RECENT = timedelta(hours=12)
@@ -20,7 +21,8 @@ def scrub(database_url: str, stopped_at: datetime) -> None:
     engine, now = create_engine(database_url, poolclass=NullPool), datetime.now(UTC)
     with engine.begin() as tx:
         found = MetaData()
-        found.reflect(tx)
+        with skip_expression_indexes():
+            found.reflect(tx)
         tx.execute(found.tables["heartbeats"].update().values(host="recorded.invalid"))
         for table in found.tables.values():
             for column in table.columns:

@@ -72,6 +72,13 @@ async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded,
     await check_default_settings_delete_nothing(upgraded, game)
 
 
+@pytest.fixture
+def settled_points_only(monkeypatch):
+    """Leave open dailies off the points leaderboards, as these releases did. test_shared_database.py covers them."""
+    monkeypatch.setattr("codemojex.play.results.points.add_unsettled", lambda *_: None)
+
+
+@pytest.mark.usefixtures("settled_points_only")
 async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, game, monkeypatch):
     if not changes.counts_open_dailies(
         upgraded.release
