@@ -45,7 +45,9 @@ def upgrade() -> None:
             sa.Column("decided_at", sa.DateTime(timezone=True), nullable=False),
             sa.PrimaryKeyConstraint("player_id", "friend_id", name="pk_friendships"),
         )
-        op.create_index("ix_friendships_friend_id_decided_at", "friendships", ["friend_id", "decided_at"])
+        op.create_index(
+            "ix_friendships_friend_id_agreed_decided_at", "friendships", ["friend_id", "agreed", "decided_at"]
+        )
     if not inspector.has_table("friend_links"):
         op.create_table(
             "friend_links",

@@ -452,7 +452,7 @@ friendships = Table(
     Column("friend_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
     Column("agreed", Boolean, nullable=False),  # false: the player removed or declined the other
     Column("decided_at", UtcDateTime, nullable=False),
-    Index(None, "friend_id", "decided_at"),
+    Index(None, "friend_id", "agreed", "decided_at"),
 )
 
 # The tokens in the links that players share with their daily results; see play/friends/links.py.

@@ -6,7 +6,6 @@ from datetime import date
 from typing import Any
 
 from codemojex.game.modes import Mode
-from codemojex.game.par import par_for
 from codemojex.play.daily.daily import level_of
 from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
 from codemojex.play.friends.news import news_of
@@ -14,6 +13,7 @@ from codemojex.play.outbox import payloads
 from codemojex.texts import friends
 from codemojex.texts.buttons import menu
 from codemojex.texts.daily_chart import render_chart
+from codemojex.texts.endings import par_lines
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
@@ -80,12 +80,13 @@ def render_result(language: Language, data: payloads.DailyDone) -> Html:
     if "guesses" not in set(data):  # early builds of version 0.1.0 wrote notices without the guesses
         return rows(_headline(language, data["number"], 0), *streak_lines)
     guess_count = len(data["guesses"]) if data["cracked"] else None
-    par = par_for(level_of(data["day"]), Mode.PEGS)
     heading_lines = [_headline(language, guess_count, data.get("hints", 0))]
     if guess_count is None:
         heading_lines.append(language.say("daily-code", symbols=data["code"]))
-    elif par is not None:
-        heading_lines[0] = Html(f"{heading_lines[0]} {language.say('daily-par', par=par)}")
+    else:
+        heading_lines += par_lines(
+            language, level_of(data["day"]), Mode.PEGS, guess_count + data.get("hints", 0)
+        )
     if data["kept"]:
         streak_lines.append(language.say("daily-kept"))
     calendar = data["days"] if "days" in data else data["calendar"]

@@ -49,11 +49,16 @@ def _par(language: Language, data: payloads.Ending) -> list[Html]:
     """Compare the reader's win with par, counting each hint as a guess. A win over par only states par."""
     if not data["you_won"] or data.get("level") not in list(Level) or _room_kind(data) is RoomKind.DAILY:
         return []
-    par = par_for(Level(data["level"]), Mode(data["mode"]))
+    guesses_used = None if data.get("lost_duel") else data["guesses"] + data.get("hints", 0)
+    return par_lines(language, Level(data["level"]), Mode(data["mode"]), guesses_used)
+
+
+def par_lines(language: Language, level: Level, mode: Mode, guesses_used: int | None) -> list[Html]:
+    """Return a line that compares a win with par, if there is one. With None for ``guesses_used``, only state par."""
+    par = par_for(level, mode)
     if par is None:
         return []
-    guesses_used = data["guesses"] + data.get("hints", 0)
-    if guesses_used > par or data.get("lost_duel"):
+    if guesses_used is None or guesses_used > par:
         return [language.say("ended-par", par)]
     return [language.say("ended-par-beaten" if guesses_used < par else "ended-par-matched", par)]
 

@@ -5,7 +5,7 @@
 coach-ask =
     🔎 Want a tip for your current game (level: <b>{ $level }</b>)?
     I'll count the possible codes and point out one thing your results prove.
-    If you take it, you can't gain rating in this game, but a loss still counts.
+    If this game is rated, a tip means it can't raise your rating.
 coach-yes = Get a tip
 coach-no = No, thanks
 coach-declined = 💪 You've got this!

@@ -10,7 +10,6 @@ daily-cracked =
     }
 daily-missed = 🏁 <b>Out of guesses.</b> Better luck tomorrow!
 daily-code = The code was <tg-spoiler>{ $symbols }</tg-spoiler>
-daily-par = Par is { $par }.
 daily-first = 🥇 You're the first to finish today!
 # The chart of all players' results. A bar is drawn before each of its rows.
 daily-chart = 🌍 All { NUMBER($n) } players so far:

@@ -12,7 +12,6 @@ daily-cracked =
     }
 daily-missed = 🏁 <b>Попытки закончились.</b> Завтра повезёт!
 daily-code = Был загадан код <tg-spoiler>{ $symbols }</tg-spoiler>
-daily-par = Норма: { $par }.
 daily-first = 🥇 Твой результат сегодня самый первый!
 daily-chart = 🌍 Все игроки, пока их { NUMBER($n) }:
 daily-chart-range =
