@@ -120,7 +120,7 @@ def _winner_name(language: Language, data: payloads.Ending) -> Html:
 
 
 def buttons(language: Language, data: payloads.Ending, share_buttons: Sequence[Button]) -> dict[str, Any]:
-    """Return the buttons under an ending: the next game, share, review and, in a friends' room, compare.
+    """Return the buttons under an ending: the next game, share, review and, in a friends' room, compare and solo.
 
     Args:
         share_buttons: the Share button. It is omitted if the reader has nothing to share.
@@ -138,6 +138,7 @@ def buttons(language: Language, data: payloads.Ending, share_buttons: Sequence[B
         *_next_game_rows(language, data),
         result_buttons if participation_count else [],
         [(say("step-compare"), "/friends")] if kind is RoomKind.LINK else [],
+        [(say("step-solo"), "/new solo")] if kind is RoomKind.LINK else [],
     )
 
 

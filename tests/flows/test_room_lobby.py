@@ -73,6 +73,26 @@ async def test_new_starts_a_solo_game_in_a_dormant_room_without_notifying_member
     assert sum(text.startswith("💤") for text in ada.chat.texts) == 1
 
 
+async def test_a_member_plays_solo_between_races_without_leaving(game):
+    ada, bo = await room(game)
+    await ada.says("/new")
+    await race(game, ada, bo)
+    event_count = len(bo.chat.events)
+
+    await ada.presses("/new solo")
+    await crack(ada)
+    await ada.presses("/new")
+    assert len(bo.chat.events) == event_count
+
+    await bo.says("/new")
+    await race(game, bo, ada)
+    await ada.says("/new solo")  # resumes the game that the race interrupted
+    await ada.guesses(game.games[-2].secret)
+    assert kinds(game) == ["link", "private", "private", "link"]
+    assert [each.winner_id for each in game.games] == [bo.id, ada.id, ada.id, ada.id]
+    assert message_text("room-open") not in "".join(game.transcript.lines)
+
+
 async def test_a_room_is_dormant_only_for_members_who_have_not_played_there_recently(game):
     # Ada has played in the room within the last day, and Bo has not.
     ada, bo = await room(game)

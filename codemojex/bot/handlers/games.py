@@ -29,6 +29,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.options import option
 
 _CHOOSER_ARGUMENT = "?"
+_SOLO_ARGUMENT = "solo"
 _NUMBER = re.compile(r"[+-]?[0-9]+(?:[.,][0-9]+)?")
 _INTEGER = re.compile(r"0*([0-9]{1,4})")
 
@@ -43,9 +44,13 @@ _INTEGER = re.compile(r"0*([0-9]{1,4})")
     completions={"": (tuple(Level), tuple(Mode), tuple(THEMES))},
 )
 def new(turn: Turn) -> None:
-    """Start a game with the given options. With ``?``, offer the levels and modes instead."""
+    """Start a game with the given options. With ``?``, offer the levels and modes instead.
+
+    With ``solo``, a member of a friends' room plays alone without leaving it.
+    """
     words = [word for word in turn.args if word not in (_CHOOSER_ARGUMENT, INSTEAD, NEXT)]
-    requested_options = read_options(words)
+    is_solo = turn.ctx.actor.private and _CHOOSER_ARGUMENT not in turn.args and _SOLO_ARGUMENT in words
+    requested_options = read_options([word for word in words if not (is_solo and word == _SOLO_ARGUMENT)])
     if _CHOOSER_ARGUMENT in turn.args:
         options = games.preview(turn.ctx, requested_options)
         # Edit the message in place only if it is the level chooser, whose buttons are the only ones that pass options
@@ -53,7 +58,7 @@ def new(turn: Turn) -> None:
         send_answer = turn.show if words else turn.reply
         send_answer(turn.texts.levels(options), _chooser_buttons(turn.texts, options))
         return
-    match games.start(turn.ctx, requested_options, _running_game_policy(turn)):
+    match games.start(turn.ctx, requested_options, _running_game_policy(turn), solo=is_solo):
         case Queued(options):
             turn.show(turn.texts.next_level_queued(options.level))
         case Resumed(left_daily=True):
@@ -77,6 +82,8 @@ def board(turn: Turn) -> None:
 
 
 def _running_game_policy(turn: Turn) -> IfRunning:
+    if list(turn.args) == [_SOLO_ARGUMENT]:
+        return IfRunning.RESUME
     flags = IfRunning.REFUSE
     if NEXT in turn.args:
         flags |= IfRunning.QUEUE

@@ -45,5 +45,6 @@ step-next-level = ⬆️ Next level: { $level }
 step-level-down = ⬇️ { $level } level
 step-level-up = ⬆️ { $level } level
 step-coach = 🧠 Review my game
+step-solo = 👤 Play solo
 step-compare = 👥 Compare dailies
 step-top = 🏆 Leaderboard

@@ -94,7 +94,7 @@ help-groups =
     <b>With friends</b>
     Share your daily result, and /friends shows who needed the fewest guesses.
     Finish a game and tap Share to challenge a friend to the same code. /rivals shows who's ahead.
-    Or open a room with /invite and race each other, each in your own chat.
+    Or open a room with /invite and race each other, each in your own chat. To play alone between races, send <code>/new solo</code>.
 
     <b>In a group</b>
     Add me to a group, and everyone works on the same code. The first to crack it wins.

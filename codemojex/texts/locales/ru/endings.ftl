@@ -49,5 +49,6 @@ step-next-level = ⬆️ Следующий уровень: { $level }
 step-level-down = ⬇️ { $level }
 step-level-up = ⬆️ { $level }
 step-coach = 🧠 Разбор игры
+step-solo = 👤 Одиночная игра
 step-compare = 👥 Сравнить загадки дня
 step-top = 🏆 Таблица лидеров
