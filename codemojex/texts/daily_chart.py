@@ -22,7 +22,7 @@ def render_chart(language: Language, distribution: Mapping[int, int], own_guesse
     """
     player_count = sum(distribution.values())
     if player_count <= 1:
-        return language.say("daily-first")
+        return Html("") if own_guesses is None else language.say("daily-first")
     counts: Counter[range | None] = Counter()
     for guesses, players in distribution.items():
         counts[_range_of(guesses)] += players

@@ -51,7 +51,7 @@ async def press_command(player, command: str) -> None:
     await player.presses(commands(player)[command])
 
 
-async def test_daily_result_shows_the_rank_the_streak_and_the_time_of_the_next_puzzle(game):
+async def test_daily_result_shows_the_chart_the_streak_and_the_time_of_the_next_puzzle(game):
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
     await win_daily(ira)
     await ada.says("/daily", "/hint")
@@ -63,7 +63,8 @@ async def test_daily_result_shows_the_rank_the_streak_and_the_time_of_the_next_p
 
     assert ada.saw(message_text("coach-after-each"))
     cracked, hints = message_text("daily-cracked", n=2), message_text("share-hints", n=1)
-    assert f"{cracked} {hints}\n{message_text('daily-rank', rank=2, n=2)}" in result.text
+    assert result.text.startswith(f"{cracked} {hints}\n")
+    assert message_text("daily-chart", n=2) in result.text
     assert "\n⬜⬜✅⬜⬜⬜⬜" in result.text
     assert "\n⬜✅⬜⬜⬜⬜⬜" in ira.last
     midnight = int(datetime(2026, 12, 2, tzinfo=UTC).timestamp())

@@ -8,6 +8,7 @@ import pytest
 
 from codemojex.game.modes import Mode
 from codemojex.play.daily.daily import SharedDaily
+from codemojex.play.friends.news import News
 from codemojex.play.rooms.members import Member
 from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.rooms.rooms import Room, RoomKind
@@ -72,19 +73,22 @@ def test_a_daily_ending_names_the_date_and_the_first_winner() -> None:
     )
 
 
-def test_a_shared_daily_shows_counts_but_no_symbols() -> None:
+def test_a_shared_daily_is_a_grid_of_sorted_marks_with_no_symbols() -> None:
     cracked = daily_scorecard(SharedDaily("2026-11-29", 8, 6, ((1, 2), (6, 0)), True, 3, 7))
     missed = daily_scorecard(SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7))
 
-    assert TEXTS.shared(cracked).startswith("Codemojex #333 · 2/8 · 🔥 3 days\n🟢1 🔶2\n🟢🟢🟢🟢🟢🟢\n\n")
+    assert TEXTS.shared(cracked).startswith(
+        "Codemojex #333 · 2/8 · 🔥 3 days\n🟩🟨🟨⬜⬜⬜\n🟩🟩🟩🟩🟩🟩\n\n"
+    )
     assert RUSSIAN.shared(cracked).startswith("Codemojex № 333 · 2/8 · 🔥 3 дня\n")
-    assert TEXTS.shared(missed).splitlines()[:9] == ["Codemojex #333 · X/8", *["🟢0 🔶5"] * 8]
+    assert TEXTS.shared(missed).splitlines()[:9] == ["Codemojex #333 · X/8", *["🟨🟨🟨🟨🟨"] * 8]
 
 
-def test_the_daily_result_shows_the_rank_streak_and_calendar() -> None:
-    cracked = visible_text(TEXTS.notice("daily_done", makers.finished()))
+def test_the_daily_result_shows_par_the_chart_the_streak_and_the_calendar() -> None:
+    news = News(distribution={0: 120, 2: 16, 4: 164, 6: 600, 12: 300})
+    cracked = visible_text(TEXTS.notice("daily_done", makers.finished(news=news)))
     missed = visible_text(
-        TEXTS.notice("daily_done", makers.finished(cracked=False, best_streak=3, next_at=None))
+        TEXTS.notice("daily_done", makers.finished(cracked=False, best_streak=3, next_at=None, news=news))
     )
     before = visible_text(TEXTS.notice("daily_done", {"number": 5, "streak": 3, "best_streak": 7}))
 
@@ -92,7 +96,15 @@ def test_the_daily_result_shows_the_rank_streak_and_calendar() -> None:
         cracked
         == """\
 🏆 Cracked in 2 guesses!
-🏅 You're #17 of 1,200 players so far today.
+⛳ Par is 8, and you beat it!
+
+💌 Share your result. Anyone who opens it can compare with you every day.
+
+🌍 All 1,200 players so far:
+▰▰▱▱▱ 1–4 guesses · 15% ← you
+▰▰▰▰▰ 5–6 guesses · 50%
+▰▰▰▱▱ 11–12 guesses · 25%
+▰▱▱▱▱ not cracked · 10%
 
 🔥 3-day streak! Your best is 7 days.
 🧊 Streak saved! You can skip one day a week.
@@ -100,7 +112,8 @@ def test_the_daily_result_shows_the_rank_streak_and_calendar() -> None:
 
 ⏳ Next puzzle in 7 h 12 min, at 00:00 UTC."""
     )
-    assert "The code was 🍎🍌🍇🍓🍒🍍\n👥 16 of 1,200 players have cracked it" in missed
+    assert "The code was 🍎🍌🍇🍓🍒🍍" in missed
+    assert "not cracked · 10% ← you" in missed
     assert "Your best" not in missed
     assert "A new puzzle is ready" in missed
     assert before == "🏆 Cracked in 5 guesses!\n🔥 3-day streak! Your best is 7 days."

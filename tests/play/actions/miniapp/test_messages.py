@@ -15,7 +15,7 @@ from codemojex.play.actions import games as chat_games
 from codemojex.play.actions import guesses as chat_guesses
 from codemojex.play.actions import hints as chat_hints
 from codemojex.play.actions.guesses import TypedText
-from codemojex.play.actions.miniapp import games, rooms
+from codemojex.play.actions.miniapp import games, rooms, settings
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outage_notices import notify_outage
@@ -183,8 +183,8 @@ async def test_turning_the_reminder_on_makes_a_player_reachable(app):
     stranger = replace(ADA, reachable=False)
     await app.solo(stranger)
 
-    assert await app.run(stranger, games.set_reminder, True, "Europe/Berlin")
+    assert (await app.run(stranger, settings.set_reminder, True, "Europe/Berlin")).at is not None
 
     [player], [reminder] = await rows(app.store, schema.players), await rows(app.store, schema.reminders)
     assert (player.unreachable_at, reminder.zone) == (None, "Europe/Berlin")
-    assert not await app.run(stranger, games.set_reminder, False)
+    assert (await app.run(stranger, settings.set_reminder, False)).at is None
