@@ -1,0 +1,83 @@
+### The coach: tips during a game, and reviews after it.
+
+## Tips
+
+coach-ask =
+    🔎 Quer um conselho para esta partida (nível <b>{ $level }</b>)?
+    Eu conto os códigos possíveis e mostro uma coisa que seus resultados já provam.
+    Se a partida vale rating, com o conselho ele não poderá subir.
+coach-yes = Quero, sim
+coach-no = Não precisa
+coach-declined = 💪 Você consegue!
+coach-counting = 🔎 Deixa eu pensar…
+coach-private = 🔎 Vou responder no privado.
+coach-start-first = 🔎 Só dou conselhos no privado. Abra um chat comigo, mande /start e peça de novo.
+coach-waits = 🔎 Dê um palpite primeiro, para eu ter por onde começar.
+coach-fails = 🔎 Ops, algo deu errado. Peça de novo.
+coach-left =
+    { $n ->
+        [1] 🔎 <b>Só um código</b> bate com seus resultados.
+       *[other] 🔎 <b>{ NUMBER($n) } códigos</b> batem com seus resultados.
+    }
+coach-in = { $symbol } com certeza está no código.
+coach-out = { $symbol } não pode estar no código.
+coach-some =
+    { $n ->
+        [1] Entre { $symbols }, exatamente um está no código.
+       *[other] Entre { $symbols }, exatamente { $n } estão no código.
+    }
+coach-placed = { $symbol } só pode estar na posição { $place }.
+coach-unplaced = { $symbol } não pode estar na posição { $place }.
+coach-nothing = Ainda não tenho um conselho. Tente mais um palpite.
+
+## The lesson that opens a review
+
+coach-lesson-solvable =
+    🔎 <b>Dava para ter decifrado no palpite { $number }.</b>
+    Àquela altura, só um código batia com seus resultados.
+coach-lesson-sooner =
+    🔎 <b>Você chegou lá!</b>
+    Dava para ter vencido no palpite { $number }: àquela altura, só um código batia com seus resultados.
+coach-lesson-almost =
+    🔎 <b>Faltou só um palpite!</b>
+    Depois do último, só um código batia com seus resultados.
+coach-lesson-impossible = 🔎 <b>O palpite { $number } não tinha como ser o código.</b>
+coach-lesson-consistent = 🔎 <b>Lógica afiada!</b> Todos os palpites batiam com os resultados anteriores.
+coach-lesson-progress = 🔎 <b>Mandou bem!</b> A cada palpite você chegou mais perto.
+coach-lesson-lucky = 🔎 <b>Decifrou de primeira!</b> Eram { NUMBER($before) } códigos possíveis.
+coach-lesson-narrowed = 🔎 <b>Você reduziu os códigos possíveis de { NUMBER($before) } para { NUMBER($after) }.</b>
+
+## The rest of a review
+
+coach-after-each = Códigos possíveis antes → depois de cada palpite:
+coach-guess = <b>{ $number }.</b> { $symbols } { NUMBER($before) } → { NUMBER($after) }
+coach-guess-cracked = <b>{ $number }.</b> { $symbols } 🎉
+coach-first = Para começar, qualquer palpite serve.
+coach-only = Era o único código possível.
+coach-hit = Você acertou em cheio entre { NUMBER($n) } códigos possíveis!
+coach-ruled-out =
+    { $n ->
+        [1] Já dava para descartar { $symbols }.
+       *[other] Já dava para descartar { $symbols }.
+    }
+coach-and = { $others } e { $last }
+coach-not-there = Os resultados anteriores já descartavam { $symbol } na posição { $place }.
+coach-against = Não batia com o resultado do palpite { $number }.
+coach-fitted = Batia com todos os resultados anteriores.
+coach-useful = Mesmo assim, foi um teste útil.
+coach-best = { $symbols } era um palpite mais forte e podia ter vencido.
+coach-best-only = Só restava { $symbols }.
+# $symbols is a guess that could not be the code. It leaves $n possible codes on average.
+coach-probe =
+    { $n ->
+        [1] { $symbols } não podia vencer, mas era um teste melhor: em geral, deixaria um único código possível.
+       *[other] { $symbols } não podia vencer, mas era um teste melhor: deixaria só uns { NUMBER($n) } códigos possíveis.
+    }
+
+## Refusals
+
+refused-nothing-to-review = Você ainda não terminou nenhuma partida para eu analisar. Comece uma com /new.
+refused-not-coached-daily = Nada de conselhos no enigma do dia! Peça uma análise quando terminar.
+refused-not-coached-link = Nada de conselhos contra amigos! Peça uma análise depois da partida.
+refused-not-coached-group = Neste grupo, só dou conselhos depois da partida. Um admin pode mudar isso em /settings.
+refused-mode-not-coached = Não há treinador neste modo. Experimente o modo { $modes }.
