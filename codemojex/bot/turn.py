@@ -9,12 +9,14 @@ from typing import Any
 from telegram import Bot, Message, Update
 
 from codemojex.game.refusals import GameRefused, GuessRefused
+from codemojex.game.words import Vocabulary
 from codemojex.play.actions import chats
+from codemojex.play.actions.types import language_for
 from codemojex.play.context import Context
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.buttons import Answer, CallbackAnswer
 from codemojex.play.outbox.menus import is_menu
-from codemojex.texts import Texts
+from codemojex.texts import Texts, symbols
 from codemojex.texts.markup import to_plain_text
 
 _MAX_TOAST_LENGTH = 200  # Telegram's limit on the length of a callback query answer
@@ -88,6 +90,12 @@ class Turn:
     def private(self) -> bool:
         """Whether the update comes from a private chat."""
         return self.ctx.actor.private
+
+    @property
+    def vocabulary(self) -> Vocabulary:
+        """The words that the sender may type in a guess: those of the chat's language and of their Telegram app."""
+        person = self.ctx.actor.person
+        return symbols.vocabulary(self.texts.code, language_for(None if person is None else person.language))
 
     @property
     def links_open_app(self) -> bool:

@@ -1,7 +1,4 @@
-"""Render emojis with their names (for screen readers and for typing guesses), and render draft guesses.
-
-A player may type a name in any supported language, because a group's members may use different languages.
-"""
+"""Render emojis with their names (for screen readers and for typing guesses), and render draft guesses."""
 
 from __future__ import annotations
 
@@ -10,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import cache, lru_cache
 from types import MappingProxyType
 
+from codemojex.config.locales import DEFAULT
 from codemojex.game.keyboards import THEMES, Keyboard, Theme
 from codemojex.game.words import Vocabulary, normalize_name
 from codemojex.texts.language import Language, language, languages, rows
@@ -17,9 +15,23 @@ from codemojex.texts.markup import Html, as_html, to_plain_text
 
 
 @cache
-def vocabulary() -> Vocabulary:
-    """Return the names of all emojis and the filler words, from all languages."""
-    return build_vocabulary([language(code) for code in languages()])
+def vocabulary(*codes: str) -> Vocabulary:
+    """Return the emoji names and filler words that a speaker of these languages may type; by default, all of them.
+
+    English and the languages with other alphabets are always included. The others are not, because their words would
+    make English abbreviations ambiguous, as "melocotón" does "mel".
+    """
+    return build_vocabulary(
+        [
+            language(code)
+            for code in languages()
+            if not codes or code in (DEFAULT, *codes) or not _is_latin(code)
+        ]
+    )
+
+
+def _is_latin(code: str) -> bool:
+    return normalize_name(to_plain_text(language(code).say("symbol-apple"))).isascii()
 
 
 def build_vocabulary(all_languages: Sequence[Language]) -> Vocabulary:

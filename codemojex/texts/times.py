@@ -33,7 +33,7 @@ class _DayPart(NamedTuple):
 _DAY_PARTS = {
     "morning": _DayPart(9, 6),
     "noon": _DayPart(12, 12),
-    "afternoon": _DayPart(15, 14),
+    "afternoon": _DayPart(15, 16),  # the Spanish "tarde" lasts until 9 p.m.
     "evening": _DayPart(19, 18),
     "night": _DayPart(22, 23),
     "midnight": _DayPart(0, 0),

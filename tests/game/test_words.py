@@ -12,7 +12,7 @@ from codemojex.game.words import Reading, TextKind, parse_symbol, read
 from codemojex.texts.symbols import vocabulary
 
 FRUIT = keyboard().chars[:6]
-VOCABULARY = vocabulary()
+VOCABULARY = vocabulary("en")
 
 
 def read_text(text: str, places: int = 4, free: int | None = None, chars: tuple[str, ...] = FRUIT) -> Reading:

@@ -50,7 +50,26 @@ def test_every_emoji_name_is_read_as_its_emoji(code: str) -> None:
         keyboard = [symbol.char for symbol in theme.symbols]
         for char in keyboard:
             name = to_plain_text(symbols.name(language(code), char))
-            assert words.read(name, keyboard, (1,), symbols.vocabulary()).symbols == (char,), name
+            assert words.read(name, keyboard, (1,), symbols.vocabulary(code)).symbols == (char,), name
+
+
+@pytest.mark.parametrize("code", ["en", "ru"])
+@pytest.mark.parametrize(
+    ("typed", "keyboard", "expected"),
+    [
+        ("mel дыня", "🍈🍑", "🍈"),
+        ("rai", "🌈⚡", "🌈"),
+        ("carro", "🥕🍎", "🥕"),
+        ("apple e", "🍎🍌🍇🍓🍒", "🍎🍒"),
+    ],
+)
+def test_latin_translations_do_not_change_what_other_players_type(code, typed, keyboard, expected) -> None:
+    reading = words.read(typed, list(keyboard), (1, 2), symbols.vocabulary(code))
+    assert (set(reading.symbols), reading.unknown_words) == (set(expected), ())
+
+
+def test_nine_in_the_spanish_afternoon_is_in_the_evening() -> None:
+    assert times.read_time(times.translate_keywords(["9", "de", "la", "tarde"])) == (21 * 60, [])
 
 
 @pytest.mark.parametrize("code", LANGUAGES)

@@ -26,7 +26,6 @@ from codemojex.game.refusals import NoSuchRoom, WrongLength
 from codemojex.play.actions import guesses
 from codemojex.play.actions.guesses import NotAGuess, TypedText
 from codemojex.texts.deep_links import pasted_code, pasted_payload
-from codemojex.texts.symbols import vocabulary
 
 
 @command("guess", order=30, players_only=True, cost=guesses.submit.cost)
@@ -82,7 +81,7 @@ def _typed_input(turn: Turn, prefix_length: int = 0) -> TypedText:
     message = turn.message
     is_forwarded = message.forward_origin is not None
     return TypedText(
-        turn.text[prefix_length:], message.message_id, turn.update.update_id, is_forwarded, vocabulary()
+        turn.text[prefix_length:], message.message_id, turn.update.update_id, is_forwarded, turn.vocabulary
     )
 
 

@@ -5,14 +5,13 @@ from __future__ import annotations
 from codemojex.bot.commands import command
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import pins
-from codemojex.texts.symbols import vocabulary
 
 
 @command("pin", order=50, players_only=True)
 def pin(turn: Turn) -> None:
     """Pin a symbol to a position. Without arguments, show the pins."""
     if turn.args:
-        slots = pins.pin(turn.ctx, turn.args[0], " ".join(turn.args[1:]), vocabulary())
+        slots = pins.pin(turn.ctx, turn.args[0], " ".join(turn.args[1:]), turn.vocabulary)
     else:
         slots = pins.show(turn.ctx)
     turn.reply(turn.texts.pinned(slots) if any(slots) else turn.texts.unpinned(slots))
