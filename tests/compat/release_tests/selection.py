@@ -18,6 +18,8 @@ RELEASED = "released_emq"
 """The import name of the release's own emq."""
 
 _COMMAND = {(module, name) for module in ("emq.cli", "emq.cli.main") for name in ("app", "main")}
+# Internal names that helpers must share with the working tree, so that the release's own copy cannot replace them.
+_RENAMED = {("emq.connection.resp", "MORE"): "INCOMPLETE", ("emq.nodes", "_Process"): "_ProcessIdentity"}
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 _SENTENCE = re.compile(r"\w[,.:;]? +\S*\w|[a-z] $|^ [a-z]")
 _PRIVATE = re.compile(r"_(?!_|(asdict|fields|replace)$)")
@@ -208,6 +210,8 @@ class _Adapter(ast.NodeTransformer):
     def visit_Attribute(self, node):
         if _is_attribute_of(node, "emq") and node.attr == "__file__":  # a helper runs a file of the package
             return ast.parse(f"__import__({RELEASED!r}).__file__", mode="eval").body
+        if isinstance(node.value, ast.Name):
+            node.attr = _RENAMED.get((f"emq.{node.value.id}", node.attr), node.attr)
         return self.generic_visit(node)
 
     def visit_Assign(self, node):
@@ -221,7 +225,9 @@ class _Adapter(ast.NodeTransformer):
     def _import(self, module, alias):
         if module.startswith("codemojex"):
             return ast.parse(f"{alias.asname or alias.name} = None").body[0]
-        if (module, alias.name) in _COMMAND:
+        if new_name := _RENAMED.get((module, alias.name)):
+            alias = ast.alias(new_name, alias.asname or alias.name)
+        elif (module, alias.name) in _COMMAND:
             module = "emq.cli.main"
         elif not self._api.is_public(module, alias.name):
             module = self._api.locate(module, alias.name) or RELEASED + module.removeprefix("emq")
