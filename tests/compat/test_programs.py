@@ -36,6 +36,9 @@ def test_documented_emq_programs_print_their_documented_output(page, tmp_path, v
 def test_documented_game_flows_pass(page, tmp_path, valkey_url, queue):
     flows = "".join(text for language, text in BLOCK.findall(PAGES[page]) if language == "python")
     (tmp_path / "test_flows.py").write_text(flows, "utf-8")
+    if "miniapp=True" in flows:  # the app changes the chat's buttons and links
+        mark = "\npytestmark = pytest.mark.game(miniapp=True)\n"
+        (tmp_path / "test_flows_with_app.py").write_text(flows + mark, "utf-8")
     (tmp_path / "pytest.ini").write_text(
         "[pytest]\nasyncio_mode = auto\nasyncio_default_fixture_loop_scope = function"
     )

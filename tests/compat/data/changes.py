@@ -15,6 +15,18 @@ _LEVELS = {"easy": "normal", "normal": "hard", "hard": "expert"}
 # Migration 0015: streaks are recounted into `days`. One missed day no longer ends a streak, so they may grow.
 STREAK_COLUMNS = ("streak", "best_streak", "streak_day")
 
+# Since 0.3.0, chats show fewer scores. All of them are still stored and exported.
+_HIDDEN_RATING = re.compile(
+    r"Rating: (\d+) \(.*\)"  # in an ending
+    r"|with a rating of (\d+)"  # in the offer to be named
+    r"|Rating (\d+)(?=, provisional| · play)"  # a provisional rating in /stats
+)
+_HIDDEN_SCORE = re.compile(
+    r" · [+−]\d+$"  # a rating change in /stats games
+    r"|^Skill \d+/99 · Luck \d+/99$| · (skill|luck) \d+| 50 is average\.",  # in a review
+    re.MULTILINE,
+)
+
 
 def migrated(release: str, tables: Tables) -> Tables:
     """Return a release's tables as the current version must have them."""
@@ -47,6 +59,21 @@ def renamed_command(release: str, command: str) -> str:
 def counts_open_dailies(release: str) -> bool:
     """Return whether a release's `/stats` included a finished daily before its day had ended."""
     return release not in ("80f80da", "2272a5b")
+
+
+def ranks_open_dailies(release: str) -> bool:
+    """Return whether a release's `/top` included a finished daily before its day had ended."""
+    return release not in ("80f80da", "2272a5b", "71dd5f3")
+
+
+def hidden_ratings(text: str) -> list[int]:
+    """Return the ratings in a release's text that `without_hidden_scores` removes, oldest first."""
+    return [int(rating) for match in _HIDDEN_RATING.finditer(text) for rating in match.groups() if rating]
+
+
+def without_hidden_scores(text: str) -> str:
+    """Remove from a release's text the scores that chats no longer show."""
+    return _HIDDEN_SCORE.sub("", _HIDDEN_RATING.sub("", text))
 
 
 def with_challenges(release: str, reply: str, tables: Tables, player_id: int) -> str:

@@ -11,7 +11,7 @@
         report.json       their ids
     play/                 CODEMOJEX_HOME after `codemojex play` and `play --web`, each file compressed
 
-Recording works for 0.2.0 and later. It needs pg_dump, PgBouncer and the PostgreSQL server that the tests use.
+Recording works for 0.3.0 and later. It needs pg_dump, PgBouncer and the PostgreSQL server that the tests use.
 """
 
 from __future__ import annotations

@@ -7,12 +7,12 @@ import operator
 import re
 from collections import Counter
 from datetime import timedelta
-from functools import reduce
+from functools import partial, reduce
 
 import pytest
 
 import emq
-from tests.compat.data import changes
+from tests.compat.data import changes, leaderboards
 from tests.compat.data.changes import STREAK_COLUMNS
 from tests.compat.data.recorders.restart import ask_the_api, chat_text
 from tests.compat.data.recordings import RELEASES, data_of, read
@@ -72,13 +72,6 @@ async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded,
     await check_default_settings_delete_nothing(upgraded, game)
 
 
-@pytest.fixture
-def settled_points_only(monkeypatch):
-    """Leave open dailies off the points leaderboards, as these releases did. test_shared_database.py covers them."""
-    monkeypatch.setattr("codemojex.play.results.points.add_unsettled", lambda *_: None)
-
-
-@pytest.mark.usefixtures("settled_points_only")
 async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, game, monkeypatch):
     if not changes.counts_open_dailies(
         upgraded.release
@@ -119,8 +112,16 @@ async def check_work_in_flight_is_finished_once(upgraded, game):
                 [each["chats"][chat_id] for each in upgraded.restarts],
                 await chat_text(game, int(chat_id)),
             )
-            expected = common(facts_in(text, upgraded.expected) for text in old)
+            shown = map(changes.without_hidden_scores, old)
+            expected = common(facts_in(text, upgraded.expected) for text in shown)
             assert expected <= facts_in(new, upgraded.expected), f"{old[0]}\n\nbecame\n\n{new}"
+            check_hidden_rating_is_stored(old[0], tables, int(chat_id))
+
+
+def check_hidden_rating_is_stored(old_text, tables, player_id):
+    if ratings := changes.hidden_ratings(old_text):
+        rows = [row for row in tables["seasons"] if (row["scope"], row["period"]) == (0, "all")]
+        assert [row["rating"] for row in rows if row["player_id"] == player_id] == ratings[-1:]
 
 
 async def check_default_settings_delete_nothing(upgraded, game):
@@ -157,19 +158,33 @@ async def check_repeated_app_guess_is_a_duplicate(upgraded, game):
 
 async def check_replies(upgraded, game):
     release, tables = upgraded.release, upgraded.expected
+    current = read_tables(upgraded.database_url)
+    assert leaderboards.open_daily_points(current)
     for player in upgraded.report["players"]:
         person, recorded = await game.person(player["name"]), upgraded.replies(player["name"])
         for command in recorded[0]:
-            await person.says(changes.renamed_command(release, command))
+            sent = changes.renamed_command(release, command)
+            await person.says(sent)
 
             old = [changes.with_challenges(release, each[command], tables, person.id) for each in recorded]
             if command == "/verify":
                 assert "✅" in person.last
                 assert proof_in(person.last) == proof_in(old[0])
-            else:
-                assert common(map(numbers_in, old)) <= numbers_in(person.last), (
-                    f"{old[0]}\n\nbecame\n\n{person.last}"
-                )
+                continue
+            new = person.last
+            if sent in leaderboards.PERIODS and not changes.ranks_open_dailies(release):
+                check_points_gain_only_the_open_daily(old[0], new, current, sent, person.id)
+                *old, new = (leaderboards.POINTS_ROW.sub("", text) for text in (*old, new))
+            check_hidden_rating_is_stored(old[0], current, person.id)
+            expected = common(numbers_in(changes.without_hidden_scores(text)) for text in old)
+            assert expected <= numbers_in(new), f"{old[0]}\n\nbecame\n\n{new}"
+
+
+def check_points_gain_only_the_open_daily(old_reply, new_reply, tables, command, viewer_id):
+    rows = partial(leaderboards.expected_rows, tables, leaderboards.PERIODS[command], viewer_id)
+    if "points" in old_reply:  # 2272a5b showed only ratings
+        assert leaderboards.rows_in(old_reply) == rows(with_open_daily=False)
+    assert leaderboards.rows_in(new_reply) == rows(with_open_daily=True)
 
 
 async def check_exports(upgraded, game):
@@ -197,6 +212,7 @@ async def test_open_games_can_be_won_and_new_ones_started(upgraded, game):
     recorded = {each["id"] for each in upgraded.expected["games"] if each["state"] == "open"}
     assert {each.id for each in game.games if each.open} == recorded
     assert len(playing) >= 3
+    before = read_tables(upgraded.database_url)
 
     for person in playing:
         await person.guesses(person.chat.secret)
@@ -205,10 +221,25 @@ async def test_open_games_can_be_won_and_new_ones_started(upgraded, game):
 
     assert [person.chat.winner for person in playing] == [person.name for person in playing]
     assert ("Eli", 2) in [(each.name, each.guesses) for each in await game.finishes(daily)]
+    check_open_daily_counts_once(before, read_tables(upgraded.database_url), daily.id)
     modes = {player["id"]: player["mode"] or "pegs" for player in upgraded.expected["players"]}
     for person in solo:
         await person.says("/new")
         assert (person.chat.played.state, person.chat.played.mode) == ("open", modes[person.id])
+
+
+def check_open_daily_counts_once(before, after, daily_id):
+    """Each new result adds its points once, although the leaderboards showed some of them before settlement."""
+    closed = {each["id"] for each in before["games"] if each["state"] != "open"}
+    results = [each for each in after["finishes"] if each["game_id"] not in closed and each["player_id"] > 0]
+    earned = sum((Counter({each["player_id"]: each["points"]}) for each in results), Counter())
+    daily = Counter({each["player_id"]: each["points"] for each in results if each["game_id"] == daily_id})
+    early = leaderboards.open_daily_points(before)
+
+    assert leaderboards.settled(before, "all", "unsettled_points") == early
+    assert {id: daily[id] for id in early} == early
+    assert leaderboards.settled(after, "all") == leaderboards.settled(before, "all") + earned
+    assert {row["unsettled_points"] for row in after["points"]} == {0}
 
 
 @pytest.mark.usefixtures("starts_processes")

@@ -14,7 +14,10 @@ from . import internals, running
 from .buttons import NEAR_MISS, SECRET
 from .shapes import shape
 
-ENUMS = {"reason", "status", "kind", "state", "turn", "mode", "modes", "reveals", "duplicate", "enabled"}
+ENUMS = {
+    *("reason", "status", "kind", "state", "turn", "mode", "modes", "reveals", "duplicate", "enabled"),
+    *("period", "progress", "days"),
+}
 # The options of the `game` fixture. The daily puzzle depends on the date, and ends at midnight.
 SETUP = {"miniapp": True, "at": datetime(2026, 6, 1, 12, tzinfo=UTC)}
 _keys = itertools.count()
@@ -108,9 +111,11 @@ async def describe(game):
 
         ada, bo = await game.person("Ada"), await game.person("Bo")
         link = await _solo(launch(ada))
-        await _duel(launch(ada), launch(bo, link))
+        duel = await _duel(launch(ada), launch(bo, link))
         await _room(launch, ada, bo)
         await _daily(game, launch(ada))
+        await _friends(launch, ada, bo, duel)
+        await _settings_and_leaderboards(launch(ada))
         await _group(game, launch)
         await _faulty_requests(launch(ada))
         await _forgotten(launch(bo), bo)
@@ -166,6 +171,7 @@ async def _duel(ada, bo):
     await bo.send("GET api/session")
     [rival] = (await ada.send("GET api/session"))["rivals"]
     await ada.guess(await ada.start("POST api/games/{id}/rematch", "waiting", id=rival["game_id"]), SECRET)
+    return id
 
 
 async def _room(launch, host, guest):
@@ -182,6 +188,8 @@ async def _room(launch, host, guest):
     await bo.look(id)
     await bo.guess(id, SECRET)
     await ada.look(id)
+    solo = await ada.start("POST api/games", "solo in a room", {"solo": True, "theme": "animals"})
+    await ada.send("POST api/games/{id}/give-up", id=solo)
     await ada.send("DELETE api/room")
     await bo.send("DELETE api/room")
 
@@ -195,6 +203,39 @@ async def _daily(game, app):
     await app.send("PUT api/reminder", "", {"enabled": True, "time_zone": "Europe/Berlin"})
     await app.send("PUT api/reminder", "off", {"enabled": False})
     await app.send("PUT api/reminder", "unknown zone", {"enabled": True, "time_zone": "Nowhere/Land"})
+
+
+async def _friends(launch, finisher, rival, duel):
+    """Become friends in each of the three ways. Only ``finisher`` has played today's daily."""
+    ada = launch(finisher)
+    await ada.send("PUT api/friend-link")
+    link = (await ada.send("POST api/friend-link"))["link"]
+    bo = launch(rival, link)
+    token = (await bo.send("GET api/session"))["launch"]["code"]
+    await bo.send("GET api/friends")
+    await bo.send("POST api/friends", "a rival", {"game_id": duel})
+    [request] = (await ada.send("GET api/friends"))["friends"]["received"]
+    await ada.send("POST api/friends", "a request", {"key": request["key"]})
+    await ada.send("DELETE api/friends/{code}", code=request["key"])
+    await bo.send("GET api/friend-links/{code}", code=token)
+    await bo.send("GET api/friend-links/{code}", "unknown", code="A" * 12)
+    await bo.send("POST api/friends", "a link", {"token": token})
+    await bo.send("POST api/friends", "unknown link", {"token": "A" * 12})
+    await bo.send("POST api/friends", "no field", {})
+
+
+async def _settings_and_leaderboards(app):
+    await app.send("GET api/settings")
+    await app.send("PUT api/settings", "", {"language": "auto", "named": True})
+    await app.send("PUT api/settings", "unknown language", {"language": "xx"})
+    await app.send("PUT api/reminder", "a time", {"enabled": True, "time": "20:00"})
+    await app.send("PUT api/reminder", "the usual time", {"enabled": True, "time": "usual"})
+    await app.send("GET api/stats")
+    await app.send("GET api/leaderboard")
+    for period in ("today", "week", "month", "last", "all", "unknown"):
+        await app.send("GET api/leaderboard?period={period}", period, period=period)
+    for payload in ("new", "daily", "game_1", "rematch_1"):
+        await app.send("GET api/session?start={payload}", payload, payload=payload)
 
 
 async def _group(game, launch):

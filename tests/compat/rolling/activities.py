@@ -15,7 +15,9 @@ from codemojex.bot.commands import Command
 from codemojex.bot.handlers import command_table
 from codemojex.local.telegram import Group, Message
 from codemojex.miniapp.routes import ROUTES
+from tests.compat.rolling.cluster import BOTS
 from tests.compat.rolling.players import Crowd, Player, callback_data
+from tests.compat.rolling.releases import OLD
 
 Activity = Callable[[Crowd], Awaitable[None]]
 ACTIVITIES: list[Activity] = []
@@ -98,6 +100,32 @@ async def play_the_daily(crowd: Crowd) -> None:
     await ada.win()
     await ada.say("/share picture")
     await ada.sees("a picture", lambda message: "photo" in message.raw)
+
+
+@activity
+async def compare_the_daily_with_a_friend(crowd: Crowd) -> None:
+    """Version 0.2.0 has no friends, and must only respond. Each step that needs them is sent to both bots."""
+    ada = await crowd.player()
+    await ada.say("/daily")
+    await ada.win()
+    for _ in BOTS:
+        await ada.say("/share")
+    tokens = re.findall(r"=daily_(\w+)", "\n".join(message.text for message in ada.received()))
+    if not tokens:
+        assert OLD in {crowd.observer.cluster.running[slot].launcher.release for slot in BOTS}
+        return
+    bo = await crowd.player()
+    for _ in BOTS:
+        await bo.say(f"/start daily_{tokens[0]}")
+    offer = f"/friends accept {tokens[0]}"
+    message = await bo.sees("an offer to compare", lambda each: offer in callback_data(each))
+    for _ in BOTS:
+        await bo.press(message, offer)
+    await bo.guess(await bo.game())
+    await bo.win()
+    for _ in BOTS:
+        await ada.say("/friends")
+    await ada.sees("the friend's result", lambda each: re.search(rf"{bo.name}\D+2\b", each.text))
 
 
 @activity

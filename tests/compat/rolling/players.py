@@ -59,7 +59,7 @@ class Player:
 
     def __init__(self, crowd: Crowd, name: str) -> None:
         self.person = crowd.telegram.person(name, language_code="en")
-        self.id = self.person.id
+        self.id, self.name = self.person.id, name
         self._crowd = crowd
 
     async def say(self, text: str, where: Group | None = None) -> None:
@@ -97,7 +97,7 @@ class Player:
 
     async def link(self, prefix: str) -> str:
         """Return the payload of the newest deep link with this prefix."""
-        pattern = re.compile(rf"start=({prefix}\w+)")
+        pattern = re.compile(rf"start(?:app)?=({prefix}\w+)")
         return pattern.search((await self.sees("a link", lambda each: pattern.search(each.text))).text)[1]
 
     async def game(self, where: Group | None = None) -> Game:

@@ -64,6 +64,7 @@ class History(Stage):
                 await self.send_a_poison_update()
             elif days_ago == 3:
                 await self.choose_preferences()
+                await self.add_friends()
             elif days_ago == 1:
                 await self.play_in_the_forum()
         await self.leave_games_open()
@@ -197,6 +198,17 @@ class History(Stage):
         await self.dee.says("/settings mode blind", "/settings news off")
         await self.group.ada.says("/settings mode pegs", "/settings level hard", "/settings daily 18:00")
         await self.topic.bo.says("/settings language ru", "/settings theme food")
+
+    async def add_friends(self) -> None:
+        """Two players accept Ada's link, and she removes one. Bo's request to a rival stays unanswered."""
+        await self.ada.says("/friends invite")
+        [token] = re.findall(r"=daily_(\w+)", self.ada.last)
+        for person in (self.vera, self.dee):
+            await person.says(f"/friends accept {token}")
+        await self.ada.says("/friends edit")
+        await self.ada.presses(next(label for label in self.ada.chat.buttons if self.dee.name in label))
+        await self.bo.says("/friends")
+        await self.bo.presses(next(label for label in self.bo.chat.buttons if self.vera.name in label))
 
     async def play_in_the_forum(self) -> None:
         """Bo enters the daily from the group's post. In a topic, Eli's guess comes just after the winning one."""

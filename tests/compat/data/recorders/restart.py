@@ -26,7 +26,7 @@ from codemojex.testing.setup import Servers, Setup, running_game
 
 from .stage import QUEUE, select
 
-COMMANDS = ("/verify", "/stats", "/stats games", "/rivals", "/top today", "/top week", "/top all")
+COMMANDS = ("/verify", "/stats", "/stats games", "/rivals", "/friends", "/top today", "/top week", "/top all")
 
 _ABOVE_RECORDED_IDS = 1_000_000
 
@@ -97,7 +97,7 @@ def _api_requests(report: dict[str, Any], database_url: str) -> list[dict[str, A
     requests: dict[tuple[int, str | None, str, str], None] = {}
     for player_id, game_id, reviewed, kind in select(database_url, _APP_GAMES):
         link = report["app_link"]["link"] if kind == "group" else None
-        for path in ("api/session", "api/stats", f"api/games/{game_id}"):
+        for path in ("api/session", "api/stats", "api/friends", "api/settings", f"api/games/{game_id}"):
             requests[player_id, link, "GET", path] = None
         if reviewed:
             requests[player_id, link, "POST", f"api/games/{game_id}/review"] = None
