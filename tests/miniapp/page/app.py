@@ -53,6 +53,14 @@ class App:
         await self.frame.locator("#switcher").tap()
         await self.taps(name)
 
+    async def relaunches(self, payload: str) -> None:
+        """Load the page as a ``web_app`` button does, and wait for its first screen."""
+        async with self.frame.page.expect_response(f"**/api/session?start={payload}"):
+            await self.frame.evaluate(
+                "(query) => setTimeout(() => location.search = query)", f"?start={payload}"
+            )
+        await expect(self.header).to_be_visible()
+
     async def composes(self, symbols: Iterable[str]) -> None:
         for symbol in symbols:
             await self.key(symbol).tap()

@@ -7,17 +7,8 @@ from datetime import UTC, datetime
 import pytest
 from playwright.async_api import expect
 
-from tests.miniapp.page.app import App
 from tests.miniapp.page.devices import SMALL_LIGHT, on
-from tests.miniapp.page.phone import Phone
 from tests.wording import message_text, option_name
-
-
-async def relaunch(phone: Phone, app: App, payload: str) -> None:
-    """Load the page as a `web_app` button does, and wait for its first screen."""
-    async with phone.page.expect_response(f"**/api/session?start={payload}"):
-        await app.frame.evaluate("(start) => setTimeout(() => location.search = `?start=${start}`)", payload)
-    await expect(app.header).to_be_visible()
 
 
 @pytest.mark.game(at=datetime.now(UTC).replace(hour=12))
@@ -33,10 +24,14 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
     phone.expected.append("status of 404")
     app = await phone.launches()
 
-    await relaunch(phone, app, f"game_{daily.id}")
+    await app.relaunches(f"game_{daily.id}")
     await app.shows("ending")
     await app.frame.wait_for_function("location.search === ''")  # so a reload does not repeat the action
-    await relaunch(phone, app, "game_999999")
+    await app.relaunches("game_999999")
+    await app.shows("board")
+    await app.relaunches("daily_forged")
+    await app.shows("ending")
+    await app.relaunches("new")
     await app.shows("board")
 
     await app.switches_to(message_text("app-change-level"))

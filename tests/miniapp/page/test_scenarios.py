@@ -155,6 +155,7 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await ada.cracks(SECRET)
     await ada.reads(message_text("app-duel-lost", name="Bo"))
     await expect(ada.main).not_to_contain_text("🏆")
+    duel = (await game.played())[-1]
     await ada.taps(message_text("app-compare", name="Bo"))
     await expect(ada.announcements).to_contain_text(message_text("app-friend-added", name="Bo"))
 
@@ -165,6 +166,10 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await expect(bo.frame.locator(".banner")).to_have_count(0)
     await bo.taps(message_text("app-rematch"))
     await bo.reads(message_text("app-rival-next", name="Ada"))
+    await bo.cracks(SECRET)
+
+    await ada.relaunches(f"rematch_{duel.id}")
+    await ada.reads(message_text("app-rival-cracked", name="Bo", n=1))
 
 
 @on(SMALL_DARK)

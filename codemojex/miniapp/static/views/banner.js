@@ -30,7 +30,7 @@ export function banner() {
   if (inviter && game.kind === "daily" && screen === "board" && !state.offerDismissed) {
     return h(
       "div.banner.with-offer",
-      { key: "offer" },
+      { key: "offer", class: game.guesses.length > 0 && "mid-game" },
       compareOffer(inviter.name, { token: inviter.token }),
       iconButton("close", t("not-now"), () => update({ offerDismissed: true })),
     );

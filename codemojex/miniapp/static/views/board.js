@@ -5,7 +5,7 @@ import { t } from "../i18n.js";
 import { h } from "../ui/dom.js";
 import { gameTitle } from "../wording.js";
 import { composer } from "./composer.js";
-import { emoji, screenTitle } from "./controls.js";
+import { screenTitle } from "./controls.js";
 import { history } from "./history.js";
 import { playerStrip } from "./players.js";
 import { tip } from "./tip.js";
@@ -16,9 +16,7 @@ export function board(game) {
   return [
     h("div.visually-hidden", {}, screenTitle(gameTitle(game))),
     playerStrip(game),
-    isWeekend(game.day) &&
-      game.guesses.length === 0 &&
-      h("p.rival", { key: "weekend" }, emoji("🌶️"), h("span", {}, t("weekend"))),
+    isWeekend(game.day) && game.guesses.length === 0 && h("p.weekend.muted.small.centered", {}, t("weekend")),
     history(game),
     tip(game),
     waiting ? h("p.waiting", {}, t("waiting")) : composer(game, canGuess(game)),

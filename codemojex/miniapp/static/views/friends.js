@@ -76,6 +76,7 @@ export function friendsSheet() {
   return whenLoaded(state.friends, loadFriends, (friends) => {
     const { results, received, suggestions, sent } = friends;
     const own = results.find(({ you }) => you);
+    const invite = button("primary", t("friends-invite"), inviteFriends, "share");
     /** @param {Contact} contact */
     const compare = ({ key, name }) =>
       contactButton("secondary", t("compare-short"), name, () => compareWith({ key }));
@@ -85,10 +86,11 @@ export function friendsSheet() {
     return [
       inviter && compareOffer(inviter.name, { token: inviter.token }),
       contactCard(t("friends-received"), t("compare-about"), received, compare, dismiss),
+      own && invite, // above the list, which can be long
       own
         ? card(verdict(results), resultList(results))
         : card(t("friends-none-title"), h("p.muted", {}, t("friends-none"))),
-      button("primary", t("friends-invite"), inviteFriends, "share"),
+      !own && invite,
       contactCard(t("friends-suggestions"), t("compare-about"), suggestions, compare),
       contactCard(t("friends-sent"), null, sent, dismiss),
       playersChart(friends, own?.progress === "cracked" ? own.guesses : own && null),

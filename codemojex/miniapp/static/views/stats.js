@@ -109,7 +109,7 @@ function calendar({ today, first_weekday: firstWeekday, days }) {
     const kind = days[cell - offset];
     return h(
       "span.day",
-      { class: kind, "aria-current": cell - offset === days.length - 1 ? "date" : null },
+      { class: kind ?? "outside", "aria-current": cell - offset === days.length - 1 ? "date" : null },
       h("span", { "aria-hidden": true }, kind === "frozen" ? "🧊" : new Date(dayAt(cell)).getUTCDate()),
       kind && spoken(`${formatDay(dayAt(cell))}: ${labels[kind]}`),
     );
