@@ -199,10 +199,10 @@ def new_mode(monkeypatch: pytest.MonkeyPatch) -> Any:
     """Add a mode and its English messages to those that the page receives."""
     extended: Any = StrEnum("extended", [*modes.Mode, "novel"])  # type: ignore[misc]
     source = "app-mode-novel = A new way to play."
-    entries = language("en").catalog.entries | Catalog("en", {"novel.ftl": source}).entries
+    entries = {**language("en").catalog.entries, **Catalog("en", {"novel.ftl": source}).entries}
     monkeypatch.setattr(language("en").catalog, "entries", entries)
     monkeypatch.setattr(miniapp, "Mode", extended)
-    monkeypatch.setattr(miniapp.options, "name", lambda _, option: option.value)
+    monkeypatch.setattr(miniapp.options, "name", lambda _, option: str(option))
     return extended.novel
 
 

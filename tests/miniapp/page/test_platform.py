@@ -62,7 +62,7 @@ async def test_page_exchanges_platform_events_with_the_telegram_client(game, pho
     await phone.shares_to("Fruit")
     await phone.closes_app()
     await phone.switches_to("Fruit")
-    await phone.sees("🟢🟢🟢🟢")
+    await phone.sees("🟩🟩🟩🟩")
     assert SECRET not in "".join(group.texts)
 
 

@@ -83,7 +83,9 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
     await phone.shares_to("Fruit")
 
     bo_phone = await phones.of("Bo", chat="Fruit")
-    assert not set(secret) & set(await (await bo_phone.sees("2/1")).inner_text())
+    shared = await (await bo_phone.sees("2/1")).inner_text()
+    assert "🟩" * len(secret) in shared
+    assert not set(secret) & set(shared)
     bo = await bo_phone.follows_invitation()
     offer = bo.button(message_text("app-compare", name="Ada"))
     await expect(offer).to_contain_text(message_text("app-compare-about"))
