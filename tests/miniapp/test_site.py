@@ -41,6 +41,14 @@ def test_every_asset_of_the_page_has_a_known_type():
     assert assets - source_only <= Site("https://game.example").files.keys()
 
 
+def test_scripts_are_served_without_comments_and_keep_their_line_numbers(tmp_path, monkeypatch):
+    monkeypatch.setattr(site, "STATIC_DIR", tmp_path)
+    (tmp_path / "index.html").write_text("<head>")
+    (tmp_path / "app.js").write_text('/**\n */\n// First.\nrun("/** text */");\n  /** Second. */ stop();\n')
+    response = Site("https://x").files["static/app.js"].response(make_mocked_request("GET", "/"))
+    assert response.body == b'\n\n\nrun("/** text */");\n stop();\n'
+
+
 def test_an_upgrade_invalidates_cached_files(tmp_path, monkeypatch):
     monkeypatch.setattr(site, "STATIC_DIR", tmp_path)
     (tmp_path / "index.html").write_text("<head>")
