@@ -16,15 +16,20 @@ from enum import StrEnum
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, delete, exists, func, select
+from sqlalchemy import Connection, bindparam, delete, func, literal_column, select
 
 from codemojex.play.people.players import full_name
+from codemojex.store.engine import TryAgain
 from codemojex.store.locks import lock_player
+from codemojex.store.predicates import any_row
 from codemojex.store.schema import AnyRow, friendships, players
 from codemojex.store.statements import in_list, upsert
 
 MAX_FRIENDS = 30
-"""The limit on a player's friends, including the players whom they have asked."""
+"""The limit on a player's friends, including the players whom they have asked.
+
+A banned friend takes no place, so lifting a ban can leave a list above the limit.
+"""
 MAX_LISTED_REQUESTS = 5
 
 
@@ -54,13 +59,15 @@ def as_contact(row: AnyRow) -> Contact:
 def add(tx: Connection, player_id: int, other_id: int, now: datetime, *, invited: bool = False) -> AddOutcome:
     """Record that a player agrees to compare with another. Repeating the call changes nothing.
 
-    The caller must have locked the player's row.
+    The caller must have locked the player's row. Two players who accept each other's links at once can deadlock on
+    PostgreSQL, and the store then retries one of them.
 
     Args:
         invited: the other player has consented by sharing a link. This does not override an earlier removal.
     """
     if not _decision(tx, player_id, other_id) and _is_full(tx, player_id):
         return AddOutcome.OWN_LIST_FULL
+    _prevent_deletion(tx, other_id)
     other_decision = _decision(tx, other_id, player_id)
     if invited and other_decision is None:
         # Check before taking the lock too, so that a crowd opening one link does not queue on its sender's row.
@@ -120,6 +127,12 @@ def _decision(tx: Connection, player_id: int, other_id: int) -> bool | None:
     return tx.execute(_SELECT_DECISION, {"player": player_id, "other": other_id}).scalar_one_or_none()
 
 
+def _prevent_deletion(tx: Connection, player_id: int) -> None:
+    """Take the shared lock that a foreign key would take, and start over if the player has just been forgotten."""
+    if tx.scalar(_SHARE_PLAYER, {"player": player_id}) is None:
+        raise TryAgain("the other player has been forgotten")
+
+
 def _is_full(tx: Connection, player_id: int) -> bool:
     return bool(tx.execute(_COUNT_AGREEMENTS, {"player": player_id}).scalar_one() >= MAX_FRIENDS)
 
@@ -140,10 +153,15 @@ def _upsert_decision(dialect: str) -> Any:
 
 
 _reverse = friendships.alias("reverse")
-_IS_MUTUAL = exists().where(
-    _reverse.c.player_id == friendships.c.friend_id,
-    _reverse.c.friend_id == friendships.c.player_id,
-    _reverse.c.agreed,
+# A scalar subquery is one lookup per row. PostgreSQL may turn EXISTS into a join that reads every received request.
+_IS_MUTUAL = (
+    select(_reverse.c.agreed)
+    .where(_reverse.c.player_id == friendships.c.friend_id, _reverse.c.friend_id == friendships.c.player_id)
+    .scalar_subquery()
+    .is_(True)
+)
+_SHARE_PLAYER = (
+    select(players.c.id).where(players.c.id == bindparam("player")).with_for_update(read=True, key_share=True)
 )
 _IS_OWN = friendships.c.player_id == bindparam("player")
 _IS_PAIR = _IS_OWN & (friendships.c.friend_id == bindparam("other"))
@@ -153,18 +171,21 @@ _DELETE_AGREEMENT = delete(friendships).where(_IS_PAIR, friendships.c.agreed)
 _SELECT_CONTACTS = select(players.c.id, players.c.first_name, players.c.last_name).where(
     players.c.banned_at.is_(None)
 )
-_SELECT_AGREEMENTS = _SELECT_CONTACTS.join(friendships, friendships.c.friend_id == players.c.id).where(
-    _IS_OWN, friendships.c.agreed
-)
+# The foreign keys make these outer joins equal to inner ones, but the planner cannot start them from `players`.
+# Without statistics, PostgreSQL would expect few players to be unbanned, and read them all.
+_SELECT_AGREEMENTS = _SELECT_CONTACTS.select_from(
+    friendships.outerjoin(players, players.c.id == friendships.c.friend_id)
+).where(_IS_OWN, friendships.c.agreed)
 _COUNT_AGREEMENTS = select(func.count()).select_from(_SELECT_AGREEMENTS.subquery())
 _SELECT_FRIENDS = _SELECT_AGREEMENTS.where(_IS_MUTUAL).order_by(friendships.c.friend_id)
 _SELECT_SENT_REQUESTS = _SELECT_AGREEMENTS.where(~_IS_MUTUAL).order_by(friendships.c.friend_id)
 _SELECT_RECEIVED_REQUESTS = (
-    _SELECT_CONTACTS.join(friendships, friendships.c.player_id == players.c.id)
+    _SELECT_CONTACTS.select_from(friendships.outerjoin(players, players.c.id == friendships.c.player_id))
     .where(friendships.c.friend_id == bindparam("player"), friendships.c.agreed, ~_IS_MUTUAL)
     .order_by(friendships.c.decided_at.desc())
-    .limit(MAX_LISTED_REQUESTS)
+    .limit(literal_column(str(MAX_LISTED_REQUESTS)))  # a generic plan cannot see a bound limit
 )
 _SELECT_UNDECIDED = _SELECT_CONTACTS.where(
-    in_list(players.c.id, "others"), ~exists().where(_IS_OWN, friendships.c.friend_id == players.c.id)
+    in_list(players.c.id, "others"),
+    ~any_row(friendships.c.agreed, _IS_OWN, friendships.c.friend_id == players.c.id),
 )
