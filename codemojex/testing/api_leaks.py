@@ -26,8 +26,10 @@ _GROUP_ROOM_KINDS = ("group", "topic")
 class ApiLeakScan:
     """Detects leaks about an open game: its secret or nonce, scores and ranks that its mode hides, or others' guesses.
 
+    Others' guesses in a daily are leaks even after the recipient has finished it.
+
     A sequence of symbols is not a leak if the recipient knows it from elsewhere: a keyboard, their own input, a guess
-    made in a group, or the code of a game that they have finished.
+    made in a group, the coach's advice, or the code of a game that they have finished.
     """
 
     def __init__(self) -> None:
@@ -36,6 +38,7 @@ class ApiLeakScan:
         self._guesses: dict[tuple[int, int, str], datetime] = {}
         self._finish_times: dict[tuple[int, int], datetime] = {}
         self._sent_sequences: dict[int, set[str]] = defaultdict(set)
+        self._advice: set[tuple[int, str]] = set()
         self._hints = HintLeakScan()
 
     def refresh(self, tx: Connection) -> None:
@@ -43,6 +46,7 @@ class ApiLeakScan:
         self._games |= {game.id: game for game in facts.all_games(tx)}
         self._guesses |= facts.guess_times(tx)
         self._finish_times |= facts.daily_finish_times(tx)
+        self._advice |= facts.coach_advice(tx)
         self._hints.refresh(tx)
 
     def check(self, received: Received) -> Iterator[Leak]:
@@ -50,12 +54,15 @@ class ApiLeakScan:
         player, location = received.player_id, f"{received.request} to {received.player_id}"
         self._sent_sequences[player].update(_symbol_sequences(received.sent))
         hidden_games = [game for game in self._games.values() if self._is_hidden(game, received)]
-        if not hidden_games:
+        ended_dailies = [game for game in self._games.values() if game.day and game not in hidden_games]
+        if not hidden_games and not ended_dailies:
             return
         body = received.response.body.decode(errors="replace")
         text = unescaped("\n".join([body, *received.response.headers.values()]))
         for sequence in sorted(self._known_sequences(received), key=len, reverse=True):
             text = pattern_of(sequence).sub("(known)", text)
+        for game in ended_dailies:
+            yield from (Leak(game.id, location, each) for each in self._find_late_leaks(game, received, text))
         try:
             objects = list(_json_objects(json.loads(body)))
         except ValueError:
@@ -89,6 +96,15 @@ class ApiLeakScan:
             ):
                 sequences.add(symbols)
         return sequences
+
+    def _find_late_leaks(self, game: StoredGame, received: Received, text: str) -> list[str]:
+        """Return others' guesses in a daily that the recipient has finished, or that has closed."""
+        if received.at < game.opened_at:
+            return []
+        for recipient, symbols in self._advice:
+            if recipient == received.player_id:
+                text = pattern_of(symbols).sub("(known)", text)
+        return self._find_leaked_guesses(game, received.player_id, text)
 
     def _find_leaked_guesses(self, game: StoredGame, player: int, text: str) -> list[str]:
         other_guesses = {

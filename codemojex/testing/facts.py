@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -9,7 +10,7 @@ from sqlalchemy import BigInteger, Connection, String, exists, func, or_, select
 
 from codemojex.compat.transactions import awaitable_in_async
 from codemojex.store.predicates import is_crack, is_waiting
-from codemojex.store.schema import cards, finishes, games, guesses, metadata, players, rooms
+from codemojex.store.schema import cards, coachings, finishes, games, guesses, metadata, players, rooms
 
 _FINISH_COLUMNS = ("player_id", "points", "rank", "guesses", "hints", "won")
 
@@ -151,6 +152,17 @@ def guess_times(tx: Connection) -> dict[tuple[int, int, str], datetime]:
     """Map (game id, player id, symbols) of every guess to the time of its admission."""
     query = select(guesses.c.game_id, guesses.c.player_id, guesses.c.symbols, guesses.c.admitted_at)
     return {(row.game_id, row.player_id, row.symbols): row.admitted_at for row in tx.execute(query)}
+
+
+def coach_advice(tx: Connection) -> set[tuple[int, str]]:
+    """Return (player id, symbols) for every guess that the coach has recommended, in the chat or in the app."""
+    query = select(coachings.c.player_id, coachings.c.review).where(coachings.c.review.is_not(None))
+    return {
+        (row.player_id, guess["advice"]["symbols"])
+        for row in tx.execute(query)
+        for guess in json.loads(row.review).get("guesses", ())
+        if "advice" in guess
+    }
 
 
 def daily_finish_times(tx: Connection) -> dict[tuple[int, int], datetime]:

@@ -13,6 +13,7 @@ from codemojex.local.telegram import Request
 from codemojex.testing import queues
 from codemojex.testing.facts import StoredGame, finishers_of
 from codemojex.testing.game import Game
+from codemojex.testing.guess_leaks import GuessLeakScan
 from codemojex.testing.hint_leaks import HintLeakScan
 from codemojex.testing.logs import Log, kept_log
 from codemojex.testing.secret_search import Leak, pattern_of, unescaped
@@ -40,13 +41,14 @@ class LeakScan:
     It matches the symbols in order (literal or JSON-escaped), their names in any language, and the nonce. Sending a
     code to a player who has already finished it, in the daily puzzle or before challenging a friend, is not a leak.
 
-    It also reports any initData in that output, and the leaks that `ApiLeakScan` finds in the Mini App's responses.
+    It also reports any initData in that output, another player's daily guess in a private chat, and the leaks that
+    `ApiLeakScan` finds in the Mini App's responses.
     """
 
     def __init__(self, game: Game) -> None:
         self._game = game
         self._requests_scanned = self._lines_scanned = self._api_leaks_reported = 0
-        self._hints = HintLeakScan()
+        self._hints, self._guesses = HintLeakScan(), GuessLeakScan()
         self.searched = 0
         """The number of texts searched so far."""
 
@@ -59,11 +61,13 @@ class LeakScan:
         games = await self._game.played()
         finishers = await self._game.app.store.read(finishers_of)
         await self._game.app.store.read(self._hints.refresh)
+        await self._game.app.store.read(self._guesses.refresh)
         reveal_times = _code_reveal_times(games)
         apps = self._game.miniapps
         await apps.scan()
         leaks, self._api_leaks_reported = apps.leaks[self._api_leaks_reported :], len(apps.leaks)
         leaks += [leak for each in outputs for leak in apps.init_data_in(each.where, each.text)]
+        leaks += [leak for each in outputs for leak in self._leaked_guesses(each)]
         for game in games:
             patterns = _secret_patterns(game)
             for each in outputs:
@@ -75,6 +79,19 @@ class LeakScan:
                     findings += self._hints.in_message(game, each.chat_id, each.text)
                     leaks += [Leak(game.id, each.where, finding) for finding in findings]
         return leaks
+
+    def _leaked_guesses(self, output: _Output) -> list[Leak]:
+        player_id = output.chat_id
+        if player_id is None or player_id < 0:  # only a private chat has a positive id
+            return []
+        chat = self._game.telegram.world.chats.get(player_id)
+        messages = () if chat is None else chat.messages.values()
+        own_texts = (message.text for message in messages if message.sender_id == player_id)
+        sent_at = self._game.clock.shown_at(output.at)
+        return [
+            Leak(game_id, output.where, f"another player's guess {symbols}")
+            for game_id, symbols in self._guesses.in_message(player_id, sent_at, output.text, own_texts)
+        ]
 
     def _was_open(self, game: StoredGame, system_time: datetime) -> bool:
         game_time = self._game.clock.shown_at(system_time)

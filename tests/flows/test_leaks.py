@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import random
 
 import httpx
@@ -10,9 +11,15 @@ import structlog
 
 import emq
 from codemojex.game.modes import Mode
+from codemojex.local.miniapp_client import Response
+from codemojex.testing import facts
+from codemojex.testing.api_leaks import ApiLeakScan
+from codemojex.testing.api_traffic import Received
 from codemojex.testing.leaks import LeakScan
 from codemojex.texts import language, symbols, texts_in
 from tests.flows.random_play import RandomPlayers
+from tests.flows.test_daily import wrong_guesses
+from tests.flows.test_friends import TUESDAY_NOON
 
 STEPS = 120
 
@@ -103,6 +110,70 @@ async def test_leak_scan_ignores_a_secret_revealed_after_the_game(game):
     await ada.guesses(ada.chat.secret)
 
     assert ada.saw(ada.chat.secret)
+    assert await scan.look() == []
+
+
+async def daily_players(game):
+    """Return Ada and Bo, who have started the daily, and the daily."""
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    for player in (ada, bo):
+        await player.says("/daily")
+    return ada, bo, game.games[-1]
+
+
+@pytest.mark.game(at=TUESDAY_NOON, secret=None, dice=1)
+async def test_leak_scan_finds_another_players_daily_guess_before_and_after_finishing(game):
+    ada, bo, daily = await daily_players(game)
+    scan, api_scan, guess = LeakScan(game), ApiLeakScan(), wrong_guesses(daily, 9)[-1]
+    await ada.guesses(guess)
+    expected = {(daily.id, f"another player's guess {guess}")}
+
+    async def check_both_scans():
+        for text in (" ".join(guess), symbol_names("ru", guess)):
+            async with httpx.AsyncClient() as http:
+                url = f"{game.telegram.url}/bot{game.telegram.token}/sendMessage"
+                for player in (ada, bo):
+                    await http.post(url, json={"chat_id": player.id, "text": text})
+            leaks = await scan.look()
+            assert {(leak.game_id, leak.what) for leak in leaks} == expected
+            assert {leak.where for leak in leaks} == {f"sendMessage to {bo.id}"}
+        await game.app.store.read(api_scan.refresh)
+        response = Response(200, {}, json.dumps({"last": list(guess)}).encode())
+        leaks = api_scan.check(Received(game.clock(), bo.id, "GET api/friends", None, response))
+        assert {(leak.game_id, leak.what) for leak in leaks} == expected
+
+    await check_both_scans()
+    await bo.guesses(daily.secret)
+    await check_both_scans()
+    await game.pass_time(days=1)
+    await check_both_scans()
+
+
+@pytest.mark.game(at=TUESDAY_NOON, secret=None, dice=1, miniapp=True)
+async def test_leak_scan_ignores_a_sequence_that_two_players_reach_independently(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    ada_app, bo_app = await ada.open_app(), await bo.open_app()
+    await ada_app.daily()
+    await bo_app.daily()
+    daily, scan = bo_app.played, LeakScan(game)
+    shared_guess, draft, typo = wrong_guesses(daily, 3)
+    # These can be improved on, and leave the coach more than the secret to recommend.
+    own_guesses = [daily.keyboard[-len(draft) :][::-1], daily.keyboard[-len(draft) :]]
+    await ada.guesses(shared_guess, draft, typo, daily.keyboard[: len(draft)])
+
+    await bo.guesses(*own_guesses, shared_guess, typo + "🤞🤞")
+    await bo.says("/rules", "/board")
+    for symbol in draft:
+        await bo.presses(symbol)
+    await bo.guesses(daily.secret)
+    await bo_app.review()
+    advice = {symbols for _, symbols in await game.app.store.read(facts.coach_advice)} - {daily.secret}
+    assert advice
+    await ada.guesses(min(advice))
+    await bo.says("/coach", "/privacy export")
+    await bo_app.review()
+
+    assert bo.saw(min(advice))
     assert await scan.look() == []
 
 
