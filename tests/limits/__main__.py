@@ -15,7 +15,7 @@ from pkgutil import resolve_name
 import pytest
 
 import emq
-from tests.limits import display_probes, game_probes, http_probes, queue_probes  # noqa: F401 - they register
+from tests.limits import display_probes, friend_probes, game_probes, http_probes, queue_probes  # noqa: F401 - they register
 from tests.limits.registry import PROBES, Case
 
 HEADROOM = 128 * 2**20

@@ -17,7 +17,7 @@ from tests.servers import Kind, ServerProcess
 
 ROOT = Path(__file__).parents[2]
 SIZES, LISTENERS, *_ = (ROOT / "docs/reference/limits.md").read_text("utf-8").split("\n## ")
-UNITS = {"": 1, "bytes": 1, "characters": 1, "KiB": 2**10, "MiB": 2**20}
+UNITS = {"": 1, "bytes": 1, "characters": 1, "days": 1, "KiB": 2**10, "MiB": 2**20}
 DOCUMENTED = {
     constant: int(number.replace(",", "")) * UNITS[unit]
     for number, unit, constant in re.findall(

@@ -18,7 +18,8 @@ from codemojex.store.engine import TryAgain
 from codemojex.store.schema import friend_links, players
 from codemojex.store.statements import upsert
 
-LINK_LIFETIME = timedelta(days=28)
+LINK_LIFETIME_DAYS = 28
+LINK_LIFETIME = timedelta(days=LINK_LIFETIME_DAYS)
 # A token is shared for this long before a new one is created, so a player has at most four.
 _REUSE_PERIOD = timedelta(days=7)
 _TOKEN_LENGTH = 12
