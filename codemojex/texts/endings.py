@@ -110,9 +110,7 @@ def _daily_headline(language: Language, data: payloads.Ending) -> Html:
     headline = language.say("ended-daily", day=language.day(date.fromisoformat(cast(str, data["day"]))))
     if data["you_won"]:
         return Html(f"{headline} {language.say('ended-daily-you')}")
-    if data["winner_id"] is None:
-        return headline
-    return Html(f"{headline} {language.say('ended-daily-first', winner=_winner_name(language, data))}")
+    return headline  # the winner is not named, because they have not agreed to be shown to strangers
 
 
 def _winner_name(language: Language, data: payloads.Ending) -> Html:

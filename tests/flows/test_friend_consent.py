@@ -27,13 +27,6 @@ _MESSAGES_ABOUT_ONE = ("friend-offer", "friend-requested", "friend-removed")
 _MESSAGES_ABOUT_SEVERAL = ("friends-received", "friends-sent")
 
 
-def without_daily_winner(text):
-    """Remove the name of a daily's first winner, which its closing message shows to strangers too."""
-    for name in NAMES:
-        text = text.replace(message_text("ended-daily-first", winner=name), "")
-    return text
-
-
 class Consent:
     """The model: who has agreed to compare with whom."""
 
@@ -187,10 +180,8 @@ class FriendlyPlayers:
         for request in telegram.requests[-new_count:] if new_count else []:
             if request.chat_id is not None:
                 name, output = self.game.name_of(request.chat_id), str(dict(request.params))
-                self.check_names(name, without_daily_winner(output), subject if name == actor else None)
-                self.check_message(
-                    name, without_daily_winner(re.sub("</?b>", "", request.params.get("text", "")))
-                )
+                self.check_names(name, output, subject if name == actor else None)
+                self.check_message(name, re.sub("</?b>", "", request.params.get("text", "")))
         for each in received[self._response_count :]:
             self.check_names(actor, each.response.body.decode(), subject)
             if view := json.loads(each.response.body).get("friends"):

@@ -63,10 +63,10 @@ def test_an_ending_shows_the_rank_of_a_player_who_did_not_win() -> None:
     assert "You finished" not in ending_text(best=480, rank=1, of=1)
 
 
-def test_a_daily_ending_names_the_date_and_the_first_winner() -> None:
+def test_a_daily_ending_names_the_date_but_not_the_winner() -> None:
     day = {"reason": "day_over", "room": "daily", "day": "2026-11-29"}
 
-    assert "The daily puzzle for November 29 has ended. Ada cracked it first." in ending_text(**day)
+    assert "Ada" not in ending_text(**day)
     assert "You were the first to crack it!" in ending_text(**day, you_won=True)
     assert ending_text(**day, winner=None, winner_id=None).startswith(
         "📅 The daily puzzle for November 29 has ended.\n"

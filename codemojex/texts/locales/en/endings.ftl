@@ -20,7 +20,6 @@ ended-out-of-guesses-together = 🏁 <b>Everyone is out of guesses.</b>
 ended-moved = 🔀 <b>This game has ended.</b> Telegram turned this group into a supergroup, and another game is already in progress there.
 ended-over = 🏁 <b>Game over.</b>
 ended-daily = 📅 <b>The daily puzzle for { $day } has ended.</b>
-ended-daily-first = { $winner } cracked it first.
 ended-daily-you = 🏆 You were the first to crack it!
 ended-best = Your best: { $best }/{ $most }.
 ended-best-pegs = Your best: 🟢{ $exact } 🔶{ $misplaced }.

@@ -19,7 +19,6 @@ ended-out-of-guesses-together = 🏁 <b>A nadie le quedan intentos.</b>
 ended-moved = 🔀 <b>Esta partida terminó.</b> Telegram convirtió este grupo en un supergrupo, y allí ya hay otra partida en curso.
 ended-over = 🏁 <b>Fin de la partida.</b>
 ended-daily = 📅 <b>Terminó el reto del { $day }.</b>
-ended-daily-first = { $winner } lo descifró antes que nadie.
 ended-daily-you = 🏆 ¡Lo descifraste antes que nadie!
 ended-best = Tu mejor intento: { $best }/{ $most }.
 ended-best-pegs = Tu mejor intento: 🟢{ $exact } 🔶{ $misplaced }.

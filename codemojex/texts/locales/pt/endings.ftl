@@ -20,7 +20,6 @@ ended-out-of-guesses-together = 🏁 <b>Acabaram os palpites de todo mundo.</b>
 ended-moved = 🔀 <b>Esta partida acabou.</b> O Telegram transformou este grupo em supergrupo, e lá já tem outra partida em andamento.
 ended-over = 🏁 <b>Fim de jogo.</b>
 ended-daily = 📅 <b>O enigma de { $day } acabou.</b>
-ended-daily-first = { $winner } decifrou primeiro.
 ended-daily-you = 🏆 Você decifrou antes de todo mundo!
 ended-best = Seu melhor resultado: { $best }/{ $most }.
 ended-best-pegs = Seu melhor resultado: 🟢{ $exact } 🔶{ $misplaced }.

@@ -23,7 +23,6 @@ ended-out-of-guesses-together = 🏁 <b>Попытки закончились у
 ended-moved = 🔀 <b>Эта игра окончена.</b> Группа стала супергруппой, и в ней уже идёт другая игра.
 ended-over = 🏁 <b>Игра окончена.</b>
 ended-daily = 📅 <b>Загадка дня за { $day } завершена.</b>
-ended-daily-first = Первое место: { $winner }.
 ended-daily-you = 🏆 Первое место – у тебя!
 ended-best = Твой лучший результат: { $best }/{ $most }.
 ended-best-pegs = Твой лучший результат: 🟢{ $exact } 🔶{ $misplaced }.
