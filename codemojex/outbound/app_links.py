@@ -9,6 +9,7 @@ from telegram import Bot
 from codemojex.play.outbox.cards import Card
 from codemojex.play.rooms import group_links
 from codemojex.texts.app_buttons import app_address
+from codemojex.texts.deep_links import game_payload
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +26,7 @@ class AppLinks:
         which works only after the operator has set that up with BotFather.
         """
         if card.chat_id > 0:
-            return app_address(self.url, f"game_{card.game_id}")
+            return app_address(self.url, game_payload(card.game_id))
         if not self.bot.bot.has_main_web_app:
             return None
         return group_app_link(self.bot.username, self.bot.token, card.chat_id, card.thread_id)

@@ -28,6 +28,11 @@ def app_address(app_url: str, payload: str) -> str:
     return url._replace(query="&".join([*parameters, f"start={payload}"])).geturl()
 
 
+def open_app_rows(language: Language, app_url: str | None, payload: str) -> list[list[dict[str, Any]]]:
+    """Return a row whose button follows a deep link's ``payload`` in the Mini App, or no row if there is no app."""
+    return [] if app_url is None else [[app_button(language.say("open-app"), app_address(app_url, payload))]]
+
+
 def prefer_app(language: Language, markup: dict[str, Any], app_url: str) -> dict[str, Any]:
     """Return a private chat's ``reply_markup`` in which each row of such buttons opens the app.
 
@@ -50,6 +55,7 @@ def _starts_game(language: Language, button: dict[str, Any]) -> bool:
 
 
 def _in_app(button: dict[str, Any], app_url: str) -> dict[str, Any]:
+    # The app's payloads are named after the commands; see `deep_links.parse_app_target`.
     payload = button["callback_data"].removeprefix("/").replace(" ", "_")
     return app_button(button["text"], app_address(app_url, payload))
 

@@ -11,9 +11,7 @@ from typing import Protocol
 
 from codemojex.play.rooms.members import CODE_ALPHABET, CODE_LENGTH
 
-SOLO_PAYLOAD = "new"
-"""The payload that starts or resumes a solo game in the Mini App."""
-
+_SOLO = "new"
 _DAILY = "daily"
 _ROOM_PREFIX = "r_"
 _CHALLENGE_PREFIX = "c_"
@@ -34,7 +32,12 @@ class NamedBot(Protocol):
 
 def daily_link(bot: NamedBot, friend_token: str | None = None, *, app: bool = False) -> str:
     """Return a link that starts the daily. With a ``friend_token``, it also offers to compare with its sender."""
-    return _link(bot, _DAILY if friend_token is None else f"{_DAILY}_{friend_token}", app)
+    return _link(bot, daily_payload(friend_token), app)
+
+
+def daily_payload(friend_token: str | None = None) -> str:
+    """Return the payload of `daily_link`."""
+    return _DAILY if friend_token is None else f"{_DAILY}_{friend_token}"
 
 
 def parse_daily(payload: str) -> str | None:
@@ -103,11 +106,6 @@ def game_payload(game_id: int) -> str:
     return f"game_{game_id}"
 
 
-def rematch_payload(game_id: int) -> str:
-    """Return the payload that starts or accepts, in the Mini App, the rematch of a duel."""
-    return f"rematch_{game_id}"
-
-
 @dataclass(frozen=True, slots=True)
 class AppTarget:
     """What a payload asks the Mini App to open. ``code`` is an unverified code, friend token or game id."""
@@ -118,7 +116,7 @@ class AppTarget:
 
 def parse_app_target(payload: str) -> AppTarget | None:
     """Return the target of any payload except a group's; None if it is not valid."""
-    if payload == SOLO_PAYLOAD:
+    if payload == _SOLO:
         return AppTarget("solo")
     if (match := _GAME_PAYLOAD.fullmatch(payload)) is not None:
         return AppTarget(match[1], match[2])

@@ -10,8 +10,10 @@ from codemojex.play.actions.friends import Addition, FriendsView
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import MAX_FRIENDS, AddOutcome, Contact
 from codemojex.play.friends.news import News
+from codemojex.texts.app_buttons import open_app_rows
 from codemojex.texts.buttons import Menu, arrange_in_rows, menu, share_url
 from codemojex.texts.cards import name_for_list
+from codemojex.texts.deep_links import daily_payload
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
@@ -40,12 +42,11 @@ _PROGRESS_KEYS = {
 class FriendTexts(TextsMixin):
     """The menus of ``/friends``."""
 
-    def friend_offer(self, sender: Contact, token: str) -> Menu:
-        """Offer to compare with the player whose link the reader has opened."""
-        name = _name(self._language, sender)
-        return self._say("friend-offer", name=name), menu(
-            [self._add_button(sender, f"/friends accept {token}")]
-        )
+    def friend_offer(self, sender: Contact, token: str, app_url: str | None = None) -> Menu:
+        """Offer to compare with the player whose link the reader has opened, and to follow that link in the app."""
+        markup = menu([self._add_button(sender, f"/friends accept {token}")])
+        markup["inline_keyboard"] += open_app_rows(self._language, app_url, daily_payload(token))
+        return self._say("friend-offer", name=_name(self._language, sender)), markup
 
     def friend_added(self, addition: Addition) -> Html:
         """Report the result of agreeing to compare with a player."""

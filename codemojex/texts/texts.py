@@ -12,7 +12,6 @@ from codemojex.play.outbox import kinds, payloads
 from codemojex.play.people.languages import SCREEN_READER_SUFFIX, language_for
 from codemojex.texts import app_buttons, coach, daily, endings, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
-from codemojex.texts.buttons import app_button
 from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
 from codemojex.texts.coach import CoachTexts
@@ -147,13 +146,8 @@ class Texts(
 
     def open_app_button(self, app_url: str | None, payload: str) -> dict[str, Any] | None:
         """Return a button that follows a deep link's ``payload`` in the Mini App; None if there is no app."""
-        if app_url is None:
-            return None
-        return {
-            "inline_keyboard": [
-                [app_button(self._say("open-app"), app_buttons.app_address(app_url, payload))]
-            ]
-        }
+        rows = app_buttons.open_app_rows(self._language, app_url, payload)
+        return {"inline_keyboard": rows} if rows else None
 
     def notice(self, kind: str, data: Mapping[str, Any]) -> Html:
         """Render an outbox notice.

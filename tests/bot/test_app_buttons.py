@@ -88,14 +88,22 @@ async def test_reminders_and_challenges_open_the_app_with_the_chat_as_second_cho
     await ada.guesses(ada.chat.secret)
     assert app_links(ada.chat.messages[-1]) == []  # "Play again" stays in the chat
 
+    challenge = await ada.sends_inline((await ada.asks_inline())[0])
+    assert "?startapp=c_" in app_links(challenge)[0]
     await ada.says("/share")
-    await bo.says(re.search(r"\S+startapp=c_\w+", ada.last)[0])
+    await bo.starts(re.search(r"\?start=(\w+)", ada.last)[1])
     assert app_links(bo.chat.messages[0]) == [f"{URL}?start=game_{bo.chat.played.id}"]
 
     await game.pass_time(minutes=61)
     assert app_links(ada.chat.messages[-1]) == [f"{URL}?start=daily"]
     await ada.presses(message_text("button-in-chat"))
     assert has_message(ada.last, "card-day")
+
+    await ada.guesses(game.games[-1].secret)
+    await ada.says("/share")
+    payload = re.search(r"\?start=(\w+)", ada.last)[1]
+    await bo.starts(payload)
+    assert app_links(bo.chat.messages[-2]) == [f"{URL}?start={payload}"]
 
 
 @served_at(URL)

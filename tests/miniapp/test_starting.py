@@ -17,14 +17,14 @@ async def start(api, player, path="api/games", **body):
 
 def test_each_payload_names_its_target_and_garbage_names_none():
     targets = {
-        deep_links.SOLO_PAYLOAD: ("solo", None),
+        "new": ("solo", None),
         "daily": ("daily", None),
         "daily_AB12": ("daily", "AB12"),
         "daily_<b>": ("daily", None),
         "c_AB12": ("challenge", "AB12"),
         "r_K7XM2P": ("room", "K7XM2P"),
         deep_links.game_payload(42): ("game", "42"),
-        deep_links.rematch_payload(7): ("rematch", "7"),
+        "rematch_7": ("rematch", "7"),
     }
     garbage = (
         "",

@@ -9,7 +9,7 @@ from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import challenges, records
 from codemojex.play.actions.challenges import ChallengeAccepted, RematchPending, RematchStarted, StillPlaying
-from codemojex.texts.deep_links import challenge_payload
+from codemojex.texts.deep_links import challenge_payload, game_payload
 
 _GAME_ID = re.compile(r"[1-9][0-9]{0,17}")
 
@@ -41,7 +41,7 @@ def _reply(
         turn.reply(texts.leave_confirmation(result.left_room))
     match result:
         case ChallengeAccepted(challenge):
-            app_button = texts.open_app_button(turn.ctx.rules.app_url, f"game_{challenge.game.id}")
+            app_button = texts.open_app_button(turn.ctx.rules.app_url, game_payload(challenge.game.id))
             turn.show(texts.challenged(challenge), app_button)
         case RematchStarted(rivalry):
             turn.show(texts.rematch_started(rivalry))

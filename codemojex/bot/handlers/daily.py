@@ -16,11 +16,12 @@ def _link_to_private(turn: Turn) -> None:
 
     A player who pressed the button on the group's daily post is also added to that post's list of players.
     """
+    link = daily_link(turn.bot)
     if turn.pressed is None:
-        turn.reply(turn.texts.daily_in_group(daily_link(turn.bot, app=turn.links_open_app)))
+        turn.reply(turn.texts.daily_in_group(link))
     else:
         daily.enter_post(turn.ctx, turn.pressed.message_id)
-        turn.toast(link=daily_link(turn.bot))  # Telegram documents only `start` links for callback answers
+        turn.toast(link=link)
 
 
 @command(

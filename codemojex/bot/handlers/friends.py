@@ -49,7 +49,7 @@ def friends_(turn: Turn) -> None:
 def offer_comparison(turn: Turn, token: str) -> None:
     """Offer to compare with the sender of a link. Say nothing if the link is invalid or they are already friends."""
     if (sender := friends.inviter(turn.ctx, token)) is not None:
-        turn.reply(*turn.texts.friend_offer(sender, token))
+        turn.reply(*turn.texts.friend_offer(sender, token, turn.ctx.rules.app_url))
 
 
 def _show_addition(turn: Turn, addition: Addition | None) -> None:

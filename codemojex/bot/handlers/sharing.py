@@ -43,7 +43,10 @@ def inline_query(turn: Turn) -> None:
     query, texts = turn.update.inline_query, turn.texts
     if query is None:
         return
-    offers = [texts.offer_result(result.card, _link(turn, result)) for result in sharing.shareable(turn.ctx)]
+    offers = [
+        texts.offer_result(result.card, _link(turn, result, app=turn.links_open_app))
+        for result in sharing.shareable(turn.ctx)
+    ]
     invitation = texts.offer_puzzle(daily_link(turn.bot, app=turn.links_open_app))
     turn.answer(InlineAnswer(query.id, [*offers, invitation]))
 
@@ -63,8 +66,8 @@ def _show_result(turn: Turn, result: SharedResult, requested_format: ShareFormat
         turn.show(text, markup)
 
 
-def _link(turn: Turn, result: SharedResult) -> str:
-    return share_link(turn.bot, result.challenge_code, result.friend_token, app=turn.links_open_app)
+def _link(turn: Turn, result: SharedResult, *, app: bool = False) -> str:
+    return share_link(turn.bot, result.challenge_code, result.friend_token, app=app)
 
 
 def handlers() -> list[Handler]:

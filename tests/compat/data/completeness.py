@@ -17,6 +17,8 @@ _NOT_RECORDED = {
     "events",  # a channel
     "lease_epoch",  # names one run of a server with the native module
 }
+# Set only on a notice that a newer release wrote, so a release cannot record it alone.
+_NOT_RECORDED_COLUMNS = {"notices.unreadable_by"}
 
 
 def unused_columns(database_url: str) -> list[str]:
@@ -26,7 +28,8 @@ def unused_columns(database_url: str) -> list[str]:
         f"{table}.{column['name']}"
         for table, rows in read_tables(database_url).items()
         for column in inspector.get_columns(table)
-        if not any(_is_set(row[column["name"]], column["default"]) for row in rows)
+        if f"{table}.{column['name']}" not in _NOT_RECORDED_COLUMNS
+        and not any(_is_set(row[column["name"]], column["default"]) for row in rows)
     ]
 
 

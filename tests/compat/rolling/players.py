@@ -97,7 +97,7 @@ class Player:
 
     async def link(self, prefix: str) -> str:
         """Return the payload of the newest deep link with this prefix."""
-        pattern = re.compile(rf"start(?:app)?=({prefix}\w+)")
+        pattern = re.compile(rf"start=({prefix}\w+)")
         return pattern.search((await self.sees("a link", lambda each: pattern.search(each.text))).text)[1]
 
     async def game(self, where: Group | None = None) -> Game:
