@@ -1,4 +1,4 @@
-"""Compute the coach's reply, as notice data, from one player's guesses and feedback."""
+"""Compute the coach's reply, as notice data, from one player's guesses, feedback and hints."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from codemojex.game.coaching import (
     PositionFact,
     deduce,
     is_cracked,
+    narrow_by_hints,
     review,
 )
 from codemojex.play.aids.coaching import OpenQuestion, Question, ScoredGuess
@@ -37,7 +38,7 @@ def compute_reply(request: OpenQuestion, seed: str) -> NewNotice:
         tip = _tip_data(request.symbols, turns, _to_hints(request), random.Random(seed))
         return reply_to(question, kinds.COACH_HELPS, payloads.CoachTip({**tip, **edits}))
     rng = random.Random("".join(guess.symbols for guess in request.guesses))
-    review_data = _review_data(request.symbols, turns, rng)
+    review_data = _review_data(request.symbols, turns, rng, _to_hints(request))
     return reply_to(question, kinds.COACH_REVIEWS, payloads.CoachReview({**review_data, **edits}))
 
 
@@ -71,6 +72,8 @@ def _tip_data(
     previous_codes = remaining_codes = all_codes(len(symbols), len(turns[0].guess))
     for turn in turns:
         previous_codes, remaining_codes = remaining_codes, remaining_codes.after(turn.guess, turn.answer)
+    remaining_codes = narrow_by_hints(remaining_codes, hints)
+    previous_codes = narrow_by_hints(previous_codes, turns[-1].hints)
     fact = deduce(remaining_codes, previous_codes, turns, rng, hints)
     return {"left": len(remaining_codes), "fact": None if fact is None else _fact_data(symbols, fact)}
 
@@ -81,9 +84,26 @@ def _fact_data(symbols: str, fact: Fact) -> payloads.PlaceFact | payloads.CountF
     return {"symbols": _to_symbols(symbols, fact.symbols), "number": fact.number}
 
 
-def _review_data(symbols: str, turns: Sequence[GuessResult], rng: random.Random) -> payloads.CoachReview:
-    verdicts = review(len(symbols), turns, rng)
-    return {"guesses": [_verdict_data(symbols, *pair) for pair in zip(turns, verdicts, strict=True)]}
+def _review_data(
+    symbols: str, turns: Sequence[GuessResult], rng: random.Random, hints: Sequence[Hint] = ()
+) -> payloads.CoachReview:
+    guesses, hint_count = [], 0
+    for turn, verdict in zip(turns, review(len(symbols), turns, rng), strict=True):
+        guess = _verdict_data(symbols, turn, verdict)
+        if new_hints := turn.hints[hint_count:]:
+            guess["hints"] = _hints_data(symbols, new_hints)
+            hint_count = len(turn.hints)
+        guesses.append(guess)
+    if unused_hints := hints[hint_count:]:
+        guesses[-1]["hints_after"] = _hints_data(symbols, unused_hints)
+    return {"guesses": guesses}
+
+
+def _hints_data(symbols: str, hints: Sequence[Hint]) -> list[payloads.ReviewedHint]:
+    return [
+        {"symbol": symbols[hint.symbol], "place": None if hint.place is None else hint.place + 1}
+        for hint in hints
+    ]
 
 
 def _verdict_data(symbols: str, turn: GuessResult, verdict: GuessReview) -> payloads.ReviewedGuess:
@@ -99,6 +119,8 @@ def _verdict_data(symbols: str, turn: GuessResult, verdict: GuessReview) -> payl
         "misplaced": [[symbols[symbol], place + 1] for symbol, place in verdict.misplaced],
         "against": None if verdict.contradicts is None else verdict.contradicts + 1,
     }
+    if verdict.ignored_hint is not None:
+        data["against_hint"] = symbols[verdict.ignored_hint.symbol]
     if advice := verdict.advice:
         data["advice"] = {
             "symbols": _to_symbols(symbols, advice.guess),

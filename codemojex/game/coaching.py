@@ -1,4 +1,4 @@
-"""Review a player's guesses using only the feedback they were shown, never the secret.
+"""Review a player's guesses using only the feedback and hints they were shown, never the secret.
 
 A guess is valued by the information its feedback gives, in bits, and by its chance of being the secret. The best
 alternative is sought in a random sample of possible and impossible codes. When very many codes remain,
@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import reduce
-from itertools import combinations, pairwise
+from itertools import combinations
 from math import log2
 from operator import and_
 from typing import NamedTuple
@@ -82,13 +82,16 @@ class GuessReview:
     """The coach's evaluation of one guess.
 
     Attributes:
-        before, after: the number of possible codes before the guess and after its feedback.
-        skill: the guess's value relative to the best guess found. None for a first guess, as all are equally good.
+        before, after: the number of possible codes before the guess and after its feedback, given the hints that
+            the player had when making it.
+        skill: the guess's value relative to the best guess found. None for a first guess without a hint, as all are
+            equally good.
         luck: the chance that the feedback could have been worse, leaving more possible codes; 50 is average.
         best: a guess of higher value, however slightly, or None if none was found.
         ruled_out: the guessed symbols that were already known not to be in the code.
         misplaced: the guessed symbols, with their zero-based places, that were known not to be at those places.
         contradicts: the index of the first earlier guess whose feedback rules out this guess as the code.
+        ignored_hint: the first hint that rules out this guess as the code.
         advice: the guess to recommend instead, or None if no guess offers a real gain.
     """
 
@@ -100,6 +103,7 @@ class GuessReview:
     ruled_out: tuple[int, ...] = ()
     misplaced: tuple[tuple[int, int], ...] = ()
     contradicts: int | None = None
+    ignored_hint: Hint | None = None
     advice: Advice | None = None
 
 
@@ -110,27 +114,19 @@ def review(symbols: int, turns: Sequence[GuessResult], rng: RandomSource) -> lis
         symbols: the number of symbols on the keyboard.
         turns: the guesses in order; at least one.
     """
-    reviews = []
+    reviews: list[GuessReview] = []
     candidates = all_codes(symbols, len(turns[0].guess))
     for number, turn in enumerate(turns):
+        candidates = narrow_by_hints(candidates, turn.hints)
         next_candidates = candidates.after(turn.guess, turn.answer)
-        reviews.append(_review_guess(candidates, len(next_candidates), turn, turns[:number], rng))
+        guess_review = _review_guess(candidates, len(next_candidates), turn, turns[:number], rng)
+        # Once only one code is left, it is recommended only once.
+        is_repeat = bool(reviews) and reviews[-1].before == 1
+        if guess_review.skill is not None and not is_repeat:
+            guess_review = replace(guess_review, advice=_advise(candidates, turn, rng))
+        reviews.append(guess_review)
         candidates = next_candidates
-    return _add_advice(reviews, symbols, turns, rng)
-
-
-def _add_advice(
-    reviews: Sequence[GuessReview], symbols: int, turns: Sequence[GuessResult], rng: RandomSource
-) -> list[GuessReview]:
-    """Return the reviews with their advice. Once only one code is left, it is recommended only once."""
-    advised_reviews = [reviews[0]]
-    candidates = all_codes(symbols, len(turns[0].guess))
-    for (previous_turn, turn), guess_review in zip(pairwise(turns), reviews[1:], strict=True):
-        candidates = candidates.after(previous_turn.guess, previous_turn.answer)
-        is_repeat = advised_reviews[-1].before == 1
-        advice = None if is_repeat else _advise(_narrow_by_hints(candidates, turn.hints), turn, rng)
-        advised_reviews.append(replace(guess_review, advice=advice))
-    return advised_reviews
+    return reviews
 
 
 def _review_guess(
@@ -143,7 +139,7 @@ def _review_guess(
     sample = candidates.sample(_SAMPLE_SIZE, rng)
     table, answer_type = build_table(sample, candidates.symbols), type(turn.answer)
     luck = _luck(table, turn)
-    if not earlier_turns:
+    if not earlier_turns and not turn.hints:
         return GuessReview(len(candidates), count_after, None, luck)
     random_codes = _random_codes(candidates, rng)
     alternatives = [*rng.sample(sample, min(len(sample), _POSSIBLE_ALTERNATIVES)), *random_codes]
@@ -172,10 +168,16 @@ def _review_guess(
             ),
             None,
         ),
+        next((hint for hint in turn.hints if not _fits_hint(turn.guess, hint)), None),
     )
 
 
-def _narrow_by_hints(candidates: Candidates, hints: Sequence[Hint]) -> Candidates:
+def _fits_hint(code: Code, hint: Hint) -> bool:
+    return hint.symbol in code if hint.place is None else code[hint.place] == hint.symbol
+
+
+def narrow_by_hints(candidates: Candidates, hints: Sequence[Hint]) -> Candidates:
+    """Return the candidates that agree with all the hints."""
     for hint in hints:
         candidates = candidates.with_symbol(hint.symbol, hint.place)
     return candidates
@@ -349,12 +351,12 @@ def deduce(
     Prefer a fact that no single result states outright, and then one that only became certain with the last result.
 
     Args:
-        candidates: the possible codes after all ``turns``.
+        candidates: the possible codes after all ``turns`` and ``hints``.
         earlier_candidates: the possible codes before the last turn.
         hints: the player's hints. A fact that follows from them alone is never returned.
     """
     best_fact, best_obviousness = None, 4
-    hinted_codes = _narrow_by_hints(all_codes(candidates.symbols, candidates.places), hints)
+    hinted_codes = narrow_by_hints(all_codes(candidates.symbols, candidates.places), hints)
     for fact in _certain_facts(candidates, rng):
         if hints and _is_certain(hinted_codes, fact):
             continue

@@ -71,13 +71,16 @@ def review(language: Language, data: payloads.CoachReview) -> Html:
 
 
 def skill_and_luck(guesses: Sequence[Mapping[str, Any]]) -> tuple[int | None, int]:
-    """Return the mean skill and luck of a review, for the API. Skill is None if there was only one guess."""
+    """Return the mean skill and luck of a review, for the API. Skill is None if no guess has one."""
     skills = [guess["skill"] for guess in guesses if guess["skill"] is not None]
     return _mean(skills) if skills else None, _mean([guess["luck"] for guess in guesses])
 
 
 def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
-    """Return the main takeaway from a game: a missed win, praise, or the costliest guess."""
+    """Return the main takeaway from a game: a missed win, praise, or the costliest guess.
+
+    The lesson of a cracked code always opens with praise.
+    """
     numbered_guesses, first_guess, last_guess = list(enumerate(guesses, 1)), guesses[0], guesses[-1]
     if first_guess["cracked"]:
         return language.say("coach-lesson-lucky", before=first_guess["before"])
@@ -89,19 +92,27 @@ def lesson(language: Language, guesses: Sequence[Mapping[str, Any]]) -> Html:
             )
     if last_guess["after"] == 1 and not is_cracked:
         return language.say("coach-lesson-almost")
-    if len(guesses) > 1 and all(guess["against"] is None for guess in guesses):
+    if len(guesses) > 1 and not any(map(_is_impossible, guesses)):
         return language.say("coach-lesson-consistent")
     if costly_guesses := [(number, guess) for number, guess in numbered_guesses if _is_costly(guess)]:
         number, guess = min(costly_guesses, key=lambda pair: pair[1]["skill"])
-        return rows(language.say("coach-lesson-impossible", number=number), comment(language, guess))
+        headline = language.say(
+            "coach-lesson-won" if is_cracked else "coach-lesson-impossible", number=number
+        )
+        return rows(headline, _evaluate_guess(language, guess))
     if is_cracked:
         return language.say("coach-lesson-progress")
     return language.say("coach-lesson-narrowed", before=first_guess["before"], after=last_guess["after"])
 
 
+def _is_impossible(guess: Mapping[str, Any]) -> bool:
+    """Return whether an earlier result or a hint had ruled out a guess."""
+    return guess["against"] is not None or "against_hint" in guess
+
+
 def _is_costly(guess: Mapping[str, Any]) -> bool:
     """Return whether a guess could not be the code, and either ruled nothing out or had a clearly better option."""
-    return guess["against"] is not None and ("advice" in guess or guess["after"] == guess["before"])
+    return _is_impossible(guess) and ("advice" in guess or guess["after"] == guess["before"])
 
 
 def _guess_review(language: Language, number: int, guess: Mapping[str, Any]) -> Html:
@@ -116,11 +127,29 @@ def _guess_review(language: Language, number: int, guess: Mapping[str, Any]) -> 
 
 
 def comment(language: Language, guess: Mapping[str, Any]) -> Html:
-    """Say whether a guess fit the earlier results, and recommend another if that offers a real gain."""
+    """Return the evaluation of a guess, with the hints that were taken around it."""
+    sentences = [
+        *(_describe_hint(language, hint) for hint in guess.get("hints", ())),
+        _evaluate_guess(language, guess),
+        *(_describe_hint(language, hint, is_after=True) for hint in guess.get("hints_after", ())),
+    ]
+    return Html(" ".join(sentences))
+
+
+def _describe_hint(language: Language, hint: payloads.ReviewedHint, *, is_after: bool = False) -> Html:
+    if hint["place"] is None:
+        key = "coach-hint-symbol-after" if is_after else "coach-hint-symbol"
+        return language.say(key, symbol=hint["symbol"])
+    key = "coach-hint-after" if is_after else "coach-hint"
+    return language.say(key, symbol=hint["symbol"], place=hint["place"])
+
+
+def _evaluate_guess(language: Language, guess: Mapping[str, Any]) -> Html:
+    """Say whether a guess fit what the player knew, and recommend another if that offers a real gain."""
     sentences = [_describe_guess(language, guess)]
     if advice := guess.get("advice"):
         sentences.append(_describe_advice(language, advice, guess["before"]))
-    elif guess["against"] is not None and 2 * guess["after"] <= guess["before"]:
+    elif _is_impossible(guess) and 2 * guess["after"] <= guess["before"]:
         sentences.append(language.say("coach-useful"))
     return Html(" ".join(sentences))
 
@@ -138,6 +167,8 @@ def _describe_guess(language: Language, guess: Mapping[str, Any]) -> Html:
         return language.say("coach-hit", guess["before"])
     if guess["skill"] is None:
         return language.say("coach-first")
+    if "against_hint" in guess:
+        return language.say("coach-against-hint", symbol=guess["against_hint"])
     if guess["out"]:
         return language.say(
             "coach-ruled-out", len(guess["out"]), symbols=_join_with_and(language, guess["out"])

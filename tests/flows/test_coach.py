@@ -40,6 +40,9 @@ async def test_coach_gives_tips_during_a_game_and_a_review_after_it(game):
     assert has_message(again, "coach-left")
     assert message_text("coach-after-each") in ada.last
     assert all(guess in ada.last for guess in (FAR, NEAR, ada.chat.secret))
+    before_hint, _, after_hint = ada.last.partition(f"2. {NEAR}")
+    assert has_message(after_hint, "coach-hint")
+    assert not has_message(before_hint, "coach-hint")
     finished_id = ada.chat.played.id
     await ada.says("/new")
     for ask in (ada.says(f"/coach {finished_id}"), ada.forges("/coach")):  # the second is the ending's button

@@ -57,7 +57,8 @@ def test_every_coach_lesson_is_consistent_with_the_game() -> None:
             "solvable": possible[at] == [secret] and secret not in guesses,
             "sooner": possible[at] == [secret] and guesses[at] != secret == guesses[-1],
             "almost": possible[-1] == [secret] and secret not in guesses,
-            "impossible": guesses[at] not in possible[at],
+            "impossible": guesses[at] not in possible[at] and secret not in guesses,
+            "won": guesses[at] not in possible[at] and guesses[-1] == secret,
             "progress": guesses[-1] == secret
             and all(len(after) < len(before) for before, after in pairwise(possible[:-1])),
             "consistent": all(guess in left for guess, left in zip(guesses, possible, strict=False)),

@@ -246,6 +246,13 @@ class CoachAdvice(TypedDict):
     leaves: int
 
 
+class ReviewedHint(TypedDict):
+    """A hint in a review. ``place`` is 1-based, or None if the hint revealed only the symbol."""
+
+    symbol: str
+    place: int | None
+
+
 class ReviewedGuess(TypedDict):
     """The coach's review of one guess; see `coaching.GuessReview`."""
 
@@ -260,6 +267,9 @@ class ReviewedGuess(TypedDict):
     misplaced: list[list[str | int]]
     against: int | None
     advice: NotRequired[CoachAdvice]  # absent from reviews written by version 0.2.0
+    hints: NotRequired[list[ReviewedHint]]  # taken since the previous guess
+    hints_after: NotRequired[list[ReviewedHint]]  # taken after this guess, if it was the last
+    against_hint: NotRequired[str]  # the symbol of a hint that rules out this guess
 
 
 class CoachReview(Replacing):

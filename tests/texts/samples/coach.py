@@ -36,6 +36,9 @@ def samples(texts: Texts, name: str) -> list[Html]:
         [opening, usual | {"against": 1}, win],
         [opening, usual | {"against": 1, "advice": advice}, win],
     ]
+    hints = [{"symbol": "🍎", "place": 6}, {"symbol": "🍌", "place": None}]
+    reviews.append([opening, usual | {"hints": hints, "against_hint": "🍎"}, usual | {"hints_after": hints}])
+    reviews.append([opening, usual | {"against": 1, "advice": advice}])
     facts = [
         None,
         *({"symbols": "🍎", "number": number} for number in (0, 1)),

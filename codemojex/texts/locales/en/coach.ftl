@@ -16,8 +16,8 @@ coach-waits = 🔎 Make a guess first, so I have something to work with.
 coach-fails = 🔎 Sorry, something went wrong. Please ask again.
 coach-left =
     { $n ->
-        [1] 🔎 <b>Only one code</b> fits your results.
-       *[other] 🔎 <b>{ NUMBER($n) } codes</b> fit your results.
+        [1] 🔎 <b>Only one code</b> is still possible.
+       *[other] 🔎 <b>{ NUMBER($n) } codes</b> are still possible.
     }
 coach-in = { $symbol } must be in the code.
 coach-out = { $symbol } can't be in the code.
@@ -34,13 +34,16 @@ coach-nothing = I have no tip yet. Try another guess.
 
 coach-lesson-solvable =
     🔎 <b>You could have cracked it on guess { $number }.</b>
-    By then, only one code fit your results.
+    By then, only one code was possible.
 coach-lesson-sooner =
     🔎 <b>You got there!</b>
-    Guess { $number } could have won it: by then, only one code fit your results.
+    Guess { $number } could have won it: by then, only one code was possible.
+coach-lesson-won =
+    🔎 <b>You got there!</b>
+    A tip for next time: guess { $number } couldn't have been the code.
 coach-lesson-almost =
     🔎 <b>You were one guess away!</b>
-    After your last guess, only one code fit your results.
+    After your last guess, only one code was possible.
 coach-lesson-impossible = 🔎 <b>Guess { $number } couldn't have been the code.</b>
 coach-lesson-consistent = 🔎 <b>Solid logic!</b> Every guess fit your earlier results.
 coach-lesson-progress = 🔎 <b>Well played!</b> Every guess brought you closer.
@@ -52,6 +55,10 @@ coach-lesson-narrowed = 🔎 <b>You narrowed { NUMBER($before) } possible codes 
 coach-after-each = Possible codes before → after each guess:
 coach-guess = <b>{ $number }.</b> { $symbols } { NUMBER($before) } → { NUMBER($after) }
 coach-guess-cracked = <b>{ $number }.</b> { $symbols } 🎉
+coach-hint = 💡 Before this guess, a hint showed { $symbol } in spot { $place }.
+coach-hint-symbol = 💡 Before this guess, a hint showed that { $symbol } was in the code.
+coach-hint-after = 💡 After this guess, a hint showed { $symbol } in spot { $place }.
+coach-hint-symbol-after = 💡 After this guess, a hint showed that { $symbol } was in the code.
 coach-first = All opening guesses are equally good.
 coach-only = This was the only possible code.
 coach-hit = You picked the right one out of { NUMBER($n) } possible codes!
@@ -61,9 +68,10 @@ coach-ruled-out =
        *[other] { $symbols } were already ruled out.
     }
 coach-and = { $others } and { $last }
-coach-not-there = Your earlier results ruled out { $symbol } in spot { $place }.
+coach-not-there = { $symbol } was already ruled out for spot { $place }.
 coach-against = It didn't fit the result of guess { $number }.
-coach-fitted = It fit all your earlier results.
+coach-against-hint = The guess didn't fit the hint about { $symbol }.
+coach-fitted = It fit everything you knew.
 coach-useful = It was still a useful test.
 coach-best = { $symbols } was a stronger guess, and it could have won.
 coach-best-only = Only { $symbols } still fit.

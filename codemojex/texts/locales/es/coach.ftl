@@ -16,8 +16,8 @@ coach-waits = 🔎 Primero haz un intento, así tengo por dónde empezar.
 coach-fails = 🔎 Lo siento, algo falló. Pídemelo otra vez.
 coach-left =
     { $n ->
-        [1] 🔎 <b>Solo un código</b> encaja con tus resultados.
-       *[other] 🔎 <b>{ NUMBER($n) } códigos</b> encajan con tus resultados.
+        [1] 🔎 Queda <b>un solo código</b> posible.
+       *[other] 🔎 Quedan <b>{ NUMBER($n) } códigos</b> posibles.
     }
 coach-in = { $symbol } tiene que estar en el código.
 coach-out = { $symbol } no puede estar en el código.
@@ -34,13 +34,16 @@ coach-nothing = Aún no tengo ningún consejo. Haz otro intento.
 
 coach-lesson-solvable =
     🔎 <b>Podías haberlo descifrado en el intento { $number }.</b>
-    Para entonces, solo un código encajaba con tus resultados.
+    Para entonces, solo quedaba un código posible.
 coach-lesson-sooner =
     🔎 <b>¡Lo lograste!</b>
-    Podías haber ganado en el intento { $number }: para entonces, solo un código encajaba con tus resultados.
+    Podías haber ganado en el intento { $number }: para entonces, solo quedaba un código posible.
+coach-lesson-won =
+    🔎 <b>¡Lo lograste!</b>
+    Para la próxima: el intento { $number } no podía ser el código.
 coach-lesson-almost =
     🔎 <b>¡Te faltó un solo intento!</b>
-    Después del último, solo un código encajaba con tus resultados.
+    Después del último, solo quedaba un código posible.
 coach-lesson-impossible = 🔎 <b>El intento { $number } no podía ser el código.</b>
 coach-lesson-consistent = 🔎 <b>¡Qué buena lógica!</b> Cada intento encajaba con tus resultados anteriores.
 coach-lesson-progress = 🔎 <b>¡Bien jugado!</b> Cada intento te acercó un poco más.
@@ -52,6 +55,10 @@ coach-lesson-narrowed = 🔎 <b>Pasaste de { NUMBER($before) } códigos posibles
 coach-after-each = Códigos posibles antes → después de cada intento:
 coach-guess = <b>{ $number }.</b> { $symbols } { NUMBER($before) } → { NUMBER($after) }
 coach-guess-cracked = <b>{ $number }.</b> { $symbols } 🎉
+coach-hint = 💡 Antes de este intento, una pista mostró { $symbol } en el lugar { $place }.
+coach-hint-symbol = 💡 Antes de este intento, una pista mostró que { $symbol } estaba en el código.
+coach-hint-after = 💡 Después de este intento, una pista mostró { $symbol } en el lugar { $place }.
+coach-hint-symbol-after = 💡 Después de este intento, una pista mostró que { $symbol } estaba en el código.
 coach-first = Para empezar, cualquier intento es igual de bueno.
 coach-only = Era el único código posible.
 coach-hit = ¡Acertaste entre { NUMBER($n) } códigos posibles!
@@ -61,9 +68,10 @@ coach-ruled-out =
        *[other] Ya sabías que { $symbols } no estaban en el código.
     }
 coach-and = { $others } y { $last }
-coach-not-there = Tus resultados anteriores descartaban { $symbol } en el lugar { $place }.
+coach-not-there = Ya se podía descartar { $symbol } en el lugar { $place }.
 coach-against = No encajaba con el resultado del intento { $number }.
-coach-fitted = Encajaba con todos tus resultados anteriores.
+coach-against-hint = El intento no encajaba con la pista sobre { $symbol }.
+coach-fitted = El intento encajaba con todo lo que sabías.
 coach-useful = Aun así, fue una prueba útil.
 coach-best = { $symbols } era un intento mejor, y podía ganar.
 coach-best-only = Solo encajaba { $symbols }.

@@ -16,8 +16,8 @@ coach-waits = 🔎 Dê um palpite primeiro, para eu ter por onde começar.
 coach-fails = 🔎 Ops, algo deu errado. Peça de novo.
 coach-left =
     { $n ->
-        [1] 🔎 <b>Só um código</b> bate com seus resultados.
-       *[other] 🔎 <b>{ NUMBER($n) } códigos</b> batem com seus resultados.
+        [1] 🔎 Resta <b>só um código</b> possível.
+       *[other] 🔎 Restam <b>{ NUMBER($n) } códigos</b> possíveis.
     }
 coach-in = { $symbol } com certeza está no código.
 coach-out = { $symbol } não pode estar no código.
@@ -34,13 +34,16 @@ coach-nothing = Ainda não tenho um conselho. Tente mais um palpite.
 
 coach-lesson-solvable =
     🔎 <b>Dava para ter decifrado no palpite { $number }.</b>
-    Àquela altura, só um código batia com seus resultados.
+    Àquela altura, só restava um código possível.
 coach-lesson-sooner =
     🔎 <b>Você chegou lá!</b>
-    Dava para ter vencido no palpite { $number }: àquela altura, só um código batia com seus resultados.
+    Dava para ter vencido no palpite { $number }: àquela altura, só restava um código possível.
+coach-lesson-won =
+    🔎 <b>Você chegou lá!</b>
+    Para a próxima: o palpite { $number } não tinha como ser o código.
 coach-lesson-almost =
     🔎 <b>Faltou só um palpite!</b>
-    Depois do último, só um código batia com seus resultados.
+    Depois do último, só restava um código possível.
 coach-lesson-impossible = 🔎 <b>O palpite { $number } não tinha como ser o código.</b>
 coach-lesson-consistent = 🔎 <b>Lógica afiada!</b> Todos os palpites batiam com os resultados anteriores.
 coach-lesson-progress = 🔎 <b>Mandou bem!</b> A cada palpite você chegou mais perto.
@@ -52,6 +55,10 @@ coach-lesson-narrowed = 🔎 <b>Você reduziu os códigos possíveis de { NUMBER
 coach-after-each = Códigos possíveis antes → depois de cada palpite:
 coach-guess = <b>{ $number }.</b> { $symbols } { NUMBER($before) } → { NUMBER($after) }
 coach-guess-cracked = <b>{ $number }.</b> { $symbols } 🎉
+coach-hint = 💡 Antes deste palpite, uma dica mostrou { $symbol } na posição { $place }.
+coach-hint-symbol = 💡 Antes deste palpite, uma dica mostrou que { $symbol } estava no código.
+coach-hint-after = 💡 Depois deste palpite, uma dica mostrou { $symbol } na posição { $place }.
+coach-hint-symbol-after = 💡 Depois deste palpite, uma dica mostrou que { $symbol } estava no código.
 coach-first = Para começar, qualquer palpite serve.
 coach-only = Era o único código possível.
 coach-hit = Você acertou em cheio entre { NUMBER($n) } códigos possíveis!
@@ -61,9 +68,10 @@ coach-ruled-out =
        *[other] Já dava para descartar { $symbols }.
     }
 coach-and = { $others } e { $last }
-coach-not-there = Os resultados anteriores já descartavam { $symbol } na posição { $place }.
+coach-not-there = Já dava para descartar { $symbol } na posição { $place }.
 coach-against = Não batia com o resultado do palpite { $number }.
-coach-fitted = Batia com todos os resultados anteriores.
+coach-against-hint = O palpite não batia com a dica sobre { $symbol }.
+coach-fitted = O palpite batia com tudo o que você sabia.
 coach-useful = Mesmo assim, foi um teste útil.
 coach-best = { $symbols } era um palpite mais forte e podia ter vencido.
 coach-best-only = Só restava { $symbols }.
