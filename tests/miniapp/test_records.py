@@ -30,9 +30,9 @@ async def test_the_leaderboard_names_only_the_viewer_and_those_who_agreed(game, 
     assert [
         [(row["rank"], row["name"], row["you"]) for row in each.json["points"]["rows"]] for each in replies
     ] == [
-        [(1, "Ada", True), (2, "Bo", False)],
-        [(1, None, False), (2, "Bo", True)],
-        [(1, None, False), (2, "Bo", False)],
+        [(1, "Ada", True), (1, "Bo", False)],
+        [(1, None, False), (1, "Bo", True)],
+        [(1, None, False), (1, "Bo", False)],
     ]
     assert [(each.json["period"], each.json["named"]) for each in replies] == [
         ("today", False),

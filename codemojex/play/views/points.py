@@ -7,8 +7,6 @@ the sum of both. Each query reads a bounded range of each.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from functools import reduce
-from operator import add
 
 from sqlalchemy import ColumnElement, Connection, Subquery, bindparam, func, select, union
 
@@ -23,7 +21,7 @@ class PointsRow:
     """One player on a points leaderboard.
 
     Attributes:
-        rank: 1-based, by points and then player id. `MAX_RANK` + 1 stands for every later rank.
+        rank: 1-based, and ties share a rank, as in 1, 2, 2, 4. `MAX_RANK` + 1 stands for every later rank.
         name: unescaped; None if the player has not agreed to be named on the global leaderboard.
     """
 
@@ -51,14 +49,15 @@ def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_
         name = full_name(row.first_name, row.last_name) if shows_name else None
         return PointsRow(rank, row.player_id, name, row.points, row.wins)
 
-    top_rows = tuple(as_row(row, rank) for rank, row in enumerate(tx.execute(_SELECT_TOP_PLAYERS, params), 1))
+    leaders = tx.execute(_SELECT_TOP_PLAYERS, params).all()
+    top_rows = tuple(as_row(row, 1 + sum(other.points > row.points for other in leaders)) for row in leaders)
     if len(top_rows) < TOP_SIZE or any(row.player_id == viewer_id for row in top_rows):
         return PointsBoard(top_rows)
     viewer_row = tx.execute(_SELECT_VIEWER_ROW, params | {"player": viewer_id}).one_or_none()
     if viewer_row is None:
         return PointsBoard(top_rows)
     ahead_count = tx.execute(
-        _COUNT_AHEAD, params | {"player": viewer_id, "points": viewer_row.points, "max_rows": MAX_RANK}
+        _COUNT_AHEAD, params | {"points": viewer_row.points, "max_rows": MAX_RANK}
     ).scalar_one()
     return PointsBoard(top_rows, as_row(viewer_row, min(ahead_count, MAX_RANK) + 1))
 
@@ -98,14 +97,10 @@ def _select_top_players() -> AnySelect:
 _SELECT_TOP_PLAYERS = _select_top_players()
 
 
-def _rows_ahead(query: AnySelect, score: ColumnElement[int]) -> list[Subquery]:
-    """Return the first rows of ``query`` whose ``score`` ranks them ahead of the viewer.
-
-    Use two index range scans; a single OR would scan the whole leaderboard.
-    """
+def _rows_ahead(query: AnySelect, score: ColumnElement[int]) -> Subquery:
+    """Return the first rows of ``query`` whose ``score`` is higher than the viewer's."""
     higher_rows = query.where(score > bindparam("points")).order_by(score.desc(), points.c.player_id)
-    tied_rows = query.where(score == bindparam("points"), points.c.player_id < bindparam("player"))
-    return [rows.limit(bindparam("max_rows")).subquery() for rows in (higher_rows, tied_rows)]
+    return higher_rows.limit(bindparam("max_rows")).subquery()
 
 
 def _select_ahead_count() -> AnySelect:
@@ -114,15 +109,10 @@ def _select_ahead_count() -> AnySelect:
     A row with unsettled points is in both indexes and counts only in the second. It is skipped after the limit has been
     applied, so that the scan stays bounded.
     """
-    settled_ranges = _rows_ahead(
-        _SELECT_LISTED_PLAYERS.add_columns(points.c.unsettled_points), points.c.points
-    )
-    counts = [select(func.count()).where(rows.c.unsettled_points == 0) for rows in settled_ranges]
-    counts += [
-        select(func.count()).select_from(rows)
-        for rows in _rows_ahead(_SELECT_UNSETTLED_PLAYERS, CURRENT_POINTS)
-    ]
-    return select(reduce(add, (count.scalar_subquery() for count in counts)))
+    settled_rows = _rows_ahead(_SELECT_LISTED_PLAYERS.add_columns(points.c.unsettled_points), points.c.points)
+    settled_count = select(func.count()).where(settled_rows.c.unsettled_points == 0)
+    unsettled_count = select(func.count()).select_from(_rows_ahead(_SELECT_UNSETTLED_PLAYERS, CURRENT_POINTS))
+    return select(settled_count.scalar_subquery() + unsettled_count.scalar_subquery())
 
 
 _COUNT_AHEAD = _select_ahead_count()

@@ -37,8 +37,16 @@ def open_daily_points(tables: Tables) -> Counter[int]:
 
 
 def expected_rows(tables: Tables, period: str, viewer_id: int, *, with_open_daily: bool) -> list[Row]:
-    """Return the top ten and the viewer's row."""
+    """Return the top ten and the viewer's row. The releases that left out the open daily also broke ties by id."""
     points = settled(tables, period) + (open_daily_points(tables) if with_open_daily else Counter())
     wins = settled(tables, period, "wins")
     ranking = enumerate(sorted(points, key=lambda id: (-points[id], id)), 1)
-    return [(rank, points[id], wins[id]) for rank, id in ranking if rank <= 10 or id == viewer_id]
+    return [
+        (
+            1 + sum(other > points[id] for other in points.values()) if with_open_daily else place,
+            points[id],
+            wins[id],
+        )
+        for place, id in ranking
+        if place <= 10 or id == viewer_id
+    ]

@@ -186,7 +186,10 @@ async def test_ranks_match_a_sort_by_settled_plus_unsettled_points(store, monkey
         ),
     )
     listed_ids = [id for id in scores if sum(scores[id]) and id not in banned_ids]
-    ranking = list(enumerate(sorted(listed_ids, key=lambda id: (-sum(scores[id]), id)), 1))
+    ranking = [
+        (1 + sum(sum(scores[other]) > sum(scores[id]) for other in listed_ids), id)
+        for id in sorted(listed_ids, key=lambda id: (-sum(scores[id]), id))
+    ]
 
     views = await store.read(
         lambda tx: {id: points_view.points_board(tx, GLOBAL_SCOPE, Period.ALL, DAY, id) for id in scores}
@@ -215,8 +218,8 @@ async def test_leaderboard_and_sweep_cost_the_same_with_ten_times_the_players(sq
         tx.execute(_ADD_TIED_POINTS, {"first": first, "day": DAY})
         steps, connection = [], tx.connection.driver_connection
         connection.set_progress_handler(lambda: steps.append(None), 100)
-        for viewer_id in (last - 1, last):
-            assert points_view.points_board(tx, GLOBAL_SCOPE, Period.TODAY, DAY, viewer_id).mine.rank == 21
+        for viewer_id, rank in ((last - 1, 1), (last, 21)):
+            assert points_view.points_board(tx, GLOBAL_SCOPE, Period.TODAY, DAY, viewer_id).mine.rank == rank
         assert unsettled_points.find_stale_periods(tx) == [DAY]
         connection.set_progress_handler(None, 0)
         return len(steps)

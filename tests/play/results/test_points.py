@@ -63,7 +63,7 @@ async def test_giving_up_counts_as_a_game_without_points(store):
     assert (await _board(store, GLOBAL_SCOPE)).rows == ()
 
 
-async def test_ranks_break_ties_by_id_and_skip_banned_players(store):
+async def test_tied_players_share_a_rank_and_banned_players_are_skipped(store):
     await _award(store, dict.fromkeys(range(1, 15), 100) | {15: 200, 16: 300})
     ban = update(schema.players).where(schema.players.c.id.in_([2, 16])).values(banned_at=T0)
     await store.transact(lambda tx: tx.execute(ban))
@@ -71,7 +71,7 @@ async def test_ranks_break_ties_by_id_and_skip_banned_players(store):
     board = await _board(store, GROUP, viewer_id=13)
 
     assert [row.player_id for row in board.rows] == [15, 1, *range(3, 11)]
-    assert (board.mine.player_id, board.mine.rank) == (13, 13)
+    assert (board.mine.player_id, board.mine.rank) == (13, 2)
     assert (await _board(store, GROUP, viewer_id=99)).mine is None
 
 
