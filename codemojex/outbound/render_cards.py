@@ -56,7 +56,9 @@ def render(
     refreshes = [notice for notice in pending if notice.card_id is not None]
     results = [notice for notice in pending if notice.card_id is None]
     topic = (results or refreshes)[-1].thread_id  # where the player has guessed or asked for the card
-    has_new_content = bool(results) or any(map(card_queries.is_final, refreshes))
+    # A daily's final update comes at midnight, when a new message would only disturb the player.
+    is_final = view.kind is not RoomKind.DAILY and any(map(card_queries.is_final, refreshes))
+    has_new_content = bool(results) or is_final
     # Repost the card only for a new result, the final update or an explicit request. Reposting after a tap would move
     # the buttons while the player is using them.
     is_requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))

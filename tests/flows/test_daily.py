@@ -101,10 +101,10 @@ async def test_the_daily_closes_ten_minutes_after_midnight_and_shows_unfinished_
     assert still_open
     assert not game.games[0].open
     assert game.name_of(game.games[0].winner_id) == "Bo"
-    assert bo.saw(message_text("ended-daily-you"))
     assert cy.saw(message_text("ended-code", symbols=secret))
     assert sum(secret in text for text in cy.chat.texts) == 1
     assert not saw_message(ada, "ended-daily")
+    assert not saw_message(bo, "ended-daily")
 
 
 async def test_a_guess_sent_before_midnight_counts_during_the_grace_period(game):

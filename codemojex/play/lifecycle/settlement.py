@@ -224,7 +224,7 @@ def ending_notices(
             thread_id=topics.get(chat_id, game.thread_id),
             game_id=game.id,
         )
-        for chat_id in _ending_recipients(tx, game, winner, final_standings)
+        for chat_id in _ending_recipients(tx, game, final_standings)
     ]
 
 
@@ -244,22 +244,16 @@ def _own_result(
     }
 
 
-def _ending_recipients(
-    tx: Connection, game: AnyRow, winner: PlayerStanding | None, final_standings: Standings
-) -> list[int]:
+def _ending_recipients(tx: Connection, game: AnyRow, final_standings: Standings) -> list[int]:
     """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat.
 
-    For a daily, these are the winner and the players who did not finish. The others have already seen the code, so they
-    do not need a message at midnight.
+    For a daily, these are the players who did not finish. The others have already seen the code, so they do not need a
+    message at midnight.
     """
     if game.chat_id is not None:
         return [game.chat_id]
     if game.kind == RoomKind.DAILY:
-        recipients = (
-            standing
-            for standing in final_standings.players
-            if standing is winner or not _has_finished(standing, game)
-        )
+        recipients = (standing for standing in final_standings.players if not _has_finished(standing, game))
         return sorted(standing.player_id for standing in recipients if standing.player_id > 0)
     members_query = select(members.c.player_id).where(
         members.c.room_id == game.room_id, members.c.left_at.is_(None)

@@ -177,8 +177,7 @@ async def test_the_earliest_crack_wins_when_the_day_is_over(store):
     [row] = await rows(store, schema.games)
     assert (row.winner_id, row.closed_reason) == (ADA.id, "cracked")
     assert {guess.late for guess in await rows(store, schema.guesses)} == {False}
-    endings = [notice for notice in await rows(store, schema.notices) if notice.kind == "ended"]
-    assert {notice.chat_id for notice in endings} == {ADA.id}
+    assert "ended" not in {notice.kind for notice in await rows(store, schema.notices)}
 
 
 # ---- routing

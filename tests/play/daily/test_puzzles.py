@@ -196,7 +196,7 @@ async def test_concurrent_scoring_always_detects_that_a_player_has_finished(crow
     assert report.violations == []
 
 
-async def test_settlement_picks_the_earliest_crack_and_notifies_the_winner_and_unfinished_players(store):
+async def test_settlement_picks_the_earliest_crack_and_notifies_only_unfinished_players(store):
     # The first crack is unscored, and a later one is scored.
     table = await puzzle(store)
     first, *others = await table.admit((SECRET, BO), (SECRET, CY), (NEAR, ADA))
@@ -207,9 +207,7 @@ async def test_settlement_picks_the_earliest_crack_and_notifies_the_winner_and_u
     row = await table.row()
     assert (settled.winner_id, row.winner_id, row.winning_guess_id) == (BO.id, BO.id, first.id)
     ended = dict(await _notices(table, "ended"))
-    assert {id: (data["you_won"], data["best"]) for id, data in ended.items()} == {
-        ADA.id: (False, 420), BO.id: (True, 600),
-    }  # fmt: skip
+    assert {id: (data["you_won"], data["best"]) for id, data in ended.items()} == {ADA.id: (False, 420)}
     assert {data["day"] for data in ended.values()} == {DAY}
     assert not any(guess.late for guess in await table.guesses())
     assert (await store.read(lambda tx: audit(tx, table.at(30)))).violations == []
