@@ -25,6 +25,9 @@ def upgrade() -> None:
     inspector = sa.inspect(op.get_bind())
     if "position" not in {column["name"] for column in inspector.get_columns("hints")}:
         op.add_column("hints", sa.Column("position", sa.Integer()))
+    if "invitation" not in {column["name"] for column in inspector.get_columns("players")}:
+        op.add_column("players", sa.Column("invitation", sa.String(12)))
+        op.add_column("players", sa.Column("invitation_day", sa.String(10)))
     if "unsettled_points" not in {column["name"] for column in inspector.get_columns("points")}:
         op.add_column(
             "points", sa.Column("unsettled_points", sa.Integer(), nullable=False, server_default=sa.text("0"))
@@ -64,4 +67,6 @@ def downgrade() -> None:
     op.drop_table("friendships", if_exists=True)
     op.drop_index("ix_points_unsettled", "points", if_exists=True)
     op.drop_column("points", "unsettled_points")
+    op.drop_column("players", "invitation_day")
+    op.drop_column("players", "invitation")
     op.drop_column("hints", "position")

@@ -147,6 +147,7 @@ def _rival(rival: Rival, language: Language) -> Json:
         "name": name(rival.name, language),
         "cracked": result and result.cracked,
         "guesses": result and result.guesses,
+        "hints": result and result.hints,
     }
 
 

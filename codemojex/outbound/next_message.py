@@ -215,7 +215,9 @@ class ChatSelection:
             if not notice.exhausted:
                 sendable_notices.append(self._address_to_board_thread(notice))
         # A generator, so that news is read only for the notices that fit in the message.
-        composition = compose((with_news(self.tx, each) for each in sendable_notices), self.texts, self.now)
+        composition = compose(
+            (with_news(self.tx, each, self.now) for each in sendable_notices), self.texts, self.now
+        )
         unreadable.skip(self.tx, composition.unreadable, _RELEASE)
         self.message = composition.message
         if composition.message is None:

@@ -106,6 +106,9 @@ players = Table(
     Column("named", Boolean, nullable=False, default=False, server_default=text("false")),
     Column("settings", Text),  # JSON: other choices from /settings; see play/rooms/preferences.py
     Column("banned_at", UtcDateTime),  # null: not banned
+    # The friend link that they last opened in the chat, and on which day. That day's result repeats its offer.
+    Column("invitation", String(12)),
+    Column("invitation_day", String(10)),
 )
 
 # Bans, which remain after a player's data is deleted. `mark` is a keyed hash of the player's id, as in `pseudonyms`;

@@ -8,12 +8,12 @@ from typing import Any
 from codemojex.game.modes import Mode
 from codemojex.play.daily.daily import level_of
 from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
-from codemojex.play.friends.news import news_of
+from codemojex.play.friends.news import News, news_of
 from codemojex.play.outbox import payloads
 from codemojex.texts import friends
 from codemojex.texts.buttons import menu
 from codemojex.texts.daily_chart import render_chart
-from codemojex.texts.endings import par_lines
+from codemojex.texts.endings import par_lines, with_hints
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
@@ -55,7 +55,9 @@ class DailyTexts(TextsMixin):
             reminder_button = self._say("button-reminder"), "/daily remind"
         else:
             reminder_button = self._say("button-remind-me"), "/daily remind usual"
+        invitation = (news_of(data) or News()).invitation
         return menu(
+            [] if invitation is None else [friends.accept_button(self._language, invitation)],
             [(self._say("share-button"), share_command), (self._say("friends-button"), "/friends")],
             [reminder_button, (self._say("step-coach"), review_command)],
             [(self._say("button-stats"), "/stats"), (self._say("button-play-on"), "/new")],
@@ -107,11 +109,6 @@ def _headline(language: Language, guesses: int | None, hints: int) -> Html:
     if guesses is None:
         return language.say("daily-missed")
     return with_hints(language, language.say("daily-cracked", guesses), hints)
-
-
-def with_hints(language: Language, result: str, hints: int) -> Html:
-    """Append the number of hints to a result, if any were used."""
-    return Html(f"{result} {language.say('share-hints', hints)}" if hints else result)
 
 
 def _next_puzzle(language: Language, data: payloads.DailyDone) -> Html:

@@ -63,6 +63,11 @@ def par_lines(language: Language, level: Level, mode: Mode, guesses_used: int | 
     return [language.say("ended-par-beaten" if guesses_used < par else "ended-par-matched", par)]
 
 
+def with_hints(language: Language, result: str, hints: int) -> Html:
+    """Append the number of hints to a result, if any were used."""
+    return Html(f"{result} {language.say('share-hints', hints)}" if hints else result)
+
+
 def _room_kind(data: payloads.Ending) -> RoomKind:
     return RoomKind(data.get("room", RoomKind.PRIVATE))
 
@@ -95,9 +100,8 @@ def _headline(language: Language, data: payloads.Ending) -> Html:
     if kind is RoomKind.DAILY:
         return _daily_headline(language, data)
     if data["you_won"]:
-        return language.say(
-            "ended-you-cracked" if data.get("lost_duel") else "ended-you-won", data["guesses"]
-        )
+        key = "ended-you-cracked" if data.get("lost_duel") else "ended-you-won"
+        return with_hints(language, language.say(key, data["guesses"]), data.get("hints", 0))
     if reason == "cracked":
         return language.say("ended-other-won", winner=_winner_name(language, data))
     key = f"ended-{reason.replace('_', '-')}"
@@ -108,7 +112,7 @@ def _headline(language: Language, data: payloads.Ending) -> Html:
 
 def _daily_headline(language: Language, data: payloads.Ending) -> Html:
     headline = language.say("ended-daily", day=language.day(date.fromisoformat(cast(str, data["day"]))))
-    if data["you_won"]:
+    if data["you_won"]:  # only earlier releases send this message to the winner
         return Html(f"{headline} {language.say('ended-daily-you')}")
     return headline  # the winner is not named, because they have not agreed to be shown to strangers
 

@@ -9,6 +9,7 @@ from codemojex.game.friends import Progress
 from codemojex.play.actions.friends import Addition, FriendsView
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import MAX_FRIENDS, AddOutcome, Contact
+from codemojex.play.friends.links import Invitation
 from codemojex.play.friends.news import News
 from codemojex.texts.app_buttons import open_app_rows
 from codemojex.texts.buttons import Menu, arrange_in_rows, menu, share_url
@@ -44,7 +45,7 @@ class FriendTexts(TextsMixin):
 
     def friend_offer(self, sender: Contact, token: str, app_url: str | None = None) -> Menu:
         """Offer to compare with the player whose link the reader has opened, and to follow that link in the app."""
-        markup = menu([self._add_button(sender, f"/friends accept {token}")])
+        markup = menu([accept_button(self._language, Invitation(sender, token))])
         markup["inline_keyboard"] += open_app_rows(self._language, app_url, daily_payload(token))
         return self._say("friend-offer", name=_name(self._language, sender)), markup
 
@@ -73,7 +74,7 @@ class FriendTexts(TextsMixin):
         else:
             first_button = say("share-button"), f"/share {view.day}"
         add_rows = [
-            [self._add_button(contact, f"/friends add {view.keys[contact.player_id]}")]
+            [_add_button(language, contact, f"/friends add {view.keys[contact.player_id]}")]
             for contact in (*view.received, *view.suggestions)
         ]
         can_remove = view.results or view.received or view.sent
@@ -110,13 +111,21 @@ class FriendTexts(TextsMixin):
         """Return the button below a duel's result that agrees to compare dailies with the rival."""
         return menu([(self._say("friends-button-rival"), f"/friends rival {game_id}")])
 
-    def _add_button(self, contact: Contact, command: str) -> tuple[str, str]:
-        return self._say("friends-button-add", name=_name(self._language, contact)), command
+
+def accept_button(language: Language, invitation: Invitation) -> tuple[str, str]:
+    """Return the button that accepts a link's offer to compare."""
+    return _add_button(language, invitation.sender, f"/friends accept {invitation.token}")
+
+
+def _add_button(language: Language, contact: Contact, command: str) -> tuple[str, str]:
+    return language.say("friends-button-add", name=_name(language, contact)), command
 
 
 def result_lines(language: Language, news: News) -> list[Html]:
     """Summarize the comparison for the reader's own daily result."""
     requests = request_lines(language, news.requests)
+    if news.invitation is not None:
+        requests.append(language.say("friend-offer", name=_name(language, news.invitation.sender)))
     if not news.results:
         return requests or [language.say("friends-tip")]
     started_rows = [row for row in news.results if row.progress is not Progress.NOT_STARTED]

@@ -8,6 +8,7 @@ from codemojex.play.views.posts import Entrant, PostView
 from codemojex.texts import daily
 from codemojex.texts.buttons import menu
 from codemojex.texts.cards import CardMessage, name_for_list
+from codemojex.texts.endings import with_hints
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
@@ -45,4 +46,4 @@ class PostTexts(TextsMixin):
 def _row(language: Language, entrant: Entrant, limit: int) -> Html:
     name = name_for_list(language, entrant.name, entrant.player_id)
     result = f"🎉 {name} · {entrant.guesses}/{limit}" if entrant.guesses else f"🏁 {name} · X/{limit}"
-    return daily.with_hints(language, result, entrant.hints)
+    return with_hints(language, result, entrant.hints)

@@ -9,7 +9,8 @@ from codemojex.game.modes import Mode
 from codemojex.play.views.scorecards import Scorecard
 from codemojex.texts import marks, options
 from codemojex.texts.buttons import menu, share_url
-from codemojex.texts.daily import DailyTexts, puzzle_number, with_hints
+from codemojex.texts.daily import DailyTexts, puzzle_number
+from codemojex.texts.endings import with_hints
 from codemojex.texts.language import join_paragraphs, rows
 from codemojex.texts.markup import Html, to_plain_text
 

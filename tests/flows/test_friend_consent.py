@@ -263,6 +263,9 @@ async def test_random_play_shows_results_only_to_friends_and_guesses_to_nobody(g
 
     for _ in range(5):  # until the next day's reminders have been sent
         players.check(None, await players.waits(None))
+    for name, player in players.players.items():  # the days won now include yesterday
+        await player.says("/friends")
+        players.check(name)
 
     assert await scan.look() == []
     assert players.counts.keys() >= {

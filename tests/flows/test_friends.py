@@ -104,6 +104,35 @@ async def test_opening_a_link_befriends_nobody_until_the_button_is_pressed(game)
     assert "Bo" not in ada.last
 
 
+async def test_the_result_repeats_an_unanswered_offer_on_the_same_day_only(game):
+    ada, bo, cy = await registered(game, "Ada", "Bo", "Cy")
+    link = await link_of(ada)
+    for player in (bo, cy):
+        await player.starts(link)
+        await player.guesses(todays_daily(game).secret)
+
+    await bo.presses(add_button("Ada"), on=bo.chat.messages[-1])
+    await bo.says("/daily")
+    assert await friend_names(game, bo) == ["Ada"]
+    assert not has_message(bo.last, "friend-offer")
+
+    await game.pass_time(days=1)
+    await crack_daily(game, cy, 1)
+    assert not has_message(cy.last, "friend-offer")
+
+
+async def test_midnight_sends_nothing_to_a_player_who_has_finished(game):
+    ada = await game.person("Ada")
+    await crack_daily(game, ada, 2)
+    await ada.says("/share", "/friends", "/stats")
+    message_ids = [message.message_id for message in ada.chat.messages]
+
+    await game.pass_time(days=1)
+
+    assert not todays_daily(game).open
+    assert [message.message_id for message in ada.chat.messages] == message_ids
+
+
 @pytest.mark.parametrize("fault", ["forged", "malformed", "expired", "replaced", "own", "forgotten"])
 async def test_an_invalid_link_opens_the_daily_and_befriends_nobody(game, fault):
     ada, bo = await registered(game, "Ada", "Bo")
@@ -121,6 +150,7 @@ async def test_an_invalid_link_opens_the_daily_and_befriends_nobody(game, fault)
     await visitor.starts(link)
     assert has_message(visitor.last, "card-day")
     assert not saw_message(visitor, "friend-offer")
+    assert saw_message(visitor, "friend-unavailable") == (fault != "own")
 
     await visitor.says(f"/friends accept {link.removeprefix('daily_')}")
     assert has_message(visitor.last, "friend-unavailable")
@@ -211,6 +241,8 @@ async def test_days_won_count_hints_and_start_again_on_monday(game):
     await crack_daily(game, ada, 2)
     await game.pass_time(days=1)
     await crack_daily(game, bo, 1)
+    assert has_message(bo.last, "friends-week", results="Ada 1")
+    assert not has_message(bo.last, "friends-week", results="Ada 1 · You 1")  # Ada may still win today
     await crack_daily(game, ada, 1)
     assert has_message(ada.last, "friends-week", results="You 2 · Bo 1")
 

@@ -149,13 +149,17 @@ async def test_a_shared_result_matches_the_chat_and_starts_a_rivalry(game, api):
     id = (await play(api, ada, MISS, SECRET))["id"]
     shared = await api.ok(ada, "POST", f"api/games/{id}/share")
     await ada.says("/share")
-    assert (ada.last, shared["challenge"]) == (f"{shared['text']}\n{shared['link']}", True)
+    in_chat = shared["link"].replace("?startapp=", "?start=")
+    assert (ada.last, shared["challenge"]) == (f"{shared['text']}\n{in_chat}", True)
     assert (await ada.person.send_prepared(shared["prepared_id"])).text == shared["text"]
 
     path = f"api/challenges/{shared['link'].partition('?startapp=c_')[2]}"
     assert [(await api.ok(bo, "POST", path))["status"] for _ in range(2)] == ["accepted", "resumed"]
     duel = await play(api, bo, SECRET, path=path)
-    assert (duel["kind"], duel["rival"]) == ("challenge", {"name": "Ada", "cracked": True, "guesses": 2})
+    assert (duel["kind"], duel["rival"]) == (
+        "challenge",
+        {"name": "Ada", "cracked": True, "guesses": 2, "hints": 0},
+    )
     assert duel["ending"]["duel"] == {
         "mine": {"cracked": True, "guesses": 1, "hints": 0},
         "theirs": {"cracked": True, "guesses": 2, "hints": 0},

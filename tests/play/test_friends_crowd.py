@@ -156,7 +156,7 @@ async def request_costs(front_ends, token, first_visitor_id):
         await measure(f"/friends accept, {outcome}", say(in_chat, f"/friends accept {token}"))
         await measure(f"/friends, {outcome}", say(in_chat, "/friends"))
         await measure(f"app daily, {outcome}", run(in_app, app_games.daily))
-        assert await measure(f"app inviter, {outcome}", run(in_app, friends.inviter, token))
+        assert (await measure(f"app inviter, {outcome}", run(in_app, friends.inspect_link, token))).sender
         addition = await measure(f"app accept, {outcome}", run(in_app, friends.accept_link, token))
         assert addition.outcome is outcome
         await measure(f"app overview, {outcome}", run(in_app, friends.overview))
@@ -167,8 +167,8 @@ async def request_costs(front_ends, token, first_visitor_id):
     assert (len(view.friends), len(view.received)) == (MAX_FRIENDS, friendships.MAX_LISTED_REQUESTS)
     assert sum(row.hints for row in view.results) == MAX_FRIENDS - 2
     await measure("compare", store.read(lambda tx: comparison.compare(tx, SENDER_ID, TODAY)))
-    for load in (news._result_news, news._reminder_news):
-        await measure(load.__name__, store.read(lambda tx, load=load: load(tx, SENDER_ID, TODAY)))
+    await measure("result", store.read(lambda tx: news._result_news(tx, SENDER_ID, TODAY, T0)))
+    await measure("reminder", store.read(lambda tx: news._reminder_news(tx, SENDER_ID, TODAY)))
     await measure("decline", run(SENDER_ID, friends.remove, view.keys[view.received[0].player_id]))
     for player_id in (first_visitor_id, first_visitor_id + 1):
         assert await measure("remove", run(SENDER_ID, friends.remove, view.keys[player_id]))

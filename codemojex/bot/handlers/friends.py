@@ -47,9 +47,12 @@ def friends_(turn: Turn) -> None:
 
 
 def offer_comparison(turn: Turn, token: str) -> None:
-    """Offer to compare with the sender of a link. Say nothing if the link is invalid or they are already friends."""
-    if (sender := friends.inviter(turn.ctx, token)) is not None:
-        turn.reply(*turn.texts.friend_offer(sender, token, turn.ctx.rules.app_url))
+    """Offer to compare with the sender of a link, or say that the link no longer works."""
+    offer = friends.open_link(turn.ctx, token)
+    if offer.sender is not None:
+        turn.reply(*turn.texts.friend_offer(offer.sender, token, turn.ctx.rules.app_url))
+    elif not offer.is_valid:
+        turn.reply(turn.texts.friend_unavailable())
 
 
 def _show_addition(turn: Turn, addition: Addition | None) -> None:

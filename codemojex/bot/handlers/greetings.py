@@ -58,7 +58,8 @@ def follow_link(turn: Turn, payload: str) -> None:
     elif (challenge := parse_challenge_code(payload)) is not None:
         challenges.accept_challenge(turn, challenge)
     elif (friend_token := parse_daily(payload)) is not None:
-        friends.offer_comparison(turn, friend_token)
+        if friend_token:
+            friends.offer_comparison(turn, friend_token)
         daily.play(turn)
     else:
         person = turn.ctx.actor.person

@@ -40,8 +40,9 @@ async def get_friends(call: Call) -> web.Response:
 
 async def get_inviter(call: Call) -> web.Response:
     """Return the sender of a friend link, if the player could add them."""
-    sender = await call.run(friends.inviter, call.code())
-    return json_response({"name": sender and serializers.name(sender.name, call.language)})
+    offer = await call.run(friends.inspect_link, call.code())
+    name = offer.sender and serializers.name(offer.sender.name, call.language)
+    return json_response({"name": name, "valid": offer.is_valid})
 
 
 async def add_friend(call: Call) -> web.Response:

@@ -50,6 +50,14 @@ class FriendsView:
 
 
 @dataclass(frozen=True, slots=True)
+class LinkOffer:
+    """What a friend link offers. ``sender`` is None if the link is invalid, is the player's own, or is a friend's."""
+
+    is_valid: bool
+    sender: Contact | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class Addition:
     """The result of agreeing to compare with ``contact``."""
 
@@ -81,12 +89,24 @@ def overview(ctx: Context) -> FriendsView:
 
 
 @action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
-def inviter(ctx: Context, token: str) -> Contact | None:
-    """Return the sender of a link; None if the link is invalid, is the player's own, or is from a friend."""
-    sender = _other_sender(ctx, token)
-    return (
-        None if sender is None or friendships.are_friends(ctx.tx, ctx.actor.id, sender.player_id) else sender
+def inspect_link(ctx: Context, token: str) -> LinkOffer:
+    """Return what a link offers the player."""
+    sender = links.find_sender(ctx.tx, token, ctx.now)
+    if sender is None:
+        return LinkOffer(is_valid=False)
+    is_stranger = sender.player_id != ctx.actor.id and not friendships.are_friends(
+        ctx.tx, ctx.actor.id, sender.player_id
     )
+    return LinkOffer(is_valid=True, sender=sender if is_stranger else None)
+
+
+@action()
+def open_link(ctx: Context, token: str) -> LinkOffer:
+    """Return what a link offers, and remember the offer so that today's result can repeat it. It adds no friend."""
+    offer = inspect_link(ctx, token)
+    if offer.sender is not None:
+        links.remember_invitation(ctx.tx, ctx.actor.id, token, ctx.today)
+    return offer
 
 
 @action()

@@ -28,7 +28,7 @@ class FriendResult:
         name: untrusted text that must be escaped; empty in the viewer's own row.
         guesses: the number needed to crack the code; 0 unless it was cracked.
         is_leading: no other player in the comparison has done better that day.
-        days_won: the days on which they led, from Monday up to and including that day.
+        days_won: the days on which they led, since Monday. That day itself counts once everyone has finished.
     """
 
     player_id: int
@@ -50,6 +50,8 @@ def compare(tx: Connection, player_id: int, day: str) -> list[FriendResult]:
     player_ids = [contact.player_id for contact in contacts]
     results_by_day = _load_week(tx, player_ids, day)
     results, leaders = results_by_day[day], day_winners(results_by_day[day])
+    if len(results) < len(contacts):  # the day can still be won by someone else
+        del results_by_day[day]
     days_won = Counter(winner for each_day in results_by_day.values() for winner in day_winners(each_day))
     started_ids = set(tx.scalars(_SELECT_STARTED, {"players": player_ids, "day": day}))
 

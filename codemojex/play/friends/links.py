@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import re
 from datetime import datetime, timedelta
+from typing import NamedTuple
 
-from sqlalchemy import Connection, bindparam, delete, select
+from sqlalchemy import Connection, bindparam, delete, select, update
 
 from codemojex.game.secret import RandomSource
-from codemojex.play.friends.friendships import Contact, as_contact
+from codemojex.play.friends.friendships import Contact, as_contact, undecided_among
 from codemojex.play.rooms.members import CODE_ALPHABET
 from codemojex.store.engine import TryAgain
 from codemojex.store.schema import friend_links, players
@@ -24,6 +25,13 @@ LINK_LIFETIME = timedelta(days=LINK_LIFETIME_DAYS)
 _REUSE_PERIOD = timedelta(days=7)
 _TOKEN_LENGTH = 12
 _TOKEN_PATTERN = re.compile(f"[{CODE_ALPHABET}]{{{_TOKEN_LENGTH}}}")
+
+
+class Invitation(NamedTuple):
+    """A valid link, and the player who shared it."""
+
+    sender: Contact
+    token: str
 
 
 def get_or_create_token(tx: Connection, player_id: int, now: datetime, rng: RandomSource) -> str:
@@ -51,6 +59,23 @@ def find_sender(tx: Connection, token: str, now: datetime) -> Contact | None:
     return None if row is None else as_contact(row)
 
 
+def remember_invitation(tx: Connection, player_id: int, token: str, day: str) -> None:
+    """Record that a player has opened a link on ``day``, in place of any earlier one."""
+    tx.execute(update(players).where(players.c.id == player_id).values(invitation=token, invitation_day=day))
+
+
+def open_invitation(tx: Connection, player_id: int, day: str, now: datetime) -> Invitation | None:
+    """Return the link that a player opened on ``day``, if it is still valid and they have not answered it."""
+    token = tx.scalar(_SELECT_INVITATION, {"player": player_id, "day": day})
+    sender = None if token is None else find_sender(tx, token, now)
+    if token is None or sender is None or not undecided_among(tx, player_id, [sender.player_id]):
+        return None
+    return Invitation(sender, token)
+
+
+_SELECT_INVITATION = select(players.c.invitation).where(
+    players.c.id == bindparam("player"), players.c.invitation_day == bindparam("day")
+)
 _IS_OWN = friend_links.c.player_id == bindparam("player")
 _IS_RECENT = friend_links.c.created_at > bindparam("since")
 _SELECT_RECENT_TOKEN = select(friend_links.c.token).where(_IS_OWN, _IS_RECENT).limit(1)

@@ -8,14 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from datetime import datetime
 
 from sqlalchemy import Connection
 
 from codemojex.game.calendar import day_before
 from codemojex.game.friends import Progress
-from codemojex.play.friends import comparison, friendships
+from codemojex.play.friends import comparison, friendships, links
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import Contact
+from codemojex.play.friends.links import Invitation
 from codemojex.play.outbox import kinds
 from codemojex.play.outbox.outbox import Notice
 
@@ -29,28 +31,32 @@ class News:
         is_from_yesterday: ``results`` are those of the previous day, because no friend has cracked today's code.
         distribution: see `comparison.distribution`.
         requests: the players who have asked to compare with the recipient.
+        invitation: the link that brought the recipient to this daily, if they have not answered it.
     """
 
     results: Sequence[FriendResult] = ()
     is_from_yesterday: bool = False
     distribution: Mapping[int, int] = field(default_factory=dict)
     requests: Sequence[Contact] = ()
+    invitation: Invitation | None = None
 
 
-def with_news(tx: Connection, notice: Notice) -> Notice:
+def with_news(tx: Connection, notice: Notice, now: datetime) -> Notice:
     """Return a daily result or a reminder with its `News` in the field ``news``, and any other notice unchanged."""
     if notice.kind not in (kinds.DAILY_DONE.name, kinds.REMINDER.name) or "day" not in notice.data:
         return notice
-    load = _result_news if notice.kind == kinds.DAILY_DONE.name else _reminder_news
-    # Both kinds go to a private chat, which has the id of its player.
-    return notice._replace(data={**notice.data, "news": load(tx, notice.chat_id, notice.data["day"])})
+    player_id, day = notice.chat_id, notice.data["day"]  # a private chat has the id of its player
+    is_result = notice.kind == kinds.DAILY_DONE.name
+    news = _result_news(tx, player_id, day, now) if is_result else _reminder_news(tx, player_id, day)
+    return notice._replace(data={**notice.data, "news": news})
 
 
-def _result_news(tx: Connection, player_id: int, day: str) -> News:
+def _result_news(tx: Connection, player_id: int, day: str, now: datetime) -> News:
     return News(
         comparison.compare(tx, player_id, day),
         distribution=comparison.distribution(tx, day),
         requests=friendships.received_requests(tx, player_id),
+        invitation=links.open_invitation(tx, player_id, day, now),
     )
 
 
