@@ -137,7 +137,7 @@ async def test_the_largest_board_and_every_sheet_fit_in_russian(game, phones):
     await app.taps("Как играть")
     await app.check("russian-4-help")
     await app.taps("Закрыть")
-    await app.switches_to("Сменить уровень")
+    await app.switches_to(message_text("app-change-level", language="ru"))
     await app.check("russian-5-levels")
     await app.taps("Закрыть", "Меню", "Сдаться", "Сдаться")
     await app.shows("ending")

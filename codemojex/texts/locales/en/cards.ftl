@@ -27,7 +27,7 @@ card-more = ⋯ More
 card-help = ❓ How to play
 card-names = 📖 Emoji names
 card-level = 🪜 Change level
-card-other-game = ⏸ Play another game
+card-other-game = ⏸ Another game
 card-give-up = 🏳️ Give up
 card-back = ◀ Back to the game
 

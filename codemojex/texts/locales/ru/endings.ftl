@@ -50,4 +50,4 @@ step-level-up = ⬆️ { $level }
 step-coach = 🧠 Разбор игры
 step-solo = 👤 Одиночная игра
 step-compare = 👥 Сравнить загадки дня
-step-top = 🏆 Таблица лидеров
+step-top = 🏆 Лидеры

@@ -89,4 +89,4 @@ guide-keep = 👉 Теперь { $keep } оставь на месте, а { $rep
 guide-move = 👉 Теперь { $move } переставь, а { $replace } замени.
 guide-mix = 👉 Теперь { $keep } оставь на месте, { $move } переставь, а { $replace } замени.
 guide-skipped = 👍 Советы отключены.
-guide-skip = Отключить советы
+guide-skip = Без советов

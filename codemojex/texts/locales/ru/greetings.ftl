@@ -12,7 +12,7 @@ about-short = Разгадай секретный код из эмодзи! Иг
 start-named = 👋 Привет, <b>{ $name }</b>!
 start-nameless = 👋 Привет!
 start = Я загадываю код из эмодзи, а ты его разгадываешь: чем меньше попыток, тем лучше. Жми «Играть» – научу по ходу!
-start-add = 👥 Добавить в группу
+start-add = 👥 В группу
 open-app = 📱 Приложение
 menu-button = Приложение
 
@@ -26,8 +26,8 @@ step-resume = 📋 Вернуться к игре
 step-share = 💌 Поделиться
 step-invite = 👥 Новая комната
 step-settings = ⚙️ Настройки
-step-rules = 📖 Названия эмодзи
-step-levels = 🪜 Выбрать уровень
+step-rules = 📖 Названия
+step-levels = 🪜 Уровни
 
 ## Группы
 

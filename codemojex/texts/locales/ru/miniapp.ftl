@@ -36,7 +36,7 @@ app-race = Гонка
 app-race-about = Кто быстрее разгадает код?
 app-group = Игра в группе
 app-group-about = Код один на всех, и все попытки на виду. Побеждает тот, кто разгадает первым.
-app-change-level = Сменить уровень
+app-change-level = Выбор уровня
 app-level = Уровень
 app-level-size = { $places } из { $keys } эмодзи
 app-theme = Эмодзи
@@ -89,7 +89,7 @@ app-lock-empty = Сначала поставь сюда эмодзи.
 
 ## Советы в первой игре
 
-app-tip-begin = Я загадал код из { $n } разных эмодзи. Для первой попытки выбери любые { $n }.
+app-tip-begin = Я загадал код из { $n } разных эмодзи. Для начала выбери любые { $n }.
 app-tip-submit = Отлично! Нажми «Проверить» и узнай, сколько угадано.
 app-tip-marks = { $exact } на месте, { $misplaced } на другом месте. Какие именно? Пробуй дальше!
 app-tip-none = Ни одного из этих эмодзи в коде нет. Круг заметно сузился!
@@ -263,7 +263,7 @@ app-streak-days =
 app-play = Играть
 app-play-again = Играть ещё
 app-play-more = Сыграть ещё
-app-next-level = Следующий уровень: { $level }
+app-next-level = Дальше: { $level }
 app-share = Поделиться
 app-challenge = Бросить вызов
 app-other-game = У тебя есть начатая игра.
@@ -276,7 +276,7 @@ app-rivals-your-turn = Твой ход: ждёт { $name }
 app-rivals-open = Открыть
 app-rivals-play = Принять вызов
 app-duel-won = Победа! { $name } позади
-app-duel-lost = В этом раунде побеждает { $name }
+app-duel-lost = Раунд выигрывает { $name }
 app-duel-tied = Ничья! Ты и { $name } на равных
 app-duel-waiting = Теперь играет { $name }. Я сообщу, кто победил.
 app-duel-score = Общий счёт:
@@ -366,7 +366,7 @@ app-show-name-about = Пока это выключено, для других и
 
 app-settings = Настройки
 app-language = Язык
-app-language-auto = Как в Telegram
+app-language-auto = Авто
 app-reminder-time = Время ({ $zone })
 app-reminder-usual = Когда обычно играю
 
