@@ -12,7 +12,11 @@ daily-missed = 🏁 <b>Out of guesses.</b> Better luck tomorrow!
 daily-code = The code was <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 You're the first to finish today!
 # The chart of all players' results. A bar is drawn before each of its rows.
-daily-chart = 🌍 All { NUMBER($n) } players so far:
+daily-chart =
+    { $n ->
+        [2] 🌍 Both players so far:
+       *[other] 🌍 All { NUMBER($n) } players so far:
+    }
 daily-chart-range = { $least }–{ $n } guesses · { $percent }%
 daily-chart-missed = not cracked · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← you
