@@ -33,7 +33,7 @@
  * @property {number} hints_left
  * @property {Notes} notes
  * @property {{ votes: number, needed: number, voted: boolean } | null} vote
- * @property {{ name: string, cracked: boolean | null, guesses: number | null } | null} rival
+ * @property {{ name: string, cracked: boolean | null, guesses: number | null, hints: number | null } | null} rival
  * @property {Ending | null} ending
  */
 

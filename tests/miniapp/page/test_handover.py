@@ -30,6 +30,7 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
     await app.relaunches("game_999999")
     await app.shows("board")
     await app.relaunches("daily_forged")
+    await expect(app.announcements).to_contain_text(message_text("app-friend-unavailable"))
     await app.shows("ending")
     await app.relaunches("new")
     await app.shows("board")

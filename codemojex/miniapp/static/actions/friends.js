@@ -26,6 +26,7 @@ export async function loadFriends() {
 export async function loadInviter(token) {
   const sender = await call("GET", `api/friend-links/${encodeURIComponent(token)}`).catch(() => null);
   if (sender?.name) update({ inviter: { token, name: sender.name } });
+  else if (sender?.valid === false) toast(t("friend-unavailable"));
 }
 
 /** @param {{ token: string } | { key: string } | { game_id: number }} player */

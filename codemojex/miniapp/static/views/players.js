@@ -44,10 +44,13 @@ export function standings(game) {
 }
 
 /** @param {NonNullable<Game["rival"]>} rival */
-function rivalLine({ name, cracked, guesses }) {
+function rivalLine({ name, cracked, guesses, hints }) {
   const values = { name: isolate(name), n: guesses ?? 0 };
   if (cracked === null) return t("rival-next", values);
-  return cracked ? t("rival-cracked", values) : t("rival-missed", values);
+  if (!cracked) return t("rival-missed", values);
+  return hints
+    ? `${t("rival-cracked", values)} ${t("duel-hints", { n: hints })}`
+    : t("rival-cracked", values);
 }
 
 /**

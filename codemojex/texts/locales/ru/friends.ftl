@@ -29,7 +29,7 @@ friends-tip = 💌 Поделись результатом. Любой, кто �
 
 ## В напоминании.
 
-reminder-friend-cracked = 👥 { $name } уже знает сегодняшний код: { $result }. Сможешь лучше?
+reminder-friend-cracked = 👥 Лучший результат среди друзей сегодня: { $name }, { $result }. Сможешь лучше?
 reminder-friends-more =
     { $n ->
         [one] Его разгадал ещё { $n } друг.
