@@ -312,6 +312,7 @@ async def test_every_alert_fires_on_its_failure_and_every_metric_can_be_nonzero(
             ada = await game.person("Ada")
             await ada.says("/new")
             await ada.guesses(NEAR)
+            await ada.presses(NEAR[0])  # edits the board
             nonzero = defaultdict(bool)
             await _heartbeats(Scene(game, monkeypatch), seen_s=0)
             healthy = await Scene(game, monkeypatch, nonzero=nonzero).scrape()

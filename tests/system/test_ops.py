@@ -69,7 +69,7 @@ async def test_metrics_count_a_guess_without_revealing_secrets(watched):
     assert of_bot["codemojex_guesses_admitted_total"] == 1
     assert of_bot["codemojex_guesses_enqueued_total{enqueued}"] == 1
     card = {outcome: of_bot[f"codemojex_messages_total{{{outcome}}}"] for outcome in ("sent", "edited")}
-    assert card == {"sent": 1, "edited": 1}
+    assert card == {"sent": 2, "edited": 0}  # a typed guess sends the board again
     assert of_worker["codemojex_guesses_scored_total{scored}"] == 1
     assert of_worker[f"emq_worker_jobs_total{{completed,{queue}}}"] == 1
     assert of_worker[f"emq_jobs_finished_total{{completed,{queue}}}"] == 1

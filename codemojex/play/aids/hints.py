@@ -134,9 +134,10 @@ def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]
     room_kind = tx.execute(select(rooms.c.kind).where(rooms.c.id == game.room_id)).scalar_one()
     if room_kind not in (RoomKind.GROUP, RoomKind.TOPIC):
         query = query.where(guesses.c.player_id == player_id)
+    query = query.limit(MAX_CLUES + 1)
     return [
         Clue(row.symbols, Pegs(row.exact, row.misplaced) if answer_type is Pegs else Total(row.points))
-        for row in tx.execute(query.limit(MAX_CLUES + 1))
+        for row in tx.execute(query)
     ]
 
 

@@ -112,7 +112,7 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
     await expect(app.sheet).to_contain_text(message_text("app-link-replaced"))
     async with bo_phone.page.expect_response("**/api/friend-links/*") as old_link:
         await bo.frame.evaluate("setTimeout(() => location.reload())")
-    assert await (await old_link.value).json() == {"name": None}
+    assert await (await old_link.value).json() == {"name": None, "valid": False}
     await bo.reads(message_text("app-friends-none-title"))
 
 

@@ -191,7 +191,7 @@ async def test_a_score_lost_in_a_crash_is_recomputed_identically(game, api, watc
     await game.rest()
 
     def undo_scoring(tx):
-        for table in (schema.days, schema.tallies, schema.notices):
+        for table in (schema.days, schema.tallies, schema.points, schema.notices):
             tx.execute(delete(table))
         unscored = dict.fromkeys(("points", "exact", "misplaced", "scored_at", "enqueued_at", "told_at"))
         tx.execute(update(schema.guesses).values(unscored))
