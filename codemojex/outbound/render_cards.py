@@ -62,10 +62,13 @@ def render(
     # Repost the card only for a new result, the final update or an explicit request. Reposting after a tap would move
     # the buttons while the player is using them.
     is_requested = view.game.open and any(map(card_queries.asks_to_repost, refreshes))
-    # Telegram accepts an edit of a message that the player has cleared from their chat, so after a typed guess only a
-    # new message is sure to be seen. After the last guess, that message is the ending.
-    is_typed = any(map(card_queries.is_typed_result, results))
-    may_be_unseen = not _has_ending(view) if is_typed else view.out_of_sight
+    # Telegram accepts an edit of a message that the player has cleared from their chat, so only a message below a typed
+    # guess is sure to be seen. After the last guess, that message is the ending.
+    typed_ids = [result.reply_to or 0 for result in results if card_queries.is_typed_result(result)]
+    if typed_ids:
+        may_be_unseen = max(typed_ids) > (card.message_id or 0) and not _has_ending(view)
+    else:
+        may_be_unseen = view.out_of_sight
     should_repost = is_requested or (has_new_content and (may_be_unseen or topic != view.topic))
     should_repost |= texts.in_words and bool(results)  # a screen reader announces new messages, but not edits
     rendered_card = texts.card(view, now, screen_reader=texts.in_words)

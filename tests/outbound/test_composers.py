@@ -348,3 +348,20 @@ async def test_unreadable_card_does_not_affect_other_chats_in_its_batch(harness:
     assert await harness.is_skipped(ref)
     assert his.message is not None
     assert his.message.ids == (other.id,)
+
+
+async def test_card_that_is_already_below_a_typed_guess_is_not_sent_again(harness: Harness) -> None:
+    """The card shows every scored guess, so sending it once for each result would repeat the message."""
+    ada = await harness.person()
+    match = await solo_match(harness, ada)
+    await deliver_all(harness, await match.refresh())
+    [first_card] = _bot_messages(harness, ada)
+    first_guess, second_guess = await ada.send(NEAR), await ada.send(FAR_OFF)
+    await deliver_all(harness, *await match.guess(NEAR, ada, message_id=first_guess.message_id))
+    [second_card] = _bot_messages(harness, ada)
+
+    await deliver_all(harness, *await match.guess(FAR_OFF, ada, message_id=second_guess.message_id))
+
+    [card] = _bot_messages(harness, ada)
+    assert first_card.message_id < second_card.message_id == card.message_id
+    assert FAR_OFF in card.text
