@@ -87,7 +87,7 @@ help-daily =
     Play daily to build a streak. You can miss one day in seven without losing it.
 
     Share your result, spoiler-free: /share
-    Whoever opens your link can compare with you in one tap.
+    Friends who open your link can compare with you in one tap.
     See how your friends did today: /friends
     Get a reminder: <code>/daily remind 20:00</code>
 help-groups =
