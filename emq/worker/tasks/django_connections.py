@@ -1,0 +1,134 @@
+"""Gives each task working database connections when the application uses Django's ORM.
+
+Django closes broken and expired connections around each request, but a task runs outside any request. This module
+never loads Django: it does nothing until the application has imported ``django.db`` and configured its settings.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import logging
+import sys
+from collections.abc import Awaitable, Iterator
+from contextvars import ContextVar
+from typing import Any, TypeVar
+
+T = TypeVar("T")
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+_opened: ContextVar[list[Any]] = ContextVar("emq_django_connections")
+"""The connections that the current async task has opened."""
+
+
+@contextlib.contextmanager
+def fresh_connections() -> Iterator[None]:
+    """Close this thread's unusable and expired connections before and after a plain ``def`` task.
+
+    A connection that is already in a transaction belongs to the caller, such as a ``TestCase``, and is left open.
+    """
+    borrowed = [connection for connection in _thread_connections() if connection.in_atomic_block]
+    for connection in _thread_connections():
+        if connection not in borrowed:
+            with _discard_on_error(connection):
+                _prepare(connection)
+    try:
+        yield
+    finally:
+        for connection in _thread_connections():
+            if connection not in borrowed:
+                with _discard_on_error(connection):
+                    _release(connection)
+
+
+def with_fresh_connections(call: Awaitable[T]) -> Awaitable[T]:
+    """Give an async task its own thread and connections for ORM calls, as Django does for an ASGI request."""
+    return _run_in_own_context(call) if _is_configured() else call
+
+
+def _is_configured() -> bool:
+    # Another thread may be halfway through importing Django, so look for the objects rather than the modules.
+    settings = getattr(sys.modules.get("django.conf"), "settings", None)
+    return (
+        settings is not None and hasattr(sys.modules.get("django.db"), "connections") and settings.configured
+    )
+
+
+def _thread_connections() -> list[Any]:
+    return sys.modules["django.db"].connections.all(initialized_only=True) if _is_configured() else []
+
+
+def _prepare(connection: Any) -> None:
+    connection.queries_log.clear()
+    connection.close_if_unusable_or_obsolete()
+    # Without CONN_HEALTH_CHECKS, Django finds out that a persistent connection was dropped only when a query fails.
+    # That would cost a job an attempt, so check it here.
+    is_unchecked = connection.connection is not None and not connection.settings_dict["CONN_HEALTH_CHECKS"]
+    if is_unchecked and not connection.is_usable():
+        connection.close()
+
+
+def _release(connection: Any) -> None:
+    if connection.in_atomic_block:  # the task never left an atomic block, so the object cannot be used again
+        _discard(connection)
+    else:
+        connection.close_if_unusable_or_obsolete()
+
+
+def _discard(connection: Any) -> None:
+    with contextlib.suppress(Exception):
+        connection.close()
+    del sys.modules["django.db"].connections[connection.alias]
+
+
+@contextlib.contextmanager
+def _discard_on_error(connection: Any) -> Iterator[None]:
+    """Replace a connection that cannot be checked or closed, so that the error does not fail a job."""
+    try:
+        yield
+    except Exception:
+        log.warning(
+            "cannot close the database connection %r; the next task opens a new one",
+            connection.alias,
+            exc_info=True,
+            extra={"event_key": "emq.tasks.connection_discarded"},
+        )
+        _discard(connection)
+
+
+async def _run_in_own_context(call: Awaitable[T]) -> T:
+    from asgiref.sync import ThreadSensitiveContext, sync_to_async
+
+    _watch_connections()
+    opened: list[Any] = []
+    token = _opened.set(opened)
+    try:
+        async with ThreadSensitiveContext():  # type: ignore[no-untyped-call]
+            try:
+                return await call
+            finally:
+                if opened:  # a task that never used the database needs no thread
+                    await sync_to_async(_close_opened)(opened)
+    finally:
+        _opened.reset(token)
+
+
+@functools.cache
+def _watch_connections() -> None:
+    from django.db.backends.signals import connection_created
+
+    connection_created.connect(_note_opened)
+
+
+def _note_opened(connection: Any, **_: object) -> None:
+    if (opened := _opened.get(None)) is not None and connection not in opened:
+        opened.append(connection)
+
+
+def _close_opened(opened: list[Any]) -> None:
+    """Close the connections regardless of CONN_MAX_AGE, because their thread ends with the task."""
+    for connection in _thread_connections():
+        if connection in opened:
+            with _discard_on_error(connection):
+                connection.close()
