@@ -26,6 +26,7 @@ from ..subprocesses import die_with_parent
 from .arguments import parse_payload
 from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
 from .definition import Task
+from .django_connections import fresh_connections, with_fresh_connections
 
 
 def main() -> None:
@@ -86,7 +87,8 @@ def _load_script(path: str) -> ModuleType:
 
 def _run(task: Task[..., ..., Any], payload: bytes) -> bytes:
     try:
-        value = task.arguments.call(None, task.parameters.read(parse_payload(payload)[1]))
+        with fresh_connections():
+            value = task.arguments.call(None, task.parameters.read(parse_payload(payload)[1]))
         if inspect.isawaitable(value):
             value = asyncio.run(_await_value(value))
         return encode_returned(task.returns.outcome(value))
@@ -99,7 +101,7 @@ def _run(task: Task[..., ..., Any], payload: bytes) -> bytes:
 
 
 async def _await_value(value: Awaitable[object]) -> object:
-    return await value
+    return await with_fresh_connections(value)
 
 
 def _receive(channel: socket.socket) -> bytes:

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 from ...errors import EmqError, MalformedArgument
 from ..handlers import require_async
 from ..lease import current_loop
+from .django_connections import fresh_connections, with_fresh_connections
 
 T = TypeVar("T")
 
@@ -33,13 +34,14 @@ async def run_in_thread(function: Callable[[], object]) -> object:
     def call() -> object:
         _worker_loop.set(loop)
         try:
-            return function()
+            with fresh_connections():
+                return function()
         except StopIteration as error:  # a future cannot raise StopIteration, so the job would hang
             raise RuntimeError("the task raised StopIteration") from error
 
     value = await asyncio.to_thread(call)
     # An async function wrapped by a synchronous decorator looks synchronous but returns an awaitable, so await it.
-    return await value if inspect.isawaitable(value) else value
+    return await with_fresh_connections(value) if inspect.isawaitable(value) else value
 
 
 def from_thread(coroutine: Coroutine[Any, Any, T]) -> T:
