@@ -8,10 +8,12 @@ import math
 from collections.abc import Callable, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
-from typing import Any, TypeAlias
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, TypeAlias
 
-from ..backoff import Backoff, exponential
+from ..backoff import Backoff, exponential, fixed
 from ..digits import short_repr
+from ..durations import as_ms
 from ..errors import MalformedArgument
 from ..results import Claim
 from .handlers import Middleware
@@ -64,23 +66,26 @@ def _require_lifespan(lifespan: Any) -> None:
 class WorkerOptions:
     """The options of a :class:`emq.Worker`.
 
+    Pass each duration as a ``timedelta`` or as a number of milliseconds. The attributes are always in milliseconds.
+
     Attributes:
-        lease_ms: the lease duration in milliseconds. The worker extends a job's lease for as long as the handler runs.
+        lease_ms: the lease duration. The worker extends a job's lease for as long as the handler runs.
         batch: the maximum number of jobs per call of a batch handler. It also limits each claim, unless the worker is
             prefetching.
         concurrency: the maximum number of concurrent handler calls. Each call has a thread available for
             ``asyncio.to_thread``. The default is 16, or 1 for a batch handler.
-        beat_ms: the approximate interval, in milliseconds, at which the worker reaps expired leases and polls for jobs
-            in case it missed a wake-up.
+        beat_ms: the approximate interval at which the worker reaps expired leases and polls for jobs in case it missed
+            a wake-up.
         max_attempts: a job is dead-lettered after this many attempts. Pass a number, or a function that takes the claim
             and returns one. A job with a single attempt runs at most once: it is dead-lettered if its lease expires or
             a shutdown interrupts it. With more attempts, an expired lease counts as an attempt only once the job has
             crashed a worker while running alone.
-        backoff: a function that takes the number of attempts so far and returns the retry delay in milliseconds.
+        backoff: a function that takes the number of attempts so far and returns the retry delay. A ``timedelta`` is a
+            fixed delay.
         grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled.
         events: publish job outcomes on the queue's events channel when it has a subscriber.
         timeout_ms: a handler call that takes longer than this is cancelled and counts as a failed attempt. Pass a
-            number, or a function that takes the claim and returns one; ``None`` means no limit. A batch uses the
+            duration, or a function that takes the claim and returns one; ``None`` means no limit. A batch uses the
             longest timeout among its jobs.
         middleware: ``async (job, call_next)`` functions that wrap the handler, outermost first. With a batch handler,
             they receive the list of jobs. Their return value becomes the outcome, and the time they take counts toward
@@ -107,13 +112,36 @@ class WorkerOptions:
     backoff: Backoff = field(default_factory=lambda: exponential(1_000, 60_000))
     grace_ms: int = 8_000
     events: bool = True
-    timeout_ms: int | Callable[[Claim], int | None] | None = None
+    timeout_ms: int | Callable[[Claim], int | timedelta | None] | None = None
     middleware: Sequence[Middleware] = ()
     lifespan: Lifespan | None = None
     prefetch: int | None = None
     rerun_interrupted: bool = False
 
+    if TYPE_CHECKING:  # the arguments accept more types than the attributes hold
+
+        def __init__(
+            self,
+            lease_ms: int | timedelta = ...,
+            batch: int = ...,
+            concurrency: int | None = ...,
+            beat_ms: int | timedelta = ...,
+            max_attempts: int | Callable[[Claim], int] = ...,
+            backoff: timedelta | Callable[[int], int | timedelta] = ...,
+            grace_ms: int | timedelta = ...,
+            events: bool = ...,
+            timeout_ms: int | timedelta | Callable[[Claim], int | timedelta | None] | None = ...,
+            middleware: Sequence[Middleware] = ...,
+            lifespan: Lifespan | None = ...,
+            prefetch: int | None = ...,
+            rerun_interrupted: bool = ...,
+        ) -> None: ...
+
     def __post_init__(self) -> None:
+        for name in ("lease_ms", "beat_ms", "grace_ms", "timeout_ms", "backoff"):
+            if isinstance(value := getattr(self, name), timedelta):
+                ms = as_ms(value, name)
+                object.__setattr__(self, name, fixed(ms) if name == "backoff" else ms)
         for name in ("lease_ms", "batch", "concurrency", "beat_ms", "max_attempts", "grace_ms", "timeout_ms"):
             value = getattr(self, name)
             if name in ("max_attempts", "timeout_ms") and callable(value):
@@ -133,7 +161,7 @@ class WorkerOptions:
     def delay_of(self, attempt: int) -> int:
         """Return the retry delay after ``attempt`` in milliseconds, or 1,000 if the backoff function raises."""
         try:
-            return min(max(0, round(self.backoff(attempt))), MAX_DELAY_MS)
+            return min(max(0, round(as_ms(self.backoff(attempt), "backoff"))), MAX_DELAY_MS)
         except Exception:
             log.exception(
                 "the backoff failed for attempt %d; the next one is in %d ms",
@@ -156,11 +184,11 @@ class WorkerOptions:
 
     def _option_for(self, name: str, claim: Claim) -> int | None:
         """Return an option's value for a job. If its function fails, log that and return ``None``."""
-        option: int | Callable[[Claim], int | None] | None = getattr(self, name)
+        option: int | Callable[[Claim], Any] | None = getattr(self, name)
         if not callable(option):
             return option
         try:
-            value = option(claim)
+            value: int | None = as_ms(option(claim), name) if name == "timeout_ms" else option(claim)
             if (type(value) is not int or value <= 0) and (value is not None or name == "max_attempts"):
                 raise ValueError(f"{name} must return an integer of at least 1, not {value!r:.40}")
         except Exception:
