@@ -10,19 +10,23 @@ ARGV   1 name     string  the repeat's name
        5 payload  bytes
        6 group    string  the lane of its jobs, or ''
        7 overlap  int     0 to skip an occurrence while the previous job is unfinished, or 1
+       8 mode     string  'restore' leaves an existing repeat as it is; anything else updates it
 BUILT  repeat     zset    name -> next time of repeats with an interval; a name is here or in cron
        repeat:<name> hash the repeat
        wake:emq   list    one token when it is due before the others
 REPLY  1                  it is new, or its schedule changed
-       0                  it existed; its payload, lane and overlap setting were updated
+       0                  it existed; its payload, lane and overlap setting were updated, unless mode is 'restore'
 ]]
 local cron, base = KEYS[1], KEYS[2]
-local name, field, schedule, first, payload, group, overlap = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
+local name, field, schedule, first, payload, group, overlap, mode = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8]
 
 -- include: wake
 -- include: first_due
 
 local record, times, others = base .. 'repeat:' .. name, base .. 'repeat', cron
+if mode == 'restore' and redis.call('EXISTS', record) == 1 then
+  return 0
+end
 if field == 'cron' then
   times, others = others, times
 end

@@ -80,9 +80,9 @@ class Repeat:
 class Repeats:
     """The repeats of one queue. Its workers fire them by the server's clock, once per occurrence.
 
-    Occurrences that were missed while no worker was running are combined into a single job. Every method is safe to
-    repeat. The methods raise ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection
-    fails.
+    Occurrences that were missed while no worker was running are combined into a single job. If the server loses its
+    data, running workers restore the repeats. Every method is safe to repeat. The methods raise ``ServerRefused`` for a
+    server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
 
     Args:
         conn: an open connector.
@@ -255,7 +255,7 @@ class Repeats:
     ) -> bool:
         require_length(str(name), REPEAT_CHARS, "the name of a repeat")
         lane = "" if group is None else gate_group(group)
-        args = (name, field, schedule, first_due_ms, encode_payload(payload), lane, int(bool(overlap)))
+        args = (name, field, schedule, first_due_ms, encode_payload(payload), lane, int(bool(overlap)), "")
         return bool(await self._conn.run(script("repeat_register"), (self._keys.cron, self._keys.base), args))
 
     async def _due_repeats(self) -> tuple[int, list[_Entry]]:

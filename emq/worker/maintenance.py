@@ -1,4 +1,4 @@
-"""A worker's periodic upkeep: it reaps expired leases, promotes due jobs, fires repeats and checks waiting parents."""
+"""A worker's periodic upkeep: it reaps expired leases, promotes due jobs, fires repeats and runs repair sweeps."""
 
 from __future__ import annotations
 
@@ -8,11 +8,14 @@ import math
 import random
 import time
 from collections.abc import Awaitable, Callable
+from functools import partial
 
 from ..backoff import Outage
 from ..keys import Keyspace
 from ..queue.flow_sweep import sweep_page
 from ..queue.jobs import Queue
+from ..queue.lane_sweep import LaneSweep
+from ..queue.repeat_copies import RepeatCopies
 
 BATCH_SIZE = 1_000
 
@@ -20,10 +23,40 @@ MIN_SLEEP_S = 0.01
 """The shortest pause between promotions, so that jobs due close together are promoted in one call."""
 
 SWEEP_INTERVAL_TICKS = 5
-"""The number of ticks between sweeps of the waiting parents. A sweep checks one page per tick, or more if it finds
-problems."""
+"""The number of ticks between sweeps. A sweep checks one page per tick, or more if it finds problems."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
+
+
+class _Sweep:
+    """A periodic scan for damage that another client has caused.
+
+    Args:
+        subject: what is scanned, for the log.
+        page: checks the page at a cursor. It returns the next cursor, empty at the end, and the number of repairs.
+    """
+
+    def __init__(
+        self, subject: str, page: Callable[[bytes], Awaitable[tuple[bytes, int]]], interval_s: float
+    ) -> None:
+        self._subject = subject
+        self._page = page
+        self._interval_s = interval_s
+        self._cursor, self._next_at = b"", -math.inf
+
+    async def step(self) -> bool:
+        """Check a page, if a sweep is due. Return whether to check the next page immediately."""
+        if not self._cursor and time.monotonic() < self._next_at:
+            return False
+        self._next_at = time.monotonic() + self._interval_s
+        try:
+            self._cursor, problems = await self._page(self._cursor)
+        except Exception as error:  # a sweep is optional, and reaping and promotion already report outages
+            log.debug(
+                "cannot check %s: %s", self._subject, error, extra={"event_key": "emq.flows.check_failed"}
+            )
+            return False
+        return bool(problems and self._cursor)
 
 
 class Maintenance:
@@ -51,8 +84,13 @@ class Maintenance:
         self._pause = pause
         self._due_at = math.inf
         self._rescheduled = asyncio.Event()
-        self._conn, self._keys = queue.conn, Keyspace(queue.name)
-        self._sweep_cursor, self._next_sweep_at = b"", -math.inf
+        self._repeat_copies, self._next_copy_at = RepeatCopies(queue.conn, queue.name), -math.inf
+        interval_s = SWEEP_INTERVAL_TICKS * self._tick_s
+        parents = partial(sweep_page, queue.conn, Keyspace(queue.name))
+        self._sweeps = (
+            _Sweep(f"the waiting parents of {queue.name}", parents, interval_s),
+            _Sweep(f"the ordered lanes of {queue.name}", LaneSweep(queue.conn, queue.name).page, interval_s),
+        )
         self.reaped: int = 0
         self.promoted: int = 0
 
@@ -70,7 +108,8 @@ class Maintenance:
             if max(reaped_count, promoted_count) >= BATCH_SIZE:
                 continue
             if is_tick:
-                if await self._sweep():
+                await self._copy_repeats()
+                if sum([await sweep.step() for sweep in self._sweeps]):
                     continue
                 tick_at = time.monotonic() + self.tick_interval_s()
             await self._sleep_until(tick_at)
@@ -104,22 +143,21 @@ class Maintenance:
             except TimeoutError:
                 return
 
-    async def _sweep(self) -> bool:
-        """Check a page of waiting parents, if a sweep is due. Return whether to check the next page immediately."""
-        if not self._sweep_cursor and time.monotonic() < self._next_sweep_at:
-            return False
-        self._next_sweep_at = time.monotonic() + SWEEP_INTERVAL_TICKS * self._tick_s
+    async def _copy_repeats(self) -> None:
+        if time.monotonic() < self._next_copy_at:
+            return
         try:
-            self._sweep_cursor, problems = await sweep_page(self._conn, self._keys, self._sweep_cursor)
-        except Exception as error:  # the sweep is optional, and reaping and promotion already report outages
+            await self._repeat_copies.sync()
+        except (
+            Exception
+        ) as error:  # the next tick tries again, and reaping and promotion already report outages
             log.debug(
-                "cannot check the waiting parents of %s: %s",
-                self._keys.queue,
+                "cannot copy or restore the repeats of %s: %s",
+                self._jobs.name,
                 error,
-                extra={"event_key": "emq.flows.check_failed"},
+                extra={"event_key": "emq.repeats.copy_failed"},
             )
-            return False
-        return bool(problems and self._sweep_cursor)
+        self._next_copy_at = time.monotonic() + self._repeat_copies.interval_s
 
     async def _reap(self) -> tuple[int, float]:
         """Return the number of jobs reaped, and the seconds to wait after a failure."""

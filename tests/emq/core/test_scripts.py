@@ -22,6 +22,7 @@ from emq.previews import Previews
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
+from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeats import Repeats
 from emq.scripts import folder, script
 
@@ -208,7 +209,7 @@ Call = Callable[[emq.Jobs, Admin], Awaitable[Any]]
 
 OWNERS = {
     owner.__name__: owner
-    for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, NodeKeeper, Previews, Repeats)
+    for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, LaneSweep, NodeKeeper, Previews, Repeats)
 }
 
 
@@ -311,6 +312,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("lane_weight", "Lanes.weight", 1, lambda jobs, _: jobs.lanes.weight(GROUP, 5)),
     ("recount", "Lanes.recount", [b"", 0], lambda jobs, _: recount(jobs, "recount")),
     ("flow_sweep", "Lanes.recount", [b"", 0], lambda jobs, _: recount(jobs, "flow_sweep")),
+    ("lane_sweep", "LaneSweep.page", [b"", 0], lambda jobs, _: LaneSweep(jobs._conn, "cm").page(b"")),
     ("lane_reassign", "Lanes.reassign", 1, lambda jobs, _: jobs.lanes.reassign(ID, GROUP)),
     ("drain", "Lanes.drain", [0, 0], lambda jobs, _: jobs.lanes.drain(GROUP)),
     ("lane_reap", "Lanes.reap_group", [0, 0], lambda jobs, _: jobs.lanes.reap_group(GROUP)),

@@ -1,0 +1,117 @@
+"""A worker's copies of its queue's repeats, from which it restores them if the server loses its data.
+
+A missing repeat may have been cancelled, so its absence proves nothing. The evidence is a random value in a key that
+no command of emq deletes: if that value changes, the server has lost its data.
+"""
+
+from __future__ import annotations
+
+import logging
+import secrets
+
+from ..connection.connector import Connector
+from ..connection.resp import ServerError, checked
+from ..keys import SHARED_BASE, Keyspace
+from ..scripts import script
+from .admin import parse_scores
+from .repeats import REPEAT_FIELDS, Repeat, read_repeat
+
+GENERATION_KEY = SHARED_BASE + "generation"
+
+MAX_REPEATS = 1_000
+MAX_BYTES = 4 << 20
+"""A worker copies at most this many repeats of a queue, soonest first, and this many bytes of their payloads."""
+
+_REPEATS_PER_S = 50
+_BYTES_PER_S = 100_000
+
+log: logging.Logger = logging.getLogger("emq.repeats")
+
+
+class RepeatCopies:
+    """The repeats of one queue as they were last read, whichever process registered them."""
+
+    def __init__(self, conn: Connector, queue: str) -> None:
+        self._conn = conn
+        self._keys = Keyspace(queue)
+        self._copies: dict[bytes, Repeat] = {}
+        self._generation = b""
+        self._has_warned = False
+
+    @property
+    def interval_s(self) -> float:
+        """The time to leave between calls of :meth:`sync`, so that many or large repeats do not load the server."""
+        payload_bytes = sum(len(repeat.payload) for repeat in self._copies.values())
+        return len(self._copies) / _REPEATS_PER_S + payload_bytes / _BYTES_PER_S
+
+    async def sync(self) -> None:
+        """Update the copies. If the server has lost its data since the last call, restore the repeats instead.
+
+        Raises:
+            ServerRefused, NotSent, Uncertain: the copies are unchanged, and the call can be repeated.
+        """
+        # Read the generation last. If the data is lost in between, an empty result must not replace the copies.
+        current = await self._read()
+        if not current and not self._copies:
+            return
+        commands = [("SET", GENERATION_KEY, secrets.token_hex(8), "NX"), ("GET", GENERATION_KEY)]
+        _, generation = await self._conn.pipeline(commands)
+        generation = checked(generation)
+        if self._copies and generation != self._generation:
+            await self._restore()
+        else:
+            self._copies = current
+        self._generation = generation
+
+    async def _read(self) -> dict[bytes, Repeat]:
+        k = self._keys
+        commands = [("ZRANGE", index, 0, MAX_REPEATS, "WITHSCORES") for index in (k.cron, k.repeat)]
+        cron, intervals = (parse_scores(checked(reply)) for reply in await self._conn.pipeline(commands))
+        times = cron | intervals
+        if not times:
+            return {}
+        names = await self._that_fit(sorted(times, key=times.__getitem__)[:MAX_REPEATS])
+        if len(names) < len(times) and not self._has_warned:
+            self._has_warned = True
+            log.warning(
+                "%s has more than %d repeats or %d bytes of their payloads; if the server loses its data, "
+                "workers restore only some of them",
+                k.queue,
+                MAX_REPEATS,
+                MAX_BYTES,
+                extra={"event_key": "emq.repeats.not_copied"},
+            )
+        reads = [("HMGET", self._record(name), *REPEAT_FIELDS) for name in names]
+        return {
+            name: read_repeat(name, times[name], record)
+            for name, record in zip(names, await self._conn.pipeline(reads) if reads else [], strict=True)
+            if not isinstance(record, ServerError) and any(record)
+        }
+
+    async def _that_fit(self, names: list[bytes]) -> list[bytes]:
+        """Return the repeats whose payloads fit in `MAX_BYTES` together."""
+        sizes = await self._conn.pipeline([("HSTRLEN", self._record(name), "template") for name in names])
+        fitting_names, bytes_left = [], MAX_BYTES
+        for name, reply in zip(names, sizes, strict=True):
+            if (size := 0 if isinstance(reply, ServerError) else reply) <= bytes_left:
+                fitting_names.append(name)
+                bytes_left -= size
+        return fitting_names
+
+    async def _restore(self) -> None:
+        """Register each repeat again, unless the application or another worker has done so."""
+        calls = []
+        for name, repeat in self._copies.items():
+            schedule = ("every_ms", repeat.every_ms) if repeat.every_ms else ("cron", repeat.cron)
+            settings = (repeat.next_ms, repeat.payload, repeat.group, int(repeat.overlap))
+            calls.append(((self._keys.cron, self._keys.base), (name, *schedule, *settings, "restore")))
+        if restored_count := sum(map(checked, await self._conn.flush(script("repeat_register"), calls))):
+            log.warning(
+                "the server has lost its data; restored %d repeats of %s",
+                restored_count,
+                self._keys.queue,
+                extra={"event_key": "emq.repeats.restored"},
+            )
+
+    def _record(self, name: bytes) -> bytes:
+        return self._keys.record("").encode() + name
