@@ -1,16 +1,19 @@
-"""Validates durations, given as a number or a `timedelta`, and converts them to milliseconds."""
+"""Validates durations, given as a number or a `timedelta`, and converts them to numbers."""
 
 from __future__ import annotations
 
 import math
 from datetime import timedelta
-from typing import TypeAlias
+from typing import TypeAlias, overload
 
 from .digits import short_repr
 from .errors import MalformedArgument
 
 Duration: TypeAlias = float | timedelta
 """A number of seconds, or a `timedelta`."""
+
+Milliseconds: TypeAlias = int | timedelta
+"""A whole number of milliseconds, or a `timedelta`."""
 
 MAX_DURATION_S = 10**11
 
@@ -35,6 +38,15 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
     return max(math.ceil(round(seconds * 1_000, 6)), int(seconds > 0))
 
 
-def as_ms(duration: int | timedelta, name: str) -> int:
+def as_ms(duration: Milliseconds, name: str) -> int:
     """Convert a `timedelta` to milliseconds. A number is already in milliseconds, and is returned unchecked."""
     return to_ms(duration, name) if isinstance(duration, timedelta) else duration
+
+
+@overload
+def as_seconds(duration: Duration) -> float: ...
+@overload
+def as_seconds(duration: None) -> None: ...
+def as_seconds(duration: Duration | None) -> float | None:
+    """Convert a `timedelta` to seconds. A number or ``None`` is returned unchecked."""
+    return duration.total_seconds() if isinstance(duration, timedelta) else duration

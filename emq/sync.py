@@ -17,6 +17,7 @@ from .backoff import until_reached
 from .connection.connector import REMEMBER_MS, Connector, connect, log
 from .connection.loop_thread import CLOSED_MESSAGE, LoopThread
 from .connection.urls import parse_url
+from .durations import Duration, Milliseconds, as_seconds
 from .errors import Closed
 from .queue import flows, jobs, lanes, repeats
 from .queue.jobs import Enqueues, send_until_landed
@@ -42,11 +43,13 @@ class Producer:
             ``None`` to retry forever. ``send_until_landed`` has its own time limit.
     """
 
-    def __init__(self, url: str, *, remember_ms: int = REMEMBER_MS, within_s: float | None = 0) -> None:
+    def __init__(
+        self, url: str, *, remember_ms: Milliseconds = REMEMBER_MS, within_s: Duration | None = 0
+    ) -> None:
         self._thread: LoopThread | None = None
         self.address: str = parse_url(url).display_url
         self._connect = functools.partial(connect, url, remember_ms=remember_ms)
-        self._within_s = within_s
+        self._within_s = as_seconds(within_s)
         self._lock = RLock()
         self._closed = False
         _producers.add(self)
@@ -74,9 +77,8 @@ class Producer:
     def close(self) -> None:
         """Close the connection permanently. Closing again has no effect."""
         with self._lock:
-            self._closed, thread, self._thread = True, self._thread, None
-        if thread is not None:
-            thread.close()
+            self._closed = True
+        self._disconnect()
 
     async def reached(self, line: LoopThread) -> Connector:
         """Return the background thread's connector, retrying the connection for up to ``within_s``."""
@@ -93,6 +95,13 @@ class Producer:
                 raise Closed(CLOSED_MESSAGE)
             self._thread = self._thread or LoopThread(self._connect)
             return self._thread
+
+    def _disconnect(self) -> None:
+        """Close the current connection, so that the next call opens a new one."""
+        with self._lock:
+            thread, self._thread = self._thread, None
+        if thread is not None:
+            thread.close()
 
     def _forked(self) -> None:
         self._lock = RLock()
@@ -123,7 +132,7 @@ class _Blocking(Generic[Target]):
 class _BlockingEnqueuer(_Blocking[Side], Generic[Side, Item]):
     """The base class of the blocking `Queue`, `Lanes` and `Flows`, which provides ``send_until_landed``."""
 
-    def send_until_landed(self, items: Iterable[Item], *, within_s: float | None = None) -> list[Verdict]:
+    def send_until_landed(self, items: Iterable[Item], *, within_s: Duration | None = None) -> list[Verdict]:
         """Enqueue a batch with `emq.send_until_landed`. The initial connection is also retried."""
         thread = self._producer.line()
         queue: Enqueues[Item] = _ConnectingQueue(thread, self._resolve)
@@ -220,6 +229,12 @@ class Queue(_BlockingEnqueuer[jobs.Queue, tuple[str, str | bytes]]):
 
 
 _producers: weakref.WeakSet[Producer] = weakref.WeakSet()
+
+
+def _disconnect_all() -> None:
+    """Make every producer reconnect on its next call. `emq.testing` uses this to redirect them."""
+    for producer in list(_producers):
+        producer._disconnect()
 
 
 def _after_fork() -> None:

@@ -1,6 +1,6 @@
 """Test helpers: pytest fixtures for a queue server, a worker that stops when the queue is empty, and fake jobs.
 
-Enable it with ``pytest_plugins = ["emq.testing"]`` in the top-level conftest.py. It needs ``pytest-asyncio``.
+Enable it with ``pytest_plugins = ["emq.testing"]`` in the top-level conftest.py. Async tests need ``pytest-asyncio``.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import contextlib
 import math
 import shutil
 import tempfile
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import fields, replace
 from pathlib import Path
 from typing import Any, TypeVar
@@ -19,11 +19,18 @@ import pytest
 import redis
 
 try:
-    import pytest_asyncio
-except ModuleNotFoundError as _missing:
-    raise ImportError("emq.testing needs pytest-asyncio: pip install pytest-asyncio") from _missing
+    from pytest_asyncio import fixture as _async_fixture
+except ImportError:
 
+    def _async_fixture(function: Any) -> Any:  # type: ignore[no-redef]
+        """Replace an async fixture with one that fails with a message about the missing package."""
+        message = f"The {function.__name__} fixture needs pytest-asyncio: pip install pytest-asyncio"
+        return pytest.fixture(name=function.__name__)(lambda: pytest.fail(message, pytrace=False))
+
+
+from . import sync
 from .backoff import fixed
+from .connection import connector
 from .connection.connector import Connector, connect
 from .durations import Duration, to_ms
 from .embedded.server import EmbeddedServer
@@ -74,11 +81,43 @@ def emq_server(_emq_server: str) -> str:
     return _emq_server
 
 
-@pytest_asyncio.fixture
+@_async_fixture
 async def emq_conn(emq_server: str) -> AsyncIterator[Connector]:
     """A connector to ``emq_server``."""
     async with await connect(emq_server) as conn:
         yield conn
+
+
+@pytest.fixture
+def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
+    """Point the application at ``emq_server``, and provide a blocking function that runs the queued jobs.
+
+        def test_signup(client, emq_worker):
+            client.post("/signup", {"email": "ada@example.org"})
+            assert emq_worker("mail", handler).completed == 1
+
+    During the test, every `emq.sync.Producer` and every new `emq.connect` uses the test server, whatever URL it was
+    given. Async connectors that were already open, and other processes, are not redirected.
+
+    The function takes a queue's name or an `emq.sync.Queue`, followed by the other arguments of `run_until_empty`.
+    """
+    open_connector = connector.open_connector
+
+    async def open_test_connector(_url: str, _wire: object, *args: Any, **kwargs: Any) -> Connector:
+        return await open_connector(emq_server, "auto", *args, **kwargs)
+
+    def run(queue: str | sync.Queue, /, *args: Any, **kwargs: Any) -> WorkerStats:
+        # The worker has its own producer, so that a task can make blocking calls to the application's.
+        with sync.Producer(emq_server) as producer:
+            test_queue = producer.queue(queue if isinstance(queue, str) else queue.name)
+            return test_queue.call(lambda queue: run_until_empty(queue, *args, **kwargs))
+
+    # The test's own `monkeypatch` fixture is not used, because its `undo()` would end the redirection.
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(connector, "open_connector", open_test_connector)
+        sync._disconnect_all()
+        yield run
+    sync._disconnect_all()
 
 
 async def run_until_empty(
@@ -162,6 +201,8 @@ class LocalRecords(JobRecords):
         lines: the lines passed to ``job.log``.
         kept: the latest checkpoint.
     """
+
+    is_local = True
 
     def __init__(
         self, kept: bytes | None, children: Children, state: object = None, source: Queue | None = None

@@ -15,6 +15,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from ..clock import now
+from ..durations import Duration, as_seconds
 from ..errors import Closed, EmqError, MalformedArgument, NoNode
 from ..ids import NODES, Minter, process_minter
 from ..keys import NODE_KEYS
@@ -30,7 +31,7 @@ _REUSE_AFTER_S = 2.0  # longer than the expected clock skew between machines
 log: logging.Logger = logging.getLogger("emq.nodes")
 
 
-async def lease_node(conn: Connector, ttl_s: float = 3600, *, minter: Minter | None = None) -> NodeLease:
+async def lease_node(conn: Connector, ttl_s: Duration = 3600, *, minter: Minter | None = None) -> NodeLease:
     """Lease a node id for ``minter`` and keep renewing it. Without a minter, return the process's own lease.
 
     Args:
@@ -41,7 +42,7 @@ async def lease_node(conn: Connector, ttl_s: float = 3600, *, minter: Minter | N
     Raises:
         NoNode: all node ids are taken.
     """
-    if ttl_s <= 0:
+    if as_seconds(ttl_s) <= 0:
         raise MalformedArgument(f"ttl_s must be above 0, not {ttl_s}")
     lease = NodeLease(conn, ttl_s, minter or process_minter())
     await lease.take()
@@ -52,9 +53,9 @@ async def lease_node(conn: Connector, ttl_s: float = 3600, *, minter: Minter | N
 class NodeLease:
     """A leased node id, returned by :func:`lease_node`. Call :meth:`release` when done, or use it in ``async with``."""
 
-    def __init__(self, conn: Connector, ttl_s: float, minter: Minter) -> None:
+    def __init__(self, conn: Connector, ttl_s: Duration, minter: Minter) -> None:
         self._conn = conn
-        self._ttl_s = ttl_s
+        self._ttl_s = as_seconds(ttl_s)
         self._minter = minter
         self._managed_by_connector = minter is process_minter()
         self._owner = secrets.token_hex(16)

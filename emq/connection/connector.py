@@ -16,6 +16,7 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, ParamSpec
 
 from ..backoff import until_reached
+from ..durations import Duration, Milliseconds, as_ms, as_seconds
 from ..errors import Closed, EmptyPipeline, EmqError
 from ..ids import set_node
 from ..keys import QUEUE_KEYS_PATTERN, queue_name_from_key, slot
@@ -101,8 +102,8 @@ async def connect(
     wire: Wire = "auto",
     node: int | None = None,
     *,
-    remember_ms: int = REMEMBER_MS,
-    within_s: float | None = 0,
+    remember_ms: Milliseconds = REMEMBER_MS,
+    within_s: Duration | None = 0,
 ) -> Connector:
     """Connect to the queue server at ``url`` and check its protocol version.
 
@@ -132,9 +133,10 @@ async def connect(
     """
     if node is not None:
         set_node(node)
+    remember_ms = as_ms(remember_ms, "remember_ms")
     open_connection = functools.partial(open_connector, url, wire, remember_ms, check_eviction=True)
     conn = await until_reached(
-        open_connection, f"the queue server at {parse_url(url).display_url}", log, within_s
+        open_connection, f"the queue server at {parse_url(url).display_url}", log, as_seconds(within_s)
     )
     try:
         await conn._keep_node_leased()
@@ -208,7 +210,7 @@ class Connector:
         """The URL without the user name, password and options, so that it is safe to display."""
         return parse_url(self.url).display_url
 
-    def queue(self, name: str, *, chunk: int | None = None, remember_ms: int | None = None) -> Queue:
+    def queue(self, name: str, *, chunk: int | None = None, remember_ms: Milliseconds | None = None) -> Queue:
         """Return the queue called ``name``.
 
         This does not contact the server; a queue is created when its first job is enqueued.
@@ -308,7 +310,7 @@ class Connector:
         keys: Sequence[str],
         args: Sequence[Word],
         *,
-        migration_timeout_s: float = math.inf,
+        migration_timeout_s: Duration = math.inf,
     ) -> Reply:
         """Run one script, loading it first if the server does not have it. The script is never executed twice.
 
@@ -322,7 +324,9 @@ class Connector:
         """
         if script.twin is None:
             frames = [pack_script(script.sha, keys, args)]
-            (reply,) = await self._delivery(frames, slot(keys[0]), script, migration_timeout_s).run()
+            (reply,) = await self._delivery(
+                frames, slot(keys[0]), script, as_seconds(migration_timeout_s)
+            ).run()
         else:
             (reply,) = await self.flush(script, [(keys, args)])
         return checked(reply)
@@ -421,7 +425,7 @@ class Connector:
         """
         return await self._delivery(frames, slot(key), script).run()
 
-    async def block_pop(self, key: str, timeout_s: float, *other_keys: str) -> bytes | None:
+    async def block_pop(self, key: str, timeout_s: Duration, *other_keys: str) -> bytes | None:
         """Pop an element from the list ``key`` or a list in ``other_keys``.
 
         Wait up to ``timeout_s`` seconds (at least 0.01) for an element to arrive.
@@ -433,6 +437,7 @@ class Connector:
             NotSent, Uncertain: the connection failed. With ``Uncertain``, an element may be lost.
         """
         self._check_usable()
+        timeout_s = as_seconds(timeout_s)
         frame = pack(("BLPOP", key, *other_keys, f"{max(timeout_s, 0.01):.3f}"))
         read_timeout_s = timeout_s + max(_BLOCK_MARGIN_S, self._timeout_s)
         (reply,) = await Delivery(self._topology, slot(key), [frame], None, read_timeout_s, timeout_s).run()

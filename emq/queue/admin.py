@@ -9,6 +9,7 @@ from typing import Any, Literal
 from ..connection.connector import Connector
 from ..connection.resp import Reply, checked, pairs
 from ..digits import short_repr
+from ..durations import Duration, Milliseconds, as_ms, as_seconds
 from ..errors import Gone, MalformedArgument
 from ..ids import gate, is_valid, parse
 from ..keys import Keyspace
@@ -79,7 +80,7 @@ class Admin:
         paused_flag, rate = await self._conn.command("HMGET", self._keys.meta, "paused", "rate")
         return paused_flag is not None, rate_of(rate)
 
-    async def rate(self, jobs: int, *, per_ms: int = 1_000) -> None:
+    async def rate(self, jobs: int, *, per_ms: Milliseconds = 1_000) -> None:
         """Allow at most ``jobs`` claims in any ``per_ms`` milliseconds; 0 removes the limit.
 
         Each retry counts as another claim. Claims made before this call do not count. The limiter may delay a job by up
@@ -95,7 +96,7 @@ class Admin:
 
         Source: lua/rate.lua
         """
-        await set_rate(self._conn, self._keys, "", jobs, per_ms)
+        await set_rate(self._conn, self._keys, "", jobs, as_ms(per_ms, "per_ms"))
 
     async def counts(self) -> Counts:
         """Return the number of jobs in each state, including lanes, as one snapshot.
@@ -239,8 +240,9 @@ class Admin:
             for group in groups[: require_positive(limit, "limit")]
         ]
 
-    async def throughput(self, seconds: float = 1.0) -> Throughput:
+    async def throughput(self, seconds: Duration = 1.0) -> Throughput:
         """Return the jobs completed and dead-lettered per second, measured over ``seconds``."""
+        seconds = as_seconds(seconds)
         if not 0 < seconds <= 3_600:
             raise MalformedArgument(f"seconds must be above 0 and at most 3,600, not {short_repr(seconds)}")
         counts_before, started_at = await self.counts(), asyncio.get_running_loop().time()
@@ -364,7 +366,7 @@ class Admin:
         keys = (self._keys.job(id), self._keys.base)
         require_row(await self._conn.run(script("update_data"), keys, (encode_payload(payload),)), id)
 
-    async def update_progress(self, id: str, progress: str) -> None:
+    async def update_progress(self, id: str, progress: str | bytes) -> None:
         """Store a job's progress, truncated at 1 MiB, and publish it as an event.
 
         Raises:
@@ -377,7 +379,7 @@ class Admin:
         require_row(await self._conn.run(script("update_progress"), keys, (value,)), id)
         await self._events.publish("progress", id, {"progress": value.decode(errors="replace")})
 
-    async def add_log(self, id: str, line: str, *, keep: int = LOG_LINE_LIMIT) -> int:
+    async def add_log(self, id: str, line: str | bytes, *, keep: int = LOG_LINE_LIMIT) -> int:
         """Append a line to a job's log, and return the number of lines in the log.
 
         Only the last ``keep`` lines are kept; ``keep`` can be at most 10,000. Each line is truncated at 1 MiB. The log

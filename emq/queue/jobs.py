@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Iterable, Sequence
-from datetime import datetime, timedelta
+from datetime import datetime
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overload
 
 from ..backoff import Outage
-from ..durations import as_ms
+from ..durations import Duration, Milliseconds, as_ms, as_seconds
 from ..errors import Closed, EmptyPipeline, Gone, NotSent, ServerRefused, Uncertain, reason_of
 from ..ids import is_valid, mint
 from ..results import Admission, Claim, Counts, KeyVerdict, Refused, Verdict
@@ -114,8 +114,8 @@ class Queue(QueueBase):
         /,
         *,
         key: str,
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> KeyVerdict: ...
 
     @overload
@@ -126,8 +126,8 @@ class Queue(QueueBase):
         /,
         *,
         key: str,
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> KeyVerdict: ...
 
     async def enqueue(
@@ -136,8 +136,8 @@ class Queue(QueueBase):
         payload: Any = None,
         *,
         key: str | None = None,
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> Admission | KeyVerdict:
         """Enqueue one job.
 
@@ -187,8 +187,8 @@ class Queue(QueueBase):
         /,
         *,
         keys: Sequence[str],
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> list[KeyVerdict]: ...
 
     async def enqueue_many(
@@ -196,8 +196,8 @@ class Queue(QueueBase):
         pairs: Iterable[tuple[str, str | bytes]],
         *,
         keys: Sequence[str] | None = None,
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> list[Verdict] | list[KeyVerdict]:
         """Enqueue jobs in one round trip. This is idempotent, so it is safe to resend a batch.
 
@@ -258,11 +258,11 @@ class Queue(QueueBase):
         """
         return await self._schedule(id, payload, "at", to_unix_ms(at_ms))
 
-    async def enqueue_in(self, id: str, payload: str | bytes, delay_ms: int | timedelta) -> Admission:
+    async def enqueue_in(self, id: str, payload: str | bytes, delay_ms: Milliseconds) -> Admission:
         """Schedule a job ``delay_ms`` milliseconds from now, by the server's clock. See :meth:`enqueue_at`."""
         return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"))
 
-    async def claim(self, *, lease_ms: int = 30_000) -> Claim | None:
+    async def claim(self, *, lease_ms: Milliseconds = 30_000) -> Claim | None:
         """Claim the oldest pending job under a lease of ``lease_ms`` milliseconds.
 
         Return ``None`` if no job is pending or the queue is paused.
@@ -279,7 +279,7 @@ class Queue(QueueBase):
         claims = await self._claim("pending", 1, lease_ms)
         return claims[0] if claims else None
 
-    async def claim_batch(self, size: int, *, lease_ms: int = 30_000) -> list[Claim]:
+    async def claim_batch(self, size: int, *, lease_ms: Milliseconds = 30_000) -> list[Claim]:
         """Claim up to ``size`` pending jobs, oldest first, under leases of ``lease_ms`` milliseconds.
 
         A paused queue returns no jobs.
@@ -321,7 +321,7 @@ class Queue(QueueBase):
         if reply == 2:
             await finish_cancellations(self._conn, k.queue)
 
-    async def result(self, id: str, *, within_s: float | None = None) -> bytes:
+    async def result(self, id: str, *, within_s: Duration | None = None) -> bytes:
         """Wait for a job to end, and return its :class:`emq.Result`, or empty bytes if it returned no result.
 
         The ``remember_ms`` setting of the worker that completed the job determines how long the result is kept. It is
@@ -336,6 +336,7 @@ class Queue(QueueBase):
             Gone: the job never existed or was removed, or its result has expired.
             TimeoutError: the job did not end within ``within_s`` seconds.
         """
+        within_s = as_seconds(within_s)
         try:
             async with asyncio.timeout(within_s):
                 return await self._results.result(id)
@@ -369,7 +370,7 @@ class Enqueues(Protocol[ItemContra]):
 
 
 async def send_until_landed(
-    queue: Enqueues[Item], items: Iterable[Item], *, within_s: float | None = None
+    queue: Enqueues[Item], items: Iterable[Item], *, within_s: Duration | None = None
 ) -> list[Verdict]:
     """Enqueue a batch, and retry its unresolved items until each has a final verdict.
 
@@ -393,6 +394,7 @@ async def send_until_landed(
         Uncertain: the time limit expired. ``.verdicts`` contains ``None`` for an unknown outcome, and a ``transient``
             ``Refused`` for an item that the server rejected.
     """
+    within_s = as_seconds(within_s)
     burst = _RetriedBatch(queue, list(items))
     outage = Outage(f"a burst of {len(burst.items)} jobs", log)
     try:

@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import cast
 
 from ..digits import short_repr
+from ..durations import Milliseconds, as_ms
 from ..errors import (
     MalformedArgument,
     MalformedPayload,
@@ -37,6 +38,16 @@ def require_non_negative(number: int, name: str) -> int:
             f"{name} must be an integer of at least 0 and below 10**15, not {short_repr(number)}"
         )
     return number
+
+
+def positive_ms(duration: Milliseconds, name: str) -> int:
+    """Return ``duration`` in milliseconds. It must be above 0."""
+    return require_positive(as_ms(duration, name), name)
+
+
+def non_negative_ms(duration: Milliseconds, name: str) -> int:
+    """Return ``duration`` in milliseconds. It must be at least 0."""
+    return require_non_negative(as_ms(duration, name), name)
 
 
 _LIKELY_SECONDS_RANGE = range(

@@ -25,6 +25,9 @@ class JobRecords:
     state: Any = None
     """The value that the worker's lifespan yielded."""
 
+    is_local: bool = False
+    """Whether the records belong to a job from `emq.testing.held_job`, which has no worker."""
+
     def __init__(self, queue: Queue, lease_ms: int) -> None:
         self._queue = queue
         self._lease_ms = lease_ms

@@ -22,6 +22,7 @@ from .handles import SyncTaskHandle, TaskHandle
 from .returns import Returns
 from .sender import Sender, SendOptions, require_sync
 from .standard_types import Parameters
+from .sync_calls import call_checked, stand_in_loop
 from .threads import is_async, run_in_thread
 
 if TYPE_CHECKING:
@@ -88,9 +89,15 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
         return f"<Task {self.name}{inspect.signature(self.function)}>"
 
     def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> Awaitable[R]:
-        """Call the function directly, without a queue."""
-        awaitable: Awaitable[R] = self.function(*args, **kwargs)
-        return awaitable
+        """Call the function directly, without a queue.
+
+        If a plain ``def`` task is given a job from `emq.testing.held_job`, it can use `emq.from_thread`.
+        """
+        call: Callable[[], Awaitable[R]] = functools.partial(self.function, *args, **kwargs)
+        if self.is_async or not any(map(_is_test_job, (*args, *kwargs.values()))):
+            return call()
+        with stand_in_loop():
+            return call_checked(call, self.name)
 
     def using(
         self,
@@ -172,7 +179,8 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
         """Call the function for ``job`` in this process, and return its result."""
         if self.is_async:
             return await self.arguments.call(job, arguments)
-        return await run_in_thread(functools.partial(self.arguments.call, job, arguments))
+        call = functools.partial(self.arguments.call, job, arguments)
+        return await run_in_thread(functools.partial(call_checked, call, self.name))
 
     @property
     def parameters(self) -> Parameters:
@@ -198,3 +206,7 @@ class SyncTask(Task[CallParams, EnqueueParams, R]):
     if TYPE_CHECKING:
 
         def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> R: ...  # type: ignore[override]
+
+
+def _is_test_job(argument: object) -> bool:
+    return type(argument) is HeldJob and argument.records.is_local

@@ -1,4 +1,4 @@
-"""Task handles: objects for checking the status of an enqueued call, waiting for its result or cancelling it."""
+"""Task handles: objects for following an enqueued call, waiting for its result or cancelling it."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Generic, TypeVar
 
 from ...durations import Duration, to_ms
+from ...keys import Keyspace
 
 if TYPE_CHECKING:
     from ... import sync
@@ -42,6 +43,13 @@ class TaskHandle(_Handle[R]):
     async def status(self) -> State:
         """Return the job's state. The state is ``ABSENT`` if the job finished more than ``remember_ms`` ago."""
         return await self._queue.admin.state(self.id)
+
+    async def progress(self) -> str | None:
+        """Return the text that the job last passed to ``job.progress``.
+
+        Return ``None`` before the first report, and once the job has completed or been cancelled.
+        """
+        return await _read_progress(self._queue, self.id)
 
     async def result(self, timeout: Duration | None = None) -> R:
         """Wait for the job to finish, and return the task's return value.
@@ -81,6 +89,10 @@ class SyncTaskHandle(_Handle[R]):
         """Return the job's state; see `TaskHandle.status`."""
         return self._queue.status(self.id)
 
+    def progress(self) -> str | None:
+        """Return the job's latest progress; see `TaskHandle.progress`."""
+        return self._queue.call(lambda queue: _read_progress(queue, self.id))
+
     def result(self, timeout: Duration | None = None) -> R:
         """Wait for the job to finish, and return the task's return value; see `TaskHandle.result`."""
         return self._decode(self._queue.result(self.id, within_s=_timeout_seconds(timeout)))
@@ -88,6 +100,14 @@ class SyncTaskHandle(_Handle[R]):
     def cancel(self) -> None:
         """Cancel the job; see `TaskHandle.cancel`."""
         self._queue.cancel(self.id)
+
+
+async def _read_progress(queue: Queue, id: str) -> str | None:
+    row = Keyspace(queue.name).job(id)
+    progress, folded_into = await queue.conn.command("HMGET", row, "progress", "folded_into")
+    if folded_into is not None:
+        return await _read_progress(queue, folded_into.decode())
+    return None if progress is None else progress.decode(errors="replace")
 
 
 def _timeout_seconds(timeout: Duration | None) -> float | None:

@@ -91,13 +91,14 @@ def test_example_in_the_package_docstring_runs(valkey_url: str, queue: str) -> N
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_testing_module_reports_missing_pytest_asyncio() -> None:
+def test_without_pytest_asyncio_only_the_async_fixture_fails() -> None:
     program = """
 import sys
 sys.modules["pytest_asyncio"] = None
+import emq.testing, inspect, pytest
 try:
-    import emq.testing
-except ImportError as error:
+    inspect.unwrap(emq.testing.emq_conn)()
+except pytest.fail.Exception as error:
     print(error)
 """
-    assert run(program) == "emq.testing needs pytest-asyncio: pip install pytest-asyncio"
+    assert run(program) == "The emq_conn fixture needs pytest-asyncio: pip install pytest-asyncio"

@@ -3,13 +3,22 @@
 from __future__ import annotations
 
 import contextlib
+import threading
 from datetime import timedelta
 
 import pytest
 
 import emq
+import emq.sync
 from emq.errors import LeaseLost
 from emq.testing import held_job, run_until_empty
+
+
+@emq.task
+def report(job: emq.HeldJob, pages: int) -> str:
+    for page in range(pages):
+        emq.from_thread(job.progress(page + 1))
+    return threading.current_thread().name
 
 
 @pytest.mark.parametrize("turn", [1, 2])
@@ -77,3 +86,53 @@ async def test_a_held_job_can_have_state_and_a_queue(emq_conn: emq.Connector) ->
     assert (job.state, job.source, job.queue) == ("pool", mail, "mail")
     with pytest.raises(emq.EmqError, match="source=queue"):
         _ = held_job().source
+
+
+def test_a_def_task_that_reports_progress_can_be_called_directly() -> None:
+    job = held_job()
+
+    assert report(job, 2) == threading.current_thread().name  # so it sees the test's database transaction
+    assert job.records.progressed == ["1", "2"]
+
+    job.lease.lose()
+    with pytest.raises(LeaseLost):
+        report(job=job, pages=1)
+
+
+async def test_an_async_test_can_call_a_def_task_directly() -> None:
+    report(job := held_job(), 1)
+
+    assert job.records.progressed == ["1"]
+
+
+@pytest.fixture
+def production_queue(valkey_url: str, queue: str):
+    """An application's queue, which has one job and is connected before the test starts."""
+    with emq.sync.Producer(valkey_url) as producer:
+        mail = producer.queue(queue)
+        report.enqueue(mail, 1)
+        yield mail
+        counts = mail.counts()
+        assert (counts.pending, counts.completed) == (1, 0)
+
+
+def test_emq_worker_redirects_an_existing_producer_for_one_test(production_queue, emq_worker) -> None:
+    @emq.task
+    async def order_report() -> None:
+        report.using(delay=timedelta(days=1)).enqueue(production_queue, 1)
+
+    assert production_queue.counts().pending == 0
+    handle = order_report.enqueue(production_queue)
+
+    assert emq_worker(production_queue, emq.tasks(order_report, report), skip_delays=True).completed == 2
+    assert handle.status() == "completed"
+
+
+async def test_emq_worker_redirects_new_connections(
+    valkey_url: str, queue: str, emq_worker, emq_server
+) -> None:
+    async with emq.connect(valkey_url, wire=6) as conn:
+        assert conn.url == emq_server
+        await report.enqueue(conn.queue(queue), 1)
+
+    assert emq_worker(queue, emq.tasks(report)).completed == 1

@@ -171,3 +171,22 @@ def test_a_sync_queue_gives_blocking_handles(valkey_url: str, queue: str) -> Non
         assert now.result(60) == add.handle(sums, now.id).result() == 3
         with pytest.raises(Cancelled):
             later.result()
+
+
+async def test_handles_read_the_latest_progress(jobs: emq.Queue) -> None:
+    @emq.task
+    async def export(job: emq.HeldJob) -> None:
+        await job.progress(f"{job.attempt} of 2 ✓")
+        if job.attempt == 1:
+            raise emq.Again(timedelta(hours=1))
+
+    handle = await export.enqueue(jobs)
+    assert await handle.progress() is None
+
+    await run_until_empty(jobs, emq.tasks(export))
+    assert await handle.progress() == "1 of 2 ✓"
+    with emq.sync.Producer(jobs.conn.url) as producer:
+        assert export.handle(producer.queue(jobs.name), handle.id).progress() == "1 of 2 ✓"
+
+    await run_until_empty(jobs, emq.tasks(export), skip_delays=True)
+    assert (await handle.status(), await handle.progress()) == (State.COMPLETED, None)
