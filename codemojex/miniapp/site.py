@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import gzip
 import hashlib
 import html
@@ -19,12 +18,8 @@ from codemojex.texts.miniapp import export_strings
 
 STATIC_DIR = Path(__file__).with_name("static")
 
-TELEGRAM_SCRIPT_URL = "https://telegram.org/js/telegram-web-app.js"
-TELEGRAM_WEB_ORIGIN = "https://web.telegram.org"
-
-# In an iframe, Telegram's script adds an empty <style> element, which this hash allows. The scrollbar styles that
-# Telegram Web later puts in that element stay blocked.
-_EMPTY_STYLE_HASH = f"'sha256-{base64.b64encode(hashlib.sha256(b'').digest()).decode()}'"
+# The sites of Telegram's web clients, which may frame the page.
+TELEGRAM_WEB_ORIGINS = " ".join(f"https://{name}.telegram.org" for name in ("web", "weba", "webk", "webz"))
 
 # Only these file types are served. The system's MIME table varies between machines, and with nosniff, browsers reject a
 # file that has the wrong type.
@@ -97,20 +92,19 @@ def _read_asset(file: Path) -> bytes:
 
 
 def _build_page(base: str, host: str | None) -> File:
-    script = TELEGRAM_SCRIPT_URL if host is None else f"{host}/js/telegram-web-app.js"
-    page = (STATIC_DIR / "index.html").read_text("utf-8").replace("{{telegram_script}}", html.escape(script))
+    page = (STATIC_DIR / "index.html").read_text("utf-8")
     # Relative URLs must also resolve when the page is opened without its trailing slash. A redirect cannot do that:
     # behind a proxy that strips the path, the server does not see whether the slash was there.
     page = page.replace("<head>", f'<head><base href="{html.escape(base)}">', 1)
     policy = {
         "default-src": "'none'",
-        "script-src": f"'self' {script}",
-        "style-src": f"'self' {_EMPTY_STYLE_HASH}",
+        "script-src": "'self'",
+        "style-src": "'self'",
         "img-src": "'self' data:",
         "connect-src": "'self'",
         "base-uri": "'self'",
         "form-action": "'none'",
-        "frame-ancestors": TELEGRAM_WEB_ORIGIN if host is None else _local_origins(host),
+        "frame-ancestors": TELEGRAM_WEB_ORIGINS if host is None else _local_origins(host),
     }
     header = "; ".join(f"{directive} {sources}" for directive, sources in policy.items())
     return File(page.encode(), "text/html; charset=utf-8", {"Content-Security-Policy": header})

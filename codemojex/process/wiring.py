@@ -55,7 +55,7 @@ class Overrides:
         clock: returns the game's time in aware UTC. None means the database server's time.
         simulated: Telegram is simulated. The bot's id changes at each start, so no bot claims the database.
         monitored: send heartbeats even if ``simulated`` is set, so that a load test can be watched in the console.
-        miniapp_host: the origin of a local page that frames the Mini App and supplies Telegram's script.
+        miniapp_host: the origin of a local page that frames the Mini App.
     """
 
     defaults: RequestedOptions = field(default_factory=RequestedOptions)

@@ -1,42 +1,35 @@
-"""The Mini App's page as it is deployed: real processes that get killed, and Telegram's own script in a web view."""
+"""The Mini App's page as it is deployed: real processes that get killed, and a native client's web view."""
 
 from __future__ import annotations
 
 import time
-from urllib.parse import quote
 
 from playwright.async_api import expect
 from sqlalchemy import select
 
+from codemojex.local.telegram import Launch
 from codemojex.local.telegram.init_data import sign
 from codemojex.store.schema import games, guesses
 from tests.faults import places
 from tests.faults.miniapp import SETTINGS, Balancer
 from tests.local.web.conftest import browser, chromium_address  # noqa: F401
-from tests.miniapp.page import scripts
-from tests.miniapp.page.app import App
 from tests.miniapp.page.devices import LARGE_LIGHT
-from tests.miniapp.page.phone import Phone
+from tests.miniapp.page.native import NativePhone
 from tests.system.deployment import TOKEN, until
 
-SCRIPT_URL = "https://telegram.org/js/telegram-web-app.js"
 # The process to kill, and the step of `tests.faults.steps` at which it dies.
 KILLS = (("bot", "app_in_transaction"), ("bot", "committed"), ("worker", "scored"))
 
 
 async def test_each_guess_counts_once_when_the_bot_or_the_worker_is_killed(at_length, browser):  # noqa: F811
-    script = scripts.source(scripts.TELEGRAM)
     init_data = sign(TOKEN, {"id": 1_001, "first_name": "Ada"}, auth_date=int(time.time()))
     async with (
         places.stage("sqlite", places.PAIRS["sqlite"], settings=SETTINGS) as stage,
         Balancer(stage.bot) as network,
     ):
-        phone = await Phone.start(browser, LARGE_LIGHT, (network.url, SCRIPT_URL))
+        phone = await NativePhone.start(browser, LARGE_LIGHT, (network.url,))
         phone.expected.append("net::ERR_")
-        await phone.replaces_script(SCRIPT_URL, script)
-        await phone.page.goto(f"{network.url}#tgWebAppData={quote(init_data)}&tgWebAppVersion=8.0")
-        app = App(phone.page.main_frame)
-        await app.shows("board")
+        app = await phone.loads(Launch(network.url, init_data))
         secret = await stage.store.read(lambda tx: tx.scalar(select(games.c.secret)))
         made = [secret[turn:] + secret[:turn] for turn in range(1, len(KILLS) + 1)]
 

@@ -18,19 +18,19 @@ def page(url: str = "https://game.example", host: str | None = None) -> tuple[st
     return response.body.decode(), {name: sources for name, *sources in directives}
 
 
-def test_production_csp_allows_only_telegram_as_external_script_source_and_frame_parent():
+def test_production_csp_allows_no_external_script_and_only_telegram_as_frame_parent():
     text, policy = page()
     assert policy["default-src"] == ["'none'"]
-    assert policy["script-src"] == ["'self'", "https://telegram.org/js/telegram-web-app.js"]
-    assert policy["frame-ancestors"] == ["https://web.telegram.org"]
+    assert policy["script-src"] == ["'self'"]
+    assert policy["frame-ancestors"] == [f"https://web{each}.telegram.org" for each in ("", "a", "k", "z")]
     assert "unsafe" not in str(policy)
-    assert 'src="https://telegram.org/js/telegram-web-app.js"' in text
+    assert "telegram.org" not in text
     assert '<base href="/">' in text
 
 
 def test_page_on_a_local_host_loads_nothing_from_telegram():
     text, policy = page(host="http://127.0.0.1:8000")
-    assert policy["script-src"] == ["'self'", "http://127.0.0.1:8000/js/telegram-web-app.js"]
+    assert policy["script-src"] == ["'self'"]
     assert policy["frame-ancestors"] == ["http://127.0.0.1:8000", "http://localhost:8000"]
     assert "telegram.org" not in text + str(policy)
 

@@ -2,11 +2,12 @@
 
 import { loadFriends } from "./actions/friends.js";
 import { launch } from "./actions/launch.js";
+import { askBeforePromising } from "./actions/messages.js";
 import { canGoBack, goBack } from "./actions/navigation.js";
 import { connect, refreshSession } from "./actions/sync.js";
 import { followAppearance } from "./platform/appearance.js";
 import { onResume } from "./platform/lifecycle.js";
-import { onBack, onScriptLoad, ready, showBack } from "./platform/telegram.js";
+import { onBack, showBack } from "./platform/telegram.js";
 import { onUpdate, state, update } from "./state.js";
 import { handleShortcut } from "./ui/shortcuts.js";
 import { render } from "./views/render.js";
@@ -23,6 +24,7 @@ function refresh() {
 onUpdate(() => {
   render();
   showBack(canGoBack());
+  askBeforePromising();
 });
 document.addEventListener("keydown", handleShortcut);
 
@@ -40,9 +42,5 @@ setInterval(() => running() && (state.game?.closes_at || state.game?.ending?.dai
 
 new ResizeObserver(() => update({})).observe(/** @type {Element} */ (document.querySelector("#app")));
 followAppearance();
-onScriptLoad(() => {
-  ready();
-  onBack(goBack);
-  update({});
-});
+onBack(goBack);
 launch();

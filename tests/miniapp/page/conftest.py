@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from typing import Any
-from urllib.parse import urljoin
 
 import pytest
 from playwright.async_api import Browser
@@ -18,6 +17,7 @@ from tests.local.web.conftest import browser, chromium_address, served
 from tests.local.web.hosted import listener
 from tests.miniapp.page import scripts
 from tests.miniapp.page.devices import LARGE_LIGHT, Device
+from tests.miniapp.page.native import NativePhone
 from tests.miniapp.page.phone import Phone
 from tests.proxy import FaultProxy, Stream
 
@@ -38,16 +38,27 @@ class Phones:
         self._browser, self._device, self._game, self._site = browser, device, game, site
         self.all: list[Phone] = []
 
-    async def of(self, name: str, chat: str = "codemojex", **options: Any) -> Phone:
-        """Return this player's phone, with a chat open. ``options`` are those of Playwright's ``new_context``."""
+    async def of(self, name: str, chat: str = "codemojex", query: str = "", **options: Any) -> Phone:
+        """Return this player's phone, with a chat open.
+
+        Args:
+            query: the web client's query string, such as ``?version=6.0``.
+            options: those of Playwright's ``new_context``.
+        """
         await self._game.person(name)
         url = self._site.url
-        allowed = (url, urljoin(url, "/js/telegram-web-app.js"), self._game.app.settings.miniapp_url)
+        allowed = (url, self._game.app.settings.miniapp_url)
         phone = await Phone.start(self._browser, self._device, allowed, **options)
         self.all.append(phone)
-        await phone.page.goto(url)
+        await phone.page.goto(url + query)
         await phone.becomes(name)
         await phone.opens(chat)
+        return phone
+
+    async def native(self) -> NativePhone:
+        """Return a phone that loads the app as a native client does."""
+        phone = await NativePhone.start(self._browser, self._device, (self._game.app.settings.miniapp_url,))
+        self.all.append(phone)
         return phone
 
 

@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 import json
 from collections.abc import AsyncIterator
-from typing import Any
+from typing import Any, Self
 
 from playwright.async_api import Browser, ConsoleMessage, Locator, Page, Request
 
@@ -42,7 +42,7 @@ class Phone(Tab):
         page.on("dialog", lambda dialog: self.faults.append(f"a dialog: {dialog.message}"))
 
     @classmethod
-    async def start(cls, browser: Browser, device: Device, allowed: tuple[str, ...], **options: Any) -> Phone:
+    async def start(cls, browser: Browser, device: Device, allowed: tuple[str, ...], **options: Any) -> Self:
         """Return a phone with a blank page. ``options`` are those of Playwright's ``new_context``."""
         context = await browser.new_context(
             viewport={"width": device.width, "height": device.height},
@@ -101,10 +101,6 @@ class Phone(Tab):
         yield
         await touch("touchEnd")
 
-    async def replaces_script(self, url: str, source: str) -> None:
-        """Answer requests for a script without using the network."""
-        await self.page.route(url, lambda route: route.fulfill(body=source, content_type="text/javascript"))
-
     async def sends(self, event: str, **data: object) -> None:
         """Send an event to the app as its Telegram client."""
         message = json.dumps({"eventType": event, "eventData": data})
@@ -117,6 +113,11 @@ class Phone(Tab):
                 eventType === type && Object.entries(data).every(([key, value]) => eventData[key] === value))""",
             arg=[f"web_app_{event}", data],
         )
+
+    async def requests(self) -> list[str]:
+        """Return the names of the events that the app has sent to Telegram."""
+        events = await self.page.evaluate("fromApp")
+        return [each["eventType"].removeprefix("web_app_") for each in events]
 
     def _on_console(self, message: ConsoleMessage) -> None:
         if message.type in ("error", "warning") and not any(each in message.text for each in self.expected):

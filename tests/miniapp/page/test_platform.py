@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.async_api import expect
 
-from tests.miniapp.page import scripts
-from tests.miniapp.page.app import FAR, SECRET
+from codemojex.local.telegram import Launch
+from codemojex.testing.game import Game
+from tests.miniapp.page.app import FAR, NEAR, SECRET
+from tests.miniapp.page.devices import SMALL_LIGHT, on
+from tests.miniapp.page.phone import Phone
 from tests.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
@@ -21,14 +26,22 @@ COUNT_MOTION = """() => {
 }"""
 
 
-@pytest.mark.parametrize("script", ["stand-in", "real"])
-async def test_page_exchanges_platform_events_with_the_telegram_client(game, phones, script):
+async def hang_other_hosts(phone: Phone) -> None:
+    """Never answer a request to another machine, as on a network that blocks it."""
+    await phone.page.context.route(re.compile(r"^(?!http://127\.0\.0\.1:)"), lambda route: None)
+
+
+async def launch_of(game: Game, name: str, start_param: str = "") -> Launch:
+    """Return the launch of a player who has followed a link, and has never started the bot."""
+    link = f"https://t.me/codemojex_bot?startapp={start_param}"
+    return game.telegram.mini_apps.from_link((await game.person(name)).person, link)
+
+
+async def test_a_game_is_won_in_an_iframe_while_every_other_host_hangs(game, phones):
     group = await game.group("Fruit", "Ada")
     phone = await phones.of("Ada")
-    if script == "real":
-        await phone.replaces_script("**/js/telegram-web-app.js", scripts.source(scripts.TELEGRAM))
+    await hang_other_hosts(phone)
     app = await phone.launches()
-    assert await app.frame.evaluate("'WebView' in Telegram") == (script == "real")
     await phone.received("ready")
     await phone.received("setup_swipe_behavior", allow_vertical_swipe=False)
 
@@ -46,7 +59,7 @@ async def test_page_exchanges_platform_events_with_the_telegram_client(game, pho
 
     back = phone.sheet.get_by_role("button", name="Back")
     await app.taps(message_text("app-stats"))
-    await app.check(f"client-{script}")
+    await app.check("client")
     await back.tap()
     await expect(app.sheet).to_be_hidden()
     await expect(back).to_be_hidden()
@@ -64,6 +77,96 @@ async def test_page_exchanges_platform_events_with_the_telegram_client(game, pho
     await phone.switches_to("Fruit")
     await phone.sees("🟩🟩🟩🟩")
     assert SECRET not in "".join(group.texts)
+
+
+async def test_a_game_is_won_in_a_native_client_while_every_other_host_hangs(game, phones):
+    phone = await phones.native()
+    await hang_other_hosts(phone)
+    app = await phone.loads(await launch_of(game, "Ada"))
+    assert (await phone.requests())[0] == "ready"
+    await app.guesses(FAR)
+
+    # The launch parameters survive a reload, and the client's back button does not.
+    await app.taps(message_text("app-menu"))
+    await phone.received("setup_back_button", is_visible=True)
+    await phone.page.reload()
+    await expect(app.results).to_contain_text([FAR])
+    await phone.received("setup_back_button", is_visible=False)
+
+    # The page uses plausible sizes, and ignores the others.
+    page = app.frame.locator("#app")
+    for reported, used in [(600, 600), (62, 844), (500, 500), (-1, 844), (9000, 844), ("tall", 844)]:
+        await phone.sends("viewport_changed", height=reported, is_expanded=True, is_state_stable=True)
+        await expect(page).to_have_css("height", f"{used}px")
+    for reported, used in [(59, 59), (700, 0), (20, 20), (-5, 0), ("wide", 0), (None, 0)]:
+        await phone.sends("safe_area_changed", top=reported)
+        await expect(page).to_have_css("padding-top", f"{used}px")
+    await phone.sends("theme_changed", theme_params={"bg_color": "#zzzzzz", "text_color": 7})
+    await expect(app.frame.locator("body")).to_have_css("background-color", "rgb(255, 255, 255)")
+
+    await app.cracks(SECRET)
+    await expect(app.title).to_have_text(message_text("app-ended-won", n=2))
+
+
+@on(SMALL_LIGHT)
+async def test_a_message_is_promised_only_once_the_bot_may_send_it(game, phones):
+    await game.group("Fruit", "Ada", "Bo")
+    ada_phone = await phones.of("Ada", query="?share-error=UNSUPPORTED")
+    ada = await ada_phone.launches()
+    await ada.cracks(SECRET)
+    await ada.taps(message_text("app-challenge"))
+    await ada_phone.received("send_prepared_message")
+    await ada_phone.received("open_tg_link")  # the prepared message failed, so the link is shared
+    await ada_phone.shares_to("Fruit")
+
+    phone = await phones.of("Bo", chat="Fruit")
+    bo = await phone.follows_invitation()
+    await bo.cracks(SECRET)
+    await bo.taps(message_text("app-rematch"))
+    await bo.reads(message_text("app-rival-next", name="Ada"))
+    await bo.guesses(NEAR)
+    await bo.cracks(SECRET)
+    prompt = phone.page.locator("dialog")
+    await prompt.get_by_role("button", name="Cancel").tap()
+    await bo.reads(message_text("app-duel-waiting-silent", name="Ada"))
+    await bo.check("duel-no-messages")
+    await bo.taps(message_text("app-allow-messages"))
+    await prompt.get_by_role("button", name="Allow").tap()
+    await bo.reads(message_text("app-duel-waiting", name="Ada"))
+    assert (await phone.requests()).count("request_write_access") == 2
+
+    await game.rest()
+    chat = (await game.person("Bo")).chat
+    assert not any("Ada" in text for text in chat.texts)
+    await ada.relaunches(f"rematch_{(await game.played())[1].id}")
+    await ada.reads(message_text("app-rival-cracked", name="Bo", n=2))
+    await ada.cracks(SECRET)
+    await chat.sees("Ada")
+
+    # A rematch without a guess is never sent to the rival, so nothing is promised.
+    await ada.taps(message_text("app-rematch"))
+    await ada.reads(message_text("app-rival-next", name="Bo"))
+    await ada.taps(*map(message_text, ("app-menu", "app-give-up", "app-give-up")))
+    await ada.shows("ending")
+    await expect(ada.main.get_by_role("heading", name=message_text("app-rematch"))).to_have_count(0)
+    assert "request_write_access" not in await ada_phone.requests()
+
+
+async def test_the_oldest_telegram_client_gets_only_requests_that_it_knows(game, phones):
+    await game.group("Fruit", "Ada")
+    phone = await phones.of("Ada", query="?version=6.0")
+    app = await phone.launches()
+    await app.cracks(SECRET)
+    await app.taps(message_text("app-challenge"))
+    await phone.shares_to("Fruit")
+
+    await app.taps(message_text("app-menu"), message_text("app-settings"))
+    reminder = app.sheet.get_by_role("switch", name=message_text("app-remind"))
+    await reminder.tap()
+    await expect(app.sheet).to_contain_text(message_text("app-start-chat-first"))
+    await expect(reminder).not_to_be_checked()
+    known = {"iframe_ready", "ready", "expand", "request_theme", "request_viewport", "open_tg_link"}
+    assert set(await phone.requests()) == known
 
 
 async def test_animations_are_off_when_the_player_prefers_reduced_motion(phones):

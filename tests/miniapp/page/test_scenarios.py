@@ -141,7 +141,8 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await bo.reads(message_text("app-rival-next", name="Ada"))
     await bo.guesses(NEAR)
     await bo.cracks(SECRET)
-    await bo.reads(message_text("app-duel-waiting", name="Ada"))
+    await bo_phone.page.locator("dialog").get_by_role("button", name="Cancel").tap()
+    await bo.reads(message_text("app-duel-waiting-silent", name="Ada"))
 
     # Neither has started the bot, so the app is their only source of news.
     await ada_phone.closes_app()

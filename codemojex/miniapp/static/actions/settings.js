@@ -1,10 +1,10 @@
 /** Load and change the player's settings: the language and the daily reminder. */
 
 import { t } from "../i18n.js";
-import { requestWriteAccess } from "../platform/telegram.js";
 import { state, update } from "../state.js";
-import { call, command, toast } from "./feedback.js";
+import { call, command } from "./feedback.js";
 import { applyLanguage } from "./launch.js";
+import { allowMessages } from "./messages.js";
 
 /** @import { Reminder, Session } from "../types.js" */
 
@@ -30,7 +30,7 @@ export function setLanguage(language) {
  */
 export async function setReminder(enabled, time) {
   // Request the permission outside `command`, or the page would stay busy if the Telegram client never answered.
-  if (enabled && !(await requestWriteAccess())) return toast(t("reminder-needs-access"));
+  if (enabled && !(await allowMessages(t("reminder-needs-access")))) return;
   await command(async () => {
     const zone = enabled && { time_zone: Intl.DateTimeFormat().resolvedOptions().timeZone };
     /** @type {Reminder} */

@@ -1,6 +1,6 @@
 /** Detect when the player returns to the app or the network reconnects. */
 
-import { onActivated, onScriptLoad } from "./telegram.js";
+import { on } from "./bridge.js";
 
 /** @type {Set<() => void>} */
 const listeners = new Set();
@@ -11,7 +11,7 @@ function resume() {
 
 document.addEventListener("visibilitychange", resume);
 window.addEventListener("online", resume);
-onScriptLoad(() => onActivated(resume));
+on("visibility_changed", (data) => data.is_visible && resume());
 
 /**
  * @param {() => void} listener

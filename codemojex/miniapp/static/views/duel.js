@@ -1,9 +1,11 @@
 /** The card shown after a challenge or a rematch, with the winner and the running score. */
 
+import { allowMessages, awaitsRival } from "../actions/messages.js";
 import { isolate, t } from "../i18n.js";
+import { hasWriteAccess } from "../platform/telegram.js";
 import { h } from "../ui/dom.js";
 import { duelOutcome } from "../wording.js";
-import { card, spoken } from "./controls.js";
+import { button, card, spoken } from "./controls.js";
 
 /** @import { Duel, DuelSide, Ending, Game } from "../types.js" */
 /** @import { Child } from "../ui/dom.js" */
@@ -12,10 +14,18 @@ import { card, spoken } from "./controls.js";
  * @param {Game} game
  * @param {Ending} ending
  */
-export function duelCard({ rival }, { duel }) {
+export function duelCard(game, { duel }) {
+  const { rival } = game;
   if (!rival) return null;
   if (duel) return duelView(rival.name, duel);
-  return card(t("rematch"), h("p", {}, t("duel-waiting", { name: isolate(rival.name) })));
+  if (!awaitsRival(game)) return null;
+  const values = { name: isolate(rival.name) };
+  if (hasWriteAccess()) return card(t("rematch"), h("p", {}, t("duel-waiting", values)));
+  return card(
+    t("rematch"),
+    h("p", {}, t("duel-waiting-silent", values)),
+    button("secondary", t("allow-messages"), allowMessages, "bell"),
+  );
 }
 
 /**

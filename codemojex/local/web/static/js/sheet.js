@@ -2,7 +2,20 @@
 
 import { h, icon } from "./dom.js";
 
-const VERSION = "8.0";
+// The page's address can ask for a less capable client: `?version=6.0` reports an older version of the Mini Apps API and
+// ignores what that version lacks, and `?share-error=UNSUPPORTED` fails every prepared message with that error.
+const OPTIONS = new URLSearchParams(location.search);
+const VERSION = OPTIONS.get("version") ?? "8.0";
+const SHARE_ERROR = OPTIONS.get("share-error");
+// The version that introduced each request, if later than 6.0.
+const INTRODUCED = {
+  web_app_setup_back_button: "6.1",
+  web_app_set_header_color: "6.1",
+  web_app_request_write_access: "6.9",
+  web_app_send_prepared_message: "8.0",
+  web_app_request_safe_area: "8.0",
+  web_app_request_content_safe_area: "8.0",
+};
 const PLATFORM = "weba";
 const SIDES = ["top", "right", "bottom", "left"];
 // Telegram's theme parameters, and the client's CSS variables that supply them.
@@ -104,6 +117,7 @@ export class Sheet {
 
   /** Handle one request from the Mini App. Like Telegram Web, ignore haptics, swipes and unknown events. */
   async #handle(type, data) {
+    if (!supports(INTRODUCED[type] ?? "6.0")) return;
     switch (type) {
       case "web_app_request_theme":
         return this.sendTheme();
@@ -125,7 +139,7 @@ export class Sheet {
       case "web_app_open_tg_link":
         return this.client.openLink(`https://t.me/${String(data.path_full).replace(/^\//u, "")}`);
       case "web_app_send_prepared_message": {
-        const error = await this.client.sharePrepared(String(data.id));
+        const error = SHARE_ERROR ?? (await this.client.sharePrepared(String(data.id)));
         return error ? this.#send("prepared_message_failed", { error }) : this.#send("prepared_message_sent");
       }
       case "web_app_request_write_access": {
@@ -145,6 +159,7 @@ export class Sheet {
       is_expanded: true,
       is_state_stable: true,
     });
+    if (!supports("8.0")) return;
     this.#send(
       "safe_area_changed",
       insets((side) => Number.parseFloat(style.getPropertyValue(`--app-inset-${side}`)) || 0),
@@ -170,12 +185,16 @@ export class Sheet {
   }
 }
 
+function supports(version) {
+  return VERSION.localeCompare(version, "en", { numeric: true }) >= 0;
+}
+
 function button(name, label, click) {
   const attributes = { type: "button", class: "icon-button", "aria-label": label, title: label };
   return h("button", { ...attributes, on: { click } }, icon(name));
 }
 
-/** Return the app's URL with the launch parameters. `hostOrigin` is non-standard; our telegram-web-app.js reads it. */
+/** Return the app's URL with the launch parameters. `hostOrigin` is non-standard; only our telegram-web-app.js reads it. */
 function launchUrl(launch) {
   const url = new URL(launch.url);
   if (launch.start_param) url.searchParams.set("tgWebAppStartParam", launch.start_param);

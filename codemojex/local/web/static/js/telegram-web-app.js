@@ -1,5 +1,5 @@
-// A stand-in for Telegram's Mini App script, so that local play loads nothing from the internet.
-// It runs inside the Mini App's iframe, exchanges messages with sheet.js, and implements only what the Mini App uses.
+// A stand-in for part of Telegram's Mini App script, which exchanges messages with sheet.js from inside the iframe.
+// The game's page has its own bridge. This serves pages that still load the script, such as that of version 0.2.0.
 
 (() => {
   /** @typedef {(...values: any[]) => void} Callback */

@@ -1,0 +1,36 @@
+/** Get permission to message the player before promising a message. Opening the app does not grant it. */
+
+import { t } from "../i18n.js";
+import { canRequestWriteAccess, requestWriteAccess } from "../platform/telegram.js";
+import { state, update } from "../state.js";
+import { toast } from "./feedback.js";
+
+/** @import { Game } from "../types.js" */
+
+let hasAsked = false;
+
+/**
+ * Ask for the permission, and return whether the bot has it. If the client cannot ask, tell the player what to do.
+ * @param {string} [refusal] Shown if the player declines.
+ */
+export async function allowMessages(refusal) {
+  const allowed = await requestWriteAccess();
+  const explanation = canRequestWriteAccess() ? refusal : t("start-chat-first");
+  if (allowed) update({});
+  else if (explanation) toast(explanation);
+  return allowed;
+}
+
+/**
+ * Whether a finished rematch is waiting for the rival. One that ended without a guess is never sent to them.
+ * @param {Game} game
+ */
+export const awaitsRival = ({ rival, ending, guesses }) =>
+  Boolean(rival && ending && !ending.duel && guesses.length);
+
+/** Ask once per launch, when the screen shows a result that will arrive as a message. */
+export function askBeforePromising() {
+  if (hasAsked || state.screen !== "ending" || !state.game || !awaitsRival(state.game)) return;
+  hasAsked = true;
+  if (canRequestWriteAccess()) allowMessages();
+}
