@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import AsyncIterator, Sequence
+from functools import partial
 from typing import Any, NamedTuple
 
 from ..errors import EmqError, Gone, LeaseLost, NotActive, Stale
+from ..limits import note
 from ..queue.jobs import Queue
 from ..results import Children, brief
 from .lease import Lease, now
+from .notes import NoteWriter
 
 
 class JobRecords:
@@ -31,6 +34,7 @@ class JobRecords:
     def __init__(self, queue: Queue, lease_ms: int) -> None:
         self._queue = queue
         self._lease_ms = lease_ms
+        self._notes = NoteWriter()
 
     @property
     def queue(self) -> str:
@@ -45,12 +49,12 @@ class JobRecords:
     async def progress(self, lease: Lease, value: str) -> None:
         """Store the job's progress."""
         async with self._require_lease(lease):
-            await self._queue.admin.update_progress(lease.id, value)
+            await self._notes.write(lease, partial(self._queue.admin.update_progress, lease.id, note(value)))
 
     async def log(self, lease: Lease, line: str) -> None:
         """Append a line to the job's log."""
         async with self._require_lease(lease):
-            await self._queue.admin.add_log(lease.id, line)
+            await self._notes.write(lease, partial(self._queue.admin.add_log, lease.id, note(line)))
 
     async def checkpoint(self, lease: Lease, data: str | bytes) -> None:
         """Store a checkpoint and extend the lease."""
@@ -142,17 +146,21 @@ class HeldJob(NamedTuple):
     async def progress(self, value: object) -> None:
         """Store the job's progress as text, truncated at 1 MiB, and publish it as an event.
 
+        This is best effort. If the server is unavailable, the report is dropped. If it does not reply within a second,
+        this and later reports are sent in the background until it does.
+
         Raises:
             LeaseLost: the worker no longer holds the job. Stop working on the job, and do not write its results.
-            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
         """
         await self.records.progress(self.lease, str(value))
 
     async def log(self, line: str) -> None:
         """Append a line to the job's log, truncated at 1 MiB. The last 1,000 lines are kept until the job completes.
 
+        Like :meth:`progress`, this is best effort.
+
         Raises:
-            LeaseLost, ServerRefused, NotSent, Uncertain: as for :meth:`progress`.
+            LeaseLost: as for :meth:`progress`.
         """
         await self.records.log(self.lease, line)
 
@@ -162,7 +170,8 @@ class HeldJob(NamedTuple):
         This does not extend ``timeout_ms``.
 
         Raises:
-            LeaseLost, ServerRefused, NotSent, Uncertain: as for :meth:`progress`.
+            LeaseLost: as for :meth:`progress`.
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
         """
         await self.records.checkpoint(self.lease, data)
 

@@ -12,10 +12,12 @@ from emq.errors import LeaseLost
 from emq.queue.admin import Admin
 from emq.testing import LocalRecords, held_job
 from emq.worker.handlers import HeldJob
+from emq.worker.job import JobRecords
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal, until
 from tests.emq.runtime.working import running
+from tests.proxy import FaultProxy
 
 
 async def test_next_attempt_resumes_from_the_checkpoint(
@@ -104,3 +106,54 @@ async def test_held_job_keeps_records_in_memory() -> None:
     job.lease.lose()
     with pytest.raises(LeaseLost):
         await job.checkpoint("page 5")
+
+
+async def job_behind(conn: emq.Connector, jobs: emq.Queue) -> HeldJob:
+    """Return a new job of ``jobs`` that writes its records through ``conn``."""
+    (id,) = await enqueued(jobs, 1)
+    return held_job(id=id)._replace(records=JobRecords(conn.queue(jobs.name), 30_000))
+
+
+async def test_only_checkpoints_raise_during_an_outage(
+    proxy: FaultProxy, direct_jobs: emq.Queue, caplog
+) -> None:
+    async with emq.connect(proxy.url) as conn:
+        job = await job_behind(conn, direct_jobs)
+        await proxy.stop()
+
+        for page in range(3):
+            await job.progress(page)
+            await job.log(f"page {page}")
+        with pytest.raises((emq.NotSent, emq.Uncertain)):
+            await job.checkpoint("page 3")
+        await until(lambda: not job.records._notes._writers)
+        await proxy.start()
+        await job.progress("done")
+        await until(lambda: not job.records._notes._writers)
+
+    assert (await direct_jobs.admin.job(job.id))["progress"] == b"done"
+    assert [record.event_key for record in caplog.records] == ["emq.worker.progress_dropped"]
+
+
+async def test_a_silent_server_does_not_stall_a_job_and_gets_the_newest_lines_in_order(
+    proxy: FaultProxy, direct_jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async with emq.connect(proxy.url) as conn:
+        job, next_job = await job_behind(conn, direct_jobs), await job_behind(conn, direct_jobs)
+        proxy.freeze()
+
+        monkeypatch.setattr("emq.worker.notes.MAX_BACKLOG", 3)
+        monkeypatch.setattr("emq.worker.notes.MAX_WAIT_S", 0.01)
+        await job.log("0")
+        monkeypatch.setattr("emq.worker.notes.MAX_WAIT_S", 3_600)  # no later call may wait at all
+        async with asyncio.timeout(60):
+            for number in range(1, 10):
+                await job.log(str(number))
+            await next_job._replace(records=job.records).log("other")
+            await until(lambda: next_job.lease not in job.records._notes._writers)
+        assert await direct_jobs.admin.logs(job.id) == []
+        proxy.cut()  # the first line is lost with its connection
+        await until(lambda: not job.records._notes._writers)
+
+    assert await direct_jobs.admin.logs(job.id) == ["7", "8", "9"]
+    assert await direct_jobs.admin.logs(next_job.id) == ["other"]
