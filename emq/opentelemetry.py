@@ -1,7 +1,7 @@
 """OpenTelemetry tracing for jobs. Needs ``opentelemetry-api``.
 
-Add ``WorkerOptions(middleware=[trace_jobs])`` to record a span per handler call. To make those spans part of the
-producer's trace, enqueue ``enveloped(payload)``.
+Add ``WorkerOptions(middleware=[trace_jobs])`` to record a span per handler call. A task's span joins the
+trace in which the task was enqueued. For a raw job, enqueue ``enveloped(payload)``.
 """
 
 from __future__ import annotations
@@ -18,22 +18,29 @@ from opentelemetry.context import Context
 from .ids import parse
 from .queue.validation import encode_payload
 from .results import Again, Dead, Later
+from .trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
 from .worker.handlers import HeldJob
 
-_ENVELOPE_PREFIX = b"emq:trace "
+
+def current_carrier() -> dict[str, str]:
+    """Return the current trace context as text fields, or no fields outside a trace."""
+    carrier: dict[str, str] = {}
+    if trace.get_current_span().get_span_context().is_valid:
+        propagate.inject(carrier)
+    return carrier
 
 
 def enveloped(payload: str | bytes) -> bytes:
     """Return ``payload`` prefixed with a line that holds the current trace context, if there is one.
 
-    :func:`trace_jobs` removes that line. Any other worker, including EchoMQ's, sees it in the payload.
+    :func:`trace_jobs` and ``emq.tasks`` remove that line. Any other handler, including EchoMQ's, sees it.
 
     Raises:
         MalformedPayload: the payload is not text or bytes.
     """
     carrier: dict[str, str] = {}
     propagate.inject(carrier)
-    return (_ENVELOPE_PREFIX + json.dumps(carrier).encode() + b"\n" if carrier else b"") + encode_payload(
+    return (ENVELOPE_PREFIX + json.dumps(carrier).encode() + b"\n" if carrier else b"") + encode_payload(
         payload
     )
 
@@ -41,7 +48,7 @@ def enveloped(payload: str | bytes) -> bytes:
 async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:
     """Middleware that records a span for each handler call, from the job's enqueue to the end of the call.
 
-    The ``claimed`` event marks the start of the handler. A single job's span joins the trace in its envelope, if any.
+    The ``claimed`` event marks the start of the handler. A single job's span joins the trace in its payload, if any.
     A batch's span starts at its first job and links to every job's trace. A failed or timed-out attempt sets the error
     status; postponing a job does not.
     """
@@ -87,9 +94,5 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
 
 def _open_envelope(job: HeldJob) -> tuple[Context, HeldJob]:
     """Return a job's trace context, and the job with its original payload."""
-    if not job.payload.startswith(_ENVELOPE_PREFIX):
-        return Context(), job
-    line, _, payload = job.payload.partition(b"\n")
-    return propagate.extract(json.loads(line.removeprefix(_ENVELOPE_PREFIX)), Context()), job._replace(
-        payload=payload
-    )
+    context = propagate.extract(read_carrier(job.payload), Context())
+    return context, job._replace(payload=without_envelope(job.payload))

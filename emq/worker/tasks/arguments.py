@@ -13,6 +13,7 @@ from typing import Any
 
 from ...errors import MalformedArgument
 from ...results import Dead
+from ...trace_context import TASK_PREFIX, without_envelope
 from ..job import HeldJob
 from .annotations import resolve
 from .codec import Codec, dumps
@@ -20,8 +21,7 @@ from .standard_types import Parameters
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-PAYLOAD_PREFIX = b'{"task":"'
-"""The prefix of every task's payload."""
+PAYLOAD_PREFIX = TASK_PREFIX
 
 _raw_decode = json.JSONDecoder().raw_decode
 
@@ -37,7 +37,7 @@ def parse_payload(payload: bytes) -> tuple[str, dict[str, object]]:
         # whitespace.
         call, end = _raw_decode(text := payload.decode()) if payload.startswith(PAYLOAD_PREFIX) else (None, 0)
         if call is None or end != len(text):
-            call = json.loads(payload)
+            call = json.loads(without_envelope(payload))
         name, arguments = call["task"], call["arguments"]
         if type(name) is str:
             return name, arguments if type(arguments) is dict else dict(arguments)

@@ -16,6 +16,7 @@ from ...errors import MalformedArgument
 from ...ids import mint
 from ...queue.jobs import Queue
 from ...queue.validation import to_unix_ms
+from ...trace_context import with_trace
 from ..job import HeldJob
 from .arguments import Arguments
 from .handles import SyncTaskHandle, TaskHandle
@@ -142,10 +143,10 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
 
         This raises the same exceptions as `payload`.
         """
-        return mint("JOB"), self.arguments.encode(args, kwargs)
+        return mint("JOB"), with_trace(self.arguments.encode(args, kwargs))
 
     def payload(self, /, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> str:
-        """Return the payload of a call, for example to register it as a repeat.
+        """Return the payload of a call, for example to register it as a repeat. It holds no trace context.
 
         Raises:
             TypeError: the function does not accept these arguments, or an argument is not JSON serializable.

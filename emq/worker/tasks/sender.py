@@ -10,6 +10,7 @@ from ...errors import MalformedArgument, Uncertain
 from ...ids import is_valid, mint
 from ...queue.jobs import Queue
 from ...results import DUPLICATE
+from ...trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 
 if TYPE_CHECKING:
@@ -105,8 +106,8 @@ class Sender(Generic[EnqueueParams, R]):
             Uncertain: the job may have been enqueued. Retrying with the same ``id`` or ``key`` is safe.
         """
         if isinstance(queue, Queue):
-            return self._enqueue(queue, self._encode(*args, **kwargs))
-        sync_queue, payload = require_sync(queue), self._encode(*args, **kwargs)
+            return self._enqueue(queue, with_trace(self._encode(*args, **kwargs)))
+        sync_queue, payload = require_sync(queue), with_trace(self._encode(*args, **kwargs))
         id, duplicate = sync_queue.call(lambda queue: self._options.send(queue, payload))
         return SyncTaskHandle(sync_queue, id, self._decode, duplicate)
 

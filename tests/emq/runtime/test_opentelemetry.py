@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import subprocess
 import sys
+from collections import Counter
 from collections.abc import Sequence
+from unittest.mock import ANY
 
 import pytest
 from opentelemetry import trace
@@ -16,7 +19,7 @@ from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanE
 import emq
 from emq.backoff import fixed
 from emq.opentelemetry import enveloped, trace_jobs
-from emq.testing import held_job
+from emq.testing import held_job, run_until_empty
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
@@ -143,3 +146,57 @@ def test_importing_emq_does_not_import_opentelemetry() -> None:
     run = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
 
     assert run.stdout == "False\n"
+
+
+@emq.task(attempts=1)
+def charge(order: int) -> None:
+    raise ConnectionError
+
+
+@pytest.mark.parametrize("middleware", [[trace_jobs], []])
+async def test_an_enveloped_task_keeps_its_options(jobs: emq.Queue, middleware) -> None:
+    with trace.get_tracer("web").start_as_current_span("request"):
+        await jobs.enqueue(id := emq.mint("JOB"), enveloped(enveloped(charge.payload(7))))
+    options = WorkerOptions(middleware=middleware, backoff=fixed(0))
+
+    stats = await run_until_empty(jobs, emq.tasks(charge), options=options)
+
+    assert (stats.retried, stats.dead) == (0, 1)
+    assert (await jobs.dead_letters.peek(id)).reason == "ConnectionError"
+
+
+async def test_a_task_carries_the_trace_in_a_payload_that_any_worker_can_read(jobs: emq.Queue) -> None:
+    with (
+        emq.sync.Producer(jobs.conn.url) as producer,
+        trace.get_tracer("web").start_as_current_span("request") as request,
+    ):
+        await charge.enqueue(jobs, 1)
+        charge.using(lane=emq.group("USR", 7)).enqueue(producer.queue(jobs.name), order=2)
+        await jobs.enqueue_many([traced_job := charge.job(3)])
+        repeated_payload = charge.payload(3)
+    await charge.enqueue(jobs, 4)
+
+    await run_until_empty(jobs, emq.tasks(charge), options=WorkerOptions(middleware=[trace_jobs]))
+
+    parents = Counter(span.parent and span.parent.span_id for span in processed())
+    assert parents == {request.get_span_context().span_id: 3, None: 1}
+    assert repeated_payload == charge.payload(3) == charge.job(3)[1]
+    assert json.loads(traced_job[1]) == {**json.loads(repeated_payload), "trace": ANY}
+
+
+@pytest.mark.parametrize(
+    "payload",
+    [
+        b"emq:trace {\n",
+        b"emq:trace [1]\nletter",
+        b'emq:trace {"traceparent":1}\nletter',
+        b'{"task":"charge","arguments":{},"trace":{"traceparent":[1]}}',
+        b'{"task":"charge","arguments":{"order":1,"trace":{"a":"b"}}}',
+    ],
+)
+async def test_an_unreadable_trace_context_does_not_fail_the_job(payload: bytes) -> None:
+    async def succeed(job: HeldJob) -> str:
+        return "ran"
+
+    assert await trace_jobs(held_job(payload), succeed) == "ran"
+    assert [span.parent for span in processed()] == [None]
