@@ -7,10 +7,9 @@ import logging
 import random
 import time
 from collections.abc import Awaitable, Callable
-from datetime import timedelta
 from typing import TypeAlias, TypeVar
 
-from .durations import as_ms
+from .durations import Milliseconds, as_ms
 from .errors import EmqError, HandshakeRefused, Uncertain, Unreachable, reason_of
 from .results import Refused
 
@@ -36,7 +35,7 @@ class _NamedBackoff:
         return self._name
 
 
-def fixed(ms: int | timedelta) -> Backoff:
+def fixed(ms: Milliseconds) -> Backoff:
     """Return a backoff that always waits ``ms`` milliseconds.
 
     Raises:
@@ -48,17 +47,21 @@ def fixed(ms: int | timedelta) -> Backoff:
     return _NamedBackoff(f"fixed({delay_ms})", lambda _attempts: delay_ms)
 
 
-def full_jitter(inner: Backoff, *, dice: Callable[[], float] = random.random) -> Backoff:
+def full_jitter(
+    inner: Callable[[int], Milliseconds], *, dice: Callable[[], float] = random.random
+) -> Backoff:
     """Return a backoff that waits a random time between 0 and the delay of ``inner``.
 
     Args:
         inner: the backoff that sets the maximum delay after each attempt.
         dice: a function that returns a random number from 0 to 1.
     """
-    return _NamedBackoff(f"full_jitter({inner!r})", lambda attempts: round(inner(attempts) * dice()))
+    return _NamedBackoff(
+        f"full_jitter({inner!r})", lambda attempts: round(as_ms(inner(attempts), "a backoff") * dice())
+    )
 
 
-def doubling(first_ms: int | timedelta, cap_ms: int | timedelta) -> Backoff:
+def doubling(first_ms: Milliseconds, cap_ms: Milliseconds) -> Backoff:
     """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, without jitter.
 
     Raises:
@@ -69,7 +72,7 @@ def doubling(first_ms: int | timedelta, cap_ms: int | timedelta) -> Backoff:
 
 
 def exponential(
-    first_ms: int | timedelta, cap_ms: int | timedelta, *, dice: Callable[[], float] = random.random
+    first_ms: Milliseconds, cap_ms: Milliseconds, *, dice: Callable[[], float] = random.random
 ) -> Backoff:
     """Return a backoff that doubles from ``first_ms`` up to ``cap_ms``, with jitter.
 

@@ -2,8 +2,8 @@
 key_enqueue: add a job with a natural key, which only one job can hold at a time.
 
 If another job holds the key, no job is added, unless the call uses debouncing. With debouncing, a holder that is still
-waiting gets the new payload and a new due time. If the holder is running, the new job takes over the key, but does not
-start until the running job has ended.
+waiting gets the new payload and a new due time, and the new id keeps a marker that names the holder. If the holder is
+running, the new job takes over the key, but does not start until the running job has ended.
 
 KEYS   1 row       hash    the job
        2 pending   zset    waiting jobs, all at score 0
@@ -85,12 +85,14 @@ end
 
 local holder = redis.call('GET', base .. 'de:' .. dedup)
 if is_known(row) then
-  return { 0, holder or id }
+  return { 0, redis.call('HGET', row, 'folded_into') or holder or id }
 end
 local holder_state = holder and holder_state_of(holder)
 if last_wins and holder_state == 'waiting' then
   replace(holder)
-  note_end(row, 'completed', remember)
+  if note_end(row, 'completed', remember) then
+    redis.pcall('HSET', row, 'folded_into', holder)
+  end
   return { 0, holder }
 end
 if not last_wins and holder and (holder_state or redis.call('PTTL', base .. 'de:' .. dedup) > 0) then

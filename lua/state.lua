@@ -1,10 +1,13 @@
 --[[
 state: return the state of a job, according to the set that holds it.
 
+An id whose payload was passed on by debouncing has the state of the job that received it.
+
 KEYS   1 row        hash    the job
        2 base       string  emq:{q}:
 ARGV   1 id         string
-BUILT  pending      zset    waiting jobs without a lane
+BUILT  job:<id>     hash    the job that received its payload
+       pending      zset    waiting jobs without a lane
        active       zset    jobs in flight
        schedule     zset    scheduled jobs
        dead         zset    dead letters
@@ -23,7 +26,11 @@ REPLY  pending              is waiting, without a lane
 local row, base = KEYS[1], KEYS[2]
 local id = ARGV[1]
 
-local job = redis.call('HMGET', row, 'state', 'group')
+local job = redis.call('HMGET', row, 'state', 'group', 'folded_into')
+if job[3] then
+  id = job[3]
+  job = redis.call('HMGET', base .. 'job:' .. id, 'state', 'group')
+end
 local state, group = job[1], job[2]
 if not state then
   return 'absent'

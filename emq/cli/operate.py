@@ -15,7 +15,9 @@ from ..display import format_count, lane_name
 from ..errors import EmqError, Gone, WrongState
 from ..queue.admin import Admin
 from ..queue.dead_letters import DeadLetters
+from ..queue.flow_children import dead_children
 from ..queue.lanes import Lanes
+from ..queue.views import State
 from ..results import Refused, Requeued
 from .shell import (
     DEFAULT_URL,
@@ -47,29 +49,41 @@ def requeue(
     every: Annotated[bool, typer.Option("--all", help="Requeue all current dead letters.")] = False,
     as_json: Json = False,
 ) -> None:
-    """Requeue dead letters in their original lanes, with their attempts reset."""
+    """Requeue dead letters in their original lanes, with their attempts reset.
+
+    A flow's parent waits for its dead children again, so they are listed with the command that requeues them.
+    """
     if bool(ids) == every:
         raise typer.BadParameter("give either job IDs or --all")
 
     if ids:
         job_ids = ids
-        outcomes = on(url, lambda conn: DeadLetters(conn, queue).requeue_many(job_ids))
-        _raise_if_failed(_report_requeued(job_ids, outcomes, as_json))
+
+        async def requeue_listed(conn: Connector) -> list[str]:
+            outcomes = await DeadLetters(conn, queue).requeue_many(job_ids)
+            failures = _report_requeued(job_ids, outcomes, as_json)
+            await _report_dead_children(conn, queue, await _waiting_parents(conn, queue, job_ids))
+            return failures
+
+        _raise_if_failed(on(url, requeue_listed))
         return
 
     async def requeue_all(conn: Connector) -> list[str]:
         letters, failures, examined_count = DeadLetters(conn, queue), [], 0
         total, after = await letters.count(), ""
+        parents: list[str] = []
         with show_progress("dead letters requeued", quiet=as_json) as progress:
             while examined_count < total and (
                 page := await letters.ids(min(_REQUEUE_BATCH_SIZE, total - examined_count), after=after)
             ):
                 outcomes = await letters.requeue_many(page)
                 failures += _report_requeued(page, outcomes, as_json, verbose=False)
+                parents += await _waiting_parents(conn, queue, page)
                 examined_count, after = examined_count + len(page), page[-1]
                 progress(examined_count - len(failures))
         if not as_json:
             echo(f"Requeued {format_count(examined_count - len(failures), 'dead letter')} in {queue}.")
+        await _report_dead_children(conn, queue, parents)
         return failures
 
     _raise_if_failed(on(url, requeue_all))
@@ -306,6 +320,20 @@ def _report_requeued(
         else:
             failures.append(_report_failure(as_json, line, id, str(outcome)))
     return failures
+
+
+async def _waiting_parents(conn: Connector, queue: str, ids: list[str]) -> list[str]:
+    states = await Admin(conn, queue).states(ids)
+    return [id for id, state in zip(ids, states, strict=True) if state is State.AWAITING_CHILDREN]
+
+
+async def _report_dead_children(conn: Connector, queue: str, parents: list[str]) -> None:
+    for parent in parents:
+        async for child_queue, child in dead_children(conn.queue(queue), parent):
+            echo(
+                f"emq: {parent} waits for a dead child; to run it: emq requeue {child_queue} {child}",
+                err=True,
+            )
 
 
 async def _apply_to_jobs(

@@ -154,7 +154,8 @@ class Queue(QueueBase):
                 sooner.
             debounce_ms: debounce by key. The new payload replaces that of the waiting job, which becomes due once this
                 many milliseconds pass without another enqueue. If the job is already running, a new job starts after it
-                ends.
+                ends. An id whose payload went to the waiting job stands for that job in ``result``, ``cancel`` and
+                ``admin.state``, for ``remember_ms``.
 
         Raises:
             ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.
@@ -315,8 +316,11 @@ class Queue(QueueBase):
         k = self._keys
         with about(id):
             reply = await self._conn.run(script("remove"), (k.job(id), k.base), (id, "", self._remember_ms))
-            if not reply:
-                raise Gone("there is no such job, or it was completed")
+        if not reply:
+            if not (folded_into := await self._conn.command("HGET", k.job(id), "folded_into")):
+                raise Gone(f"{id}: there is no such job, or it was completed")
+            await self.cancel(folded_into.decode())
+            return
         await self.events.publish("cancelled", id)
         if reply == 2:
             await finish_cancellations(self._conn, k.queue)

@@ -33,27 +33,32 @@ class ResultWaiter:
 
     async def result(self, id: str) -> bytes:
         """Wait for a job to end and return its result. See :meth:`emq.Queue.result`."""
-        result = await self._read_result(id)
+        id, result = await self._read_result(id)
         if result is not None:
             return result
         async with self._subscribed(id) as wakeup:
             await _wait_at_most(POLL_INTERVAL_S, self._listening)
-            while (result := await self._read_result(id)) is None:
+            while (result := (await self._read_result(id))[1]) is None:
                 await _wait_at_most(POLL_INTERVAL_S, wakeup)
                 wakeup.clear()
         return result
 
-    async def _read_result(self, id: str) -> bytes | None:
-        """Return a job's stored result, or ``None`` if the job has not ended."""
-        command = ("HMGET", self._keys.job(id), "state", "result", "last_error")
-        state, result, error = await self._conn.command(*command)
+    async def _read_result(self, id: str) -> tuple[str, bytes | None]:
+        """Return the id of the job that runs the payload of ``id``, and its result, or ``None`` if it has not ended.
+
+        The two ids differ if debouncing passed the payload on to a waiting job.
+        """
+        command = ("HMGET", self._keys.job(id), "state", "result", "last_error", "folded_into")
+        state, result, error, folded_into = await self._conn.command(*command)
+        if folded_into is not None:
+            return await self._read_result(folded_into.decode())
         if state is None:
             raise Gone(f"{id} has no row: it never existed, was removed, or its result has expired")
         if state == b"cancelled":
             raise Cancelled(f"{id} was cancelled")
         if state == b"dead":
             raise Died(id, (error or b"").decode(errors="replace"))
-        return (result or b"") if state == b"completed" else None
+        return id, ((result or b"") if state == b"completed" else None)
 
     @contextlib.asynccontextmanager
     async def _subscribed(self, id: str) -> AsyncIterator[asyncio.Event]:

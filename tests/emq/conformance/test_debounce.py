@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+
 import pytest
 
 import emq
@@ -140,3 +142,30 @@ async def test_debounced_job_is_rechecked_in_case_another_client_ends_its_predec
     await jobs.conn.command("ZADD", keys.schedule, 1, new)
 
     assert [claim.id for claim in await ready(jobs)] == [new]
+
+
+async def test_a_folded_id_follows_the_job_that_runs_its_payload(jobs: emq.Queue) -> None:
+    holder, folded = emq.mint_many("JOB", 2)
+    await jobs.enqueue(holder, "old", key=KEY, debounce_ms=0)
+    assert await jobs.enqueue(folded, "new", key=KEY, debounce_ms=0) == (emq.DUPLICATE, holder)
+    assert await jobs.admin.state(folded) is emq.State.PENDING
+    result = asyncio.create_task(jobs.result(folded, within_s=60))
+
+    (claim,) = await ready(jobs)
+    assert await jobs.admin.state(folded) is emq.State.ACTIVE
+    await jobs.complete(claim.id, claim.token, claim.payload.upper())
+    await jobs.events.publish("completed", holder)
+
+    assert (await result, await jobs.admin.state(folded)) == (b"NEW", emq.State.COMPLETED)
+    await jobs.enqueue("later", key=KEY, debounce_ms=0)
+    assert await jobs.enqueue(folded, "new", key=KEY, debounce_ms=0) == (emq.DUPLICATE, holder)
+
+
+async def test_cancelling_a_folded_id_cancels_the_job_that_holds_its_payload(jobs: emq.Queue) -> None:
+    holder, folded = emq.mint_many("JOB", 2)
+    for id in (holder, folded):
+        await jobs.enqueue(id, "", key=KEY, debounce_ms=0)
+
+    await jobs.cancel(folded)
+
+    assert await jobs.admin.states([holder, folded]) == [emq.State.CANCELLED] * 2
