@@ -41,6 +41,7 @@ from codemojex.bot.raw_updates import (
     pressed_command,
     text_of,
 )
+from codemojex.bot.sightings import record_sightings
 from codemojex.bot.turn import Press, Turn
 from codemojex.game.refusals import GameRefused, GuessRefused, WrongLength
 from codemojex.play.actions import guesses
@@ -173,6 +174,7 @@ class Batch:
         remaining_updates = [pending for pending in pending_updates if not self._screen(pending)]
         while remaining_updates:
             remaining_updates = self._run_round(remaining_updates)
+        record_sightings(self.session, [pending.raw for pending in pending_updates])
         records = [
             (pending.key, str(self.results[pending.index][0]), pending.reason) for pending in pending_updates
         ]

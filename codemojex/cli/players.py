@@ -133,13 +133,17 @@ def export(
     as_json: Annotated[bool, typer.Option("--json", help="Print the JSON on one line.")] = False,
 ) -> None:
     """Print a player's stored data as JSON, as `/privacy export` does."""
+    from codemojex.play.people.pseudonyms import mark_of
     from codemojex.play.privacy import export as stored
+
+    settings = read_admin_settings()
+    mark = mark_of(player, settings.token().encode()) if settings.telegram_token else ""
 
     def collect(tx: Connection, _: datetime) -> dict[str, list[object]]:
         data: dict[str, list[object]] = {}
         cursor = None
         while True:
-            page = stored.export(tx, player, cursor)
+            page = stored.export(tx, player, cursor, mark=mark)
             for subject, rows in page.rows.items():
                 data.setdefault(subject, []).extend(map(json.loads, rows))
             if (cursor := page.after) is None:

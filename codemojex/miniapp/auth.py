@@ -42,12 +42,14 @@ class Launch:
         start_param: the parameter of the link that opened the app, or empty. It is untrusted: anyone can write a link.
         reachable: the user allows the bot to message them.
         expires_at: when requests with this launch data stop being accepted.
+        chat_instance: identifies the chat in which a link opened the app; None for other launches.
     """
 
     person: Person
     start_param: str = field(repr=False)
     reachable: bool
     expires_at: datetime
+    chat_instance: str | None = field(default=None, repr=False)
 
 
 class Authenticator:
@@ -110,7 +112,13 @@ def _parse_launch(fields: Mapping[str, str], issued_at: datetime) -> Launch:
     optional_fields = (_storable_text(user.get(name)) for name in ("last_name", "username", "language_code"))
     person = Person(id, _storable_text(first_name) or "", *optional_fields)
     is_reachable = user.get("allows_write_to_pm") is True
-    return Launch(person, fields.get("start_param", ""), is_reachable, issued_at + INIT_DATA_LIFETIME)
+    return Launch(
+        person,
+        fields.get("start_param", ""),
+        is_reachable,
+        issued_at + INIT_DATA_LIFETIME,
+        fields.get("chat_instance"),
+    )
 
 
 def _parse_auth_date(text: str) -> datetime:

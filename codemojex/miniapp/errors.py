@@ -21,13 +21,21 @@ class ApiError(Exception):
         reason: a key of `STATUS_BY_REASON`.
         detail: the cause, in English, for the client's developer. It must not quote the launch data.
         headers: additional response headers.
+        values: the variables of the player's message.
     """
 
-    def __init__(self, reason: str, detail: str = "", headers: Mapping[str, str] | None = None) -> None:
+    def __init__(
+        self,
+        reason: str,
+        detail: str = "",
+        headers: Mapping[str, str] | None = None,
+        values: Mapping[str, str] | None = None,
+    ) -> None:
         super().__init__(reason)
         self.reason = reason
         self.detail = detail
         self.headers = headers or {}
+        self.values = values or {}
 
 
 Rejection = ApiError | GuessRefused | GameRefused
@@ -38,6 +46,7 @@ _REASONS_BY_STATUS = {
     403: (
         "banned",
         "not_a_member",
+        "member_unrecognized",
         "muted",
         "forgotten",
         "not_your_game",
@@ -87,7 +96,11 @@ def error_object(error: Rejection, language: Language) -> dict[str, str]:
     if not isinstance(error, ApiError):
         return {"reason": error.reason, "message": refusal_message(language, error)}
     detail = {"detail": error.detail} if error.detail else {}
-    return {"reason": error.reason, "message": error_message(language, error.reason), **detail}
+    return {
+        "reason": error.reason,
+        "message": error_message(language, error.reason, **error.values),
+        **detail,
+    }
 
 
 def error_response(error: Rejection, language: Language) -> web.Response:

@@ -1,6 +1,7 @@
 """Check that a player who opens the app from a group's board belongs to that group.
 
-The check is necessary because the board's link can be forwarded to anyone.
+The check is necessary because the board's link can be forwarded to anyone. Telegram's answer decides. If Telegram gives
+none, the player is recognized from what the bot has seen in the group.
 """
 
 from __future__ import annotations
@@ -9,49 +10,47 @@ import asyncio
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-import structlog
-from telegram import Bot, ChatMember, ChatMemberRestricted
-from telegram.error import BadRequest, Forbidden, TelegramError
+from telegram import Bot
 
-from codemojex.concurrency.retry import should_log
 from codemojex.miniapp.auth import Launch
 from codemojex.miniapp.errors import ApiError
-from codemojex.net.bot_api import describe_error
-from codemojex.play.actions.miniapp import views
+from codemojex.miniapp.member_lookup import Answer, MemberLookup
+from codemojex.play.actions.miniapp import groups
 from codemojex.play.actions.runner import Runner
-from codemojex.play.actions.types import Actor, ChatRef
+from codemojex.play.actions.types import Actor, ChatRef, Presence
 from codemojex.texts.deep_links import parse_group_token
 
-log = structlog.get_logger(__name__)
-
 MEMBER_TTL = timedelta(seconds=60)
-"""How long a membership is cached. A member who leaves, or an admin who is demoted, keeps their access until then."""
+"""How long an admitted player's lookup is cached. A departure that only Telegram knows of applies after this time."""
 
 REFUSAL_TTL = timedelta(seconds=5)
-"""How long a refusal is cached, even if the user joins meanwhile. This limits the lookups that one user can cause."""
+"""How long any other lookup is cached. This limits the requests to Telegram that one user can cause."""
 
-_LOOKUP_TIMEOUT_S = 3.0
-_MAX_CACHED_MEMBERSHIPS = 20_000
-_ADMIN_STATUSES = (ChatMember.OWNER, ChatMember.ADMINISTRATOR)
-# Error texts that mean that the user is not in the group. Telegram does not document them, so the list may be
-# incomplete. An unrecognized error also denies access, but is reported as a temporary failure.
-_UNKNOWN_USER_ERRORS = (
-    "user not found",
-    "member not found",
-    "participant_id_invalid",
-    "user_not_participant",
-)
+RECOGNITION_TTL = timedelta(seconds=5)
+"""How long a recognition is cached. A failed one is not cached, so the advice in its error works immediately."""
+
+_MAX_CACHED_LOOKUPS = 20_000
+_REFUSALS = {Presence.ABSENT: "not_a_member", Presence.MUTED: "muted"}
 
 _CacheKey = tuple[str, int]
 
 
-@dataclass(frozen=True, slots=True)
-class _Membership:
-    """The result of a lookup. ``refusal`` is the reason of an `ApiError`, or None for a member."""
+@dataclass(slots=True)
+class _Lookup:
+    """Telegram's answer about a player in a group.
 
-    refusal: str | None = None
-    group: ChatRef | None = None
-    is_admin: bool = False
+    Attributes:
+        recognized_at: when the player was last admitted although the answer did not confirm their membership.
+    """
+
+    group: ChatRef
+    answer: Answer
+    answered_at: datetime
+    recognized_at: datetime | None = None
+
+    def is_fresh(self, now: datetime) -> bool:
+        is_admitted = self.answer.presence is Presence.PRESENT or self.recognized_at is not None
+        return _is_within(MEMBER_TTL if is_admitted else REFUSAL_TTL, self.answered_at, now)
 
 
 class ActorResolver:
@@ -63,88 +62,82 @@ class ActorResolver:
     def __init__(self, runner: Runner, bot: Bot) -> None:
         self._runner = runner
         self._bot = bot
+        self._members = MemberLookup(bot)
         self._clock = runner.rules.clock
-        self._cache: dict[_CacheKey, tuple[datetime, _Membership]] = {}
-        self._lookups: dict[_CacheKey, asyncio.Task[_Membership]] = {}
-        self._failures = 0
+        self._cache: dict[_CacheKey, _Lookup] = {}
+        self._in_flight: dict[_CacheKey, asyncio.Task[_Lookup | None]] = {}
 
     async def actor(self, launch: Launch) -> Actor:
         """Return the player, acting in the group that the launch names, or else in their private chat.
 
         Raises:
-            ApiError: ``no_such_group``, ``not_a_member``, ``muted`` or ``membership_unknown``.
+            ApiError: ``no_such_group``, ``not_a_member``, ``muted``, ``member_unrecognized`` or
+                ``membership_unknown``.
             GameRefused, StoreError: from the action that finds the group.
         """
-        private_actor = Actor.for_app(launch.person, reachable=launch.reachable)
+        player = Actor.for_app(launch.person, reachable=launch.reachable)
         token = parse_group_token(launch.start_param)
         if token is None:
-            return private_actor
-        membership = await self._membership(token, private_actor)
-        if membership.refusal is not None:
-            raise ApiError(membership.refusal)
+            return player
+        lookup = await self._cached_lookup(token, player, launch)
+        if lookup is None or lookup.answer.is_bot_removed:
+            raise ApiError("no_such_group")
+        presence = lookup.answer.presence or await self._recognize(token, player, launch, lookup)
+        if presence is not Presence.PRESENT:
+            unknown = "membership_unknown" if lookup.answer.is_outage else "member_unrecognized"
+            raise ApiError(_REFUSALS[presence] if presence else unknown, values={"bot": self._bot.username})
         return Actor.for_app(
-            launch.person, group=membership.group, admin=membership.is_admin, reachable=launch.reachable
+            launch.person, group=lookup.group, admin=lookup.answer.is_admin, reachable=launch.reachable
         )
 
     async def close(self) -> None:
         """Cancel the lookups in flight."""
-        for lookup in self._lookups.values():
-            lookup.cancel()
-        await asyncio.gather(*self._lookups.values(), return_exceptions=True)
+        for task in self._in_flight.values():
+            task.cancel()
+        await asyncio.gather(*self._in_flight.values(), return_exceptions=True)
 
-    async def _membership(self, token: str, player: Actor) -> _Membership:
+    async def _recognize(self, token: str, player: Actor, launch: Launch, lookup: _Lookup) -> Presence | None:
+        """Return the player's presence according to the bot's own records."""
+        now = self._clock()
+        if lookup.recognized_at is not None and _is_within(RECOGNITION_TTL, lookup.recognized_at, now):
+            return Presence.PRESENT
+        found = await self._runner.run(player, groups.find, token)
+        presence = None if found is None else found[1].presence_for(launch.chat_instance)
+        lookup.recognized_at = now if presence is Presence.PRESENT else None
+        return presence
+
+    async def _cached_lookup(self, token: str, player: Actor, launch: Launch) -> _Lookup | None:
         key = token, player.id
-        cache_entry, now = self._cache.get(key), self._clock()
-        # An expiry more than MEMBER_TTL ahead means that the clock was set back.
-        if cache_entry is not None and now < cache_entry[0] <= now + MEMBER_TTL:
-            return cache_entry[1]
-        if key not in self._lookups:
-            self._lookups[key] = asyncio.create_task(self._look_up(token, player))
-            self._lookups[key].add_done_callback(lambda lookup: self._cache_result(key, lookup))
-        return await asyncio.shield(self._lookups[key])  # other requests may be waiting for it too
+        lookup = self._cache.get(key)
+        if lookup is not None and lookup.is_fresh(self._clock()):
+            return lookup
+        if key not in self._in_flight:
+            self._in_flight[key] = asyncio.create_task(self._look_up(token, player, launch))
+            self._in_flight[key].add_done_callback(lambda task: self._cache_result(key, task))
+        return await asyncio.shield(self._in_flight[key])  # other requests may be waiting for it too
 
-    def _cache_result(self, key: _CacheKey, lookup: asyncio.Task[_Membership]) -> None:
-        del self._lookups[key]
-        if lookup.cancelled() or lookup.exception() is not None:
-            return
-        membership = lookup.result()
+    def _cache_result(self, key: _CacheKey, task: asyncio.Task[_Lookup | None]) -> None:
+        del self._in_flight[key]
         self._cache.pop(key, None)
-        self._cache[key] = self._clock() + (REFUSAL_TTL if membership.refusal else MEMBER_TTL), membership
-        if len(self._cache) > _MAX_CACHED_MEMBERSHIPS:
+        if task.cancelled() or task.exception() is not None or (lookup := task.result()) is None:
+            return
+        self._cache[key] = lookup
+        if len(self._cache) > _MAX_CACHED_LOOKUPS:
             del self._cache[next(iter(self._cache))]
 
-    async def _look_up(self, token: str, player: Actor) -> _Membership:
-        group = await self._runner.run(player, views.group, token)
-        if group is None:
-            return _Membership("no_such_group")
-        try:
-            async with asyncio.timeout(_LOOKUP_TIMEOUT_S):
-                member = await self._bot.get_chat_member(group.id, player.id)
-        except (TelegramError, TimeoutError) as error:
-            return _Membership(self._refusal_for_error(error, group))
-        self._failures = 0
-        return _Membership(_refusal_for_member(member), group, member.status in _ADMIN_STATUSES)
-
-    def _refusal_for_error(self, error: Exception, group: ChatRef) -> str:
-        text = error.message.lower() if isinstance(error, BadRequest) else ""
-        if isinstance(error, Forbidden) or "chat not found" in text:  # the bot is no longer in the group
-            return "no_such_group"
-        if any(phrase in text for phrase in _UNKNOWN_USER_ERRORS):
-            return "not_a_member"
-        self._failures += 1
-        if should_log(self._failures):
-            log.warning(
-                "cannot check a Mini App player's group membership",
-                event_key="miniapp.membership_lookup_failed",
-                chat=group.id,
-                error=describe_error(error),
-            )
-        return "membership_unknown"
+    async def _look_up(self, token: str, player: Actor, launch: Launch) -> _Lookup | None:
+        """Ask Telegram, and store its answer if the bot's records would have led to another result."""
+        found = await self._runner.run(player, groups.find, token)
+        if found is None:
+            return None
+        group, evidence = found
+        answer = await self._members.ask(group.id, player.id)
+        recorded_presence = evidence.presence_for(launch.chat_instance) or Presence.ABSENT
+        if answer.presence is not None and answer.presence is not recorded_presence:
+            await self._runner.run(player, groups.record_presence, group.id, answer.presence)
+        return _Lookup(group, answer, self._clock())
 
 
-def _refusal_for_member(member: ChatMember) -> str | None:
-    if isinstance(member, ChatMemberRestricted):  # a user stays restricted after leaving the group
-        if not member.is_member:
-            return "not_a_member"
-        return None if member.can_send_messages else "muted"
-    return None if member.status in (*_ADMIN_STATUSES, ChatMember.MEMBER) else "not_a_member"
+def _is_within(ttl: timedelta, since: datetime, now: datetime) -> bool:
+    """Return whether less than ``ttl`` has passed. Nothing is fresh after the clock has been set back."""
+    return since <= now < since + ttl

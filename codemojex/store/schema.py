@@ -134,6 +134,20 @@ chats = Table(
     Column("moved_to", TelegramId),  # the supergroup this group has become
     Column("sees_all", Boolean),  # the bot receives every message in the group; null: unknown
     Column("settings", Text),  # JSON, as in `players`; the `topics` key holds settings by topic id
+    Column("instance", String(64)),  # Telegram's `chat_instance`, from a button press; null: unknown
+)
+
+# The latest observation of each person in each group; see play/rooms/sightings.py.
+sightings = Table(
+    "sightings",
+    metadata,
+    Column("mark", String(64), primary_key=True),  # as in `bans`
+    Column("chat_id", TelegramId, primary_key=True, autoincrement=False),
+    Column("presence", String(16), nullable=False),  # present, muted, absent
+    Column("update_id", TelegramId),  # null: Telegram's answer to a lookup
+    Column("seen_at", UtcDateTime, nullable=False),
+    Index(None, "chat_id"),
+    Index(None, "seen_at"),
 )
 
 rooms = Table(

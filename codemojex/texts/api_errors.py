@@ -10,10 +10,10 @@ from codemojex.texts.markup import to_plain_text
 from codemojex.texts.refusals import render_refusal
 
 
-def error_message(language: Language, reason: str) -> str:
+def error_message(language: Language, reason: str, **values: str) -> str:
     """Return the message for ``reason``. Errors that only a faulty client causes share one message."""
     key = _key(reason)
-    return to_plain_text(language.say(key if language.has_message(key) else "api-other"))
+    return to_plain_text(language.say(key if language.has_message(key) else "api-other", **values))
 
 
 def refusal_message(language: Language, refusal: GuessRefused | GameRefused) -> str:

@@ -132,10 +132,9 @@ class PrivacyWorker:
         """Build the next file of an export and write it to the outbox."""
         rows_by_subject: dict[str, list[str]] = {}
         cursor, row_count = request.after, 0
+        read_page = partial(export, player_id=request.player_id, mark=self._mark(request.player_id))
         while row_count < _MAX_ROWS_PER_FILE:
-            page = await self._throttle(
-                self._store.read(partial(export, player_id=request.player_id, after=cursor), long=True)
-            )
+            page = await self._throttle(self._store.read(partial(read_page, after=cursor), long=True))
             for subject, subject_rows in page.rows.items():
                 rows_by_subject.setdefault(subject, []).extend(subject_rows)
                 row_count += len(subject_rows)

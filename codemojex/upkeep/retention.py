@@ -12,6 +12,7 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.config.settings import Settings
+from codemojex.play.rooms import sightings
 from codemojex.store.engine import Store
 from codemojex.upkeep.queries import retention
 from codemojex.upkeep.queries.retention import Key, Step
@@ -60,9 +61,11 @@ class Retention:
         delete_updates = partial(
             retention.delete_old_updates, older_than=now - _UPDATE_RETENTION, limit=_ROW_BATCH_SIZE
         )
-        for _ in range(_MAX_STEPS):
-            if await self._store.transact(delete_updates, durable=False) < _ROW_BATCH_SIZE:
-                break
+        delete_sightings = partial(sightings.delete_expired, now=now, limit=_ROW_BATCH_SIZE)
+        for delete_batch in (delete_updates, delete_sightings):
+            for _ in range(_MAX_STEPS):
+                if await self._store.transact(delete_batch, durable=False) < _ROW_BATCH_SIZE:
+                    break
         if self._periods.poison is not None:
             cutoff = now - self._periods.poison
             rows = await self._store.transact(

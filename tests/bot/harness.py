@@ -81,6 +81,7 @@ class IntakeHarness:
     announced: list[NoticeRef] = field(default_factory=list)
     rereads: int = 0
     mint: Callable[[str], str] = emq.mint
+    app_url: str | None = None
     numbers: itertools.count[int] = field(default_factory=lambda: itertools.count(1_000))
 
     def __post_init__(self) -> None:
@@ -89,7 +90,7 @@ class IntakeHarness:
     def restart(self) -> None:
         """Replace the intake with a new one that has no in-memory state."""
         self.bot = AdminBot(self.admins)
-        rules = Rules(
+        self.rules = rules = Rules(
             self.limits,
             self.mint,
             random.Random(7),
@@ -98,6 +99,7 @@ class IntakeHarness:
             clock=lambda: self.now,
             tz=self.tz,
             acts_per_second=self.acts_per_second,
+            app_url=self.app_url,
         )
         after = AfterCommit(
             self.queued.extend, self.announced.extend, self.answers.extend, self._reread, lambda: None

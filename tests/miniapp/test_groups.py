@@ -101,18 +101,11 @@ async def test_only_a_current_unmuted_membership_is_accepted(game, api, monkeypa
         assert await outcome() == expected, member
 
     for status, description, expected in [
-        (400, "Bad Request: PARTICIPANT_ID_INVALID", (403, "not_a_member")),
         (400, "Bad Request: chat not found", (404, "no_such_group")),
         (403, "Forbidden: bot was kicked from the supergroup chat", (404, "no_such_group")),
-        (400, "Bad Request: CHAT_ADMIN_REQUIRED", (503, "membership_unknown")),
-        (429, None, (503, "membership_unknown")),
-        (502, None, (503, "membership_unknown")),
     ]:
         telegram.fail_next("getChatMember", status=status, description=description)
         assert await outcome() == expected, description
 
     assert await outcome("g_" + "A" * 40) == (404, "no_such_group")
     assert await outcome() is None
-    monkeypatch.setattr(groups, "_LOOKUP_TIMEOUT_S", 0.02)
-    telegram.hang("getChatMember")
-    assert await outcome() == (503, "membership_unknown")

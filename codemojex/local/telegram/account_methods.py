@@ -101,6 +101,8 @@ def get_chat_member(world: World, values: Values) -> Raw:
     chat, user_id = _queried_chat(world, values), required(values, "user_id")
     if user_id == world.bot.id:
         return chat_member(chat, world.bot_raw, chat.bot)
+    if chat.member_error is not None and not chat.bot.admin:
+        raise bad_request(chat.member_error)
     user = world.users.get(user_id)
     if user is None:
         raise bad_request("user not found")

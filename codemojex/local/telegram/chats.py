@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from dataclasses import dataclass, field
 from enum import StrEnum
 
@@ -65,6 +66,8 @@ class Chat:
     """Whether only admins may send photos and files."""
     hidden: set[int] = field(default_factory=set)
     """Ids of the messages that a private chat's person deleted only for themselves. The bot can still edit them."""
+    member_error: str | None = None
+    """The error that `getChatMember` returns for every person, unless the bot is an admin."""
 
     @property
     def id(self) -> int:
@@ -77,8 +80,8 @@ class Chat:
 
     @property
     def instance(self) -> str:
-        """The opaque `chat_instance` of callback queries and Mini App launches."""
-        return str(-self.id)
+        """The `chat_instance` of callback queries and Mini App launches: a 64-bit number that hides the chat's id."""
+        return str(int.from_bytes(hashlib.sha256(str(self.id).encode()).digest()[:8], signed=True))
 
     @property
     def box(self) -> str:

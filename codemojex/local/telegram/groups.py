@@ -123,19 +123,42 @@ class Group(SharedChat):
         """Stop the bot from sending photos and files unless it is an admin."""
         self.chat.media_forbidden = forbidden
 
-    def join(self, person: Person, by: Person | None = None) -> None:
-        """Add a person to the group. ``by`` is the member who adds them; without it, they join on their own."""
+    def hide_members(self, error: str | None = "PARTICIPANT_ID_INVALID") -> None:
+        """Make `getChatMember` fail for members and strangers alike, unless the bot is an admin.
+
+        Telegram guarantees an answer only to an admin. Other bots also get ``user not found``, ``member not found``,
+        ``USER_ID_INVALID`` or ``CHAT_ADMIN_REQUIRED``. `getChatAdministrators` keeps working.
+
+        Args:
+            error: the description of the 400 response. None restores the answers.
+        """
+        self.chat.member_error = error
+
+    def join(self, person: Person, by: Person | None = None, *, silent: bool = False) -> None:
+        """Add a person to the group.
+
+        Args:
+            by: the member who adds them. By default, they join on their own.
+            silent: post no service message, as in a large group. Only an admin bot then learns of the change.
+        """
         if self.status(person).present:
             raise CannotDo(f"{person.name} is in {self.name} already")
         self._set_status(person, Status.MEMBER, by or person)
-        self._post_service_message({"new_chat_members": [person.user.raw()]}, by or person)
+        if not silent:
+            self._post_service_message({"new_chat_members": [person.user.raw()]}, by or person)
 
-    def leave(self, person: Person, by: Person | None = None) -> None:
-        """Remove a person from the group. ``by`` is the member who kicks them; without it, they leave on their own."""
+    def leave(self, person: Person, by: Person | None = None, *, silent: bool = False) -> None:
+        """Remove a person from the group.
+
+        Args:
+            by: the member who kicks them. By default, they leave on their own.
+            silent: see `join`.
+        """
         if not self.status(person).present:
             raise CannotDo(f"{person.name} is not in {self.name}")
         self._set_status(person, Status.LEFT if by is None else Status.KICKED, by or person)
-        self._post_service_message({"left_chat_member": person.user.raw()}, by or person)
+        if not silent:
+            self._post_service_message({"left_chat_member": person.user.raw()}, by or person)
 
     def settle(self, *, bot: bool, known: bool, sees_all: bool | None) -> None:
         """Set the bot's initial membership and privacy mode in a newly created group."""
@@ -189,6 +212,7 @@ class Group(SharedChat):
             old_chat.sees_all,
             old_chat.known,
         )
+        new_chat.member_error = old_chat.member_error
         self.successor = Group(self._world, new_chat, self.owner)
         if new_first:
             self.successor._announce_migration(old_chat.id, actor)

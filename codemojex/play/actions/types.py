@@ -19,6 +19,7 @@ from codemojex.play.rooms.games import INSTEAD, MAX_MINUTES, MIN_MINUTES, NEXT, 
 from codemojex.play.rooms.games import format_options as option_words
 from codemojex.play.rooms.preferences import PERSONAL_SETTINGS, Setting, settings_of
 from codemojex.play.rooms.rooms import ChatRef
+from codemojex.play.rooms.sightings import Presence
 from codemojex.play.views.leaderboards import Period
 
 __all__ = [
@@ -38,6 +39,7 @@ __all__ = [
     "MessageDeletion",
     "Period",
     "Person",
+    "Presence",
     "RateLimitKind",
     "Remove",
     "RequestKind",

@@ -29,6 +29,7 @@ from codemojex.store.schema import (
     rooms,
     schedules,
     seasons,
+    sightings,
     sums,
     told_once,
 )
@@ -73,7 +74,7 @@ def move_chat(
         refs += settled_game.notices if settled_game else []
         _merge_rooms(tx, new_room, old_room)
     move_results += [_move_scope(tx, table, old_id, new_id) for table in (seasons, points, sums)]
-    move_results.append(_move_once_flags(tx, old_id, new_id))
+    move_results += [_move_missing_rows(tx, table, old_id, new_id) for table in (told_once, sightings)]
     refs += _move_notices(tx, old_id, new_id)
     open_card_ids = _move_cards(tx, old_id, new_id)
     refs += [ref for card in open_card_ids if (ref := cards_.refresh(tx, mint, now, card)) is not None]
@@ -113,7 +114,8 @@ def _move_settings(tx: Connection, old_id: int, new_id: int) -> bool:
     row = tx.execute(select(chats).where(chats.c.id == old_id)).one_or_none()
     if row is None or row.moved_to == new_id:
         return False
-    values = {**row._mapping, "id": new_id, "kind": _SUPERGROUP, "unreachable_at": None, "moved_to": None}
+    cleared_values = dict.fromkeys(("unreachable_at", "moved_to", "instance"))
+    values = {**row._mapping, **cleared_values, "id": new_id, "kind": _SUPERGROUP}
     tx.execute(_upsert_settings(tx.dialect.name), values)
     tx.execute(update(chats).where(chats.c.id == old_id).values(moved_to=new_id))
     return True
@@ -135,9 +137,10 @@ def _move_scope(tx: Connection, table: Table, old_id: int, new_id: int) -> bool:
     return tx.execute(delete(table).where(table.c.scope == old_id)).rowcount > 0
 
 
-def _move_once_flags(tx: Connection, old_id: int, new_id: int) -> bool:
-    tx.execute(_copy_once_flags(tx.dialect.name), {"old": old_id, "new": new_id})
-    return tx.execute(delete(told_once).where(told_once.c.chat_id == old_id)).rowcount > 0
+def _move_missing_rows(tx: Connection, table: Table, old_id: int, new_id: int) -> bool:
+    """Move a chat's rows. Where both chats have a row, the new chat's is kept."""
+    tx.execute(_copy_missing_rows(tx.dialect.name, table), {"old": old_id, "new": new_id})
+    return tx.execute(delete(table).where(table.c.chat_id == old_id)).rowcount > 0
 
 
 def _move_notices(tx: Connection, old_id: int, new_id: int) -> list[NoticeRef]:
@@ -177,8 +180,8 @@ def _merge_sums(dialect: str, table: Table) -> Any:
 
 
 @cache
-def _copy_once_flags(dialect: str) -> Any:
-    return _copy_rows(dialect, told_once, "chat_id").on_conflict_do_nothing()
+def _copy_missing_rows(dialect: str, table: Table) -> Any:
+    return _copy_rows(dialect, table, "chat_id").on_conflict_do_nothing()
 
 
 def _copy_rows(dialect: str, table: Table, key: str) -> Any:

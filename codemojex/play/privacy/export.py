@@ -55,6 +55,7 @@ from codemojex.store.schema import (
     reminders,
     rooms,
     seasons,
+    sightings,
     sums,
     told_once,
     totals,
@@ -79,18 +80,21 @@ class ExportPart:
 
 
 def export(
-    tx: Connection, player_id: int, after: str | None = None, limit: int = EXPORT_PAGE_SIZE
+    tx: Connection, player_id: int, after: str | None = None, limit: int = EXPORT_PAGE_SIZE, mark: str = ""
 ) -> ExportPart:
     """Return the next ``limit`` rows stored about a person, starting at the cursor ``after``.
 
     Scores of open games are left out, because the game's mode may still hide them.
+
+    Args:
+        mark: their keyed hash; see `pseudonyms`. Without it, their sightings in groups cannot be found.
     """
     position, last_key = (0, None) if after is None else json.loads(after)
     plan_each_call(tx)
     rows_by_subject: dict[str, list[str]] = {}
     while limit > 0 and position < len(_SUBJECTS):
         subject = _SUBJECTS[position]
-        result = tx.execute(_page_query(subject, player_id, last_key, limit))
+        result = tx.execute(_page_query(subject, mark if subject.by_mark else player_id, last_key, limit))
         names = [str(name) for name in result.keys()][: -len(subject.key)]  # noqa: SIM118
         rows = result.all()
         # The sort key's columns come last in each row. `names` omits them, so `zip` leaves them out of the export.
@@ -113,15 +117,21 @@ _KEY_PREFIX = "key_"
 
 
 class _Subject(NamedTuple):
-    """One kind of exported rows. ``key`` is their sort order, and ``build_query`` selects a player's rows."""
+    """One kind of exported rows. ``key`` is their sort order, and ``build_query`` selects a player's rows.
+
+    ``build_query`` takes the player's id, or their mark if ``by_mark`` is set.
+    """
 
     name: str
     key: Sequence[ColumnElement[Any]]
-    build_query: Callable[[int], AnySelect]
+    build_query: Callable[[Any], AnySelect]
+    by_mark: bool = False
 
 
-def _page_query(subject: _Subject, player_id: int, last_key: Sequence[Any] | None, limit: int) -> AnySelect:
-    query = subject.build_query(player_id)
+def _page_query(
+    subject: _Subject, person: int | str, last_key: Sequence[Any] | None, limit: int
+) -> AnySelect:
+    query = subject.build_query(person)
     query = query.add_columns(*(column.label(f"{_KEY_PREFIX}{n}") for n, column in enumerate(subject.key)))
     # If an older version began this subject with a different sort key, restart the subject.
     if last_key is not None and len(last_key) == len(subject.key):
@@ -327,4 +337,12 @@ _SUBJECTS = (
         "friendships", [friendships.c.friend_id], _for_player(_SELECT_FRIENDSHIPS, friendships.c.player_id)
     ),
     _table_subject(friend_links),
+    _Subject(
+        "sightings",
+        [sightings.c.chat_id],
+        lambda mark: select(sightings.c.chat_id, sightings.c.presence, sightings.c.seen_at).where(
+            sightings.c.mark == mark
+        ),
+        by_mark=True,
+    ),
 )

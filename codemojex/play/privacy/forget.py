@@ -36,6 +36,7 @@ from codemojex.play.outbox import kinds, once, outbox
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef, dump_data
 from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Player
+from codemojex.play.rooms import sightings
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
@@ -245,6 +246,7 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     erase_notices(tx, player, pseudonym_id, now)
     tx.execute(delete(cards).where(cards.c.player_id == player.id))
     erase_traces(tx, player.id)
+    sightings.forget(tx, mark)
     tx.execute(delete(players).where(players.c.id == player.id))
     changes.note(tx, changes.player(player.id))
     return ForgottenPlayer([ref for ref in refs if ref.chat_id != player.id])

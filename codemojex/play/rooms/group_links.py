@@ -40,15 +40,8 @@ def parse(key: bytes, text: str) -> tuple[int, int] | None:
     return (chat_id, thread_id) if hmac.compare_digest(text, make_token(key, chat_id, thread_id)) else None
 
 
-def find(tx: Connection, key: bytes, text: str) -> ChatRef | None:
-    """Return the group that a token identifies, or None if the token is invalid or the group is unknown.
-
-    If the group has become a supergroup, the supergroup is returned.
-    """
-    chat_and_topic = parse(key, text)
-    if chat_and_topic is None:
-        return None
-    chat_id, thread_id = chat_and_topic
+def find_group(tx: Connection, chat_id: int, thread_id: int) -> ChatRef | None:
+    """Return the group that a token was made for, or the supergroup that it has become; None if it is unknown."""
     row = tx.execute(_SELECT_GROUP, {"chat": chat_id}).one_or_none()
     return None if row is None else ChatRef(row.id, row.kind, row.title, thread_id)
 

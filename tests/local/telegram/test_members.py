@@ -27,6 +27,31 @@ async def test_joining_and_leaving_produce_service_messages(
         await bo.say(fruit, "hello?")
 
 
+async def test_hidden_members_are_reported_only_to_an_admin_bot(
+    tg: LocalTelegram, ada: Person, bo: Person, fruit: Group, bot: telegram.Bot
+) -> None:
+    fruit.hide_members("USER_ID_INVALID")
+
+    for person in (bo, tg.person("Cy")):
+        with pytest.raises(BadRequest, match=r"(?i)USER_ID_INVALID"):
+            await bot.get_chat_member(fruit.id, person.id)
+    assert [admin.user.id for admin in await bot.get_chat_administrators(fruit.id)] == [ada.id]
+
+    fruit.promote_bot()
+    assert (await bot.get_chat_member(fruit.id, bo.id)).status == "member"
+
+
+async def test_a_bot_that_is_no_admin_misses_silent_joins_and_departures(
+    tg: LocalTelegram, bo: Person, fruit: Group, bot: telegram.Bot
+) -> None:
+    await bot.get_updates(timeout=0, allowed_updates=["message", "chat_member"])
+
+    fruit.join(tg.person("Cy"), silent=True)
+    fruit.leave(bo, silent=True)
+
+    assert await bot.get_updates(timeout=0) == ()
+
+
 async def test_chat_member_updates_reach_an_admin_bot_that_subscribed(
     tg: LocalTelegram, bo: Person, fruit: Group, bot: telegram.Bot
 ) -> None:

@@ -8,4 +8,8 @@ from codemojex.texts.markup import Html
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    return [texts.say(key, 30) for key in language("en").catalog.entries if key.startswith("api-")]
+    return [
+        texts.say(key, 30, bot="codemojex_bot")
+        for key in language("en").catalog.entries
+        if key.startswith("api-")
+    ]

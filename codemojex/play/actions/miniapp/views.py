@@ -21,13 +21,14 @@ from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily, streaks
 from codemojex.play.daily.streaks import Mark
+from codemojex.play.outbox import addressees
 from codemojex.play.people import players
 from codemojex.play.people.languages import language_for
-from codemojex.play.rooms import games, group_links, preferences, rivalries, rooms
+from codemojex.play.rooms import games, preferences, rivalries, rooms
 from codemojex.play.rooms.game_options import options_for
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rivalries import Standing
-from codemojex.play.rooms.rooms import ChatRef, Room, RoomKind
+from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views import cards as card_views
 from codemojex.play.views import stats as stats_view
 from codemojex.play.views.leaderboards import Period
@@ -62,6 +63,7 @@ class AppSession:
         game: in a group, its latest game; otherwise the open game that guesses in the chat would go to.
         day: today in DAILY_TZ, as YYYY-MM-DD.
         level, mode, theme: the defaults for a new game in the actor's chat.
+        is_reachable_again: the launch data allows messages, but the player is stored as unreachable.
     """
 
     registered_at: datetime | None
@@ -75,6 +77,7 @@ class AppSession:
     mode: Mode
     theme: str
     rivals: Sequence[Standing]
+    is_reachable_again: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,13 +123,8 @@ def session(ctx: Context) -> AppSession:
         mode=options.mode,
         theme=options.theme,
         rivals=rivalries.standings(tx, actor.id, _MAX_RIVALS),
+        is_reachable_again=actor.reachable and not addressees.for_chats(tx, [actor.id])[actor.id].reachable,
     )
-
-
-@_read_action
-def group(ctx: Context, token: str) -> ChatRef | None:
-    """Return the group identified by a link token. The front end must still verify that the actor is a member."""
-    return group_links.find(ctx.tx, ctx.rules.key, token)
 
 
 @_read_action

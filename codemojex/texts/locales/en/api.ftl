@@ -16,9 +16,10 @@ api-too-much =
        *[other] Not so fast! Try again in { $n } seconds.
     }
 api-too-fast = Not so fast! Wait a moment before your next guess.
-api-not-a-member = This game is only for members of the group.
+api-not-a-member = This game is only for members of the group. If you've just joined, send /board@{ $bot } in the group, then try again.
 api-muted = You can't play in this group while you're muted there.
-api-membership-unknown = I couldn't check that you're in this group. Try again, or play in the group's chat.
+api-member-unrecognized = I can't tell yet that you're in this group. Tap an emoji on the group's board, or send /board@{ $bot } in the group, then try again.
+api-membership-unknown = I couldn't check that you're in this group. Tap an emoji on the group's board, or send /board@{ $bot } in the group, then try again.
 api-no-such-group = That link no longer works. Use the button on the group's latest board.
 api-no-such-game = I can't find that game.
 api-not-your-game = You're not in that game.

@@ -16,9 +16,10 @@ api-too-much =
        *[other] ¡Más despacio! Prueba otra vez en { $n } segundos.
     }
 api-too-fast = ¡Más despacio! Espera un momento antes del próximo intento.
-api-not-a-member = Esta partida es solo para miembros del grupo.
+api-not-a-member = Esta partida es solo para miembros del grupo. Si acabas de unirte, envía /board@{ $bot } en el grupo y prueba otra vez.
 api-muted = No puedes jugar en este grupo mientras no tengas permiso para escribir en él.
-api-membership-unknown = No pude comprobar que estás en este grupo. Prueba otra vez o juega en el chat del grupo.
+api-member-unrecognized = Aún no me consta que estés en este grupo. Toca un emoji en el tablero del grupo o envía allí /board@{ $bot } y prueba otra vez.
+api-membership-unknown = No pude comprobar que estás en este grupo. Toca un emoji en el tablero del grupo o envía allí /board@{ $bot } y prueba otra vez.
 api-no-such-group = Ese enlace ya no funciona. Usa el botón del último tablero del grupo.
 api-no-such-game = No encuentro esa partida.
 api-not-your-game = No estás en esa partida.

@@ -16,9 +16,10 @@ api-too-much =
        *[other] Calma! Tente de novo em { $n } segundos.
     }
 api-too-fast = Calma! Espere um pouco antes do próximo palpite.
-api-not-a-member = Esta partida é só para membros do grupo.
+api-not-a-member = Esta partida é só para membros do grupo. Se você acabou de entrar, mande /board@{ $bot } no grupo e tente de novo.
 api-muted = Você não pode jogar neste grupo enquanto não puder mandar mensagens nele.
-api-membership-unknown = Não consegui confirmar que você está neste grupo. Tente de novo ou jogue no chat do grupo.
+api-member-unrecognized = Ainda não sei se você está neste grupo. Toque em um emoji no tabuleiro do grupo ou mande /board@{ $bot } lá e tente de novo.
+api-membership-unknown = Não consegui confirmar que você está neste grupo. Toque em um emoji no tabuleiro do grupo ou mande /board@{ $bot } lá e tente de novo.
 api-no-such-group = Esse link não funciona mais. Use o botão do tabuleiro mais recente do grupo.
 api-no-such-game = Não encontrei essa partida.
 api-not-your-game = Você não está nessa partida.

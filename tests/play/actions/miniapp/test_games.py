@@ -24,7 +24,7 @@ from codemojex.game.refusals import (
     TooManyRequests,
 )
 from codemojex.play.actions import chats, coach
-from codemojex.play.actions.miniapp import games, reviews, rooms, views
+from codemojex.play.actions.miniapp import games, groups, reviews, rooms, views
 from codemojex.play.rooms import group_links
 from codemojex.play.rooms.game_options import RequestedOptions
 from tests.play.actions.front_end import GROUP, HARD, new_runner
@@ -152,10 +152,10 @@ async def test_an_open_or_blind_game_has_no_review(app):
 async def test_a_group_link_follows_the_group_to_its_supergroup(app):
     game_id = await app.group()
     token = group_links.make_token(app.runner.rules.key, GROUP.id)
-    assert await app.run(BO, views.group, token) == replace(GROUP, thread_id=0)
+    assert (await app.run(BO, groups.find, token))[0] == replace(GROUP, thread_id=0)
 
     await app.run(in_chat(in_group(ADA)), chats.migrate, GROUP.id, -1_002)
-    chat = await app.run(BO, views.group, token)
+    chat, _ = await app.run(BO, groups.find, token)
 
     assert chat.id == -1_002
     assert (await app.run(replace(BO, chat=chat), views.session)).game.game.id == game_id

@@ -1,0 +1,49 @@
+"""Find out from updates who is in a group and who has left it.
+
+Even a bot that is not an admin receives commands, button presses, and the service messages about joins and departures.
+Large groups have no such service messages.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from operator import itemgetter
+
+from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, chat_of, is_id, part
+from codemojex.play.context import Session
+from codemojex.play.rooms import sightings
+from codemojex.play.rooms.sightings import Presence, Sighting
+
+_CHAT_INSTANCE = re.compile(r"[!-~]{1,64}")
+
+
+def record_sightings(session: Session, batch: Sequence[RawUpdate]) -> None:
+    """Store what ``batch`` shows about the members of groups. Malformed parts of an update are ignored."""
+    if session.rules.app_url is None:  # only the Mini App needs sightings
+        return
+    observed: list[Sighting] = []
+    instances: dict[int, str] = {}
+    for raw in sorted(batch, key=itemgetter("update_id")):
+        chat = chat_of(raw)
+        if chat.get("type") not in GROUP_TYPES or not is_id(chat_id := chat.get("id")):
+            continue
+        observed += [
+            Sighting(session.rules.mark(user["id"]), chat_id, presence, raw["update_id"])
+            for user, presence in _users(raw)
+            if isinstance(user, dict) and is_id(user.get("id")) and not user.get("is_bot")
+        ]
+        instance = part(raw, "callback_query").get("chat_instance")
+        if isinstance(instance, str) and _CHAT_INSTANCE.fullmatch(instance):
+            instances[chat_id] = instance
+    sightings.record(session.tx, observed, instances, session.now)
+
+
+def _users(raw: RawUpdate) -> Iterator[tuple[object, Presence]]:
+    """Yield the unvalidated users in an update. A departure comes last, because its sender may be the one who left."""
+    message = part(raw, "message")
+    if "sender_chat" not in message:
+        yield (message or part(raw, "callback_query")).get("from"), Presence.PRESENT
+    if isinstance(new_members := message.get("new_chat_members"), list):
+        yield from ((user, Presence.PRESENT) for user in new_members)
+    yield message.get("left_chat_member"), Presence.ABSENT

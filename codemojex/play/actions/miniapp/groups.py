@@ -1,0 +1,29 @@
+"""The Mini App's actions on the group whose link opened it. They register no player."""
+
+from __future__ import annotations
+
+from codemojex.play.actions.action import action
+from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import RateLimitKind
+from codemojex.play.rooms import group_links, sightings
+from codemojex.play.rooms.rooms import ChatRef
+from codemojex.play.rooms.sightings import Evidence, Presence, Sighting
+
+
+@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+def find(ctx: Context, token: str) -> tuple[ChatRef, Evidence] | None:
+    """Return the group that a link's token names, and what is known about the actor there; None if there is none.
+
+    The front end must still decide whether the actor is a member.
+    """
+    link = group_links.parse(ctx.rules.key, token)
+    group = None if link is None else group_links.find_group(ctx.tx, *link)
+    if link is None or group is None:
+        return None
+    return group, sightings.find_evidence(ctx.tx, ctx.rules.mark(ctx.actor.id), group.id, link[0], ctx.now)
+
+
+@action(cost=(), keeps_cache=True)
+def record_presence(ctx: Context, group_id: int, presence: Presence) -> None:
+    """Store Telegram's answer about the actor's membership of a group."""
+    sightings.record(ctx.tx, [Sighting(ctx.rules.mark(ctx.actor.id), group_id, presence)], {}, ctx.now)
