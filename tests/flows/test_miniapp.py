@@ -166,7 +166,7 @@ async def test_a_link_from_the_app_also_works_when_pasted_into_the_chat(game):
     assert [each.name for each in app.room.members] == ["Ada", "Bo"]
 
 
-@pytest.mark.parametrize("consent", ["start", "write access"])
+@pytest.mark.parametrize("consent", ["start", "write access", "launch"])
 async def test_player_who_never_started_the_bot_gets_no_messages_until_they_consent(game, consent):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     host = await ada.open_app()
@@ -186,7 +186,11 @@ async def test_player_who_never_started_the_bot_gets_no_messages_until_they_cons
     counts = game.app.watched.outbound.notifier.counts
     assert (sent_to(game, bo), counts.blocked, counts.rejected) == (["sendMessage"], 1, 0)
 
-    await (bo.starts() if consent == "start" else bo.person.allow_messages())
+    if consent == "launch":  # only the next launch shows the permission
+        game.telegram.world.open_chat(bo.person.user.private_chat())
+        await (await bo.open_app()).close()
+    else:
+        await (bo.starts() if consent == "start" else bo.person.allow_messages())
     await game.rest()
     await host_wins()
     assert bo.saw(host.secret)

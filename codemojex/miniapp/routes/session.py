@@ -9,7 +9,7 @@ from codemojex.game.modes import Mode
 from codemojex.miniapp import serializers
 from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
-from codemojex.play.actions.miniapp import views
+from codemojex.play.actions.miniapp import settings, views
 from codemojex.play.actions.types import full_name, language_for
 from codemojex.texts import deep_links
 from codemojex.texts.language import language
@@ -20,6 +20,8 @@ _THEME_SAMPLE_SIZE = 4
 async def get_session(call: Call) -> web.Response:
     """Return the player's current state. It does not register the player."""
     session, person = await call.run(views.session), call.launch.person
+    if session.is_reachable_again:
+        await call.run(settings.resume_messages)
     player_language = language(language_for(session.language))
     name = serializers.name(full_name(person.first_name, person.last_name), player_language)
     return json_response(

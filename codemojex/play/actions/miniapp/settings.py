@@ -85,5 +85,11 @@ def set_reminder(
     return reminder
 
 
+@action(cost=())
+def resume_messages(ctx: Context) -> None:
+    """Record that the bot may send the player private messages."""
+    players.mark_reachable(ctx.tx, ctx.actor.id)
+
+
 def _load_reminder(ctx: Context) -> Reminder:
     return reminders.load_reminder(ctx.tx, ctx.actor.id, ctx.now, ctx.rules.tz)
