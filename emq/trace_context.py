@@ -7,7 +7,7 @@ without tracing ignore.
 from __future__ import annotations
 
 import json
-import sys
+from sys import modules
 
 ENVELOPE_PREFIX = b"emq:trace "
 
@@ -20,7 +20,7 @@ _TRACE_MEMBER = ',"trace":'
 def with_trace(task_payload: str) -> str:
     """Add the current trace context, if there is one, to a task's payload."""
     # A process has no trace unless it records spans or receives a context. Check both without importing anything.
-    if "opentelemetry.sdk.trace" not in sys.modules and "opentelemetry.propagate" not in sys.modules:
+    if "opentelemetry.sdk.trace" not in modules and "opentelemetry.propagate" not in modules:
         return task_payload
     from .opentelemetry import current_carrier
 

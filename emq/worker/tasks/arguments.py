@@ -94,6 +94,15 @@ class Arguments:
         self._positional_names = [
             param.name for param in serialized_params if param.kind is Parameter.POSITIONAL_OR_KEYWORD
         ]
+        self._positional_members = [
+            (f'{"," if index else ""}"{name}":', self._codecs[name].encode)
+            for index, name in enumerate(self._positional_names)
+        ]
+        self._plain_call_lengths = {
+            length
+            for length in range(len(self._positional_names) + 1)
+            if self._by_keyword and required_names.issubset(self._positional_names[:length])
+        }
         readers = {parameter: codec.reader for parameter, codec in self._codecs.items()}
         self.parameters: Parameters = Parameters(readers, frozenset(required_names))
 
@@ -130,16 +139,21 @@ class Arguments:
 
     def encode(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> str:
         """Return the payload of a call. Omitted arguments stay omitted, so the worker's defaults apply."""
+        if not kwargs and len(args) in self._plain_call_lengths:  # the usual call needs no binding
+            text = self._payload_prefix
+            for (key, encode), value in zip(self._positional_members, args):  # noqa: B905
+                text += key + encode(value)
+            return text + "}}"
         members = [f'"{name}":{self._codecs[name].encode(value)}' for name, value in self._bind(args, kwargs)]
         return self._payload_prefix + ",".join(members) + "}}"
 
     def _bind(self, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Iterable[tuple[str, object]]:
-        """Pair the arguments with their parameters. `Signature.bind` is slow, so simple calls bypass it."""
+        """Pair the arguments with their parameters. `Signature.bind` is slow, so valid simple calls bypass it."""
         if self._by_keyword:
-            if not kwargs and len(args) == len(self._positional_names) == len(self._codecs):
-                return zip(self._positional_names, args, strict=True)
-            if not args and kwargs.keys() == self._codecs.keys():
-                return [(name, kwargs[name]) for name in self._codecs]
+            values = dict(zip(self._positional_names, args), **kwargs)  # noqa: B905
+            is_distinct = len(values) == len(args) + len(kwargs)
+            if is_distinct and self.parameters.required <= values.keys() <= self._codecs.keys():
+                return [(name, values[name]) for name in self._codecs if name in values]
         try:
             return self._signature.bind(*args, **kwargs).arguments.items()
         except TypeError as error:

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import json
+import math
+import re
 import reprlib
 from collections.abc import Callable
 from dataclasses import fields, is_dataclass
 from datetime import datetime
-from typing import Any
+from json.encoder import encode_basestring
+from types import NoneType, UnionType
+from typing import Any, Union, get_args, get_origin
 
 from ...errors import MalformedArgument
 from .conversions import check_conversion
@@ -16,6 +20,10 @@ from .standard_types import JSON_TYPES, DecodedSequence, Reader, UnsupportedType
 dumps: Callable[[object], str] = json.JSONEncoder(
     default=to_json, ensure_ascii=False, allow_nan=False, separators=(",", ":")
 ).encode
+
+_SCALAR_TYPES: frozenset[type] = frozenset([str, int, float, bool, NoneType])
+_CONSTANTS: dict[object, str] = {None: "null", True: "true", False: "false"}
+_find_surrogate = re.compile("[\ud800-\udfff]").search
 
 
 class Codec:
@@ -43,13 +51,13 @@ class Codec:
         self._subject = subject
         self._on_change = on_change
         self._dump: Callable[[object], object] | None = None
-        self._annotation = annotation
         try:
             self.reader: Reader = reader(annotation, lazy=True) if lazy else self._choose_reader(annotation)
         except (UnsupportedType, NameError) as error:
             raise MalformedArgument(
                 f"{subject} has the unsupported type {annotation!r:.80}: {error}"
             ) from error
+        self._scalar_types = _scalar_types(annotation) if self._dump is None else frozenset()
 
     def _choose_reader(self, annotation: Any) -> Reader:
         try:
@@ -71,11 +79,21 @@ class Codec:
             TypeError: it has no JSON form.
             ValueError: it does not match the annotation, or it would change in a way that is not allowed.
         """
-        if type(value) is self._annotation:  # fast path: small integers and ASCII strings always round-trip
-            if type(value) is int and value.bit_length() <= 64:  # `str` rejects very long integers
-                return str(value)
-            if type(value) is str and value.isascii():
-                return dumps(value)
+        if type(value) in self._scalar_types:  # these always round-trip, so skip the check
+            if type(value) is str:
+                if value.isascii() or not _find_surrogate(value):
+                    return encode_basestring(value)
+            elif type(value) is int:
+                if value.bit_length() <= 64:  # `repr` rejects very long integers
+                    return repr(value)
+            elif type(value) is float:
+                if math.isfinite(value):
+                    return repr(value)
+            else:
+                return _CONSTANTS[value]
+        return self._encode_and_check(value)
+
+    def _encode_and_check(self, value: object) -> str:
         try:
             text = dumps(value if self._dump is None else self._dump(value))
             text.encode()  # raises an error if the text contains a lone surrogate
@@ -100,6 +118,15 @@ class Codec:
             f"which is not equal to {_short_repr(value)}; "
             "pass a value of the annotated type, or change the annotation"
         )
+
+
+def _scalar_types(annotation: Any) -> frozenset[type]:
+    """Return the JSON scalar types that ``annotation`` accepts without converting them."""
+    if annotation is Any or annotation is object:
+        return _SCALAR_TYPES
+    members = get_args(annotation) if get_origin(annotation) in (Union, UnionType) else (annotation,)
+    is_scalar = all(type(member) is type and member in _SCALAR_TYPES for member in members)
+    return frozenset(members if is_scalar else ())
 
 
 def _equal(sent_value: Any, decoded_value: Any) -> bool:
