@@ -20,6 +20,7 @@ BUILT  job:<id>     hash    the child, or one of its descendants
        schedule     zset    delayed jobs
        dead         zset    dead letters
        gactive      hash    group -> jobs in flight
+       stopping     zset    lane places of cancelled jobs whose handlers still run
        glimit       hash    group -> concurrency limit
        paused       set     paused groups
        ring         list    groups that can be served

@@ -6,7 +6,8 @@
 
 -- Return the fields of a job that `withdraw` and its callers need.
 local function read_job(base, id)
-  local job = redis.call('HMGET', base .. 'job:' .. id, 'state', 'attempts', 'group', 'dedup', 'after', 'parent', 'lock')
+  local row = base .. 'job:' .. id
+  local job = redis.call('HMGET', row, 'state', 'attempts', 'group', 'dedup', 'after', 'parent', 'lock', 'holder')
   return {
     state = job[1],
     live = job[2] and true,
@@ -15,7 +16,16 @@ local function read_job(base, id)
     after = job[5],
     parent = job[6],
     locked = job[7] or redis.call('EXISTS', base .. 'job:' .. id .. ':lock') == 1,
+    worker_token = job[8] == job[2] and job[8],
   }
+end
+
+-- Keep an active job's place in its lane until its worker reports that the handler has ended, or its lease expires.
+-- Return whether the place was kept. Other clients never send that report, so their jobs keep no place.
+local function keep_place(base, id, job)
+  local deadline = job.group and job.worker_token and redis.call('ZSCORE', base .. 'active', id)
+  local place = deadline and id .. ' ' .. job.worker_token .. ' ' .. job.group
+  return place and redis.pcall('ZADD', base .. 'stopping', deadline, place) == 1
 end
 
 -- Take a job out of the queue, wherever it is. The job is removed if `remember` is '', and cancelled otherwise.
@@ -26,6 +36,7 @@ local function withdraw(base, id, job, remember)
   if remember ~= '' then
     note_end(base .. 'job:' .. id, 'cancelled', remember)
   end
+  local is_kept = keep_place(base, id, job)
   if place then
     take_out(base, id, job.group, place)
   end
@@ -33,7 +44,9 @@ local function withdraw(base, id, job, remember)
   redis.call('ZREM', base .. 'dead', id)
   redis.call('ZREM', base .. 'parents', id)
   local successor = free_key(base, id, job.dedup, true, job.after)
-  ring_update(base, job.group, place)
+  if not is_kept then
+    ring_update(base, job.group, place)
+  end
   pcall(unblock_lane, base, job.group, id)
   if successor then
     -- include: successor
