@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import Literal, overload
 
 from ..connection.connector import Connector
 from ..connection.resp import checked
 from ..digits import short_repr
-from ..durations import as_ms
+from ..durations import Milliseconds, as_ms
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
 from ..keys import Keyspace
@@ -21,6 +21,7 @@ from .validation import (
     NOT_A_GROUP,
     encode_payloads,
     item_shape_error,
+    positive_ms,
     raise_if_refused,
     refuse_invalid_ids,
     require_non_negative,
@@ -66,9 +67,9 @@ async def drain(
             return removed_count
 
 
-async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: int) -> None:
+async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: Milliseconds) -> None:
     """Set the rate limit of a lane, or of the queue if ``group`` is empty."""
-    args = (group, require_non_negative(jobs, "jobs"), require_positive(per_ms, "per_ms"))
+    args = (group, require_non_negative(jobs, "jobs"), positive_ms(per_ms, "per_ms"))
     await conn.run(script("rate"), (keys.meta, keys.grate, keys.base), args)
 
 
@@ -108,8 +109,8 @@ class Lanes(QueueBase):
         /,
         *,
         key: str,
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> KeyVerdict: ...
 
     async def enqueue(
@@ -119,8 +120,8 @@ class Lanes(QueueBase):
         payload: str | bytes,
         *,
         key: str | None = None,
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> Admission | KeyVerdict:
         """Enqueue one job in a lane.
 
@@ -156,8 +157,8 @@ class Lanes(QueueBase):
         /,
         *,
         keys: Sequence[str],
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> list[KeyVerdict]: ...
 
     async def enqueue_many(
@@ -165,8 +166,8 @@ class Lanes(QueueBase):
         items: Iterable[Item],
         *,
         keys: Sequence[str] | None = None,
-        ttl_ms: int | None = None,
-        debounce_ms: int | None = None,
+        ttl_ms: Milliseconds | None = None,
+        debounce_ms: Milliseconds | None = None,
     ) -> list[Verdict] | list[KeyVerdict]:
         """Enqueue jobs in their lanes in one round trip. This is idempotent, so it is safe to resend a batch.
 
@@ -229,12 +230,12 @@ class Lanes(QueueBase):
         return await self._schedule(id, payload, "at", to_unix_ms(at_ms), group)
 
     async def enqueue_in(
-        self, group: str, id: str, payload: str | bytes, delay_ms: int | timedelta
+        self, group: str, id: str, payload: str | bytes, delay_ms: Milliseconds
     ) -> Admission:
         """Schedule a job to enter its lane in ``delay_ms`` milliseconds. See :meth:`enqueue_at` for details."""
         return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"), group)
 
-    async def claim(self, *, lease_ms: int = 30_000) -> Claim | None:
+    async def claim(self, *, lease_ms: Milliseconds = 30_000) -> Claim | None:
         """Claim the oldest job of the next lane. Return ``None`` if no lane can be served or the queue is paused.
 
         A lane with weight *n* is served for *n* consecutive claims.
@@ -249,7 +250,7 @@ class Lanes(QueueBase):
         claims = await self.claim_batch(1, lease_ms=lease_ms)
         return claims[0] if claims else None
 
-    async def claim_batch(self, size: int, *, lease_ms: int = 30_000) -> list[Claim]:
+    async def claim_batch(self, size: int, *, lease_ms: Milliseconds = 30_000) -> list[Claim]:
         """Claim up to ``size`` jobs from the lanes in turn, oldest first within each.
 
         In each turn, a lane supplies as many jobs as its weight (one by default). If ``size`` cuts a turn short, the
@@ -265,7 +266,7 @@ class Lanes(QueueBase):
         """
         return await self._claim("lanes", size, lease_ms)
 
-    async def claim_turn(self, *, lease_ms: int = 30_000) -> list[Claim]:
+    async def claim_turn(self, *, lease_ms: Milliseconds = 30_000) -> list[Claim]:
         """Claim one full turn from the next lane, that is, as many jobs as the lane's weight.
 
         This raises the same exceptions as :meth:`claim`.
@@ -275,7 +276,7 @@ class Lanes(QueueBase):
         return await self._claim("turn", MAX_WEIGHT, lease_ms)
 
     async def claim_any(
-        self, size: int, *, lease_ms: int = 30_000, first: Literal["lanes", "pending"] = "lanes"
+        self, size: int, *, lease_ms: Milliseconds = 30_000, first: Literal["lanes", "pending"] = "lanes"
     ) -> list[Claim]:
         """Claim up to ``size`` jobs, half from lanes and half from the pending jobs that have no lane.
 
@@ -301,7 +302,7 @@ class Lanes(QueueBase):
         self,
         size: int,
         *,
-        lease_ms: int = 30_000,
+        lease_ms: Milliseconds = 30_000,
         first: Literal["lanes", "pending"] = "lanes",
         review: bool = False,
     ) -> tuple[list[Claim], int | None]:
@@ -317,7 +318,9 @@ class Lanes(QueueBase):
         if first not in ("lanes", "pending"):
             raise MalformedArgument(f"first must be 'lanes' or 'pending', not {first!r:.40}")
         source: Source = "lanes+pending" if first == "lanes" else "pending+lanes"
-        return await claim_from(self._conn, self._keys, source, size, lease_ms, review)
+        return await claim_from(
+            self._conn, self._keys, source, size, positive_ms(lease_ms, "lease_ms"), review
+        )
 
     async def pause(self, group: str) -> bool:
         """Pause a lane, so that workers claim none of its jobs. Return false if it was already paused.
@@ -367,7 +370,7 @@ class Lanes(QueueBase):
         keys = (k.glimit, k.lane(group), k.base)
         return bool(await self._conn.run(script("lane_unlimit"), keys, (group,)))
 
-    async def rate(self, group: str, jobs: int, *, per_ms: int = 1_000) -> None:
+    async def rate(self, group: str, jobs: int, *, per_ms: Milliseconds = 1_000) -> None:
         """Allow at most ``jobs`` claims from a lane in any ``per_ms`` milliseconds; 0 removes the limit.
 
         The limit works like :meth:`emq.queue.admin.Admin.rate`, and does not slow the other lanes.

@@ -15,7 +15,6 @@ from ..keys import Keyspace
 from ..queue.flow_sweep import sweep_page
 from ..queue.jobs import Queue
 from ..queue.lane_sweep import LaneSweep
-from ..queue.repeat_copies import RepeatCopies
 
 BATCH_SIZE = 1_000
 
@@ -77,6 +76,8 @@ class Maintenance:
     def __init__(
         self, queue: Queue, beat_ms: int, outage: Outage, pause: Callable[[float], Awaitable[None]]
     ) -> None:
+        from ..queue.repeat_copies import RepeatCopies  # deferred: producers do not need it
+
         self._jobs = queue.lanes
         self._repeats = queue.repeats
         self._tick_s = beat_ms / 1000

@@ -17,7 +17,7 @@ from types import CoroutineType
 from typing import Any, TypeVar
 
 from ...results import Dead
-from .threads import _worker_loop
+from .threads import worker_loop
 
 T = TypeVar("T")
 
@@ -60,11 +60,11 @@ def stand_in_loop() -> Iterator[None]:
     loop = asyncio.new_event_loop()
     thread = threading.Thread(target=loop.run_forever, name="emq-direct-call", daemon=True)
     thread.start()
-    token = _worker_loop.set(loop)
+    token = worker_loop.set(loop)
     try:
         yield
     finally:
-        _worker_loop.reset(token)
+        worker_loop.reset(token)
         loop.call_soon_threadsafe(loop.stop)
         thread.join()
         loop.close()

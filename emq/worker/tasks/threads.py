@@ -15,7 +15,7 @@ from .django_connections import fresh_connections, with_fresh_connections
 
 T = TypeVar("T")
 
-_worker_loop: ContextVar[asyncio.AbstractEventLoop | None] = ContextVar("emq_worker_loop", default=None)
+worker_loop: ContextVar[asyncio.AbstractEventLoop | None] = ContextVar("emq_worker_loop", default=None)
 
 
 def is_async(function: object) -> bool:
@@ -32,7 +32,7 @@ async def run_in_thread(function: Callable[[], object]) -> object:
     loop = asyncio.get_running_loop()
 
     def call() -> object:
-        _worker_loop.set(loop)
+        worker_loop.set(loop)
         try:
             with fresh_connections():
                 return function()
@@ -52,7 +52,7 @@ def from_thread(coroutine: Coroutine[Any, Any, T]) -> T:
     Raises:
         EmqError: the caller is not a plain ``def`` task that runs in a worker's thread.
     """
-    loop = _worker_loop.get()
+    loop = worker_loop.get()
     if loop is None or current_loop() is loop:
         coroutine.close()
         raise EmqError(
