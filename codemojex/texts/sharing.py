@@ -43,7 +43,10 @@ class SharingTexts(DailyTexts):
         if not words:
             body += ["…"] if card.used > len(card.rows) else []
             body += [marks.format_grid_row(*row, card.places) for row in card.rows]
-        invitation = "share-daily-compare" if card.day else "share-challenge" if challenge else "share-play"
+        if card.day:
+            invitation = "share-daily-past" if card.is_past else "share-daily-compare"
+        else:
+            invitation = "share-challenge" if challenge else "share-play"
         return join_paragraphs(rows(self._title(card), *body), self._say(invitation))
 
     def share_menu(

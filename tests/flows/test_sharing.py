@@ -143,3 +143,17 @@ async def test_inline_mode_offers_the_last_game_the_daily_result_and_todays_puzz
     assert len(group.texts) == 1  # only the greeting: the bot does not answer inline messages
     await bo.starts(link_in(sent[0].keyboard[0][0]["url"]))
     assert bo.chat.played.commitment == game.games[0].commitment
+
+
+async def test_an_old_daily_is_not_shared_as_a_challenge_for_today(game):
+    ada = await game.person("Ada")
+    await ada.says("/daily")
+    await ada.guesses(game.games[-1].secret)
+    await ada.says("/share")
+    assert message_text("share-daily-compare") in ada.last
+
+    await game.pass_time(days=1)
+    await ada.says("/share")
+
+    assert message_text("share-daily-compare") not in ada.last
+    assert message_text("share-daily-past") in ada.last

@@ -88,7 +88,7 @@ def _share_daily(ctx: Context, day: str) -> SharedResult | None:
     if puzzle is None:
         return None
     token = links.get_or_create_token(ctx.tx, ctx.actor.id, ctx.now, ctx.rules.rng)
-    return SharedResult(scorecards.daily_scorecard(puzzle), friend_token=token)
+    return SharedResult(scorecards.daily_scorecard(puzzle, is_past=day < ctx.today), friend_token=token)
 
 
 def _share_game(ctx: Context, game_id: int) -> SharedResult | None:

@@ -30,6 +30,7 @@ class Scorecard:
         day, streak: set for a daily.
         game_id, level, mode: set for any other game.
         first: the player made their group's winning guess.
+        is_past: it is the daily of an earlier day, which a friend can no longer play.
     """
 
     rows: tuple[tuple[int, int], ...]
@@ -44,9 +45,10 @@ class Scorecard:
     level: Level | None = None
     mode: Mode = Mode.PEGS
     first: bool = False
+    is_past: bool = False
 
 
-def daily_scorecard(daily: SharedDaily) -> Scorecard:
+def daily_scorecard(daily: SharedDaily, *, is_past: bool = False) -> Scorecard:
     """Return the scorecard of a player's daily."""
     return Scorecard(
         rows=daily.guesses[-MAX_ROWS:],
@@ -57,6 +59,7 @@ def daily_scorecard(daily: SharedDaily) -> Scorecard:
         hints=daily.hints,
         day=daily.day,
         streak=daily.streak,
+        is_past=is_past,
     )
 
 

@@ -40,6 +40,7 @@ share-group-missed = This one beat our whole group!
 share-challenge = ⚔️ Try the same code. Can you beat me?
 share-play = Can you crack an emoji code?
 share-daily-compare = 📅 Can you beat me? Play today's emoji code and let's compare.
+share-daily-past = 📅 There's a new emoji code every day. Play and let's compare.
 share-daily = 📅 Can you crack today's emoji code?
 
 ## Inline mode.

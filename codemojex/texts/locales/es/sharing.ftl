@@ -40,6 +40,7 @@ share-group-missed = ¡Este pudo con todo el grupo!
 share-challenge = ⚔️ Prueba con el mismo código. ¿Puedes ganarme?
 share-play = ¿Puedes descifrar un código de emojis?
 share-daily-compare = 📅 ¿Puedes ganarme? Descifra el código de emojis de hoy y comparemos.
+share-daily-past = 📅 Cada día hay un código de emojis nuevo. Juega y comparemos.
 share-daily = 📅 ¿Puedes descifrar el código de emojis de hoy?
 
 ## Modo inline.

@@ -40,6 +40,7 @@ share-group-missed = Esse pegou o grupo inteiro!
 share-challenge = ⚔️ Tente o mesmo código. Será que você ganha de mim?
 share-play = Você consegue decifrar um código de emojis?
 share-daily-compare = 📅 Será que você ganha de mim? Jogue o enigma de emojis de hoje e vamos comparar.
+share-daily-past = 📅 Todo dia tem um enigma de emojis novo. Jogue e vamos comparar.
 share-daily = 📅 Você consegue decifrar o código de emojis de hoje?
 
 ## Inline mode.
