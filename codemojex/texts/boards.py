@@ -29,7 +29,10 @@ class BoardTexts(TextsMixin):
 def board(language: Language, view: BoardView, now: datetime) -> list[Html]:
     """Render the top rows of the standings and a count of the rest, split into messages between rows."""
     lines: list[str] = [language.say("board-running" if view.game.open else "board-closed")]
-    lines += [row(language, board_row, view.game) for board_row in view.rows[:_MAX_ROWS]]
+    lines += [
+        row(language, board_row, view.game, placed=not view.is_lost_duel)
+        for board_row in view.rows[:_MAX_ROWS]
+    ]
     if len(view.rows) > _MAX_ROWS:
         lines.append(language.say("board-more", len(view.rows) - _MAX_ROWS))
     if not view.rows:
@@ -42,20 +45,26 @@ def board(language: Language, view: BoardView, now: datetime) -> list[Html]:
 
 
 def row(
-    language: Language, row: BoardRow, game: GameView, name: Html | None = None, *, short: bool = False
+    language: Language,
+    row: BoardRow,
+    game: GameView,
+    name: Html | None = None,
+    *,
+    short: bool = False,
+    placed: bool = True,
 ) -> Html:
     """Render one player's rank, name, best result, hints and number of guesses.
 
     Args:
         short: show marks as emojis instead of words.
+        placed: show the player's trophy or rank.
     """
     display_name = language.name(row.name, row.player_id) if name is None else name
     score = _score(language, row, game, short=short)
     details = [] if not row.hints else [_hints(language, row, game)]
     details.append(language.say("board-guesses", row.guesses))
-    return Html(
-        _SEPARATOR.join([Html(f"{_rank_label(language, row, game)} {display_name}"), *score, *details])
-    )
+    label = _rank_label(language, row, game) if placed else language.say("board-unplaced")
+    return Html(_SEPARATOR.join([Html(f"{label} {display_name}"), *score, *details]))
 
 
 def time_left(language: Language, remaining_time: timedelta) -> Html:

@@ -244,3 +244,12 @@ async def test_cracking_the_code_of_a_lost_duel_gets_no_trophy_and_no_confetti(g
     assert bo.saw(message_text("ended-you-won" if has_trophy else "ended-you-cracked", n=guesses))
     assert any("🏆" in text for text in bo.chat.texts) is has_trophy
     assert any("effect_id" in message.raw for message in bo.chat.messages) is has_trophy
+
+
+@pytest.mark.parametrize(("guesses", "has_trophy"), [(1, True), (2, True), (3, False)])
+async def test_the_board_of_a_lost_duel_shows_no_trophy(game, guesses, has_trophy):
+    _, bo = await duel(game, 2, guesses)
+
+    await bo.says("/board")
+
+    assert (message_text("board-winner") in bo.last) is has_trophy

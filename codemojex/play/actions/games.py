@@ -18,7 +18,7 @@ from codemojex.play.lifecycle.settlement import SettledGame
 from codemojex.play.outbox import cards, kinds
 from codemojex.play.people import languages
 from codemojex.play.people.players import Player
-from codemojex.play.rooms import games, members, preferences
+from codemojex.play.rooms import games, members, preferences, rivalries
 from codemojex.play.rooms.game_options import RequestedOptions, options_for, resolve_options
 from codemojex.play.rooms.games import EndReason, GameOptions, GameView
 from codemojex.play.rooms.members import Membership
@@ -155,7 +155,8 @@ def show_board(ctx: Context) -> BoardView | None:
     if game is None:
         raise NoGame
     if not game.open:
-        return boards.board(ctx.tx, game.id, ctx.actor.id, ctx.rules.boards, ctx.now)
+        view = boards.board(ctx.tx, game.id, ctx.actor.id, ctx.rules.boards, ctx.now)
+        return replace(view, is_lost_duel=room.alone and rivalries.has_lost(ctx.tx, game.id, ctx.actor.id))
     _send_card_again(ctx, room, game)
     return None
 

@@ -145,6 +145,13 @@ def duel_results(
     )
 
 
+def has_lost(tx: Connection, game_id: int, player_id: int) -> bool:
+    """Return whether a game is a finished duel that the player lost."""
+    params = {"player": player_id, "rival": find_opponent_id(tx, game_id, player_id), "game": game_id}
+    row = None if params["rival"] is None else tx.execute(_single_duel_query(), params).one_or_none()
+    return row is not None and outcome(*_as_duel_results(row)) is Outcome.LOST
+
+
 def pending_rematches(tx: Connection, player_id: int, rival_id: int) -> dict[int, int]:
     """Return the game ids of a pair's pending rematches, keyed by the player who sent them."""
     rows = tx.execute(_pending_rematches_query(), {"player": player_id, "rival": rival_id})

@@ -70,11 +70,13 @@ class BoardView:
     Attributes:
         rows: best first. In an open blind game they are ordered by player id, so that the order reveals nothing.
         mine: the viewer's standing; None if there is no viewer.
+        is_lost_duel: the game answered a challenge, and the challenger did better.
     """
 
     game: GameView
     rows: tuple[BoardRow, ...]
     mine: Standing | None = None
+    is_lost_duel: bool = False
 
 
 # A board with at least `_MIN_PLAYERS_TO_CACHE` players is cached for `_CACHE_TTL`.
