@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import secrets
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -21,6 +22,7 @@ from ..errors import (
     reason_of,
 )
 from ..previews import PAGE_LOG_BYTES, Previews
+from ..queue.flow_children import dead_children
 from ..queue.jobs import Queue
 from ..results import Requeued
 from . import pages
@@ -259,6 +261,9 @@ class Site:
         match action:
             case "requeue":
                 await queue.dead_letters.requeue(id)
+                async with contextlib.aclosing(dead_children(queue, id)) as children:
+                    async for name, child in children:
+                        return f"Requeued the job. It waits for its dead child {child} in {name}."
                 return "Requeued the job."
             case "remove":
                 await queue.admin.remove(id)

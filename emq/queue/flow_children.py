@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncGenerator
 
 from ..ids import is_valid
 from ..keys import Keyspace
@@ -13,7 +13,7 @@ from .views import State
 _SCAN_COUNT = 500
 
 
-async def dead_children(queue: Queue, parent: str) -> AsyncIterator[tuple[str, str]]:
+async def dead_children(queue: Queue, parent: str) -> AsyncGenerator[tuple[str, str], None]:
     """Yield the queue name and the id of each dead child that ``parent`` needs before it can run."""
     key, cursor = f"{Keyspace(queue.name).job(parent)}:children", b"0"
     while True:

@@ -195,3 +195,12 @@ async def test_overview_card_warns_when_no_worker_is_running(make: Maker, queue:
     await make.conn.queue(queue).enqueue(minted_a_minute_ago, b"")
 
     assert NO_WORKER_HINT in (await get(console.Site(make.conn, [queue]), "queue")).body
+
+
+async def test_requeuing_a_parent_names_its_dead_child(jobs: emq.Queue) -> None:
+    parent, child = emq.mint_many("JOB", 2)
+    await jobs.flows.enqueue(emq.Flow((parent, ""), [(child, "")]))
+    (claim,) = await jobs.claim_batch(1)
+    await jobs.retry(claim.id, claim.token, max_attempts=1)
+
+    assert child in await press(console.Site(jobs.conn), f"queue/{jobs.name}/job", "requeue", {"id": parent})
