@@ -18,16 +18,8 @@ from opentelemetry.context import Context
 from .ids import parse
 from .queue.validation import encode_payload
 from .results import Again, Dead, Later
-from .trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
 from .worker.handlers import HeldJob
-
-
-def current_carrier() -> dict[str, str]:
-    """Return the current trace context as text fields, or no fields outside a trace."""
-    carrier: dict[str, str] = {}
-    if trace.get_current_span().get_span_context().is_valid:
-        propagate.inject(carrier)
-    return carrier
+from .worker.trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
 
 
 def enveloped(payload: str | bytes) -> bytes:

@@ -13,8 +13,8 @@ from typing import Any
 
 from ...errors import MalformedArgument
 from ...results import Dead
-from ...trace_context import TASK_PREFIX, without_envelope
 from ..job import HeldJob
+from ..trace_context import TASK_PREFIX, without_envelope
 from .annotations import resolve
 from .codec import Codec, dumps
 from .standard_types import Parameters

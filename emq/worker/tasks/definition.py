@@ -16,8 +16,8 @@ from ...errors import MalformedArgument
 from ...ids import mint
 from ...queue.jobs import Queue
 from ...queue.validation import to_unix_ms
-from ...trace_context import with_trace
 from ..job import HeldJob
+from ..trace_context import with_trace
 from .arguments import Arguments
 from .handles import SyncTaskHandle, TaskHandle
 from .returns import Returns

@@ -10,7 +10,7 @@ from ...errors import MalformedArgument, Uncertain
 from ...ids import is_valid, mint
 from ...queue.jobs import Queue
 from ...results import DUPLICATE
-from ...trace_context import with_trace
+from ..trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 
 if TYPE_CHECKING:

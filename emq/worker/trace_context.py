@@ -1,4 +1,4 @@
-"""Where a payload holds its producer's trace context. This module does not need OpenTelemetry.
+"""Where a payload holds its producer's trace context. OpenTelemetry is used only if the program has loaded it.
 
 A raw payload may start with an envelope line. A task's payload ends with a ``"trace"`` member instead, which workers
 without tracing ignore.
@@ -22,9 +22,11 @@ def with_trace(task_payload: str) -> str:
     # A process has no trace unless it records spans or receives a context. Check both without importing anything.
     if "opentelemetry.sdk.trace" not in modules and "opentelemetry.propagate" not in modules:
         return task_payload
-    from .opentelemetry import current_carrier
+    from opentelemetry import propagate, trace
 
-    carrier = current_carrier()
+    carrier: dict[str, str] = {}
+    if trace.get_current_span().get_span_context().is_valid:
+        propagate.inject(carrier)
     return f"{task_payload[:-1]}{_TRACE_MEMBER}{json.dumps(carrier)}}}" if carrier else task_payload
 
 
