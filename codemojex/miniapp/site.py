@@ -1,59 +1,25 @@
-"""The public files: the page, its assets and its texts. They are read and compressed once, at startup."""
+"""The public files: the page, and the addresses of its assets."""
 
 from __future__ import annotations
 
-import gzip
+import base64
 import hashlib
 import html
 import re
-from collections.abc import Mapping
 from pathlib import Path
 from urllib.parse import unquote, urlsplit
 
-from aiohttp import web
-
-from codemojex.config.locales import LANGUAGES
-from codemojex.miniapp.responses import DEFAULT_HEADERS, dumps
-from codemojex.texts.miniapp import export_strings
+from codemojex.miniapp.assets import Assets, File, load_assets
+from codemojex.miniapp.responses import dumps
 
 STATIC_DIR = Path(__file__).with_name("static")
 
-# The sites of Telegram's web clients, which may frame the page.
-TELEGRAM_WEB_ORIGINS = " ".join(f"https://{name}.telegram.org" for name in ("web", "weba", "webk", "webz"))
+TELEGRAM_WEB_ORIGIN = "https://web.telegram.org"
+_TELEGRAM_WEB_ORIGINS = (TELEGRAM_WEB_ORIGIN, *(f"https://web{client}.telegram.org" for client in "akz"))
 
-# Only these file types are served. The system's MIME table varies between machines, and with nosniff, browsers reject a
-# file that has the wrong type.
-_CONTENT_TYPES = {
-    ".css": "text/css; charset=utf-8",
-    ".js": "text/javascript; charset=utf-8",
-    ".png": "image/png",
-    ".svg": "image/svg+xml",
-}
-# A comment that starts a line. Comments make up over a quarter of the compressed scripts and style sheets.
-_COMMENT = re.compile(rb"^ *(/\*.*?\*/|//[^\n]*)", re.MULTILINE | re.DOTALL)
-_ACCEPTS_GZIP = re.compile(r"\bgzip\b(?!\s*;\s*q=0(?![.0]*[1-9]))", re.IGNORECASE)
-
-
-class File:
-    """A file in memory. Clients revalidate it on every use, so an upgrade takes effect at the next launch."""
-
-    def __init__(self, content: bytes, content_type: str, headers: Mapping[str, str] | None = None) -> None:
-        self._content = content
-        self._gzipped_content = gzip.compress(content, mtime=0)
-        self._etag = hashlib.sha256(content).hexdigest()[:20]
-        self._content_type = content_type
-        cache_headers = {"Cache-Control": "no-cache", "ETag": f'W/"{self._etag}"', "Vary": "Accept-Encoding"}
-        self._headers = {**DEFAULT_HEADERS, **cache_headers, **(headers or {})}
-
-    def response(self, request: web.BaseRequest) -> web.Response:
-        """Return the file, compressed if the client accepts that, or 304 if the client's copy is current."""
-        client_etags = request.headers.get("If-None-Match", "")
-        if client_etags == "*" or f'"{self._etag}"' in client_etags:
-            return web.Response(status=304, headers=self._headers)
-        headers = {**self._headers, "Content-Type": self._content_type}
-        if _ACCEPTS_GZIP.search(request.headers.get("Accept-Encoding", "")):
-            return web.Response(body=self._gzipped_content, headers={**headers, "Content-Encoding": "gzip"})
-        return web.Response(body=self._content, headers=headers)
+# The files that are part of the page itself, by their placeholder in index.html.
+_INLINED = {"transport": "platform/transport.js", "boot_script": "boot.js", "boot_style": "boot.css"}
+_NOT_DOWNLOADED = {*_INLINED.values(), "types.js"}
 
 
 class Site:
@@ -62,54 +28,76 @@ class Site:
     Args:
         url: MINIAPP_URL.
         host: the origin of the local page that frames the app, if any; see `Overrides.miniapp_host`.
+        chat_link: the link to the chat with the bot, which the failure screens offer.
 
     Attributes:
         prefix: the decoded path of ``url``, without slashes at either end.
-        files: the files, keyed by their path relative to ``url``. The page's path is empty.
+        files: the files, keyed by their path relative to ``url``. The page's path is empty. The page uses only hashed
+            paths; the others serve API clients and pages of version 0.2.0.
     """
 
-    def __init__(self, url: str, host: str | None = None) -> None:
+    def __init__(self, url: str, host: str | None = None, chat_link: str = "https://t.me/") -> None:
         path = urlsplit(url).path.strip("/")
+        assets = load_assets(STATIC_DIR)
         self.prefix = unquote(path)
         self.files = {
-            f"static/{file.relative_to(STATIC_DIR).as_posix()}": File(
-                _read_asset(file), _CONTENT_TYPES[file.suffix]
-            )
-            for file in STATIC_DIR.rglob("*")
-            if file.suffix in _CONTENT_TYPES and file.is_file()
+            "": _build_page(assets, f"/{path}/" if path else "/", host, chat_link),
+            **assets.files,
+            **{assets.root + name: file.immutable() for name, file in assets.files.items()},
         }
-        for code in LANGUAGES:
-            self.files[f"texts/{code}.json"] = File(dumps(export_strings(code)), "application/json")
-        self.files[""] = _build_page(f"/{path}/" if path else "/", host)
 
 
-def _read_asset(file: Path) -> bytes:
-    """Read a file. Comments in code become blank lines, so line numbers in errors still match the source."""
-    content = file.read_bytes()
-    if file.suffix not in (".js", ".css"):
-        return content
-    return _COMMENT.sub(lambda comment: b"\n" * comment[0].count(b"\n"), content)
-
-
-def _build_page(base: str, host: str | None) -> File:
-    page = (STATIC_DIR / "index.html").read_text("utf-8")
-    # Relative URLs must also resolve when the page is opened without its trailing slash. A redirect cannot do that:
-    # behind a proxy that strips the path, the server does not see whether the slash was there.
-    page = page.replace("<head>", f'<head><base href="{html.escape(base)}">', 1)
+def _build_page(assets: Assets, base: str, host: str | None, chat_link: str) -> File:
+    inlined = {
+        name: _compact(assets.files[f"static/{path}"].content.decode()) for name, path in _INLINED.items()
+    }
+    values = {
+        # Relative URLs must also resolve when the page is opened without its trailing slash. A redirect cannot do that:
+        # behind a proxy that strips the path, the server does not see whether the slash was there.
+        "base": html.escape(base),
+        "chat_link": html.escape(chat_link),
+        "boot_data": _boot_data(assets, inlined["boot_script"]),
+        **inlined,
+    }
+    template = _compact(re.sub("<!--.*?-->", "", (STATIC_DIR / "index.html").read_text("utf-8")))
+    page = re.sub(r"\{\{(\w+)\}\}", lambda placeholder: values[placeholder[1]], template)
     policy = {
         "default-src": "'none'",
-        "script-src": "'self'",
-        "style-src": "'self'",
+        "script-src": f"'self' {_csp_hash(inlined['transport'])} {_csp_hash(inlined['boot_script'])}",
+        "style-src": f"'self' {_csp_hash(inlined['boot_style'])}",
         "img-src": "'self' data:",
         "connect-src": "'self'",
         "base-uri": "'self'",
         "form-action": "'none'",
-        "frame-ancestors": TELEGRAM_WEB_ORIGINS if host is None else _local_origins(host),
+        "frame-ancestors": " ".join(_TELEGRAM_WEB_ORIGINS if host is None else _local_origins(host)),
     }
     header = "; ".join(f"{directive} {sources}" for directive, sources in policy.items())
     return File(page.encode(), "text/html; charset=utf-8", {"Content-Security-Policy": header})
 
 
-def _local_origins(host: str) -> str:
+def _boot_data(assets: Assets, boot_script: str) -> str:
+    """Return the JSON that boot.js reads: the files to download, and its own messages in every language."""
+    keys = re.findall(r'\bt\("([^"]+)"\)', boot_script)
+    files = [path.removeprefix("static/") for path in assets.files if path.startswith("static/")]
+    data = {
+        "root": assets.root,
+        "files": [file for file in files if file not in _NOT_DOWNLOADED],
+        "messages": {
+            code: {key: strings["messages"][key] for key in keys} for code, strings in assets.strings.items()
+        },
+    }
+    return dumps(data).decode().replace("<", r"\u003c")  # a message must not close the script element
+
+
+def _compact(text: str) -> str:
+    """Remove indentation and blank lines. Line ends become LF, as they do before a browser checks a CSP hash."""
+    return "\n".join(filter(None, map(str.strip, text.splitlines())))
+
+
+def _csp_hash(source: str) -> str:
+    return f"'sha256-{base64.b64encode(hashlib.sha256(source.encode()).digest()).decode()}'"
+
+
+def _local_origins(host: str) -> list[str]:
     """Return the origins of the local host page, which is reachable as both 127.0.0.1 and localhost."""
-    return " ".join(dict.fromkeys([host, host.replace("//127.0.0.1:", "//localhost:")]))
+    return list(dict.fromkeys([host, host.replace("//127.0.0.1:", "//localhost:")]))

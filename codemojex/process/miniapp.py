@@ -20,6 +20,7 @@ from codemojex.play.actions.runner import Runner
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
 from codemojex.store.clock import confirm_time
+from codemojex.texts.deep_links import bot_link
 
 
 async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runner, bot: Bot) -> list[Part]:
@@ -37,7 +38,7 @@ async def open_miniapp(stack: contextlib.AsyncExitStack, app: App, runner: Runne
     app.store.listeners.append(hub.wake)
     app.changes.subscribe(hub.wake, hub.wake_all)
     services = Services(runner, bot, ActorResolver(runner, bot), hub, stats)
-    site = Site(settings.miniapp_url, app.overrides.miniapp_host)
+    site = Site(settings.miniapp_url, app.overrides.miniapp_host, bot_link(bot))
     authenticator = Authenticator(settings.token(), app.clock, partial(confirm_time, app.clock))
     server = MiniAppServer(services, authenticator, site, connections)
     for part in (runner, hub, services.groups, server):  # closed in reverse order

@@ -13,9 +13,9 @@ import pytest
 
 from codemojex.config.settings import BadSettings
 from codemojex.miniapp import bodies, server
+from codemojex.miniapp.assets import File
 from codemojex.miniapp.push.stream import Stream
 from codemojex.miniapp.routes import ROUTES
-from codemojex.miniapp.site import File
 from codemojex.process.run import ALL_ROLES, open_parts
 from codemojex.store.errors import StoreDown
 from tests.miniapp.raw import Api
@@ -62,6 +62,7 @@ async def test_bad_requests_get_a_json_error_and_no_log_line(game, api):
     cases = [
         ("GET", "api/nothing", {}, (404, "not_found")),
         ("GET", "static/nothing.js", {}, (404, "not_found")),
+        ("GET", "assets/000000000000/static/main.js", {}, (404, "not_found")),
         ("GET", "static/..%2Fsite.py", {}, (404, "not_found")),
         ("POST", "", {}, (405, "method_not_allowed")),
         ("PATCH", "api/room", {}, (405, "method_not_allowed")),

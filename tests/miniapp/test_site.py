@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import gzip
+import json
+import re
 
 import pytest
 from aiohttp.test_utils import make_mocked_request
 
 from codemojex.miniapp import site
-from codemojex.miniapp.site import STATIC_DIR, File, Site
+from codemojex.miniapp.assets import File, load_assets
+from codemojex.miniapp.site import STATIC_DIR, Site
+from tests.miniapp.upgrades import upgraded_page
 
 
 def page(url: str = "https://game.example", host: str | None = None) -> tuple[str, dict[str, list[str]]]:
@@ -21,7 +25,7 @@ def page(url: str = "https://game.example", host: str | None = None) -> tuple[st
 def test_production_csp_allows_no_external_script_and_only_telegram_as_frame_parent():
     text, policy = page()
     assert policy["default-src"] == ["'none'"]
-    assert policy["script-src"] == ["'self'"]
+    assert [each for each in policy["script-src"] if not each.startswith("'sha256-")] == ["'self'"]
     assert policy["frame-ancestors"] == [f"https://web{each}.telegram.org" for each in ("", "a", "k", "z")]
     assert "unsafe" not in str(policy)
     assert "telegram.org" not in text
@@ -30,7 +34,7 @@ def test_production_csp_allows_no_external_script_and_only_telegram_as_frame_par
 
 def test_page_on_a_local_host_loads_nothing_from_telegram():
     text, policy = page(host="http://127.0.0.1:8000")
-    assert policy["script-src"] == ["'self'"]
+    assert policy["script-src"] == page()[1]["script-src"]
     assert policy["frame-ancestors"] == ["http://127.0.0.1:8000", "http://localhost:8000"]
     assert "telegram.org" not in text + str(policy)
 
@@ -41,27 +45,36 @@ def test_every_asset_of_the_page_has_a_known_type():
     assert assets - source_only <= Site("https://game.example").files.keys()
 
 
-def test_scripts_are_served_without_comments_and_keep_their_line_numbers(tmp_path, monkeypatch):
-    monkeypatch.setattr(site, "STATIC_DIR", tmp_path)
-    (tmp_path / "index.html").write_text("<head>")
+def test_scripts_are_served_without_comments_and_keep_their_line_numbers(tmp_path):
     (tmp_path / "app.js").write_text('/**\n */\n// First.\nrun("/** text */");\n  /** Second. */ stop();\n')
-    response = Site("https://x").files["static/app.js"].response(make_mocked_request("GET", "/"))
-    assert response.body == b'\n\n\nrun("/** text */");\n stop();\n'
+    assert load_assets(tmp_path).files["static/app.js"].content == b'\n\n\nrun("/** text */");\nstop();\n'
 
 
-def test_an_upgrade_invalidates_cached_files(tmp_path, monkeypatch):
-    monkeypatch.setattr(site, "STATIC_DIR", tmp_path)
-    (tmp_path / "index.html").write_text("<head>")
+def test_the_page_downloads_every_module_and_style_sheet_that_it_does_not_contain():
+    text, _ = page()
+    files = json.loads(re.search('id="boot-data".*?>(.*?)</script>', text)[1])["files"]
+    sources = {file.relative_to(STATIC_DIR).as_posix() for file in STATIC_DIR.rglob("*.*")}
+    others = {each for each in sources - set(files) if not each.endswith((".html", ".d.ts"))}
+    assert others == {"boot.css", "boot.js", "platform/transport.js", "types.js"}
 
-    def get(source: str, headers: dict[str, str]):
-        (tmp_path / "app.js").write_text(source)
-        return Site("https://x").files["static/app.js"].response(make_mocked_request("GET", "/", headers))
 
-    first = get("old()", {})
-    cached = {"If-None-Match": first.headers["ETag"]}
-    assert first.headers["Cache-Control"] == "no-cache"
-    assert get("old()", cached).status == 304
-    assert get("new()", cached).body == b"new()"
+def test_only_the_current_hash_is_served_and_only_hashed_paths_are_immutable(tmp_path, monkeypatch):
+    old_site, old_root = Site("https://x"), load_assets(STATIC_DIR).root
+    monkeypatch.setattr(site, "STATIC_DIR", upgraded_page(tmp_path))
+    new_site, new_root = Site("https://x"), load_assets(site.STATIC_DIR).root
+
+    def get(served: Site, path: str, headers: dict[str, str] | None = None):
+        return served.files[path].response(make_mocked_request("GET", "/", headers))
+
+    assert [path for path in new_site.files if path.startswith(old_root)] == []
+    for path in ("static/main.js", "static/styles/base.css", "texts/ru.json"):
+        assert get(new_site, new_root + path).body == get(new_site, path).body
+        assert get(new_site, new_root + path).headers["Cache-Control"] == "max-age=31536000, immutable"
+    for path in ("", "static/main.js"):
+        first = get(old_site, path)
+        cached = {"If-None-Match": first.headers["ETag"]}
+        assert first.headers["Cache-Control"] == "no-cache"
+        assert (get(old_site, path, cached).status, get(new_site, path, cached).status) == (304, 200)
 
 
 @pytest.mark.parametrize(

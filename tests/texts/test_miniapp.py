@@ -38,11 +38,6 @@ def test_page_uses_only_literal_message_keys() -> None:
     assert re.findall(r'(?<!function )\bt\(\s*[^"\s].*', SOURCE) == []
 
 
-def test_the_page_preloads_every_module() -> None:
-    page = (STATIC_DIR / "index.html").read_text("utf-8")
-    assert set(re.findall(r'"static/([^"]+\.js)"', page)) == MODULES.keys() - {"types.js"}
-
-
 @pytest.mark.parametrize("code", LANGUAGES)
 def test_exported_messages_match_what_fluent_formats(code: str) -> None:
     for key, message in export_strings(code)["messages"].items():

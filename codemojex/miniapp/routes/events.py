@@ -1,8 +1,13 @@
-"""``GET api/events``: server-sent events with the current game and room."""
+"""``GET api/events``: server-sent events with the current game and room.
+
+Some proxies pass a response on only once it is complete. With ``after=CURSOR``, the response therefore ends at the
+first change (long polling).
+"""
 
 from __future__ import annotations
 
 import asyncio
+import hashlib
 import time
 
 from aiohttp import web
@@ -19,6 +24,9 @@ from codemojex.store.errors import StoreDown
 
 PING_INTERVAL_S = 15.0
 """The ping interval on an idle stream. Pings stop proxies from closing it, and let clients detect a dead connection."""
+
+LONG_POLL_S = 25.0
+"""How long a long poll waits for a change. It is below the 30 seconds for which a proxy must allow silence."""
 
 WRITE_TIMEOUT_S = 30.0
 """How long a client may leave its socket's buffers full before it is disconnected."""
@@ -41,6 +49,8 @@ async def stream_events(call: Call) -> web.StreamResponse:
     with services.hub.open(watch, call.launch.expires_at) as stream:
         sender = _Sender(call, stream)
         first_chunk = await sender.changes()
+        if (cursor := call.request.query.get("after")) is not None:
+            return web.Response(body=await sender.long_poll(cursor), headers=_HEADERS)
         response = web.StreamResponse(headers=_HEADERS)
         try:
             await response.prepare(call.request)
@@ -64,10 +74,23 @@ class _Sender:
         try:
             while data:
                 await _write(response, data)
-                data = await self._next_chunk()
+                data = await self._next_chunk(PING_INTERVAL_S)
         except (ApiError, GameRefused) as error:
             self._call.services.stats.errors[error.reason] += 1
             await _write(response, _encode_event("error", error_object(error, self._call.language)))
+
+    async def long_poll(self, cursor: str) -> bytes:
+        """Wait until the snapshots differ from those that ``cursor`` stands for. Return them, and the next cursor.
+
+        The cursor is a digest of the snapshots, so any process can answer the next poll.
+        """
+        if cursor == self._cursor():
+            await self._next_chunk(LONG_POLL_S)
+        snapshots = b"" if cursor == self._cursor() else b"".join(self._sent_events.values())
+        return snapshots + _encode_event("cursor", self._cursor())
+
+    def _cursor(self) -> str:
+        return hashlib.sha256(b"".join(self._sent_events.values())).hexdigest()[:16]
 
     async def changes(self) -> bytes:
         """Read the snapshots, and return the events for those that differ from the last ones sent."""
@@ -89,9 +112,9 @@ class _Sender:
         call.services.stats.events += len(changed_events)
         return b"".join(changed_events)
 
-    async def _next_chunk(self) -> bytes:
-        """Wait for the next events or ping. Return empty bytes once the stream is closed."""
-        ping_at = time.monotonic() + PING_INTERVAL_S
+    async def _next_chunk(self, timeout_s: float) -> bytes:
+        """Return the next events, a ping if there are none in time, or empty bytes once the stream is closed."""
+        ping_at = time.monotonic() + timeout_s
         while (remaining_s := ping_at - time.monotonic()) > 0:
             was_woken = await self._stream.wait(remaining_s)
             if self._stream.closed:

@@ -13,9 +13,9 @@ let strings = {
   mode_descriptions: {},
 };
 
-/** @param {Strings} loaded */
+/** @param {Strings} loaded If they come from a later version that lacks a message, the current one stays. */
 export function setStrings(loaded) {
-  strings = loaded;
+  strings = { ...loaded, messages: { ...strings.messages, ...loaded.messages } };
 }
 
 /**

@@ -6,7 +6,7 @@
 
 /** @typedef {"friends" | "manage-friends" | "remove-friend" | "replace-link"} FriendsSheet */
 /** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "leaderboard" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave"} Sheet */
-/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "link" | "gone" | "forgotten" | "unreachable" | "wait"} ProblemKind */
+/** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "unrecognized" | "link" | "gone" | "forgotten" | "offline" | "unreachable" | "down" | "broken" | "wait"} ProblemKind */
 /** @typedef {{ level?: string, mode?: string, theme?: string }} GameOptions */
 
 const initial = {

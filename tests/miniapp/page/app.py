@@ -91,7 +91,7 @@ class App:
 
     async def check(self, screen: str) -> None:
         """Check the accessibility and the layout of the screen, once it has loaded all its parts."""
-        await expect(self.frame.locator(".placeholder, .splash, #app[data-busy]")).to_have_count(0)
+        await expect(self.frame.locator(".placeholder, #app[data-busy]")).to_have_count(0)
         if not await self.frame.evaluate("'axe' in window"):
             await self.frame.evaluate(f"() => {{ {scripts.source(scripts.AXE)} }}")
         flaws = await self.frame.evaluate(_INSPECT)

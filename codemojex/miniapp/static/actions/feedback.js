@@ -14,12 +14,13 @@ const TOAST_MS = 4000;
 
 /** @type {Record<string, ProblemKind>} Errors after which no request can succeed. */
 const FATAL = {
-  auth_missing: "outside",
+  auth_missing: "broken", // the page sent the launch data, so a proxy has dropped it
   auth_invalid: "expired",
   auth_expired: "expired",
   forgotten: "forgotten",
   banned: "banned",
   not_a_member: "not-member",
+  member_unrecognized: "unrecognized",
 };
 
 let toastTimer = 0;

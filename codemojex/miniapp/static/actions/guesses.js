@@ -92,7 +92,7 @@ async function deliver(guess) {
 }
 
 /**
- * Poll for the result if the stream is slow to deliver it, for example behind a proxy that buffers responses.
+ * Poll for the result if the stream is slow to deliver it, for example because its connection has silently died.
  * @param {Outgoing} guess
  */
 async function awaitResult(guess) {

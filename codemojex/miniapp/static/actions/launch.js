@@ -2,12 +2,12 @@
 
 import { isolate, setStrings, t } from "../i18n.js";
 import { ApiError, commonHeaders, request } from "../net/api.js";
-import { isLongLimit, retry } from "../net/retry.js";
+import { isLongLimit, retry, retryNow } from "../net/retry.js";
 import { load, selectPlayer } from "../platform/storage.js";
-import { clientLanguage, initData, launchId } from "../platform/telegram.js";
+import { initData, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { adoptSession, wasForgotten } from "./account.js";
-import { explain, isMaintenance, reportIfFatal, toast } from "./feedback.js";
+import { call, command, explain, isMaintenance, reportIfFatal, toast } from "./feedback.js";
 import { loadInviter } from "./friends.js";
 import { enter } from "./games.js";
 import { resumeSendingGuesses } from "./guesses.js";
@@ -15,16 +15,20 @@ import { resumeSavingNotes } from "./notebook.js";
 import { enterRoom, showRoom } from "./room.js";
 import { connect, open } from "./sync.js";
 
+/** @import { ProblemKind } from "../state.js" */
 /** @import { Session, Strings } from "../types.js" */
+
+/** The language for messages until the session arrives. boot.js has chosen it, and downloaded its texts. */
+const clientLanguage = document.documentElement.lang;
 
 let requested = "";
 let loading = Promise.resolve();
+let launching = false;
 
 export async function launch() {
-  if (!initData) {
-    await loadStrings(clientLanguage);
-    return update({ problem: { kind: "outside" } });
-  }
+  await loadStrings(clientLanguage);
+  if (!initData) return update({ problem: { kind: "outside" } });
+  launching = true;
   const start = new URLSearchParams(location.search).get("start");
   const query = start ? `?start=${encodeURIComponent(start)}` : "";
   try {
@@ -33,7 +37,7 @@ export async function launch() {
     await applyLanguage(session.language);
     selectPlayer(session.player.id);
     adoptSession(session);
-    update({ session, room: session.room, tips: session.learning && load("tips", true) });
+    update({ toast: null, session, room: session.room, tips: session.learning && load("tips", true) });
     update({ seenDuels: load("seenDuels", []) });
     if (wasForgotten(session)) return update({ problem: { kind: "forgotten" } });
     resumeSavingNotes();
@@ -46,11 +50,27 @@ export async function launch() {
     else if (start) removeStartPayload();
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    await loadStrings(requested || clientLanguage);
     if (reportIfFatal(error)) return;
     const badLink = state.session?.launch || error.reason === "no_such_group";
     update({ problem: { kind: badLink ? "link" : "gone", detail: explain(error) } });
+  } finally {
+    launching = false;
   }
+}
+
+/** Try again from an error screen. A reload could replace the page with a proxy's error page, which has no way on. */
+export function retryLaunch() {
+  toast(t("loading"));
+  if (launching) retryNow();
+  else if (state.screen === "loading") launch();
+  else command(resumeAfterRefusal);
+}
+
+/** Return to the screen that a refusal has replaced, if the server now accepts the player. */
+async function resumeAfterRefusal() {
+  await call("GET", "api/session");
+  update({ problem: null, toast: null });
+  connect();
 }
 
 /** @param {Session} session */
@@ -132,30 +152,49 @@ export async function applyLanguage(language) {
  * @param {number} failures
  */
 function showOutage(error, failures) {
-  if (isMaintenance(error) || isLongLimit(error) || failures > 1) {
-    loadStrings(requested || clientLanguage).then(() => {
-      if (state.screen !== "loading") return;
-      if (error.limited) update({ problem: { kind: "wait" } });
-      else update({ problem: { kind: isMaintenance(error) ? "maintenance" : "unreachable" } });
-    });
-  }
+  const kind = outageKind(error);
+  const hasKnownCause = kind === "maintenance" || kind === "unrecognized" || isLongLimit(error);
+  if (hasKnownCause || failures > 1) update({ problem: { kind, detail: error.message } });
   return true;
 }
 
 /**
- * Load the messages of a language, falling back to English. Loads finish in the order requested.
+ * @param {ApiError} error A transient error.
+ * @returns {ProblemKind}
+ */
+function outageKind(error) {
+  if (error.limited) return "wait";
+  if (isMaintenance(error)) return "maintenance";
+  if (error.reason === "membership_unknown") return "unrecognized";
+  if (error.status) return "down";
+  return navigator.onLine ? "unreachable" : "offline";
+}
+
+/**
+ * Load the messages of a language. Loads finish in the order requested.
  * @param {string} language
  */
 function loadStrings(language) {
   if (language === requested) return loading;
   requested = language;
   loading = loading.then(async () => {
-    /** @type {Strings} */
-    const strings = await retry(() => request("GET", `texts/${language}.json`)).catch(() =>
-      retry(() => request("GET", "texts/en.json")),
-    );
+    const strings = await fetchStrings(language);
     setStrings(strings);
     document.documentElement.lang = strings.language;
   });
   return loading;
+}
+
+/**
+ * Fetch the messages of this version of the page. After an upgrade, the server has only those of its own version.
+ * @param {string} language
+ * @returns {Promise<Strings>}
+ */
+function fetchStrings(language) {
+  /** @param {string} url */
+  const get = (url) => retry(() => request("GET", url));
+  const path = `texts/${language}.json`;
+  return get(new URL(`../../${path}`, import.meta.url).href)
+    .catch(() => get(path))
+    .catch(() => get("texts/en.json"));
 }

@@ -11,7 +11,7 @@ import { announce, reducedMotion } from "../ui/effects.js";
 import { describeGuess, isVictory } from "../wording.js";
 import { adoptSession, forget } from "./account.js";
 import { loadReview, loadStats } from "./ending.js";
-import { explain, isMaintenance, reportIfFatal } from "./feedback.js";
+import { call, explain, isMaintenance, reportIfFatal } from "./feedback.js";
 import { loadFriends } from "./friends.js";
 import { lockHints, openNotebook } from "./notebook.js";
 
@@ -131,7 +131,7 @@ function receiveRoom(room) {
   announce(t("race-started"));
   // Open the room's new game, unless the player is in the middle of another game. That player sees a banner instead.
   if (state.screen === "room" || state.game?.kind === "room") {
-    request("GET", `api/games/${room.game_id}`).then(
+    call("GET", `api/games/${room.game_id}`).then(
       ({ game }) => open(game),
       () => {},
     );

@@ -16,11 +16,12 @@ export class ApiError extends Error {
   constructor({ reason = "unreachable", message = "" } = {}, status = 0, retryAfterMs = 0) {
     super(message);
     this.reason = reason;
+    this.status = status;
     this.retryAfterMs = retryAfterMs;
     /** Whether the request was rate limited. */
     this.limited = status === 429;
-    /** Whether the request should be sent again. */
-    this.transient = status === 0 || status === 408 || status === 429 || status >= 500;
+    /** Whether the request should be sent again. A proxy's own 403 or 404 says nothing about the game. */
+    this.transient = reason === "unreachable" || [0, 408, 429].includes(status) || status >= 500;
   }
 }
 
@@ -54,10 +55,13 @@ export function msUntil(time) {
  * @throws {ApiError}
  */
 export async function request(method, path, body, headers = {}) {
-  const timeout = new AbortController();
+  const early = window.earlyRequest?.path === path ? window.earlyRequest : undefined;
+  if (early) window.earlyRequest = undefined;
+  const timeout = early?.controller ?? new AbortController();
   const timer = setTimeout(() => timeout.abort(), TIMEOUT_MS);
   const authenticated = path.startsWith("api/");
-  try {
+
+  async function send() {
     const response = await fetch(path, {
       method,
       headers: {
@@ -68,8 +72,13 @@ export async function request(method, path, body, headers = {}) {
       body: body ? JSON.stringify(body) : null,
       signal: timeout.signal,
     });
+    return { response, receivedAt: Date.now() };
+  }
+
+  try {
+    const { response, receivedAt } = await (early?.arrival ?? send());
     if (!response.ok) throw await errorFrom(response);
-    const offsetMs = Date.parse(response.headers.get("Date") ?? "") - Date.now();
+    const offsetMs = Date.parse(response.headers.get("Date") ?? "") - receivedAt;
     // The Date header is rounded to seconds, so a small offset is noise.
     if (authenticated) clockOffsetMs = Math.abs(offsetMs) > 3000 ? offsetMs : 0;
     return JSON.parse((await response.text()) || "null");

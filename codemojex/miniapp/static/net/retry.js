@@ -7,6 +7,16 @@ const FIRST_DELAY_MS = 400;
 const MAX_DELAY_MS = 8000;
 const MAX_WAIT_MS = 4000;
 
+/** @type {Set<() => void>} The functions that end the current waits. */
+const waits = new Set();
+
+/** End every wait, so that the failed requests are sent again at once. */
+export function retryNow() {
+  for (const finish of [...waits]) finish();
+}
+
+onResume(retryNow);
+
 /**
  * Wait before the next attempt. The wait ends early if the player returns to the app or the network reconnects.
  * @param {number} failures The number of consecutive failures, at least 1.
@@ -17,10 +27,10 @@ export function backOff(failures, atLeastMs = 0) {
   const jittered = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** (failures - 1)) * (0.5 + Math.random() / 2);
   return new Promise((resolve) => {
     const timer = setTimeout(finish, Math.max(jittered, atLeastMs));
-    const removeListener = onResume(finish);
+    waits.add(finish);
     function finish() {
       clearTimeout(timer);
-      removeListener();
+      waits.delete(finish);
       resolve();
     }
   });

@@ -1,12 +1,21 @@
-/** The event stream client. Every connection starts with full snapshots, so no change is lost by reconnecting. */
+/**
+ * The event stream client. Every connection starts with full snapshots, so no change is lost by reconnecting.
+ *
+ * If a proxy holds the stream back, the client switches to long polling, which delivers the same events.
+ */
 
 import { parseEvents } from "../logic/events.js";
 import { ApiError, commonHeaders, errorFrom } from "./api.js";
 import { backOff } from "./retry.js";
 
 const CONNECT_TIMEOUT_MS = 10_000;
-const STALL_TIMEOUT_MS = 35_000; // the server sends a ping every 15 seconds
+const STALL_TIMEOUT_MS = 35_000; // the server sends a ping every 15 seconds, and answers a long poll within 25
 const STABLE_AFTER_MS = 5000;
+const PROBE_AFTER_MS = 600;
+const POLL_GAP_MS = 400; // at most half of a player's rate limit, however busy the game is
+
+/** Whether a long poll has overtaken a stream. The proxy is the same for every game, so this is never reset. */
+let buffered = false;
 
 /**
  * @typedef {object} Listener
@@ -21,16 +30,16 @@ const STABLE_AFTER_MS = 5000;
  * @returns {() => void} A function that closes the stream.
  */
 export function openStream(path, { onEvent, onError }) {
-  let connection = new AbortController();
-  let closed = false;
+  const lifetime = new AbortController();
+  const { signal } = lifetime;
 
   async function run() {
     let failures = 0;
-    while (!closed) {
-      connection = new AbortController();
+    while (!signal.aborted) {
       const startedAt = Date.now();
-      const error = await read(path, connection, onEvent);
-      if (closed) return;
+      const streamError = buffered ? null : await stream(path, signal, onEvent);
+      const error = streamError ?? (await poll(path, signal, onEvent));
+      if (signal.aborted) return;
       onError(error);
       if (!error.transient) return;
       failures = Date.now() - startedAt > STABLE_AFTER_MS ? 1 : failures + 1;
@@ -39,20 +48,89 @@ export function openStream(path, { onEvent, onError }) {
   }
 
   run();
-  return () => {
-    closed = true;
-    connection.abort();
-  };
+  return () => lifetime.abort();
 }
 
 /**
- * Read one connection to its end, and return the reason why it ended.
+ * Read one stream, and return the reason why it ended, or null if it is buffered.
+ *
+ * If the first snapshots are late, one long poll asks for them too. A slow network delays both requests alike, so the
+ * poll arrives first only if something holds the stream back.
  * @param {string} path
- * @param {AbortController} connection
+ * @param {AbortSignal} signal
  * @param {Listener["onEvent"]} onEvent
  */
-async function read(path, connection, onEvent) {
-  let watchdog = setTimeout(() => connection.abort(), CONNECT_TIMEOUT_MS);
+async function stream(path, signal, onEvent) {
+  const connection = childOf(signal);
+  const probe = childOf(connection.signal);
+  const timer = setTimeout(async () => {
+    if (await read(pollPath(path, ""), probe, CONNECT_TIMEOUT_MS, () => {})) return;
+    buffered = true;
+    connection.abort();
+  }, PROBE_AFTER_MS);
+
+  function cancelProbe() {
+    clearTimeout(timer);
+    probe.abort();
+  }
+
+  const error = await read(path, connection, CONNECT_TIMEOUT_MS, (name, data) => {
+    if (name === "room") cancelProbe(); // the last of the first snapshots
+    onEvent(name, data);
+  });
+  cancelProbe();
+  return buffered ? null : (error ?? new ApiError());
+}
+
+/**
+ * Send long polls until one fails, and return its error.
+ * @param {string} path
+ * @param {AbortSignal} signal
+ * @param {Listener["onEvent"]} onEvent
+ */
+async function poll(path, signal, onEvent) {
+  let cursor = "";
+  for (;;) {
+    // The first poll is answered at once, so the second need not wait.
+    const gap = cursor && new Promise((resolve) => setTimeout(resolve, POLL_GAP_MS));
+    const url = pollPath(path, cursor);
+    const timeoutMs = cursor ? STALL_TIMEOUT_MS : CONNECT_TIMEOUT_MS;
+    cursor = "";
+    const error = await read(url, childOf(signal), timeoutMs, (name, data) => {
+      if (name === "cursor") cursor = String(data);
+      else onEvent(name, data);
+    });
+    if (error || !cursor) return error ?? new ApiError();
+    await gap;
+  }
+}
+
+/**
+ * @param {string} path
+ * @param {string} cursor
+ */
+const pollPath = (path, cursor) => `${path}${path.includes("?") ? "&" : "?"}after=${cursor}`;
+
+/**
+ * Return a controller that is also aborted when `signal` is.
+ * @param {AbortSignal} signal
+ */
+function childOf(signal) {
+  const child = new AbortController();
+  if (signal.aborted) child.abort();
+  signal.addEventListener("abort", () => child.abort(), { signal: child.signal });
+  return child;
+}
+
+/**
+ * Read one response to its end. Return its error, or null if it was complete.
+ * @param {string} path
+ * @param {AbortController} connection
+ * @param {number} timeoutMs How long to wait for the first bytes.
+ * @param {Listener["onEvent"]} onEvent
+ */
+async function read(path, connection, timeoutMs, onEvent) {
+  let watchdog = setTimeout(() => connection.abort(), timeoutMs);
   try {
     const response = await fetch(path, {
       headers: commonHeaders,
@@ -76,7 +154,7 @@ async function read(path, connection, onEvent) {
         onEvent(name, payload);
       }
     }
-    return new ApiError();
+    return null;
   } catch {
     return new ApiError();
   } finally {

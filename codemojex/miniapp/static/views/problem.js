@@ -1,9 +1,10 @@
 /** The error screens that replace the game when it cannot be shown. Each tells the player what to do next. */
 
 import { play } from "../actions/games.js";
+import { retryLaunch } from "../actions/launch.js";
 import { showRoom } from "../actions/room.js";
 import { t } from "../i18n.js";
-import { canClose, close } from "../platform/telegram.js";
+import { canClose, close, switchToChat } from "../platform/telegram.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { button, emoji, screenTitle } from "./controls.js";
@@ -12,20 +13,25 @@ import { button, emoji, screenTitle } from "./controls.js";
 
 /** @param {{ kind: ProblemKind, detail?: string }} problem */
 export function problem({ kind, detail = "" }) {
-  /** @type {Record<ProblemKind, [string, string, string]>} */
+  /** @type {Record<ProblemKind, [string, string, string, ...Action[]]>} */
   const screens = {
-    outside: ["✈️", t("outside-title"), t("outside-text")],
-    expired: ["⏳", t("expired-title"), t("expired-text")],
-    banned: ["🚫", t("banned-title"), t("banned-text")],
-    maintenance: ["🛠️", t("maintenance"), t("maintenance-text")],
-    "not-member": ["🔒", t("not-member-title"), t("not-member-text")],
-    link: ["🔗", t("link-title"), detail],
-    gone: ["🧩", t("gone-title"), detail],
-    forgotten: ["🧹", t("forgotten-title"), t("forgotten-text")],
-    unreachable: ["📡", t("unreachable-title"), t("unreachable-text")],
-    wait: ["⏳", t("wait-title"), t("wait-text")],
+    outside: ["✈️", t("outside-title"), t("outside-text"), openChat],
+    expired: ["⏳", t("expired-title"), t("expired-text"), closeApp, playInChat],
+    banned: ["🚫", t("banned-title"), t("banned-text"), openChat, closeApp],
+    maintenance: ["🛠️", t("maintenance"), t("maintenance-text"), tryAgain, closeApp], // the chat is closed too
+    "not-member": ["🔒", t("not-member-title"), t("not-member-text"), playInChat, tryAgain],
+    unrecognized: ["👋", t("unrecognized-title"), detail, tryAgain, playInChat],
+    link: ["🔗", t("link-title"), detail, playHere, playInChat],
+    gone: ["🧩", t("gone-title"), detail, playHere, playInChat],
+    forgotten: ["🧹", t("forgotten-title"), t("forgotten-text"), playHere, closeApp],
+    offline: ["📴", t("offline-title"), t("offline-text"), tryAgain, playInChat],
+    unreachable: ["📡", t("unreachable-title"), t("unreachable-text"), tryAgain, playInChat],
+    down: ["🔌", t("down-title"), t("down-text"), tryAgain, playInChat],
+    broken: ["🧩", t("broken-title"), t("broken-text"), tryAgain, playInChat],
+    wait: ["⏳", t("wait-title"), t("wait-text"), tryAgain, playInChat],
   };
-  const [symbol, title, text] = screens[kind];
+  const [symbol, title, text, ...actions] = screens[kind];
+  const buttons = actions.map((action) => action()).filter((each) => each !== null);
   return [
     h(
       "div.notice",
@@ -34,15 +40,29 @@ export function problem({ kind, detail = "" }) {
       screenTitle(title),
       h("p.muted", {}, text),
     ),
-    h("div.actions", {}, action(kind)),
+    h(
+      "div.actions",
+      {},
+      buttons.map(([label, onclick], index) => button(index ? "secondary" : "primary", label, onclick)),
+    ),
   ];
 }
 
-/** @param {ProblemKind} kind */
-function action(kind) {
-  if (kind === "unreachable" || kind === "maintenance")
-    return button("primary", t("try-again"), () => location.reload());
-  if ((kind === "link" || kind === "gone" || kind === "forgotten") && state.session)
-    return button("primary", t("play"), state.room ? showRoom : play);
-  return canClose() && button("primary", t("close"), close);
-}
+/** @typedef {() => [string, () => unknown] | null} Action A button's label and handler; null if it cannot work here. */
+
+const goToChat = () => switchToChat(document.body.dataset.chatLink ?? "");
+
+/** @type {Action} */
+const tryAgain = () => [t("try-again"), retryLaunch];
+
+/** @type {Action} */
+const playHere = () => state.session && [t("play"), state.room ? showRoom : play];
+
+/** @type {Action} */
+const playInChat = () => [t("play-in-chat"), goToChat];
+
+/** @type {Action} */
+const openChat = () => [t("open-chat"), goToChat];
+
+/** @type {Action} */
+const closeApp = () => (canClose() ? [t("close"), close] : null);

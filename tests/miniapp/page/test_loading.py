@@ -1,0 +1,189 @@
+"""The page behind a proxy that fails, buffers, or leads to another version of the server."""
+
+from __future__ import annotations
+
+import itertools
+import os
+
+import pytest
+from aiohttp import web
+from playwright.async_api import expect
+
+from codemojex.miniapp import site
+from tests.compat.rolling import releases
+from tests.miniapp.page.app import FAR, NEAR, SECRET, App
+from tests.miniapp.page.devices import SMALL_LIGHT, on
+from tests.miniapp.page.gateway import cut, gateway, hang, refusal, status, visitor
+from tests.miniapp.upgrades import upgraded_page
+from tests.system.deployment import until
+from tests.wording import message_text
+
+__all__ = ["gateway", "visitor"]
+
+pytestmark = pytest.mark.game(secret=SECRET)
+
+
+async def shows_problem(app: App, kind: str) -> None:
+    await expect(app.frame.locator("[data-problem]")).to_have_attribute("data-problem", kind)
+
+
+async def reaches(condition, description: str) -> None:
+    async def holds() -> bool:
+        return condition()
+
+    await until(holds, description)
+
+
+async def test_the_app_starts_after_failed_requests_and_then_launches_from_its_cache(gateway, visitor):
+    await visitor.page.clock.install()
+    turns = itertools.cycle([True, False])
+
+    async def other_version(request):
+        return await refusal(404, "not_found")(request) if next(turns) else None
+
+    hanging = gateway.fail("/state.js", hang, 1)
+    rules = [
+        gateway.fail("/main.js", status(502), 1),
+        gateway.fail("/board.css", cut, 1),
+        gateway.fail("/texts/", status(503), 1),
+        gateway.fail("/logic/", other_version),
+        gateway.fail("/api/session", status(502), 2),
+        gateway.fail("/api/games$", cut, 1),
+        gateway.fail("/api/events", status(404), 1),
+    ]
+    app = await visitor.opens(None)
+    await reaches(lambda: hanging.hits, "a module hangs")
+    while gateway.requests.count(next(each for each in gateway.requests if "/state.js" in each)) < 2:
+        await visitor.page.clock.fast_forward(8_000)
+    await app.shows("board")
+    await app.guesses(FAR)
+    assert all(rule.hits for rule in rules)
+    assert gateway.requests.count("/") == 1
+
+    app = await visitor.opens()
+    await expect(app.results).to_contain_text([FAR])
+    assert [each for each in gateway.requests if "/api/events" not in each] == ["/", "/api/session"]
+
+
+@on(SMALL_LIGHT)
+async def test_a_failed_launch_names_its_cause_and_offers_a_way_on(game, gateway, visitor):
+    await game.person("Ира", language="ru")
+    phone, retry = visitor.phone, message_text("app-try-again", language="ru")
+    gateway.fail("/assets/.*(main.js|base.css|json)", status(502))
+    app = await visitor.opens(None, name="Ира")
+    await phone.received("ready")
+    await shows_problem(app, "down")
+    await app.reads(message_text("app-down-title", language="ru"))
+    await app.check("loading-1-no-assets")
+    await app.frame.get_by_role("link", name=message_text("app-play-in-chat", language="ru")).tap()
+    await phone.received("open_tg_link", path_full="/codemojex_bot")
+
+    # A reload now would replace the page with the browser's error page.
+    await phone.page.context.set_offline(True)
+    await app.taps(retry)
+    await shows_problem(app, "offline")
+
+    gateway.rules.clear()
+    session = gateway.fail("/api/session", status(502))
+    await phone.page.context.set_offline(False)
+    await app.shows("problem")
+    for fault, kind in [
+        (status(502), "down"),
+        (cut, "unreachable"),
+        (refusal(429, "too_much"), "wait"),
+        (refusal(503, "membership_unknown", "Send /board."), "unrecognized"),
+        (refusal(403, "not_a_member"), "not-member"),
+        (refusal(403, "member_unrecognized", "Send /board."), "unrecognized"),
+    ]:
+        session.fault = fault
+        while await app.frame.locator("[data-problem]").get_attribute("data-problem") != kind:
+            await app.taps(retry)  # a tap during a request has nothing to retry
+    await app.reads("Send /board.")
+    await app.check("loading-2-unrecognized")
+
+    gateway.rules.clear()
+    await app.taps(retry)
+    await app.shows("board")
+    assert gateway.requests.count("/") == 1
+
+
+async def test_a_page_whose_version_is_gone_reloads_once(game, gateway, visitor, tmp_path, monkeypatch):
+    monkeypatch.setattr(site, "STATIC_DIR", upgraded_page(tmp_path))
+    server, upgraded = game.app.watched.miniapp, site.Site(gateway.url)
+
+    async def upgrade(_) -> None:
+        server.site = upgraded
+
+    gateway.fail("/main.js", upgrade, 1)
+    gateway.fail("/main.js", refusal(404, "not_found"))  # the reloaded page has no better luck
+    app = await visitor.opens(None)
+    await shows_problem(app, "broken")
+    assert gateway.requests.count("/") == 3  # the first load, the check before the reload, and the reload
+
+    gateway.rules.clear()
+    await app.shows("board")
+    assert await app.frame.evaluate("upgraded")
+    assert gateway.requests.count("/") == 3
+
+
+async def test_an_open_page_survives_upgrades_with_its_draft(game, gateway, visitor, tmp_path, monkeypatch):
+    if reason := releases.unavailable():
+        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(reason)
+    released = releases.OLD.root / "codemojex/miniapp/static"
+
+    async def released_file(request: web.BaseRequest) -> web.StreamResponse:
+        if request.path != "/":
+            return web.FileResponse(released / request.path.removeprefix("/static/"))
+        page = (released / "index.html").read_text("utf-8").replace('src="{{telegram_script}}"', "")
+        return web.Response(text=page, content_type="text/html")
+
+    gateway.fail("^/($|static/)", released_file)
+    app = await visitor.opens()
+    await app.composes(FAR[:2])
+    gateway.restart()
+    await app.composes(FAR[2:])
+    await app.submit.tap()
+    await expect(app.results).to_contain_text([FAR])
+    await app.composes(NEAR[:2])
+    await visitor.page.reload()
+    await app.has_draft(f"{NEAR[:2]}..")
+    assert any(each.startswith("/assets/") for each in gateway.requests)
+
+    # The next upgrade removes this page's assets, including the texts of the languages that it has not loaded.
+    monkeypatch.setattr(site, "STATIC_DIR", upgraded_page(tmp_path))
+    game.app.watched.miniapp.site = site.Site(gateway.url)
+    gateway.restart()
+    await app.taps(message_text("app-menu"), message_text("app-settings"), "Español")
+    await app.taps(message_text("app-close", language="es"))
+    await app.composes(NEAR[2:])
+    await app.submit.tap()
+    await expect(app.results).to_contain_text([FAR, NEAR])
+    assert await app.frame.evaluate("'upgraded' in window") is False
+
+
+@on(SMALL_LIGHT)
+async def test_a_race_is_played_behind_a_proxy_that_buffers_streams(game, api, gateway, visitor):
+    gateway.buffers = True
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    room = (await api.ok(bo, "PUT", "api/room"))["room"]
+    await api.ok(ada, "POST", f"api/rooms/{room['code']}/members")
+    app = await visitor.opens("room")
+    await reaches(lambda: any("after=" in each for each in gateway.requests), "the page polls")
+
+    # Block the page's slow fallback, so that only a long poll can deliver a result.
+    race = (await api.ok(bo, "POST", "api/room/games"))["game"]["id"]
+    await app.shows("board")
+    gateway.fail(f"/api/games/{race}$", status(500))
+    await app.guesses(FAR)
+    left = message_text("app-guesses-left", n=9)
+    await expect(app.header.locator(".status")).to_have_text(left)
+    assert [each for each in gateway.requests if "/api/events" in each and "after=" not in each] == [
+        "/api/events"
+    ]
+
+    gateway.restart()
+    gateway.fail("/api/events", status(502))
+    await expect(app.header.locator(".status")).to_have_text(f"{left} {message_text('app-reconnecting')}")
+    await app.check("loading-3-reconnecting")
+    gateway.rules.clear()
+    await app.cracks(SECRET)
