@@ -47,6 +47,12 @@ class Site:
         }
 
 
+def downloaded_files(assets: Assets) -> list[str]:
+    """Return the scripts and style sheets that the page downloads at launch, relative to ``static/``."""
+    files = (path.removeprefix("static/") for path in assets.files if path.startswith("static/"))
+    return [file for file in files if file not in _NOT_DOWNLOADED]
+
+
 def _build_page(assets: Assets, base: str, host: str | None, chat_link: str) -> File:
     inlined = {
         name: _compact(assets.files[f"static/{path}"].content.decode()) for name, path in _INLINED.items()
@@ -78,10 +84,9 @@ def _build_page(assets: Assets, base: str, host: str | None, chat_link: str) -> 
 def _boot_data(assets: Assets, boot_script: str) -> str:
     """Return the JSON that boot.js reads: the files to download, and its own messages in every language."""
     keys = re.findall(r'\bt\("([^"]+)"\)', boot_script)
-    files = [path.removeprefix("static/") for path in assets.files if path.startswith("static/")]
     data = {
         "root": assets.root,
-        "files": [file for file in files if file not in _NOT_DOWNLOADED],
+        "files": downloaded_files(assets),
         "messages": {
             code: {key: strings["messages"][key] for key in keys} for code, strings in assets.strings.items()
         },
