@@ -9,8 +9,7 @@ from playwright.async_api import expect
 
 from codemojex.local.telegram import Launch
 from codemojex.testing.game import Game
-from tests.miniapp.page.app import FAR, NEAR, SECRET
-from tests.miniapp.page.devices import SMALL_LIGHT, on
+from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.phone import Phone
 from tests.wording import message_text
 
@@ -31,9 +30,9 @@ async def hang_other_hosts(phone: Phone) -> None:
     await phone.page.context.route(re.compile(r"^(?!http://127\.0\.0\.1:)"), lambda route: None)
 
 
-async def launch_of(game: Game, name: str, start_param: str = "") -> Launch:
+async def launch_of(game: Game, name: str) -> Launch:
     """Return the launch of a player who has followed a link, and has never started the bot."""
-    link = f"https://t.me/codemojex_bot?startapp={start_param}"
+    link = "https://t.me/codemojex_bot?startapp"
     return game.telegram.mini_apps.from_link((await game.person(name)).person, link)
 
 
@@ -106,50 +105,6 @@ async def test_a_game_is_won_in_a_native_client_while_every_other_host_hangs(gam
 
     await app.cracks(SECRET)
     await expect(app.title).to_have_text(message_text("app-ended-won", n=2))
-
-
-@on(SMALL_LIGHT)
-async def test_a_message_is_promised_only_once_the_bot_may_send_it(game, phones):
-    await game.group("Fruit", "Ada", "Bo")
-    ada_phone = await phones.of("Ada", query="?share-error=UNSUPPORTED")
-    ada = await ada_phone.launches()
-    await ada.cracks(SECRET)
-    await ada.taps(message_text("app-challenge"))
-    await ada_phone.received("send_prepared_message")
-    await ada_phone.received("open_tg_link")  # the prepared message failed, so the link is shared
-    await ada_phone.shares_to("Fruit")
-
-    phone = await phones.of("Bo", chat="Fruit")
-    bo = await phone.follows_invitation()
-    await bo.cracks(SECRET)
-    await bo.taps(message_text("app-rematch"))
-    await bo.reads(message_text("app-rival-next", name="Ada"))
-    await bo.guesses(NEAR)
-    await bo.cracks(SECRET)
-    prompt = phone.page.locator("dialog")
-    await prompt.get_by_role("button", name="Cancel").tap()
-    await bo.reads(message_text("app-duel-waiting-silent", name="Ada"))
-    await bo.check("duel-no-messages")
-    await bo.taps(message_text("app-allow-messages"))
-    await prompt.get_by_role("button", name="Allow").tap()
-    await bo.reads(message_text("app-duel-waiting", name="Ada"))
-    assert (await phone.requests()).count("request_write_access") == 2
-
-    await game.rest()
-    chat = (await game.person("Bo")).chat
-    assert not any("Ada" in text for text in chat.texts)
-    await ada.relaunches(f"rematch_{(await game.played())[1].id}")
-    await ada.reads(message_text("app-rival-cracked", name="Bo", n=2))
-    await ada.cracks(SECRET)
-    await chat.sees("Ada")
-
-    # A rematch without a guess is never sent to the rival, so nothing is promised.
-    await ada.taps(message_text("app-rematch"))
-    await ada.reads(message_text("app-rival-next", name="Bo"))
-    await ada.taps(*map(message_text, ("app-menu", "app-give-up", "app-give-up")))
-    await ada.shows("ending")
-    await expect(ada.main.get_by_role("heading", name=message_text("app-rematch"))).to_have_count(0)
-    assert "request_write_access" not in await ada_phone.requests()
 
 
 async def test_the_oldest_telegram_client_gets_only_requests_that_it_knows(game, phones):

@@ -119,11 +119,13 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
 @on(LARGE_LIGHT)
 async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await game.group("Fruit", "Ada", "Bo")
-    ada_phone = await phones.of("Ada")
+    ada_phone = await phones.of("Ada", query="?share-error=UNSUPPORTED")
     ada = await ada_phone.launches()
     await ada.guesses(NEAR)
     await ada.cracks(SECRET)
     await ada.taps(message_text("app-challenge"))
+    await ada_phone.received("send_prepared_message")
+    await ada_phone.received("open_tg_link")  # the prepared message failed, so the link is shared
     await ada_phone.shares_to("Fruit")
 
     bo_phone = await phones.of("Bo", chat="Fruit")
@@ -141,10 +143,19 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await bo.reads(message_text("app-rival-next", name="Ada"))
     await bo.guesses(NEAR)
     await bo.cracks(SECRET)
-    await bo_phone.page.locator("dialog").get_by_role("button", name="Cancel").tap()
-    await bo.reads(message_text("app-duel-waiting-silent", name="Ada"))
 
-    # Neither has started the bot, so the app is their only source of news.
+    # Bo has not started the bot, so the result is promised only once he allows messages.
+    prompt = bo_phone.page.locator("dialog")
+    await prompt.get_by_role("button", name="Cancel").tap()
+    await bo.reads(message_text("app-duel-waiting-silent", name="Ada"))
+    await bo.taps(message_text("app-allow-messages"))
+    await prompt.get_by_role("button", name="Allow").tap()
+    await bo.reads(message_text("app-duel-waiting", name="Ada"))
+    await game.rest()
+    bo_chat = (await game.person("Bo")).chat
+    assert bo_chat.texts == []
+
+    # Ada never allows messages, so the app is her only source of news.
     await ada_phone.closes_app()
     ada = await ada_phone.launches()
     await ada.reads(message_text("app-rivals-your-turn", name="Bo"))
@@ -158,6 +169,7 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await ada.cracks(SECRET)
     await ada.reads(message_text("app-duel-lost", name="Bo"))
     await expect(ada.main).not_to_contain_text("🏆")
+    await bo_chat.sees("Ada")
     duel = (await game.played())[-1]
     await ada.taps(message_text("app-compare", name="Bo"))
     await expect(ada.announcements).to_contain_text(message_text("app-friend-added", name="Bo"))
@@ -173,6 +185,16 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
 
     await ada.relaunches(f"rematch_{duel.id}")
     await ada.reads(message_text("app-rival-cracked", name="Bo", n=1))
+    assert (await bo_phone.requests()).count("request_write_access") == 2
+
+    # A rematch without a guess is never sent to the rival, so nothing is promised.
+    await ada.cracks(SECRET)
+    await ada.taps(message_text("app-rematch"))
+    await ada.reads(message_text("app-rival-next", name="Bo"))
+    await ada.taps(*map(message_text, ("app-menu", "app-give-up", "app-give-up")))
+    await ada.shows("ending")
+    await expect(ada.main.get_by_role("heading", name=message_text("app-rematch"))).to_have_count(0)
+    assert "request_write_access" not in await ada_phone.requests()
 
 
 @on(SMALL_DARK)
