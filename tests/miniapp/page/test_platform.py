@@ -124,6 +124,16 @@ async def test_the_oldest_telegram_client_gets_only_requests_that_it_knows(game,
     assert set(await phone.requests()) == known
 
 
+async def test_a_browser_without_dialogs_offers_to_play_in_chat(game, phones):
+    phone = await phones.native()
+    await phone.page.add_init_script("delete HTMLDialogElement.prototype.showModal")
+    await phone.loads(await launch_of(game, "Ada"), screen=None)
+    await expect(phone.page.locator("#boot")).to_contain_text(message_text("app-old-browser-text"))
+    await phone.page.get_by_role("link", name=message_text("app-play-in-chat")).tap()
+    await phone.received("open_tg_link", path_full="/codemojex_bot")
+    assert await phone.requests() == ["ready", "expand", "open_tg_link", "close"]
+
+
 async def test_animations_are_off_when_the_player_prefers_reduced_motion(phones):
     phone = await phones.of("Ada", reduced_motion="no-preference")
     app = await phone.launches()

@@ -10,10 +10,8 @@ const fields = new URLSearchParams(initData);
 /** An id for this launch of the app. It omits the signature, so it is safe to store. */
 export const launchId = `${fields.get("auth_date")} ${fields.get("start_param")}`;
 
-/** @type {{ language_code?: string, allows_write_to_pm?: boolean }} Unverified, so it only selects a language and skips a prompt. */
+/** @type {{ allows_write_to_pm?: boolean }} Unverified, so it only skips a prompt. */
 const user = parseObject(fields.get("user"));
-
-export const clientLanguage = (user.language_code ?? navigator.language).slice(0, 2).toLowerCase();
 
 export const canClose = () => initData !== "";
 
