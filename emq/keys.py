@@ -47,7 +47,7 @@ class Keyspace:
     __slots__ = (
         "active", "base", "cancels", "cron", "dead", "events", "gactive", "glimit", "gordered", "grate", "groups",
         "gweight", "lanes", "meta", "outbox", "own_wake", "parents", "paused", "pending", "poison", "queue", "repeat",
-        "resting", "ring", "row", "schedule", "turn", "wake",
+        "resting", "ring", "row", "schedule", "stopping", "turn", "wake",
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
@@ -74,6 +74,7 @@ class Keyspace:
         self.paused: str = base + "paused"
         self.glimit: str = base + "glimit"
         self.gactive: str = base + "gactive"
+        self.stopping: str = base + "stopping"
         self.gweight: str = base + "gweight"
         self.gordered: str = base + "gordered"
         self.grate: str = base + "grate"

@@ -295,6 +295,24 @@ class Again(Picklable):
         self.traceback = traceback
 
 
+WAIT_FOR_WORKER = timedelta(hours=1)
+
+
+class Unrunnable(Again):
+    """This worker cannot run the job, but another may be able to, as during a rolling deploy.
+
+    The job is postponed without using up an attempt, for longer each time.
+
+    Args:
+        error: why this worker cannot run the job.
+        wait_ms: the job becomes a dead letter once it has been postponed for this long in total.
+    """
+
+    def __init__(self, error: str, wait_ms: int | timedelta = WAIT_FOR_WORKER) -> None:
+        super().__init__(error=error)
+        self.wait_ms: int = _require_valid_delay(wait_ms)
+
+
 class Later(Picklable):
     """Postpone the job without using up an attempt.
 

@@ -6,6 +6,8 @@ concurrency limit. The source 'turn' claims a single turn of the lane at the hea
 are both sources, each supplies half of the batch, rounded up for the one named first. If one has too few jobs, the
 other supplies more. In such a mixed claim, lanes supply at most 100 jobs, because claiming from them is slower.
 
+Each source stops before the job whose payload would take it over `bytes`, but always supplies its first job.
+
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 ring       list    groups that can be served
        3 active     zset    job id -> lease deadline, server ms
@@ -14,7 +16,9 @@ ARGV   1 lease      int     ms from now
        2 size       int     at most this many jobs, 1 to 1000
        3 source     string  'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'
        4 review     int     1 if the caller runs suspects alone, so that expired leases can be excused; else 0
-BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields
+       5 bytes      int     at most this many bytes of payload from each source; 0 for no limit
+       6 vacates    int     1 if the caller also reports the end of a cancelled job's handler (see vacate.lua); else 0
+BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields; holder
        meta         hash    `paused` stops claims; `rate`, and `lane_rates` if any lane has a rate limit
        g:<group>:pending zset waiting jobs of a lane
        paused       set     paused groups
@@ -37,10 +41,10 @@ REPLY  {{id, payload, attempts, group, uncounted, strikes, excused} ...}  served
        {}                   paused
        {ms}                 none served: a rate limit allows the next job in ms
        n                    none served after n misses (0: no job is waiting; 1000 or more: call again)
-       EMQARG               lease, size or source is malformed
+       EMQARG               lease, size, source or bytes is malformed
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local lease, size, source, review = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local lease, size, source, review, bytes, vacates = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
 
 -- include: number
 -- include: branded
@@ -50,9 +54,12 @@ local lease, size, source, review = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 -- include: claim_pending
 
 local mixed = source ~= 'pending' and source ~= 'lanes' and source ~= 'turn'
-lease, size = positive(lease), positive(size)
+lease, size, bytes = positive(lease), positive(size), whole(bytes)
 if not lease or not size or size > 1000 then
   return redis.error_reply('EMQARG a lease must be a whole number of ms above 0, and a size a whole number from 1 to 1000')
+end
+if not bytes then
+  return redis.error_reply('EMQARG bytes must be a whole number')
 end
 if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' then
   return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'")
@@ -88,24 +95,25 @@ end
 
 local served, misses, deadline = {}, 0, digits(now + lease)
 if source == 'pending' or (mixed and redis.call('LLEN', ring) == 0) then
-  misses = claim_pending(base, pending, active, deadline, size, served)
+  misses = claim_pending(base, pending, active, deadline, size, served, new_budget(bytes))
 else
   -- Included only in this branch: the server redefines a script's functions on every call, which slows small claims.
   -- include: claim_lanes
 
+  local lane_budget = new_budget(bytes)
   local for_lanes = mixed and math.min(size, 100) or size
   if mixed and redis.call('ZCARD', pending) > 0 then
     for_lanes = math.min(for_lanes, source == 'lanes+pending' and math.ceil(size / 2) or math.floor(size / 2))
   end
   if for_lanes > 0 then
-    misses = claim_lanes(base, ring, active, deadline, for_lanes, served, source == 'turn')
+    misses = claim_lanes(base, ring, active, deadline, for_lanes, served, lane_budget, source == 'turn')
   end
   if mixed and #served < size then
     local of_lanes = #served
-    misses = misses + claim_pending(base, pending, active, deadline, size - of_lanes, served)
+    misses = misses + claim_pending(base, pending, active, deadline, size - of_lanes, served, new_budget(bytes))
     local lacking = math.min(size - #served, 100 - of_lanes)
     if lacking > 0 then
-      misses = misses + claim_lanes(base, ring, active, deadline, lacking, served, false)
+      misses = misses + claim_lanes(base, ring, active, deadline, lacking, served, lane_budget, false)
     end
   end
 end

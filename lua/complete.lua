@@ -16,6 +16,7 @@ BUILT  job:<id>     hash    the job, or its parent
        job:<id>:unsuccessful hash ignored or lost child -> its reason
        job:<id>:children hash child that has not completed -> its on_death and queue
        flow:outbox  list    signals for parents in other queues
+       events       channel one event for each ancestor that dies
        parents      zset    parents that wait for their children
        pending      zset    waiting jobs without a lane
        g:<group>:pending zset waiting jobs of a lane

@@ -13,6 +13,7 @@ BUILT  job:<id>     hash    its parent
        job:<id>:unsuccessful hash ignored or lost child -> its reason
        job:<id>:children hash child that has not completed -> its on_death and queue
        flow:outbox  list    signals for parents in other queues
+       events       channel one event for each ancestor that dies
        parents      zset    parents that wait for their children
        pending      zset    waiting jobs without a lane
        metrics:failed hash the count of dead-lettered jobs

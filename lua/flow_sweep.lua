@@ -16,6 +16,7 @@ BUILT  job:<id>     hash    a parent, or a child
        job:<id>:unsuccessful hash ignored or lost child -> its reason
        job:<id>:children hash child that has not completed -> its on_death and queue
        flow:outbox  list    signals for parents in other queues
+       events       channel one event for each ancestor that dies
        pending      zset    waiting jobs without a lane
        g:<group>:pending zset waiting jobs of a lane
        dead         zset    dead letters

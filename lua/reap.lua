@@ -1,6 +1,8 @@
 --[[
 reap: return jobs with expired leases to their lanes or to pending, and count each expiry.
 
+It also frees the lane places of cancelled jobs whose workers have died; see vacate.lua.
+
 A job whose lane key has the wrong type stays active. The other jobs move, and the reply is the server's WRONGTYPE.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
@@ -11,6 +13,7 @@ BUILT  job:<id>     hash    its state, and its count of expired leases
        schedule     zset    checked for members of active that were already settled
        dead         zset    checked for members of active that were already settled
        g:<group>:pending zset where a job with a group waits
+       stopping     zset    lane places of cancelled jobs whose handlers still run
        gactive      hash    group -> jobs in flight
        glimit       hash    group -> concurrency limit
        paused       set     paused groups
@@ -89,6 +92,10 @@ for i = 1, #expired do
   end
 end
 count_dropped(base, missing)
+for _, place in ipairs(redis.call('ZRANGEBYSCORE', base .. 'stopping', '-inf', digits(now), 'LIMIT', 0, 100)) do
+  -- include: vacate
+  pcall(vacate, base, place) -- ignore errors: the reply must report the jobs that were moved
+end
 if has_ungrouped then
   wake(base)
 end

@@ -35,7 +35,7 @@ BUILT  job:<id>     hash    its ancestors and descendants
        metrics:failed hash the count of dead-lettered jobs
        de:<dedup>   string  the job that holds a natural key
        flow:cancels list    descendants that remain to be cancelled
-       events       channel one event for each cancelled descendant
+       events       channel one event for each cancelled descendant or failed ancestor
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  1                    removed or cancelled
        2                    cancelled, and flow:cancels has work left

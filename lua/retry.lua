@@ -19,6 +19,7 @@ BUILT  job:<id>     hash    its ancestors, and a debounced successor
        job:<id>:unsuccessful hash ignored or lost child -> its reason
        job:<id>:children hash child that has not completed -> its on_death and queue
        flow:outbox  list    signals for parents in other queues
+       events       channel one event for each ancestor that dies
        parents      zset    parents that wait for their children
        pending      zset    waiting jobs without a lane
        g:<group>:pending zset waiting jobs of a lane
@@ -62,7 +63,7 @@ delay, max = whole(delay), positive(max)
 if not delay or not max then
   return redis.error_reply('EMQARG delay must be a whole number of ms, and max a whole number above 0')
 end
-local job = redis.call('HMGET', row, 'attempts', 'group', 'parent', 'uncounted', 'history', 'spent', 'dedup')
+local job = redis.call('HMGET', row, 'attempts', 'group', 'parent', 'uncounted', 'history', 'spent', 'dedup', 'waited')
 local attempts, group, parent, uncounted = job[1], job[2], job[3], job[4]
 if not attempts then
   return 0
@@ -88,6 +89,9 @@ end
 local line = digits(now) .. ' ' .. attempts .. ' ' .. string.gsub(string.sub(reason, 1, 200), '%c', ' ')
 local history = append_history(job[5], line)
 redis.call('HSET', row, 'last_error', reason, 'history', history, 'spent', token, 'traceback', trace)
+if job[8] then
+  redis.pcall('HDEL', row, 'waited')
+end
 if exhausted then
   redis.call('HSET', row, 'state', 'dead', 'dead_at', digits(now))
   redis.pcall('HDEL', row, 'excused') -- emq 0.2.0 does not clear this field when it requeues a job

@@ -216,7 +216,14 @@ _new_tuple = tuple.__new__  # builds a Claim in half the time of its constructor
 
 
 async def claim_from(
-    conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int, review: bool = False
+    conn: Connector,
+    keys: Keyspace,
+    source: Source,
+    size: int,
+    lease_ms: int,
+    review: bool = False,
+    max_bytes: int | None = None,
+    vacates: bool = False,
 ) -> tuple[list[Claim], int | None]:
     """Claim up to ``size`` jobs, and return them with the milliseconds until a rate limit allows more, or ``None``.
 
@@ -228,12 +235,15 @@ async def claim_from(
     """
     require_positive(size, "size")
     require_positive(lease_ms, "lease_ms")
+    if max_bytes is not None:
+        require_positive(max_bytes, "max_bytes")
     claims: list[Claim] = []
     wait_ms = None
     while len(claims) < size:
         slice_size = min(size - len(claims), CLAIM_SLICE[source])
+        args = (lease_ms, slice_size, source, int(review or vacates), max_bytes or 0, int(vacates))
         try:
-            new_claims, wait_ms = await _claim_slice(conn, keys, source, slice_size, lease_ms, review)
+            new_claims, wait_ms = await _claim_slice(conn, keys, args, lease_ms)
         except EmqError:
             if not claims:
                 raise
@@ -241,17 +251,18 @@ async def claim_from(
         claims += new_claims
         if len(new_claims) < min(slice_size, MAX_LANE_JOBS):
             break
+        if max_bytes is not None and len(claims) < size:
+            max_bytes -= sum(len(claim.payload) for claim in new_claims)
+            if max_bytes <= 0:
+                break
     return claims, wait_ms
 
 
 async def _claim_slice(
-    conn: Connector, keys: Keyspace, source: Source, size: int, lease_ms: int, review: bool
+    conn: Connector, keys: Keyspace, args: Sequence[int | str], lease_ms: int
 ) -> tuple[list[Claim], int | None]:
     """Run the claim script. Run it again if it claimed nothing because it reached its limit of invalid entries."""
-    script_keys, args = (
-        (keys.pending, keys.ring, keys.active, keys.base),
-        (lease_ms, size, source, int(review)),
-    )
+    script_keys = (keys.pending, keys.ring, keys.active, keys.base)
     while True:
         # Wait for a migrating slot for only a quarter of the lease. Callers time a lease from before the claim, so
         # after a longer wait the jobs would appear to have expired.

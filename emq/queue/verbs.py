@@ -9,6 +9,7 @@ from typing import Any, Literal, TypeVar
 from ..connection.connector import Connector
 from ..connection.resp import Reply, checked, pack_script
 from ..digits import short_repr
+from ..durations import Milliseconds
 from ..errors import (
     EmptyPipeline,
     Gone,
@@ -40,6 +41,8 @@ from .validation import (
     NOT_A_GROUP,
     encode_payload,
     encode_payloads,
+    non_negative_ms,
+    positive_ms,
     raise_if_refused,
     refuse_invalid_ids,
     require_non_negative,
@@ -72,14 +75,19 @@ class QueueBase:
     """
 
     def __init__(
-        self, conn: Connector, queue: str, *, chunk: int | None = None, remember_ms: int | None = None
+        self,
+        conn: Connector,
+        queue: str,
+        *,
+        chunk: int | None = None,
+        remember_ms: Milliseconds | None = None,
     ) -> None:
         self._chunk = CHUNK if chunk is None else require_positive(chunk, "chunk")
         if self._chunk > MAX_CHUNK:
             raise MalformedArgument(f"chunk must be at most {MAX_CHUNK}, not {chunk}")
         self._conn = conn
         self._keys = Keyspace(queue)
-        self._remember_ms = require_non_negative(
+        self._remember_ms = non_negative_ms(
             conn.remember_ms if remember_ms is None else remember_ms, "remember_ms"
         )
 
@@ -168,7 +176,7 @@ class QueueBase:
         id: str,
         token: int,
         *,
-        delay_ms: int = 1_000,
+        delay_ms: Milliseconds = 1_000,
         max_attempts: int = 20,
         error: str = "",
         traceback: str = "",
@@ -190,7 +198,7 @@ class QueueBase:
 
         Source: lua/retry.lua
         """
-        require_non_negative(delay_ms, "delay_ms")
+        delay_ms = non_negative_ms(delay_ms, "delay_ms")
         require_positive(max_attempts, "max_attempts")
         k = self._keys
         text = error[:ERROR_LENGTH].encode(errors="replace")
@@ -204,7 +212,7 @@ class QueueBase:
                 raise Gone(_GONE_MESSAGE)
         return "dead" if reply == b"dead" else "scheduled"
 
-    async def delay(self, id: str, token: int, *, delay_ms: int) -> None:
+    async def delay(self, id: str, token: int, *, delay_ms: Milliseconds) -> None:
         """Postpone a claimed job by ``delay_ms`` milliseconds (0 or more), without using up an attempt.
 
         The job's token becomes stale, and the job no longer counts against its lane's limit.
@@ -215,12 +223,50 @@ class QueueBase:
 
         Source: lua/delay.lua
         """
-        require_non_negative(delay_ms, "delay_ms")
-        k = self._keys
-        args = (id, _format_token(token), delay_ms)
-        with about(id):
-            if await self._conn.run(script("delay"), (k.active, k.schedule, k.job(id), k.base), args) == 0:
-                raise Gone(_GONE_MESSAGE)
+        delay_ms = non_negative_ms(delay_ms, "delay_ms")
+        await self._delay(id, token, delay_ms, 1, "", b"")
+
+    async def defer(
+        self,
+        id: str,
+        token: int,
+        *,
+        delay_ms: Milliseconds,
+        wait_ms: Milliseconds | None = None,
+        reason: str = "",
+    ) -> bool:
+        """Like :meth:`delay`, for a job that has not started: its claim no longer counts against the rate limit.
+
+        Args:
+            wait_ms: how long the job may be deferred in total. Its delays then grow, up to five minutes each.
+            reason: with ``wait_ms``, stored as the job's last error.
+
+        Returns:
+            False, with the job still claimed, if it has already waited for ``wait_ms``.
+
+        Source: lua/delay.lua
+        """
+        patience = "" if wait_ms is None else non_negative_ms(wait_ms, "wait_ms")
+        text = reason[:ERROR_LENGTH].encode(errors="replace")
+        return await self._delay(id, token, non_negative_ms(delay_ms, "delay_ms"), 0, patience, text)
+
+    async def vacate(self, held: Iterable[tuple[str, int, str]], *, after_ms: Milliseconds = 0) -> None:
+        """Free the lane places of jobs that were cancelled or removed after a claim with ``vacates``.
+
+        Args:
+            held: (job id, fencing token, group) triples. A job that kept no place is ignored.
+            after_ms: keep the places for this long instead, unless a later call frees them.
+
+        Raises:
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
+
+        Source: lua/vacate.lua
+        """
+        after_ms = non_negative_ms(after_ms, "after_ms")
+        places = [f"{id} {token} {group}" for id, token, group in held]
+        keys = (self._keys.stopping, self._keys.base)
+        for start in range(0, len(places), self._chunk):
+            await self._conn.run(script("vacate"), keys, (after_ms, *places[start : start + self._chunk]))
 
     async def release_many(
         self, held: Iterable[tuple[str, int] | Held], *, started: bool = False
@@ -266,7 +312,7 @@ class QueueBase:
             ):
                 raise Gone(_GONE_MESSAGE)
 
-    async def extend_lock(self, id: str, token: int, lease_ms: int) -> None:
+    async def extend_lock(self, id: str, token: int, lease_ms: Milliseconds) -> None:
         """Extend one job's lease to ``lease_ms`` milliseconds from now, by the server's clock.
 
         Raises:
@@ -279,12 +325,12 @@ class QueueBase:
         Source: lua/extend_lock.lua, natively EMQ.EXTEND of native/emq.c
         """
         k = self._keys
-        args = (id, _format_token(token), require_positive(lease_ms, "lease_ms"))
+        args = (id, _format_token(token), positive_ms(lease_ms, "lease_ms"))
         with about(id):
             if await self._conn.run(script("extend_lock"), (k.active, k.job(id)), args) == -1:
                 raise Gone(_GONE_MESSAGE)
 
-    async def extend_locks(self, held: Iterable[tuple[str, int] | Held], lease_ms: int) -> list[str]:
+    async def extend_locks(self, held: Iterable[tuple[str, int] | Held], lease_ms: Milliseconds) -> list[str]:
         """Extend the leases of several jobs to one deadline, and return the ids that were not extended.
 
         Args:
@@ -306,9 +352,9 @@ class QueueBase:
         ids, tokens = [id for id, _ in pairs], [_format_token(token) for _, token in pairs]
         if not surely_valid(ids):
             ids = list(map(gate, ids))
-        return await extend_all(self._conn, self._keys, (ids, tokens), require_positive(lease_ms, "lease_ms"))
+        return await extend_all(self._conn, self._keys, (ids, tokens), positive_ms(lease_ms, "lease_ms"))
 
-    async def checkpoint(self, id: str, token: int, data: str | bytes, lease_ms: int) -> None:
+    async def checkpoint(self, id: str, token: int, data: str | bytes, lease_ms: Milliseconds) -> None:
         """Store a job's checkpoint and extend its lease to ``lease_ms`` milliseconds from now, atomically.
 
         Args:
@@ -323,7 +369,7 @@ class QueueBase:
         Source: lua/checkpoint.lua
         """
         k = self._keys
-        args = (id, _format_token(token), require_positive(lease_ms, "lease_ms"), encode_payload(data))
+        args = (id, _format_token(token), positive_ms(lease_ms, "lease_ms"), encode_payload(data))
         with about(id):
             if await self._conn.run(script("checkpoint"), (k.active, k.job(id), k.base), args) == 0:
                 raise Gone(_GONE_MESSAGE)
@@ -398,8 +444,21 @@ class QueueBase:
             leading_args=leading_args,
         )
 
-    async def _claim(self, source: Source, size: int, lease_ms: int) -> list[Claim]:
-        claims, _ = await claim_from(self._conn, self._keys, source, size, lease_ms)
+    async def _delay(
+        self, id: str, token: int, delay_ms: int, started: int, patience: int | str, reason: bytes
+    ) -> bool:
+        k = self._keys
+        args = (id, _format_token(token), delay_ms, started, patience, reason)
+        with about(id):
+            reply: int = await self._conn.run(
+                script("delay"), (k.active, k.schedule, k.job(id), k.base), args
+            )
+            if reply == 0:
+                raise Gone(_GONE_MESSAGE)
+        return reply == 1
+
+    async def _claim(self, source: Source, size: int, lease_ms: Milliseconds) -> list[Claim]:
+        claims, _ = await claim_from(self._conn, self._keys, source, size, positive_ms(lease_ms, "lease_ms"))
         return claims
 
     async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *group: str) -> Admission:
@@ -425,8 +484,8 @@ class QueueBase:
         payloads: Sequence[object],
         verdicts: list[Verdict | None],
         keys: Sequence[str | None] | None,
-        ttl_ms: int | None,
-        debounce_ms: int | None,
+        ttl_ms: Milliseconds | None,
+        debounce_ms: Milliseconds | None,
         groups: Sequence[str] = (),
     ) -> list[KeyVerdict]:
         """Enqueue jobs with deduplication keys in one round trip, skipping those already refused in ``verdicts``."""
@@ -442,8 +501,8 @@ class QueueBase:
             raise MalformedArgument(
                 "ttl_ms and debounce_ms cannot be combined: ttl_ms keeps the first job, and debounce_ms the last"
             )
-        ttl = 0 if ttl_ms is None else require_positive(ttl_ms, "ttl_ms")
-        debounce = "" if debounce_ms is None else require_non_negative(debounce_ms, "debounce_ms")
+        ttl = 0 if ttl_ms is None else positive_ms(ttl_ms, "ttl_ms")
+        debounce = "" if debounce_ms is None else non_negative_ms(debounce_ms, "debounce_ms")
         bodies, names = encode_payloads(payloads, verdicts), list(map(encode_payload, keys))
         k, lua_script, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
 

@@ -1,6 +1,7 @@
 """Stops running jobs that have been cancelled or removed.
 
-The worker polls, because an event can be lost and not every client publishes one.
+The worker polls, because an event can be lost and not every client publishes one. It also keeps the lane places of
+such jobs until their handlers end.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ async def watch_cancellations(queue: Queue, dispatcher: Dispatcher) -> None:
         await asyncio.sleep(POLL_INTERVAL_S)
         with contextlib.suppress(EmqError, OSError):  # the lease keeper reports outages
             await _check_running_jobs(queue, dispatcher)
+            await queue.vacate(dispatcher.stopping_jobs(), after_ms=dispatcher.lease_ms)
 
 
 async def _check_running_jobs(queue: Queue, dispatcher: Dispatcher) -> None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import random
+import time
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
@@ -13,17 +15,35 @@ from typing import Literal, NamedTuple, TypeAlias
 
 from ..backoff import Outage
 from ..errors import Closed, EmqError, Gone, NotSent, ServerRefused, Stale, Uncertain
+from ..keys import Keyspace
+from ..queue.dead_letter_log import log_dead_letter
 from ..queue.events import EventPublisher
 from ..queue.verbs import QueueBase
-from ..results import DONE, Again, Dead, Done, Later, Outcome, Refused, Result, Settlement, shortened
+from ..results import (
+    DONE,
+    Again,
+    Claim,
+    Dead,
+    Done,
+    Later,
+    Outcome,
+    Refused,
+    Result,
+    Settlement,
+    Unrunnable,
+    shortened,
+)
 from .job import HeldJob
 from .lease import Lease
 
 MAX_CONCURRENT_RETRIES = 8
 
+UNRUNNABLE_DELAY_MS = (500, 1_500)
+"""The range of the first delay of a job that this worker cannot run. It is random, so that such jobs spread out."""
+
 log: logging.Logger = logging.getLogger("emq.worker")
 
-Answer: TypeAlias = Settlement | Refused | Literal["scheduled", "delayed", "dead"] | Exception
+Answer: TypeAlias = Settlement | Refused | Literal["scheduled", "delayed", "dead", "vacated"] | Exception
 
 
 class Release(Enum):
@@ -31,6 +51,16 @@ class Release(Enum):
 
     UNSTARTED = "unstarted"
     INTERRUPTED = "interrupted"
+
+
+class Place(Enum):
+    """A request about the place in its lane that a job keeps if it is cancelled while a worker holds it."""
+
+    VACATE = "vacate"
+
+
+class Postponed(Later):
+    """A suspect that has not started waits for its trial."""
 
 
 class Ending(NamedTuple):
@@ -45,11 +75,24 @@ class Ending(NamedTuple):
 
     id: str
     token: int
-    outcome: Outcome | Release
+    outcome: Outcome | Release | Place
+    job: Claim | HeldJob
     delay_ms: int = 0
     max_attempts: int = 1
     lease: Lease | None = None
     maybe_settled: bool = False
+
+    @classmethod
+    def of(cls, job: Claim | HeldJob, outcome: Outcome | Release | Place) -> Ending:
+        """Return the request for a job whose lease is not being extended."""
+        return cls(job.id, job.token, outcome, job)
+
+    @property
+    def is_fatal(self) -> bool:
+        """Whether this request is certain to dead-letter the job."""
+        if isinstance(self.outcome, Again) and not isinstance(self.outcome, Unrunnable):
+            return self.job.attempt >= self.max_attempts
+        return isinstance(self.outcome, Dead)
 
 
 @dataclass(slots=True)
@@ -67,7 +110,7 @@ class SettlementCounts:
 
 
 async def settle_unfinished(jobs: QueueBase, ending: Ending) -> Literal["scheduled", "delayed", "dead"]:
-    """Retry, delay or dead-letter one job.
+    """Retry, delay or dead-letter one job. Log an error if it becomes a dead letter.
 
     Raises:
         Gone, Stale, ServerRefused, NotSent, Uncertain: as for :meth:`emq.Queue.retry`.
@@ -75,16 +118,51 @@ async def settle_unfinished(jobs: QueueBase, ending: Ending) -> Literal["schedul
     outcome = ending.outcome
     assert isinstance(outcome, Again | Later | Dead)  # noqa: S101
     if isinstance(outcome, Later):
-        await jobs.delay(ending.id, ending.token, delay_ms=outcome.delay_ms)
+        postpone = jobs.defer if isinstance(outcome, Postponed) else jobs.delay
+        await postpone(ending.id, ending.token, delay_ms=outcome.delay_ms)
+        return "delayed"
+    try:
+        result = await _fail(jobs, ending, outcome)
+    except Stale:
+        if not ending.maybe_settled or not await _was_dead_lettered(jobs, ending):
+            raise
+        result = "dead"
+    if result == "dead":
+        log_dead_letter(jobs.name, ending.id, ending.job.payload, _final_reason(outcome))
+    return result
+
+
+async def _fail(
+    jobs: QueueBase, ending: Ending, outcome: Again | Dead
+) -> Literal["scheduled", "delayed", "dead"]:
+    if isinstance(outcome, Unrunnable) and await jobs.defer(
+        ending.id,
+        ending.token,
+        delay_ms=random.randint(*UNRUNNABLE_DELAY_MS),
+        wait_ms=outcome.wait_ms,
+        reason=shortened(outcome.error),
+    ):
         return "delayed"
     return await jobs.retry(
         ending.id,
         ending.token,
         delay_ms=ending.delay_ms,
-        max_attempts=ending.max_attempts if isinstance(outcome, Again) else 1,
-        error=shortened(outcome.error),
+        max_attempts=1 if isinstance(outcome, Dead | Unrunnable) else ending.max_attempts,
+        error=_final_reason(outcome),
         traceback=outcome.traceback,
     )
+
+
+def _final_reason(outcome: Again | Dead) -> str:
+    if isinstance(outcome, Unrunnable):
+        return shortened(f"no worker could run it within {outcome.wait_ms / 1000:g} s: {outcome.error}")
+    return shortened(outcome.error)
+
+
+async def _was_dead_lettered(jobs: QueueBase, ending: Ending) -> bool:
+    """Return whether an earlier request with this token, whose reply was lost, dead-lettered the job."""
+    state, spent = await jobs.conn.command("HMGET", Keyspace(jobs.name).job(ending.id), "state", "spent")
+    return (state, spent) == (b"dead", b"%d" % ending.token)
 
 
 async def _send(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
@@ -105,12 +183,33 @@ async def _send(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending
         if releases := [ending for ending in endings if ending.outcome is kind]:
             request = jobs.release_many(_id_token_pairs(releases), started=kind is Release.INTERRUPTED)
             answers += zip(releases, await _await_answers(request, len(releases)), strict=True)
+    if vacated := [ending for ending in endings if ending.outcome is Place.VACATE]:
+        answer = await _vacate(jobs, vacated)
+        answers += [(ending, answer) for ending in vacated]
     unfinished_endings = [ending for ending in endings if isinstance(ending.outcome, Again | Later | Dead)]
     semaphore = asyncio.Semaphore(MAX_CONCURRENT_RETRIES)
     return [
         *answers,
         *await asyncio.gather(*(_send_one(jobs, ending, semaphore) for ending in unfinished_endings)),
     ]
+
+
+async def _vacate(jobs: QueueBase, endings: Sequence[Ending]) -> Answer:
+    try:
+        await jobs.vacate((ending.id, ending.token, ending.job.group or "") for ending in endings)
+    except Exception as error:
+        return _answer_for(error)
+    return "vacated"
+
+
+def _answer_for(error: Exception) -> Answer:
+    if isinstance(error, Gone):
+        return Settlement.GONE
+    if isinstance(error, Stale):
+        return Settlement.STALE
+    if isinstance(error, ServerRefused) and not isinstance(error, NotSent):  # HandshakeRefused is both
+        return Refused(error.code, error.message)
+    return error
 
 
 def _id_token_pairs(jobs: Sequence[Ending] | Sequence[HeldJob]) -> list[tuple[str, int]]:
@@ -130,20 +229,12 @@ async def _send_one(jobs: QueueBase, ending: Ending, semaphore: asyncio.Semaphor
     async with semaphore:
         try:
             return ending, await settle_unfinished(jobs, ending)
-        except Gone:
-            return ending, Settlement.GONE
-        except Stale:
-            return ending, Settlement.STALE
-        except NotSent as error:  # must come first, because HandshakeRefused is also a ServerRefused
-            return ending, error
-        except ServerRefused as error:
-            return ending, Refused(error.code, error.message)
         except Exception as error:
-            return ending, error
+            return ending, _answer_for(error)
 
 
 def _done_ending(job: HeldJob) -> Ending:
-    return Ending(job.id, job.token, DONE, lease=job.lease)
+    return Ending(job.id, job.token, DONE, job, lease=job.lease)
 
 
 class Completer:
@@ -158,6 +249,9 @@ class Completer:
         pause: sleeps for some seconds, or less if the worker is stopping.
         on_settled: called after each flush with the leases of the settled jobs.
         publisher: publishes an event for each settlement.
+
+    Attributes:
+        postponed_until: when the last postponed suspect is due, in seconds of ``time.monotonic()``.
     """
 
     def __init__(
@@ -184,6 +278,7 @@ class Completer:
         self._wakeup = asyncio.Event()
         self._flushed = asyncio.Event()
         self.counts: SettlementCounts = SettlementCounts()
+        self.postponed_until: float = 0.0
 
     def __len__(self) -> int:
         """Return the number of unsettled jobs."""
@@ -194,6 +289,11 @@ class Completer:
     def releasing(self) -> bool:
         """Whether any release is pending or in flight."""
         return self._releases_in_flight or bool(self._releases)
+
+    @property
+    def postponing(self) -> bool:
+        """Whether the postponement of a suspect is pending or in flight."""
+        return any(type(ending.outcome) is Postponed for ending in (*self._in_flight, *self._queued_endings))
 
     def settle(self, endings: Sequence[Ending]) -> None:
         """Settle jobs in the next flush."""
@@ -287,6 +387,7 @@ class Completer:
                 continue
             if ending.lease is not None:
                 leases.append(ending.lease)
+            self._follow_up(ending, answer)
             self._publish(ending, answer)
         self._on_settled(leases)
         if first_error is None:
@@ -313,12 +414,19 @@ class Completer:
         self._outage.succeeded("settling")
         return [], 0.0
 
+    def _follow_up(self, ending: Ending, answer: Answer) -> None:
+        if answer is Settlement.GONE and ending.job.group and ending.outcome is not Place.VACATE:
+            self._queued_endings.append(Ending.of(ending.job, Place.VACATE))  # it may have been cancelled
+        elif isinstance(ending.outcome, Postponed):
+            due_at = time.monotonic() + (ending.outcome.delay_ms + 1) / 1000
+            self.postponed_until = max(self.postponed_until, due_at)
+
     def _publish(self, ending: Ending, answer: Answer) -> None:
         if answer is Settlement.COMPLETED:
             self._publisher.publish("completed", ending.id)
         elif answer in ("scheduled", "dead") and isinstance(ending.outcome, Again | Dead):
             self._publisher.publish(
-                "failed", ending.id, outcome=str(answer), error=shortened(ending.outcome.error)
+                "failed", ending.id, outcome=str(answer), error=_final_reason(ending.outcome)
             )
         elif answer == "delayed" and isinstance(ending.outcome, Later):
             self._publisher.publish("delayed", ending.id, delay_ms=str(ending.outcome.delay_ms))
@@ -328,6 +436,8 @@ class Completer:
         counts = self.counts
         if answer is Settlement.COMPLETED:
             counts.completed += 1
+            return None
+        if answer == "vacated":
             return None
         if isinstance(answer, Closed):
             raise answer  # the connector is closed, so resending cannot succeed

@@ -6,24 +6,28 @@ import asyncio
 import contextlib
 import logging
 import math
+import random
 import time
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from contextvars import Context, copy_context
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from itertools import compress, repeat
 
+from ..limits import KIB, MIB
 from ..queue.batches import CLAIM_SLICE
-from ..results import DONE, Again, Claim, Dead, Later, Outcome, Suspect
-from .completer import Completer, Ending, Release
+from ..results import Again, Claim, Dead, Outcome, Suspect
+from .completer import Completer, Ending, Postponed, Release
 from .handlers import Outcomes, describe_jobs, format_task_stack
 from .job import HeldJob, JobRecords
 from .lease import Lease, held_flags
 from .lease_keeper import LeaseKeeper
 from .options import WorkerOptions
-from .policy import Policies
+from .policy import JobPolicy, Policies
+from .settler import Overdue, Settler
 from .slots import Slot, SlotPool
+from .triage import LEASE_EXPIRED_REASON, Admitted, must_run_alone, triage
 
 CANCEL_TIMEOUT_S = 1.0
 """How long a cancelled handler has to clean up."""
@@ -46,14 +50,13 @@ MAX_PREFETCHED = 2 * CLAIM_BATCH_SIZE
 """The default prefetch limit: two full claims of jobs, so that the worker can run one batch while it claims the
 next."""
 
-ISOLATE_AFTER_EXPIRIES = 2
-"""A job runs alone after this many expired leases. A single expiry usually means a killed worker, not a bad job."""
+CLAIM_BYTES = 512 * KIB
+BATCH_CLAIM_BYTES = 8 * MIB
+"""The payload limit of one claim, and of the prefetched jobs. A batch handler has the larger one, to fill its batches.
+A larger job is claimed on its own."""
 
-LEASE_EXPIRED_REASON = (
-    "its lease expired, so its handler may have run; a job with a single attempt is not run again"
-)
-INTERRUPTED_REASON = "its handler was interrupted by a shutdown; a job with a single attempt is not run again"
-"""The reasons for dead-lettering a job that runs at most once."""
+SUSPECT_DELAY_S = (0.25, 5.0)
+"""The range for how long a suspect waits while another is on trial. The wait grows with that trial's duration."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -66,12 +69,13 @@ class Call:
 
     start_by: float
     cancel: Callable[[Slot], None]
-    jobs: Sequence[HeldJob] = ()
+    jobs: list[HeldJob] = field(default_factory=list)  # empty once the call is over
     slot: Slot | None = None
     started_at: float = 0.0
     timeout_s: float = math.inf
     blocked_s: float = 0.0  # how long other code has blocked the event loop during this call
     lost: int = 0
+    has_expired: bool = False  # an earlier lease of its job expired without counting as an attempt
     timer: asyncio.TimerHandle | None = None
     override: Again | Release | None = None  # set on timeout or shutdown; replaces the handler's outcome
 
@@ -106,7 +110,11 @@ class Dispatcher:
         policies: resolves the options of each job.
 
     Attributes:
-        suspect: a call that waits to run alone. The worker claims nothing while there is one.
+        suspect: a call that waits for its trial; see `emq.worker.isolation`. The worker claims nothing meanwhile.
+        suspect_runs_alone: whether no other job may run during that trial.
+        trial: the latest call that was given a trial.
+        claim_bytes: the payload limit for a claim.
+        finished: the number of jobs whose handler call has ended.
         changed: set when a call ends or a slot becomes free.
     """
 
@@ -132,9 +140,8 @@ class Dispatcher:
             if options.prefetch is None
             else options.prefetch // jobs_per_call
         )
-        # A job with this attempt limit runs at most once. No job has a limit of 0, so 0 turns that rule off.
-        self._at_most_once_limit = 0 if options.rerun_interrupted else 1
-        self._may_prefetch = True
+        self._prefetch_limit = self._max_prefetched  # lowered according to the jobs of the last claim
+        self._settler = Settler(keeper, completer, policies)
         # The loop guard's thread also takes calls from this deque. The thread that pops a call owns it.
         self._waiting_calls: deque[Call] = deque()
         self._running_calls: dict[Slot, Call] = {}
@@ -146,10 +153,28 @@ class Dispatcher:
         self._released_at = -math.inf
         self.slots: SlotPool = SlotPool(options.concurrency or 1, self._on_slot_free)
         self.suspect: Call | None = None
+        self.suspect_runs_alone: bool = False
+        self.trial: Call | None = None
+        self.claim_bytes: int = CLAIM_BYTES if jobs_per_call == 1 else BATCH_CLAIM_BYTES
         self.changed: asyncio.Event = asyncio.Event()
         self.claimed: int = 0
-        self.lost: int = 0
-        self.cancelled: int = 0
+        self.finished: int = 0
+        self.lease_ms: int = options.lease_ms
+
+    @property
+    def lost(self) -> int:
+        """The number of jobs that were dropped because their leases were lost."""
+        return self._settler.lost
+
+    @property
+    def cancelled(self) -> int:
+        """The number of jobs that were dropped because they were cancelled."""
+        return self._settler.cancelled
+
+    @property
+    def overdue(self) -> list[Overdue]:
+        """The handlers that still run although their calls have ended, oldest first. Thread-safe."""
+        return self._settler.overdue
 
     @property
     def capacity(self) -> int:
@@ -169,12 +194,25 @@ class Dispatcher:
     @property
     def held(self) -> int:
         """The number of jobs that are running or waiting to start."""
-        return sum(len(call.jobs) for call in (*self.running, *self._waiting_calls, self.suspect) if call)
+        calls = (*self.running, *self._waiting_calls, self.suspect)
+        return sum(len(call.jobs) for call in calls if call) + len(self._settler.withheld)
 
     @property
     def busy(self) -> bool:
         """Whether any job other than the suspect is waiting, running or unsettled."""
-        return bool(self._waiting_calls or self._running_calls or len(self._completer))
+        return bool(
+            self._waiting_calls or self._running_calls or self._settler.withheld or len(self._completer)
+        )
+
+    @property
+    def has_trial(self) -> bool:
+        """Whether a suspect's trial has begun and is not over. Thread-safe."""
+        return (trial := self.trial) is not None and bool(trial.jobs)
+
+    @property
+    def is_postponing(self) -> bool:
+        """Whether a postponed suspect is not yet back in the queue."""
+        return self._completer.postponing
 
     @property
     def running(self) -> list[Call]:
@@ -191,26 +229,74 @@ class Dispatcher:
         self.claimed += len(claims)
         # If older jobs were released while this claim was in flight, release these too, to preserve the job order.
         if not start or leased_at < self._released_at:
-            self._completer.release([Ending(claim.id, claim.token, Release.UNSTARTED) for claim in claims])
+            self._completer.release([Ending.of(claim, Release.UNSTARTED) for claim in claims])
             return
-        claims, limits, timeouts = self._dead_letter_exhausted(claims)
-        if not claims:
+        jobs, suspects = triage(claims, self._policies, self._completer)
+        if suspects.claims:
+            self._take_suspect(suspects, leased_at)
+            if self.suspect_runs_alone:
+                self._completer.release([Ending.of(claim, Release.UNSTARTED) for claim in jobs.claims])
+                return
+        if jobs.claims:
+            self._limit_prefetch(jobs)
+            self._enqueue(self._build_calls(jobs, leased_at))
+
+    def start_suspect(self) -> None:
+        """Start the suspect in the next free slot."""
+        call, self.suspect = self.suspect, None
+        if call is not None:
+            call.start_by = time.monotonic() + self._allowed_wait_s
+            self._enqueue([call])
+
+    def postpone_suspect(self, delay_ms: int | None = None) -> None:
+        """Schedule the suspect for later, without running it."""
+        call, self.suspect = self.suspect, None
+        if call is not None:
+            jobs, call.jobs = call.jobs, []
+            self._settler.settle(jobs, {jobs[0].id: self._postponement(delay_ms)})
+
+    def return_suspect(self, reason: Release) -> None:
+        """Release the suspect without running it."""
+        call, self.suspect = self.suspect, None
+        if call is not None:
+            jobs, call.jobs = call.jobs, []
+            self._settler.release(jobs, reason)
+
+    def _take_suspect(self, suspects: Admitted, leased_at: float) -> None:
+        """Keep the first suspect for a trial, and postpone the others."""
+        claims, limits, timeouts = suspects
+        if self.suspect is None:
+            (self.suspect,) = self._build_calls(Admitted(claims[:1], limits[:1], timeouts[:1]), leased_at)
+            self.suspect_runs_alone = must_run_alone(claims[0], limits[0])
+            claims = claims[1:]
+        self._completer.settle([Ending.of(claim, self._postponement()) for claim in claims])
+
+    def _postponement(self, delay_ms: int | None = None) -> Postponed:
+        if delay_ms is None:
+            trial = self.trial
+            trial_s = time.monotonic() - trial.started_at if trial is not None and trial.slot else 0.0
+            shortest_s, longest_s = SUSPECT_DELAY_S
+            # A random delay spreads the suspects out, so that one is due soon after each trial ends.
+            delay_ms = int(min(max(shortest_s, trial_s / 4), longest_s) * random.uniform(500, 1_500))
+        return Postponed(delay_ms)
+
+    def _limit_prefetch(self, jobs: Admitted) -> None:
+        """Prefetch only as many calls as would fit in ``claim_bytes`` if their jobs were like these.
+
+        Unless ``prefetch`` is set, do not prefetch jobs that run at most once: a crash would dead-letter them although
+        they never started.
+        """
+        if self._options.prefetch is None and self._policies.is_at_most_once(min(jobs.limits)):
+            self._prefetch_limit = 0
             return
+        call_bytes = (
+            sum([len(claim.payload) for claim in jobs.claims]) * self._jobs_per_call // len(jobs.claims)
+        )
+        self._prefetch_limit = min(self._max_prefetched, self.claim_bytes // max(call_bytes, 1))
+
+    def _enqueue(self, calls: Sequence[Call]) -> None:
         self._context = copy_context()
-        # Unless `prefetch` is set, do not prefetch jobs that run at most once: a crash would dead-letter them although
-        # they never started.
-        self._may_prefetch = self._options.prefetch is not None or self._at_most_once_limit not in limits
-        if (index := self._first_suspect(claims, limits)) is not None:
-            (self.suspect,) = self._build_calls(
-                [claims[index]], [limits[index]], [timeouts[index]], leased_at
-            )
-            self.suspect.start_by = math.inf
-            other_claims = [*claims[:index], *claims[index + 1 :]]
-            self._completer.release(
-                [Ending(claim.id, claim.token, Release.UNSTARTED) for claim in other_claims]
-            )
-            return
-        self._waiting_calls += self._build_calls(claims, limits, timeouts, leased_at)
+        self._waiting_calls += calls
         if self.slots.free:
             # Double the allowed wait until a call starts, which resets it. Otherwise a loop that lags by more than
             # MAX_WAIT_S would never start a job.
@@ -219,32 +305,19 @@ class Dispatcher:
         if self._overdue_timer is None:
             self._watch_waiting()
 
-    def start_suspect(self) -> None:
-        """Start the call that was waiting to run alone."""
-        call, self.suspect = self.suspect, None
-        if call is not None:
-            self._waiting_calls.append(call)
-            self._fill_slots()
-
-    def return_suspect(self, outcome: Later | Release) -> None:
-        """Return the suspect to the queue without running it."""
-        call, self.suspect = self.suspect, None
-        if call is not None and isinstance(outcome, Release):
-            self._release(call.jobs, outcome)
-        elif call is not None and isinstance(outcome, Later):
-            self._settle(call.jobs, {job.id: outcome for job in call.jobs})
-
     def release_waiting(self) -> None:
         """Release every job that has not started. Thread-safe."""
         jobs: list[HeldJob] = []
         with contextlib.suppress(IndexError):
             while True:
-                jobs += self._waiting_calls.popleft().jobs
+                call = self._waiting_calls.popleft()
+                jobs += call.jobs
+                call.jobs = []
         if jobs:
             self._released_at = time.monotonic()
             # Stop prefetching until handlers are fast again.
             self._call_duration_s = max(self._call_duration_s, MAX_WAIT_S)
-            self._release(jobs, Release.UNSTARTED)
+            self._settler.release(jobs, Release.UNSTARTED)
 
     def release_overdue(self) -> None:
         """If the first waiting job is overdue, release all waiting jobs, to preserve their order. Thread-safe."""
@@ -254,12 +327,15 @@ class Dispatcher:
 
     async def idle(self) -> None:
         """Wait until no job is running or waiting to start."""
-        while self._running_calls or self._waiting_calls:
+        while self._running_calls or self._waiting_calls or self._settler.withheld:
             self.changed.clear()
             await self.changed.wait()
 
     async def interrupt(self) -> None:
-        """Cancel the running handlers, wait briefly for their cleanup, and give up every held job."""
+        """Cancel the running handlers, wait briefly for their cleanup, and give up every held job.
+
+        A job whose handler had already timed out is charged for that. The others are released.
+        """
         self.return_suspect(Release.UNSTARTED)
         self.release_waiting()
         if self._overdue_timer is not None:
@@ -276,68 +352,29 @@ class Dispatcher:
         finally:
             for slot in [slot for slot in self._running_calls if not slot.task.done()]:
                 self._abandon(slot)
+            self._settler.settle_overdue(even_if_running=True)
 
     def ending(self, job: HeldJob, outcome: Outcome) -> Ending:
         """Return the `Ending` that settles a job with ``outcome``. The lease is kept until the server confirms it."""
-        delay_ms = 0
-        if isinstance(outcome, Again):
-            delay_ms = self._policies.delay_of(job) if outcome.delay_ms is None else outcome.delay_ms
-        return Ending(job.id, job.token, outcome, delay_ms, job.max_attempts, job.lease)
+        return self._settler.ending(job, outcome)
+
+    def stopping_jobs(self) -> list[tuple[str, int, str]]:
+        """Return the id, token and group of each lane job whose handler still runs without a lease."""
+        jobs = [job for call in self.running for job in call.jobs if not job.lease.held]
+        withheld = [end.job for end in self._settler.withheld if end.lease is None or not end.lease.held]
+        return [(job.id, job.token, job.group) for job in (*jobs, *withheld) if job.group]
 
     @property
     def _prefetch_calls(self) -> int:
         """How many calls may wait for a slot: as many as recent calls would finish in ``PREFETCH_WINDOW_S``."""
-        if self._call_duration_s > PREFETCH_WINDOW_S or not self._may_prefetch:
+        if self._call_duration_s > PREFETCH_WINDOW_S:
             return 0
         return min(
-            int(self.slots.size * PREFETCH_WINDOW_S / max(self._call_duration_s, 1e-6)), self._max_prefetched
+            int(self.slots.size * PREFETCH_WINDOW_S / max(self._call_duration_s, 1e-6)), self._prefetch_limit
         )
 
-    def _dead_letter_exhausted(
-        self, claims: Sequence[Claim]
-    ) -> tuple[Sequence[Claim], list[int], list[float]]:
-        """Dead-letter the claims that have no attempt left. Return the others, with their limits and timeouts."""
-        limits, timeouts = self._policies.limits(claims)
-        is_runnable = [
-            claim.token - claim.uncounted <= limit for claim, limit in zip(claims, limits, strict=True)
-        ]
-        if all(is_runnable) and Suspect not in map(type, claims):
-            return claims, limits, timeouts
-        for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
-            if limit == self._at_most_once_limit and isinstance(claim, Suspect) and claim.excused:
-                is_runnable[index] = False
-                self._dead_letter(claim, LEASE_EXPIRED_REASON)
-            elif not is_runnable[index]:
-                self._dead_letter(
-                    claim,
-                    f"no attempts left ({claim.attempt - 1} of {limit} used): "
-                    "its lease expired, so it may be crashing its workers",
-                )
-        return (
-            list(compress(claims, is_runnable)),
-            list(compress(limits, is_runnable)),
-            list(compress(timeouts, is_runnable)),
-        )
-
-    def _dead_letter(self, job: Claim | HeldJob, reason: str) -> None:
-        log.warning("dead-lettering %s: %s", job.id, reason, extra={"event_key": "emq.worker.dead_lettered"})
-        self._completer.settle([Ending(job.id, job.token, Dead(reason))])
-
-    def _first_suspect(self, claims: Sequence[Claim], limits: Sequence[int]) -> int | None:
-        """Return the index of the first job that must run in isolation, or ``None``. At-most-once jobs are exempt."""
-        if Suspect in map(type, claims):
-            for index, (claim, limit) in enumerate(zip(claims, limits, strict=True)):
-                if (
-                    isinstance(claim, Suspect)
-                    and limit != self._at_most_once_limit
-                    and claim.strikes >= min(ISOLATE_AFTER_EXPIRIES, limit)
-                ):
-                    return index
-        return None
-
-    def _build_calls(
-        self, claims: Sequence[Claim], limits: Sequence[int], timeouts: Sequence[float], leased_at: float
-    ) -> list[Call]:
+    def _build_calls(self, admitted: Admitted, leased_at: float) -> list[Call]:
+        claims, limits, timeouts = admitted
         size, start_by = (
             self._jobs_per_call,
             min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._allowed_wait_s,
@@ -353,6 +390,9 @@ class Dispatcher:
             call.jobs = jobs[index : index + size]
             if has_timeout:
                 call.timeout_s = max(timeouts[index : index + size])
+        if size == 1 and Suspect in map(type, claims):
+            for call, claim in zip(calls, claims, strict=True):
+                call.has_expired = isinstance(claim, Suspect) and claim.excused > 0
         return calls
 
     def _watch_waiting(self) -> None:
@@ -365,6 +405,7 @@ class Dispatcher:
     def _fill_slots(self) -> None:
         for _ in range(min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))):
             slot = self.slots.take()
+            slot.on_policy = self._apply_policy
             self._starting_slots.add(slot)
             slot.task = asyncio.create_task(self._run(slot), context=self._context.copy())
             slot.task.add_done_callback(partial(self._on_task_done, slot))
@@ -399,7 +440,9 @@ class Dispatcher:
         """Return the jobs whose leases are still held. The other jobs are not started."""
         lease_flags = held_flags([job.lease for job in jobs])
         if not all(lease_flags):
-            self._release_lost([job for job, is_held in zip(jobs, lease_flags, strict=True) if not is_held])
+            self._settler.release_lost(
+                [job for job, is_held in zip(jobs, lease_flags, strict=True) if not is_held]
+            )
         return list(compress(jobs, lease_flags))
 
     def _start_next(self, slot: Slot) -> Call | None:
@@ -421,6 +464,26 @@ class Dispatcher:
         if call.timeout_s < math.inf:
             self._set_timer(slot, call.timeout_s, self._time_out)
         return call
+
+    def _apply_policy(self, slot: Slot, job: HeldJob, policy: JobPolicy) -> HeldJob:
+        """See `emq.worker.slots.apply_policy`."""
+        call, policies = self._running_calls.get(slot), self._policies
+        if call is None or self._jobs_per_call > 1 or call.jobs[0].lease is not job.lease:
+            return job
+        if call.override is not None or policies.has_policy(call.jobs[0], job.payload):
+            return job
+        policies.late[job.lease] = policy
+        # The next claim is judged by the worker's limit, so a higher one could not take effect.
+        limit = min(policy.max_attempts or job.max_attempts, job.max_attempts)
+        call.jobs[0] = call.jobs[0]._replace(max_attempts=limit)
+        if call.has_expired and policies.is_at_most_once(limit):
+            raise Dead(LEASE_EXPIRED_REASON)
+        if job.attempt > limit:
+            raise Dead(f"no attempts left ({limit} of {limit} used)")
+        if policy.timeout_ms is not None:
+            call.timeout_s = policy.timeout_ms / 1000
+            self._set_timer(slot, call.time_left_s, self._time_out)
+        return job._replace(max_attempts=limit)
 
     def _set_timer(self, slot: Slot, seconds: float, callback: Callable[[Slot], None]) -> None:
         call = self._running_calls[slot]
@@ -463,10 +526,8 @@ class Dispatcher:
             extra={"event_key": "emq.worker.handler_abandoned"},
         )
         slot.task.cancel()  # cancel again, in case the handler is stuck in its cleanup code
-        self._end_call(slot, {})
+        self._end_call(slot, {}, abandoned=True)
         self.slots.close(slot)
-        for job in jobs:
-            job.lease.lose()
 
     def _on_task_done(self, slot: Slot, task: asyncio.Task[None]) -> None:
         if not task.cancelled() and (error := task.exception()) is not None:
@@ -480,12 +541,15 @@ class Dispatcher:
             self._end_call(slot, {})
         finally:
             self.slots.close(slot)
+        if self._settler.overdue:  # an abandoned handler has no slot left to free
+            self._on_slot_free()
 
     def _on_slot_free(self) -> None:
+        self._settler.settle_overdue()
         self._fill_slots()
         self.changed.set()
 
-    def _end_call(self, slot: Slot, outcomes: Outcomes) -> None:
+    def _end_call(self, slot: Slot, outcomes: Outcomes, *, abandoned: bool = False) -> None:
         """Settle the jobs of the slot's call, if it still has one."""
         if (call := self._running_calls.pop(slot, None)) is None:
             return
@@ -500,77 +564,37 @@ class Dispatcher:
             else duration_s
         )
         # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.
-        jobs, call.jobs, call.slot = call.jobs, (), None
-        if slot.threads and slot.task.cancelling():
+        jobs, call.jobs, call.slot = call.jobs, [], None
+        self.finished += len(jobs)
+        if isinstance(call.override, Again):
+            outcomes = dict.fromkeys([job.id for job in jobs], call.override)
+        try:
+            if isinstance(call.override, Release):
+                self._settler.release(jobs, call.override)
+            elif abandoned or slot.threads:
+                self._settle_while_running(slot, jobs, outcomes, timed_out=call.override is not None)
+            else:
+                self._settler.settle(jobs, outcomes)
+        finally:
+            if self._policies.late:
+                self._policies.late.pop(jobs[0].lease, None)
+            self.changed.set()  # wake the claim loop last, so that the settlement is sent before a claim
+
+    def _settle_while_running(
+        self, slot: Slot, jobs: Sequence[HeldJob], outcomes: Outcomes, *, timed_out: bool
+    ) -> None:
+        handler = Overdue(jobs, time.monotonic(), timed_out, slot)
+        if not timed_out and not slot.task.cancelling():  # the handler returned, and left a thread behind
+            self._settler.settle(jobs, outcomes)
+            self._settler.watch(handler)
+            return
+        if slot.threads:
             log.warning(
-                "the handler of %s was cancelled, but its thread keeps a slot until it returns",
+                "the handler of %s was cancelled, but its thread keeps its slot and lane until it returns",
                 describe_jobs(jobs),
                 extra={"event_key": "emq.worker.thread_still_running"},
             )
-        try:
-            if call.override is None:
-                self._settle(jobs, outcomes)
-            else:
-                self._settle_cancelled(jobs, call.override, bool(slot.threads))
-        finally:
-            self.changed.set()  # wake the claim loop last, so that the settlement is sent before a claim
-
-    def _settle_cancelled(self, jobs: Sequence[HeldJob], outcome: Again | Release, has_threads: bool) -> None:
-        if isinstance(outcome, Release):
-            self._release(jobs, outcome)
-        else:
-            self._settle(jobs, dict.fromkeys([job.id for job in jobs], outcome))
-        if has_threads or isinstance(outcome, Release):
-            self._keeper.untrack(*(job.lease for job in jobs))
-            for job in jobs:
-                job.lease.lose()  # a thread cannot be cancelled, but it can check its lease
-
-    def _settle(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
-        if len(jobs) == 1 and outcomes.get(jobs[0].id) is DONE and jobs[0].lease.held:
-            self._completer.complete(jobs)
-            return
-        lease_flags = held_flags([job.lease for job in jobs])
-        if all(lease_flags) and list(outcomes.values()).count(DONE) == len(jobs):
-            self._completer.complete(jobs)
-            return
-        endings: list[Ending] = []
-        for job, is_held in zip(jobs, lease_flags, strict=True):
-            if is_held and job.id in outcomes:
-                endings.append(self.ending(job, outcomes[job.id]))
-            else:
-                self._drop(job, is_held)
-        if endings:
-            self._completer.settle(endings)
-
-    def _release(self, jobs: Sequence[HeldJob], reason: Release) -> None:
-        endings: list[Ending] = []
-        for job, is_held in zip(jobs, held_flags([job.lease for job in jobs]), strict=True):
-            self._drop(job, is_held)
-            if is_held and reason is Release.INTERRUPTED and job.max_attempts == self._at_most_once_limit:
-                self._dead_letter(job, INTERRUPTED_REASON)
-            elif is_held:
-                endings.append(Ending(job.id, job.token, reason))
-            elif reason is Release.UNSTARTED:
-                self._release_lost([job])
-        self._completer.release(endings)
-
-    def _release_lost(self, unstarted_jobs: Sequence[HeldJob]) -> None:
-        """Release unstarted at-most-once jobs whose leases were lost, so that they are not dead-lettered.
-
-        This works after a lease has expired, because a fencing token stays valid until the job's next claim.
-        """
-        self._completer.release(
-            [
-                Ending(job.id, job.token, Release.UNSTARTED)
-                for job in unstarted_jobs
-                if job.max_attempts == self._at_most_once_limit and not job.lease.cancelled
-            ]
-        )
-
-    def _drop(self, job: HeldJob, is_held: bool) -> None:
-        self.cancelled += job.lease.cancelled
-        self.lost += not is_held and not job.lease.cancelled
-        self._keeper.untrack(job.lease)
+        self._settler.settle_cancelled(handler, outcomes)
 
 
 def _same_context(first: Context, second: Context) -> bool:

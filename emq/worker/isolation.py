@@ -1,7 +1,10 @@
-"""Runs a job that is suspected of crashing workers while nothing else runs in the process.
+"""Finds out whether a job that is suspected of crashing workers is the cause.
 
-A crash expires the lease of every job in the process, so it does not show which job caused it. Only a crash during
-an isolated run counts as a failed attempt; see lua/shared/review.lua.
+A crash expires the lease of every job in the process, so it does not show which job caused it. A process therefore
+runs one suspect at a time, which is its trial. Other jobs keep running, and a healthy suspect completes.
+
+A crash during such a trial costs no attempt, because another job may have caused it. Only a suspect that keeps
+crashing runs alone, and only a crash during that run counts; see lua/shared/review.lua.
 """
 
 from __future__ import annotations
@@ -12,11 +15,10 @@ import logging
 import os
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from ..errors import Closed, EmqError
 from ..queue.verbs import QueueBase
-from ..results import Later
 from .completer import Release
 from .dispatcher import Dispatcher
 from .job import HeldJob
@@ -26,17 +28,18 @@ POLL_INTERVAL_S = 0.01
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_lock = threading.Lock()
+_trial_lock = threading.Lock()  # held only while a worker checks for a trial and begins its own
+_alone_lock = threading.Lock()
 _dispatchers: set[Dispatcher] = set()
 
 
 def in_progress() -> bool:
-    """Return whether a worker in this process is isolating a job. No worker may start another job meanwhile."""
-    return _lock.locked()
+    """Return whether a job in this process must run alone. No worker may start another job meanwhile."""
+    return _alone_lock.locked()
 
 
 class Isolator:
-    """Runs one worker's suspect jobs in isolation.
+    """Runs the trials of one worker's suspects.
 
     Args:
         jobs: the queue.
@@ -55,7 +58,7 @@ class Isolator:
 
     @contextlib.contextmanager
     def registered(self) -> Iterator[None]:
-        """Register this worker, so that no suspect job in this process starts while this worker is busy."""
+        """Register this worker, so that the other workers in this process can see what it runs."""
         _dispatchers.add(self._dispatcher)
         try:
             yield
@@ -63,44 +66,25 @@ class Isolator:
             _dispatchers.discard(self._dispatcher)
 
     async def run(self, job: HeldJob) -> None:
-        """Run the suspect job once no other job is running in this process, or else return it to the queue."""
-        deadline = time.monotonic() + self._max_wait_ms / 1000
-        with contextlib.ExitStack() as lock_stack:
-            has_lock = False
-            while not (has_lock and self._process_is_idle()):
-                if not has_lock and (has_lock := _lock.acquire(blocking=False)):
-                    lock_stack.callback(_lock.release)
-                elif self._stopping.is_set() or not job.lease.held:
-                    self._dispatcher.return_suspect(Release.UNSTARTED)
-                    return
-                elif time.monotonic() > deadline:
-                    self._postpone(job)
-                    return
-                else:
-                    await asyncio.sleep(POLL_INTERVAL_S)
-            self._max_wait_ms = self._lease_ms
-            await self._run_alone(job)
-
-    def _process_is_idle(self) -> bool:
-        return self._dispatcher.slots.free > 0 and not any(
-            dispatcher.busy for dispatcher in list(_dispatchers)
-        )
-
-    def _postpone(self, job: HeldJob) -> None:
-        """Postpone the suspect job, and double how long the next suspect may wait for running jobs to finish.
-
-        Waiting forever could deadlock: claims stop during the wait, and a running job may depend on a queued one.
-        """
-        log.warning(
-            "%s must run alone but other jobs are still running; postponed by %d ms",
-            job.id,
-            self._max_wait_ms,
-            extra={"event_key": "emq.worker.isolation_postponed"},
-        )
-        self._dispatcher.return_suspect(Later(self._max_wait_ms))
-        self._max_wait_ms *= 2
+        """Start the trial of the dispatcher's suspect, or postpone it if this process has another trial."""
+        dispatcher = self._dispatcher
+        with _trial_lock:
+            is_next = not in_progress() and not any(other.has_trial for other in list(_dispatchers))
+            if is_next:
+                dispatcher.trial = dispatcher.suspect
+        if not is_next:
+            dispatcher.postpone_suspect()
+        elif dispatcher.suspect_runs_alone:
+            with _alone_lock:
+                await self._run_alone(job)
+        # Wait until the other suspects of the claim are back in the queue, where a crash does not affect them.
+        elif await self._wait_until(lambda: not dispatcher.is_postponing, job):
+            self._start(job, "as the only suspect in this process")
 
     async def _run_alone(self, job: HeldJob) -> None:
+        if not await self._wait_until(self._process_is_idle, job):
+            return
+        self._max_wait_ms = self._lease_ms
         try:
             await self._jobs.isolate(job.id, job.token)
         except Closed:
@@ -109,23 +93,56 @@ class Isolator:
             log.warning(
                 "cannot isolate %s: %s", job.id, error, extra={"event_key": "emq.worker.isolation_failed"}
             )
-            self._dispatcher.return_suspect(Later(self._lease_ms // 10))
+            self._dispatcher.postpone_suspect(self._lease_ms // 10)
             return
+        self._start(job, "alone")
+        while self._dispatcher.has_trial:
+            self._dispatcher.changed.clear()
+            await self._dispatcher.changed.wait()
+
+    def _start(self, job: HeldJob, how: str) -> None:
         if self._stopping.is_set():
             self._dispatcher.return_suspect(Release.UNSTARTED)
             return
         log.warning(
-            "running %s alone because its lease expired on an earlier run",
+            "running %s %s because its lease expired on earlier runs",
             job.id,
+            how,
             extra={"event_key": "emq.worker.isolating"},
         )
         self._dispatcher.start_suspect()
-        await self._dispatcher.idle()
+
+    def _process_is_idle(self) -> bool:
+        return self._dispatcher.slots.free > 0 and not any(other.busy for other in list(_dispatchers))
+
+    async def _wait_until(self, is_ready: Callable[[], bool], job: HeldJob) -> bool:
+        """Return true once ``is_ready`` does, or return the suspect to the queue.
+
+        Waiting forever could deadlock: claims stop during the wait, and a running job may depend on a queued one. Each
+        wait that fails doubles the next.
+        """
+        deadline = time.monotonic() + self._max_wait_ms / 1000
+        while not is_ready():
+            if self._stopping.is_set() or not job.lease.held:
+                self._dispatcher.return_suspect(Release.UNSTARTED)
+                return False
+            if time.monotonic() > deadline:
+                log.warning(
+                    "%s must run alone but other jobs are still running; postponed by %d ms",
+                    job.id,
+                    self._max_wait_ms,
+                    extra={"event_key": "emq.worker.isolation_postponed"},
+                )
+                self._dispatcher.postpone_suspect(self._max_wait_ms)
+                self._max_wait_ms *= 2
+                return False
+            await asyncio.sleep(POLL_INTERVAL_S)
+        return True
 
 
 def _after_fork() -> None:
-    global _lock
-    _lock = threading.Lock()
+    global _trial_lock, _alone_lock
+    _trial_lock, _alone_lock = threading.Lock(), threading.Lock()
     _dispatchers.clear()
 
 

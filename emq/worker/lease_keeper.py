@@ -16,6 +16,7 @@ from typing import TypeAlias
 from ..backoff import exponential
 from ..connection.connector import Connector, open_connector
 from ..connection.native import Executor, Wire
+from ..durations import Duration, Milliseconds, as_ms, as_seconds
 from ..errors import EmqError, ServerRefused, reason_of
 from ..queue.jobs import Jobs
 from .job import mark_cancelled
@@ -136,7 +137,8 @@ class LeaseKeeper:
         executor: how leases were last extended: ``native`` or ``scripts``.
     """
 
-    def __init__(self, url: str, queue: str, lease_ms: int = 30_000, *, wire: Wire = "auto") -> None:
+    def __init__(self, url: str, queue: str, lease_ms: Milliseconds = 30_000, *, wire: Wire = "auto") -> None:
+        lease_ms = as_ms(lease_ms, "lease_ms")
         if lease_ms <= 0:
             raise ValueError(f"lease_ms must be at least 1, not {lease_ms}")
         self._url = url
@@ -195,10 +197,10 @@ class LeaseKeeper:
         if self._renewer is not None:
             self._renewer.signal()
 
-    async def stopped(self, within_s: float = STOP_TIMEOUT_S) -> None:
+    async def stopped(self, within_s: Duration = STOP_TIMEOUT_S) -> None:
         """Wait up to ``within_s`` seconds for the thread to end. Waiting does not use an executor thread."""
         renewer, self._renewer = self._renewer, None
-        deadline = time.monotonic() + within_s
+        deadline = time.monotonic() + as_seconds(within_s)
         while renewer is not None and renewer.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110
             await asyncio.sleep(_POLL_INTERVAL_S)
 
@@ -224,6 +226,12 @@ class LeaseKeeper:
         if self._lease_table.add(leases) and self._renewer is not None:
             self._renewer.wake()
         return leases
+
+    def track_copy(self, lease: Lease) -> Lease:
+        """Start extending a second lease for the same claim, which stays held if the first is marked as lost."""
+        return self.track(
+            lease.id, lease.token, time.monotonic() + lease.until - now() - self._lease_ms / 1000
+        )
 
     def untrack(self, *leases: Lease) -> None:
         """Stop extending leases, without reporting them as lost. Thread-safe and non-blocking."""

@@ -7,8 +7,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from ..backoff import Backoff
-from ..results import Claim
+from ..results import Claim, Unrunnable
 from .job import HeldJob
+from .lease import Lease
 from .options import WorkerOptions, require_backoff, require_count
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -40,8 +41,16 @@ class JobPolicy:
 _DEFAULT_POLICY = JobPolicy()
 
 
+def _claim_of(job: HeldJob) -> Claim:
+    return Claim(job.id, job.payload, job.token, job.group, job.token - job.attempt)
+
+
 class Policies:
-    """Resolves the options of each job: the handler's policy first, then the worker's options."""
+    """Resolves the options of each job: the handler's policy first, then the worker's options.
+
+    Attributes:
+        late: the policies that running handlers have supplied, by the job's lease.
+    """
 
     def __init__(self, options: WorkerOptions, handler: object) -> None:
         self._options = options
@@ -51,6 +60,27 @@ class Policies:
         )
         self._job_policy: Callable[[Claim], object] | None = (
             getattr(handler, "job_policy", None) if has_job_policy else None
+        )
+        self._refusal_for: Callable[[Claim], Unrunnable | None] | None = getattr(handler, "__dict__", {}).get(
+            "refusal_for"
+        )
+        self.late: dict[Lease, JobPolicy] = {}
+
+    def is_at_most_once(self, limit: int) -> bool:
+        """Return whether a job with this attempt limit must not run again after an interruption."""
+        return limit == 1 and not self._options.rerun_interrupted
+
+    def refusal(self, claim: Claim) -> Unrunnable | None:
+        """Return why the handler cannot run a job, if it can tell in advance."""
+        try:
+            return None if self._refusal_for is None else self._refusal_for(claim)
+        except Exception:  # such as a payload that is not a task call; running the job reports the error
+            return None
+
+    def has_policy(self, job: HeldJob, payload: bytes) -> bool:
+        """Return whether the handler's ``job_policy`` covers a job, which arrived at its task with ``payload``."""
+        return self._job_policy is not None and (
+            payload is job.payload or self._policy_for(_claim_of(job)) is not _DEFAULT_POLICY
         )
 
     def limits(self, claims: Sequence[Claim]) -> tuple[list[int], list[float]]:
@@ -72,8 +102,7 @@ class Policies:
 
     def delay_of(self, job: HeldJob) -> int:
         """Return the milliseconds until the next attempt of a job that failed."""
-        claim = Claim(job.id, job.payload, job.token, job.group, job.token - job.attempt)
-        backoff = self._policy_for(claim).backoff
+        backoff = (self.late.get(job.lease) or self._policy_for(_claim_of(job))).backoff
         options = self._options if backoff is None else replace(self._options, backoff=backoff)
         return options.delay_of(job.attempt)
 

@@ -14,6 +14,9 @@ from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from contextvars import ContextVar
 from typing import Any
 
+from .job import HeldJob
+from .policy import JobPolicy
+
 _current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
 _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
 
@@ -21,19 +24,37 @@ _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
 class Slot:
     """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished."""
 
-    __slots__ = ("open", "pool", "task", "threads")
+    __slots__ = ("on_policy", "open", "pool", "task", "threads")
 
     task: asyncio.Task[None]
+    on_policy: Callable[[Slot, HeldJob, JobPolicy], HeldJob]
 
     def __init__(self, pool: SlotPool) -> None:
         self.pool: SlotPool = pool
         self.open: bool = True
         self.threads: set[Future[Any]] = set()
 
+    @property
+    def is_running(self) -> bool:
+        """Whether the slot's task or one of its threads has not finished."""
+        return bool(self.threads) or not self.task.done()
+
     def enter(self) -> None:
         """Make this the slot of the current task and of the tasks that it creates."""
         _current_slot.set(self)
         _slot_by_task[self.task] = self
+
+
+def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
+    """Apply a policy to the running job, if the worker could not find it at the claim. Return the job to use.
+
+    A wrapper around a handler hides its ``job_policy``, and a payload may be readable only after a middleware.
+
+    Raises:
+        Dead: the policy does not allow this attempt.
+    """
+    slot = _current_slot.get()
+    return job if slot is None else slot.on_policy(slot, job, policy)
 
 
 def slot_for_task(task: asyncio.Task[Any]) -> Slot | None:

@@ -97,14 +97,14 @@ end
 -- Claim at most `want` jobs in total from the lanes at the head of the ring. Return the number of misses (see
 -- `claim_lanes`), the number of ids without a row, and '<jobs left> <group>' if the batch filled up during a lane's
 -- turn.
-local function claim_round(base, ring, active, deadline, lanes, turns, want)
+local function claim_round(base, ring, active, deadline, lanes, turns, want, budget)
   local visited, to_requeue, misses, dropped, remainder = 0, {}, 0, 0, nil
   local leases, in_flight, known, partly_claimed, drained_keys, emptied = {}, {}, {}, {}, {}, {}
   for i = 1, #lanes do
     local lane = lanes[i]
     local group = lane.group
-    local share = turns * (lane.turn_left or lane.weight)
-    local limit = math.min(share, lane.room, want)
+    local turn = lane.turn_left or lane.weight
+    local limit = math.min(turns * turn, lane.room, want)
     if want == 0 then
       break
     end
@@ -114,8 +114,9 @@ local function claim_round(base, ring, active, deadline, lanes, turns, want)
     if limit > 0 then
       local key, members = base .. 'g:' .. group .. ':pending', nil
       members, more = oldest_jobs(key, limit)
+      missing_rows = put_in_flight(base, deadline, members, lane.jobs, leases, in_flight, budget)
+      more = more or budget.is_full
       if #members > 0 then
-        missing_rows = put_in_flight(base, deadline, members, lane.jobs, leases, in_flight)
         if more then
           partly_claimed[#partly_claimed + 1] = { key, members }
         else
@@ -129,12 +130,12 @@ local function claim_round(base, ring, active, deadline, lanes, turns, want)
     if lane.limiter then
       rates.charge(lane, more or limit <= 0)
     end
-    want = want - #lane.jobs
+    want = budget.is_full and 0 or want - #lane.jobs
     dropped = dropped + missing_rows
     misses = misses + missing_rows + (#lane.jobs == 0 and 1 or 0)
     if more and lane.room > #lane.jobs then
-      if want == 0 and #lane.jobs < share then
-        remainder, visited = digits(share - #lane.jobs) .. ' ' .. group, visited - 1
+      if want == 0 and #lane.jobs < turn then
+        remainder, visited = digits(turn - #lane.jobs) .. ' ' .. group, visited - 1
       else
         to_requeue[#to_requeue + 1] = group
       end
@@ -164,11 +165,11 @@ end
 -- Claim up to `size` jobs from the lanes in ring order, or stop after the first turn that yields any if `single_turn`
 -- is set. A turn is `weight` jobs. An interrupted turn is stored in the `turn` key, and the next claim finishes it.
 -- Return the number of misses: members without a row, and lanes that could not be served.
-local function claim_lanes(base, ring, active, deadline, size, served, single_turn)
+local function claim_lanes(base, ring, active, deadline, size, served, budget, single_turn)
   local wanted, misses, dropped, remainder = #served + size, 0, 0, nil
   local saved_turn = redis.call('GET', base .. 'turn')
   local turn_left, saved_group = string.match(saved_turn or '', '^(%d+) (.+)$')
-  while #served < wanted and misses < 1000 and not (single_turn and #served > 0) do
+  while #served < wanted and misses < 1000 and not budget.is_full and not (single_turn and #served > 0) do
     local want = wanted - #served
     local groups = redis.call('LRANGE', ring, 0, single_turn and 0 or math.min(want, 500) - 1)
     if #groups == 0 then
@@ -181,7 +182,7 @@ local function claim_lanes(base, ring, active, deadline, size, served, single_tu
     saved_group = nil
     local turns = (single_turn or want == 1) and 1 or turns_per_lane(lanes, want, redis.call('LLEN', ring) == #groups)
     local round_misses, missing_rows
-    round_misses, missing_rows, remainder = claim_round(base, ring, active, deadline, lanes, turns, want)
+    round_misses, missing_rows, remainder = claim_round(base, ring, active, deadline, lanes, turns, want, budget)
     misses, dropped = misses + round_misses, dropped + missing_rows
     interleave(lanes, turns, served)
   end

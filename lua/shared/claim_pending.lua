@@ -10,17 +10,19 @@ end
 
 -- Claim up to `size` jobs from `pending`. Drop members without a row and return their number, giving up after about
 -- 1,000.
-local function claim_pending(base, pending, active, deadline, size, served)
+local function claim_pending(base, pending, active, deadline, size, served, budget)
   local wanted, dropped = #served + size, 0
-  while #served < wanted and dropped < 1000 do
+  while #served < wanted and dropped < 1000 and not budget.is_full do
     local members = redis.call('ZRANGE', pending, 0, wanted - #served - 1)
     if #members == 0 then
       break
     end
     local leases, claimed_by_group = {}, {}
-    dropped = dropped + put_in_flight(base, deadline, members, served, leases, claimed_by_group)
+    dropped = dropped + put_in_flight(base, deadline, members, served, leases, claimed_by_group, budget)
     write_leases(active, leases)
-    redis.call('ZREMRANGEBYRANK', pending, 0, #members - 1) -- faster than removing them by id
+    if #members > 0 then
+      redis.call('ZREMRANGEBYRANK', pending, 0, #members - 1) -- faster than removing them by id
+    end
     for group, count in pairs(claimed_by_group) do
       redis.pcall('HINCRBY', base .. 'gactive', group, count)
       ring_remove_if_full(base, group)

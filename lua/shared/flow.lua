@@ -36,6 +36,9 @@ local function fail_parent(base, id, child, text, now)
     redis.call('HSET', row, 'state', 'dead', 'last_error', reason, 'dead_at', digits(now), 'spent', '0')
     redis.pcall('ZREM', base .. 'parents', id)
     redis.pcall('HINCRBY', base .. 'metrics:failed', 'count', 1)
+    -- No worker settles this job, so the script publishes the event that wakes the callers of `result`.
+    local event = '{"event":"failed","job":"' .. id .. '","outcome":"dead","error":"a child died"}'
+    redis.pcall('PUBLISH', base .. 'events', event)
   end
   redis.call('HSET', base .. 'job:' .. id .. ':failed', child, text)
   if lost and state then

@@ -1,15 +1,34 @@
+-- Return the payload budget of one source of jobs. It becomes `is_full` when a job does not fit.
+local function new_budget(limit)
+  return { limit = limit > 0 and limit or math.huge, used = 0, is_full = false }
+end
+
 -- Mark the rows of waiting jobs as active. Each job is appended to `leases`, and to `served` as {id, payload, attempts},
 -- followed by its group and uncounted claims if it has them. `claimed_by_group` counts the jobs by group.
--- Return the number of ids without a row.
-local function put_in_flight(base, deadline, members, served, leases, claimed_by_group)
+-- The jobs that do not fit the budget are removed from `members`. Return the number of ids without a row.
+local function put_in_flight(base, deadline, members, served, leases, claimed_by_group, budget)
+  local used, limit = budget.used, budget.limit
   local before, lease_slots, served_count = #served, #leases, #served
   for i = 1, #members do
     local id = members[i]
     local row = job_row(base, id)
     if row then
+      local size = #row[3]
+      if used + size > limit and used > 0 then
+        budget.is_full = true
+        for unclaimed = #members, i, -1 do
+          members[unclaimed] = nil
+        end
+        break
+      end
+      used = used + size
       local attempts = row[1] == '0' and '1' or digits(tonumber(row[1]) + 1)
       local group, uncounted = row[2], row[4]
-      redis.call('HSET', base .. 'job:' .. id, 'state', 'active', 'attempts', attempts)
+      if group and attempts == '1' and vacates == '1' then -- review.lua sets `holder` for later claims
+        redis.call('HSET', base .. 'job:' .. id, 'state', 'active', 'attempts', attempts, 'holder', attempts)
+      else
+        redis.call('HSET', base .. 'job:' .. id, 'state', 'active', 'attempts', attempts)
+      end
       leases[lease_slots + 1], leases[lease_slots + 2] = deadline, id
       lease_slots, served_count = lease_slots + 2, served_count + 1
       if group then
@@ -22,6 +41,7 @@ local function put_in_flight(base, deadline, members, served, leases, claimed_by
       end
     end
   end
+  budget.used = used
   return #members - (served_count - before)
 end
 

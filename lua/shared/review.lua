@@ -5,18 +5,22 @@
 -- excused expiries, because a job that is limited to one attempt must not run again after an expiry.
 local function review_claim(base, served)
   local id, previous = served[1], tonumber(served[3]) - 1
-  local row = base .. 'job:' .. id
-  local job = redis.call('HMGET', row, 'lapses', 'stalled', 'spent', 'isolated', 'strikes', 'excused')
-  if not job[1] and not job[2] then
-    return
+  local row, token = base .. 'job:' .. id, digits(previous)
+  local job =
+    redis.call('HMGET', row, 'lapses', 'stalled', 'spent', 'isolated', 'strikes', 'excused', 'holder', 'last_error')
+  if vacates == '1' then
+    redis.call('HSET', row, 'holder', served[3])
   end
-  local settled, isolated = job[3] == digits(previous), job[4] == digits(previous)
+  local settled, isolated = job[3] == token, job[4] == token
   local uncounted, strikes, excused = whole(served[5]) or 0, whole(job[5]) or 0, whole(job[6]) or 0
   if settled and isolated then
     redis.call('HDEL', row, 'isolated', 'strikes', 'excused')
     return
   end
-  if not settled then
+  -- EchoMQ does not set `spent` when it retries a job, and records nothing when it reaps one. An unsettled claim has
+  -- expired if it was an emq worker's, or if the job has no error, which a retry would have stored.
+  local has_expired = job[1] or job[2] or isolated or job[7] == token or (not job[8] and uncounted < previous)
+  if has_expired and not settled then
     if isolated then
       uncounted, excused = math.max(0, uncounted - excused), 0
     elseif uncounted < previous then

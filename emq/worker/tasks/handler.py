@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from types import ModuleType
 from typing import Any
 
+from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
-from ...results import Again, Claim, Dead
+from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
 from ..handlers import EachHandler
 from ..job import HeldJob
 from ..policy import JobPolicy
+from ..slots import apply_policy
 from .arguments import PAYLOAD_PREFIX, parse_payload
 from .definition import Task
+from .django_connections import with_fresh_connections
 from .processes import START_TIMEOUT_S, ProcessPool, locate
 from .returns import RefusedResult
 
@@ -22,16 +25,23 @@ log: logging.Logger = logging.getLogger("emq.worker")
 _MAX_LOGGED_PROBLEMS = 100  # the maximum number of distinct problems that one handler logs
 
 
-def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
+def tasks(
+    *known: Task[..., ..., Any] | ModuleType, wait_for_worker: Duration = WAIT_FOR_WORKER
+) -> EachHandler:
     """Return a worker handler that runs these tasks. Passing a module includes all the tasks in that module.
 
-    A job that names an unknown task, or whose arguments do not match, is retried, because a newer worker may be able to
-    run it. The problem is logged once, and is recorded as the error if the job is dead-lettered after its last attempt.
+    A job that names an unknown task, or whose arguments do not match, waits without using up an attempt, because
+    another worker may be able to run it. The problem is logged once, and is recorded as the job's last error.
+
+    Args:
+        wait_for_worker: how long such a job waits before it is dead-lettered. With 0, it does not wait: each claim by
+            this worker is a failed attempt.
 
     Raises:
         MalformedArgument: an item is not a task, two tasks have the same name, the type of an argument is not
             supported, or a child process could not import a task with ``process=True``.
     """
+    wait_ms = to_ms(wait_for_worker, "wait_for_worker")
     by_name: dict[str, Task[..., ..., Any]] = {}
     for known_task in _iter_tasks(known):
         if by_name.setdefault(known_task.name, known_task) is not known_task:
@@ -48,6 +58,9 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
         )
         for name, known_task in by_name.items()
     }
+    policies = {
+        name: policy for name, known_task in by_name.items() if (policy := _policy(known_task)) != JobPolicy()
+    }
     processes = ProcessPool()
     logged_problems: set[str] = set()
 
@@ -56,23 +69,35 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
             logged_problems.add(problem)
             log.error("task error: %s. %s", problem, consequence, extra={"event_key": "emq.tasks.error"})
 
-    def retry_elsewhere(reason: str) -> Again:
-        log_once(reason, "Such jobs are retried, because another worker may be able to run them")
-        return Again(error=reason)
+    def refuse(reason: str) -> Again:
+        log_once(reason, "Such jobs return to the queue, because another worker may be able to run them")
+        return Unrunnable(reason, wait_ms) if wait_ms else Again(error=reason)
+
+    def read_call(payload: bytes) -> tuple[str, Mapping[str, object]]:
+        name, arguments = parse_payload(payload)
+        if name not in entries:
+            raise refuse(f"unknown task {name!r:.80}; this worker has {', '.join(sorted(entries))}")
+        try:
+            return name, entries[name][1].read(arguments)
+        except ValueError as error:
+            raise refuse(f"invalid arguments for task {name}: {error}") from error
+
+    def refusal_for(claim: Claim) -> Unrunnable | None:
+        try:
+            read_call(claim.payload)
+        except Unrunnable as refusal:
+            return refusal
+        return None
 
     async def handle(job: HeldJob) -> object:
-        name, arguments = parse_payload(job.payload)
-        if name not in entries:
-            raise retry_elsewhere(f"unknown task {name!r:.80}; this worker has {', '.join(sorted(entries))}")
-        task, parameters, returns, location = entries[name]
-        try:
-            values = parameters.read(arguments)
-        except ValueError as error:
-            raise retry_elsewhere(f"invalid arguments for task {name}: {error}") from error
+        name, values = read_call(job.payload)
+        task, _, returns, location = entries[name]
+        if name in policies:
+            job = apply_policy(job, policies[name])
         if location is not None:
             outcome = await processes.run(location, job.payload, task.timeout_ms)
         elif task.is_async:  # `Task.run` inlined, to avoid creating another coroutine
-            outcome = returns.outcome(await task.arguments.call(job, values))
+            outcome = returns.outcome(await with_fresh_connections(task.arguments.call(job, values)))
         else:
             outcome = returns.outcome(await task.run(job, values))
         if type(outcome) is RefusedResult:
@@ -81,9 +106,8 @@ def tasks(*known: Task[..., ..., Any] | ModuleType) -> EachHandler:
 
     # The handler is a function with attributes, not an object, so that `functools.wraps` copies them to a wrapper.
     vars(handle)["on_worker_stop"] = processes.close
-    if policies := {
-        name: policy for name, known_task in by_name.items() if (policy := _policy(known_task)) != JobPolicy()
-    }:
+    vars(handle)["refusal_for"] = refusal_for
+    if policies:
         vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_for
     return handle
 

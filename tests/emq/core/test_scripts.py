@@ -284,6 +284,8 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("extend_locks", "Queue.extend_locks", [], lambda jobs, _: jobs.extend_locks([(ID, 1), (ID, 1)], 5)),
     ("checkpoint", "Queue.checkpoint", 1, lambda jobs, _: jobs.checkpoint(ID, 1, b"", 5)),
     ("delay", "Queue.delay", 1, lambda jobs, _: jobs.delay(ID, 1, delay_ms=5)),
+    ("delay", "Queue.defer", 1, lambda jobs, _: jobs.defer(ID, 1, delay_ms=5)),
+    ("vacate", "Queue.vacate", 1, lambda jobs, _: jobs.vacate([(ID, 1, GROUP)] * 2)),
     ("release", "Queue.release_many", [1, 0], lambda jobs, _: jobs.release_many([(ID, 1)] * 2)),
     ("isolate", "Queue.isolate", 1, lambda jobs, _: jobs.isolate(ID, 1)),
     ("lane_enqueue", "Lanes.enqueue", [1], lambda jobs, _: jobs.lanes.enqueue(GROUP, ID, b"")),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
 
 import pytest
@@ -40,8 +41,30 @@ async def expire_all(make: Maker) -> None:
     await make.jobs.reap()
 
 
+async def reap_like_echomq(make: Maker) -> None:
+    """Requeue every active job without a lane, leaving no record in its row."""
+    for id in await make.members(make.keys.active):
+        await make.conn.command("ZADD", make.keys.pending, 0, id)
+        await make.conn.command("HSET", make.keys.job(id), "state", "pending")
+        await make.conn.command("ZREM", make.keys.active, id)
+
+
+async def lose_worker(make: Maker, reap: Callable[[Maker], Awaitable[None]] = expire_all) -> list[emq.Claim]:
+    """Claim every job as a worker does, and let the leases expire."""
+    claims, _ = await make.jobs.lanes.claim_any_and_look(100, review=True, vacates=True)
+    await reap(make)
+    return claims
+
+
+async def suspects(make: Maker, count: int, expiries: int = 2) -> list[str]:
+    ids = await enqueued(make.jobs, count)
+    for _ in range(expiries):
+        await lose_worker(make)
+    return ids
+
+
 @pytest.mark.usefixtures("starts_processes")
-@pytest.mark.parametrize(("attempts", "crashes"), [(1, 2), (4, 4)])
+@pytest.mark.parametrize(("attempts", "crashes"), [(1, 3), (4, 4)])
 async def test_only_the_crashing_job_dies(valkey_url: str, queue: str, attempts: int, crashes: int) -> None:
     async with emq.connect(valkey_url) as conn:
         make = Maker(conn, queue)
@@ -78,6 +101,73 @@ async def test_jobs_of_a_killed_worker_rerun_concurrently_without_using_an_attem
     assert attempts == [1, 1, 1]
 
 
+async def test_suspects_run_one_at_a_time_while_every_queue_keeps_working(
+    make: Maker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("emq.worker.dispatcher.SUSPECT_DELAY_S", (0.03, 0.03), raising=False)
+    other = Maker(make.conn, make.jobs.name + ".other")
+    ids = [*await suspects(make, 7), *await suspects(other, 1)]
+    go, on_trial, runs = asyncio.Event(), set[str](), list[tuple[int, int]]()
+
+    async def handle(job: emq.HeldJob) -> None:
+        if job.id in ids:
+            on_trial.add(job.id)
+            runs.append((len(on_trial), job.attempt))
+            await go.wait()
+            on_trial.remove(job.id)
+
+    options = emq.WorkerOptions(max_attempts=3)
+    first, second = (emq.Worker(each.jobs, handle, options=options) for each in (make, other))
+    async with running(first), running(second):
+        await until(lambda: bool(on_trial))
+        await make.waiting()
+        await other.waiting()
+        await until(lambda: first.stats.completed == second.stats.completed == 1)
+        go.set()
+        await until(lambda: first.stats.completed + second.stats.completed == 10)
+
+    assert runs == [(1, 1)] * 8
+
+
+async def test_a_crash_beside_other_jobs_costs_a_suspect_no_attempt(make: Maker) -> None:
+    (id,), attempts = await suspects(make, 1), list[int]()
+
+    async def handle(job: emq.HeldJob) -> None:
+        attempts.append(job.attempt)
+        if len(attempts) == 1:  # as if another job had crashed the process
+            await expire_all(make)
+            job.lease.lose()
+
+    async with running(emq.Worker(make.jobs, handle, options=emq.WorkerOptions(max_attempts=2))) as worker:
+        await until(lambda: worker.stats.completed + worker.stats.dead == 1)
+
+    assert (attempts, await make.jobs.admin.state(id)) == ([1, 1], "completed")
+
+
+@pytest.mark.parametrize("failed_before", [False, True])
+async def test_leases_that_echomq_reaps_are_excused_too(make: Maker, failed_before: bool) -> None:
+    await make.waiting()
+    if failed_before:
+        (claim,) = await make.jobs.claim_batch(1)
+        await make.jobs.retry(claim.id, claim.token, delay_ms=0, error="jam")
+        await make.jobs.promote()
+
+    claims = [claim for _ in range(3) for claim in await lose_worker(make, reap_like_echomq)]
+
+    assert [claim.attempt for claim in claims] == [1 + failed_before] * 3
+    assert [getattr(claim, "strikes", 0) for claim in claims] == [0, 1, 2]
+
+
+async def test_a_failure_that_echomq_records_is_not_taken_for_an_expired_lease(make: Maker) -> None:
+    claim = await make.active()
+    await make.conn.command("HSET", make.keys.job(claim.id), "last_error", "jam")
+    await reap_like_echomq(make)  # its retry and promotion leave the same row
+
+    (claim,) = await lose_worker(make)
+
+    assert (type(claim), claim.attempt) == (emq.Claim, 2)
+
+
 class BusyWorker:
     """A worker on another queue of this process, with one long job."""
 
@@ -90,12 +180,12 @@ class BusyWorker:
         await self.go.wait()
 
 
-async def test_suspect_job_waits_until_the_other_workers_in_the_process_are_idle(
+async def test_suspect_that_crashed_in_its_trial_waits_until_the_process_is_idle(
     make: Maker, conn: emq.Connector, queue: str
 ) -> None:
     other, company = BusyWorker(conn, queue), list[int]()
     await enqueued(other.jobs, 1)
-    await make.reaped()
+    await suspects(make, 1, expiries=2)
 
     async def handle(job: emq.HeldJob) -> None:
         await enqueued(other.jobs, 1)
@@ -120,7 +210,7 @@ async def test_suspect_job_that_cannot_be_isolated_is_returned_without_using_an_
 ) -> None:
     other = BusyWorker(conn, queue)
     await enqueued(other.jobs, 1)
-    await make.reaped()
+    await suspects(make, 1, expiries=2)
     worker = emq.Worker(make.jobs, other.handle, options=replace(RERUN, lease_ms=lease_ms))
 
     async with running(other.worker):

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 import pytest
 
 import emq
+from tests.emq.lanes.consistency import A
 from tests.emq.runtime.conftest import enqueued, steal, until, until_saturated
 from tests.emq.runtime.working import running
 
@@ -107,3 +108,28 @@ async def test_a_stopping_worker_completes_or_releases_every_prefetched_batch(
         == counts.completed
     )
     assert (counts.active, counts.pending) == (0, 1_000 - len(given))
+
+
+@pytest.mark.parametrize("in_lanes", [False, True])
+async def test_large_payloads_are_not_prefetched(
+    jobs: emq.Queue, in_lanes: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("emq.worker.dispatcher.PREFETCH_WINDOW_S", 600)
+    monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
+    items = [(emq.mint("JOB"), b"x" * size) for size in [100] * 50 + [600_000] * 8]
+    await (jobs.lanes.enqueue_many([(A, *item) for item in items]) if in_lanes else jobs.enqueue_many(items))
+    go, large = asyncio.Event(), list[str]()
+
+    async def handle(job: emq.HeldJob) -> None:
+        if len(job.payload) > 100:
+            large.append(job.id)
+            await go.wait()
+
+    async with running(emq.Worker(jobs, handle, options=emq.WorkerOptions(concurrency=2))) as worker:
+        await until(lambda: len(large) == 2)
+        await until_saturated(worker)
+        held = worker.stats.held
+        go.set()
+        await until(lambda: worker.stats.completed == 58)
+
+    assert (held, worker.stats.claimed) == (2, 58)

@@ -1,0 +1,28 @@
+"""Writes the log record of a new dead letter."""
+
+from __future__ import annotations
+
+import logging
+import re
+
+from ..escaping import sanitize_record
+
+log: logging.Logger = logging.getLogger("emq.worker")
+log.addFilter(sanitize_record)  # a reason often quotes the payload
+
+HEAD_BYTES = 2_000
+"""How much of a payload is searched for the name of its task. A line of trace context may precede the call."""
+
+_find_task = re.compile(rb'^\{\s*"task"\s*:\s*"([^"]*)"', re.MULTILINE).search
+
+
+def log_dead_letter(queue: str, id: str, payload: bytes, reason: str) -> None:
+    """Log one error that names the job, its queue, its task if it has one, and the reason."""
+    task = match[1].decode(errors="replace") if (match := _find_task(payload, 0, HEAD_BYTES)) else None
+    log.error(
+        "dead-lettered %s in queue %s: %s",
+        id if task is None else f"{id} (task {task})",
+        queue,
+        reason,
+        extra={"event_key": "emq.worker.dead_lettered"},
+    )

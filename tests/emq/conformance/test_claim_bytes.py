@@ -1,0 +1,41 @@
+"""A claim with ``max_bytes`` stops before the job that does not fit."""
+
+from __future__ import annotations
+
+import random
+
+import emq
+from tests.emq.lanes.consistency import find_inconsistencies, groups
+
+
+async def test_each_source_stays_within_the_limit_and_serves_every_job_in_order(jobs: emq.Queue) -> None:
+    rng, sources = random.Random(1), [None, *groups(3)]
+    waiting = {source: emq.mint_many("JOB", 8) for source in sources}
+    for source, ids in waiting.items():
+        items = [(id, b"x" * rng.choice([0, 10, 60, 150])) for id in ids]
+        await (
+            jobs.lanes.enqueue_many([(source, *item) for item in items])
+            if source
+            else jobs.enqueue_many(items)
+        )
+
+    while any(waiting.values()):
+        claims, _ = await jobs.lanes.claim_any_and_look(20, max_bytes=100)
+
+        for in_lane in (False, True):
+            sizes = [len(claim.payload) for claim in claims if bool(claim.group) == in_lane]
+            assert bool(sizes) == any(ids for source, ids in waiting.items() if bool(source) == in_lane)
+            assert sum(sizes) in (*range(101), 150)
+        assert [claim.id for claim in claims] == [waiting[claim.group].pop(0) for claim in claims]
+        assert await find_inconsistencies(jobs.conn, jobs.name) == []
+
+
+async def test_lanes_of_large_jobs_take_turns(lanes: emq.Lanes) -> None:
+    names = groups(2)
+    await lanes.enqueue_many([(name, emq.mint("JOB"), b"x" * 150) for name in names for _ in range(3)])
+
+    served = [
+        claim.group for _ in range(6) for claim in (await lanes.claim_any_and_look(20, max_bytes=100))[0]
+    ]
+
+    assert served == names * 3

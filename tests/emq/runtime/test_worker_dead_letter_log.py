@@ -1,0 +1,89 @@
+"""A worker logs exactly one error for each dead letter, with its task, queue and reason."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+
+import pytest
+
+import emq
+from emq.scripts import script
+from emq.testing import run_until_empty
+from tests.emq.core.makers import Maker
+from tests.emq.runtime.conftest import until
+from tests.emq.runtime.working import running
+from tests.log_events import records
+from tests.proxy import FaultProxy
+
+
+@emq.task(attempts=2)
+async def send(how: str) -> None:
+    if how == "dead":
+        raise emq.Dead("no address")
+    if how == "again":
+        raise emq.Again(error="busy")
+    raise ValueError("jam")
+
+
+@emq.task(attempts=1, timeout=0.01)
+async def hang() -> None:
+    await asyncio.Event().wait()
+
+
+@emq.task(attempts=1)
+async def charge() -> None:
+    await asyncio.Event().wait()
+
+
+HANDLER = emq.tasks(send, hang, charge)
+
+
+async def assert_logged(jobs: emq.Queue, tasks: dict[str, str], caplog: pytest.LogCaptureFixture) -> None:
+    letters = await jobs.dead_letters.browse()
+    errors = [record for record in caplog.records if record.levelno >= logging.ERROR]
+    assert errors == records(caplog, "emq.worker.dead_lettered")
+    assert {letter.id for letter in letters} == set(tasks)
+    for letter in letters:
+        (line,) = (
+            error.getMessage() for error in errors if f"dead-lettered {letter.id}" in error.getMessage()
+        )
+        assert all(part in line for part in (tasks[letter.id], jobs.name, letter.reason))
+
+
+async def test_every_kind_of_failure(make: Maker, caplog: pytest.LogCaptureFixture) -> None:
+    expired = await make.waiting(charge.payload().encode())
+    await make.jobs.claim()
+    await make.expire_lease(expired)
+    tasks = {expired: "task charge", await make.waiting(hang.payload().encode()): "task hang"}
+    tasks |= {
+        await make.waiting(send.payload(how).encode()): "task send" for how in ("dead", "again", "raise")
+    }
+    tasks[await make.waiting(b"not a call")] = ""
+
+    await run_until_empty(make.jobs, HANDLER)
+
+    await assert_logged(make.jobs, tasks, caplog)
+    assert b"process=True" in (await make.field(expired, "last_error") or b"")
+
+
+async def test_shutdown(make: Maker, caplog: pytest.LogCaptureFixture) -> None:
+    id = await make.waiting(charge.payload().encode())
+
+    async with running(emq.Worker(make.jobs, HANDLER, options=emq.WorkerOptions(grace_ms=1))) as worker:
+        await until(lambda: bool(worker._dispatcher.running))
+
+    await assert_logged(make.jobs, {id: "task charge"}, caplog)
+
+
+async def test_lost_reply(
+    proxy: FaultProxy, direct_jobs: emq.Queue, caplog: pytest.LogCaptureFixture
+) -> None:
+    id = await Maker(direct_jobs.conn, direct_jobs.name).waiting(send.payload("dead").encode())
+    proxy.cut_after_commands(1, match=script("retry").sha)
+
+    async with emq.connect(proxy.url) as conn:
+        stats = await run_until_empty(conn.queue(direct_jobs.name), HANDLER)
+
+    assert (proxy.counts.cuts, stats.dead) == (1, 1)
+    await assert_logged(direct_jobs, {id: "task send"}, caplog)
