@@ -132,7 +132,6 @@ class Worker:
         self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
         self._has_started = False
         self._claim_reply_lost = False
-        self._after_suspect = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_at: float | None = None
         self._first_source: ClaimSource = "lanes"
@@ -253,7 +252,10 @@ class Worker:
             self._dispatcher.changed.clear()
             # Decide whether the worker is idle before claiming. A job that fails while the claim is in flight may be
             # due for retry immediately, so an empty claim alone does not prove that no work remains.
-            is_idle = until_empty and not self._dispatcher.held and not len(self._completer)
+            suspects_due_s = self._completer.postponed_until - time.monotonic()
+            is_idle = until_empty and not (
+                self._dispatcher.held or len(self._completer) or suspects_due_s > 0
+            )
             if is_idle:
                 await self._maintenance.reap_now()
                 is_idle = await self._relay.deliver()
@@ -277,6 +279,8 @@ class Worker:
                 was_woken = await self._wait_for_work(self._rate_limit_wait_s)
             elif is_idle and not self._outage.lasts:
                 return
+            elif until_empty and suspects_due_s > 0:
+                was_woken = await self._wait_for_work(max(suspects_due_s, SHORT_WAIT_S))
             elif until_empty:
                 await self._wait_for_settlement()
             else:
@@ -299,11 +303,16 @@ class Worker:
         try:
             # If a claim's reply is lost, its jobs are stuck until their leases expire. After a lost reply, therefore,
             # claim one job at a time until a claim succeeds.
-            size = 1 if self._claim_reply_lost or self._after_suspect else capacity
+            size = 1 if self._claim_reply_lost else capacity
             first_source, self._first_source = self._first_source, _OTHER_SOURCE[self._first_source]
             self._claiming = asyncio.create_task(
                 self._jobs.claim_any_and_look(
-                    size, lease_ms=self._options.lease_ms, first=first_source, review=True
+                    size,
+                    lease_ms=self._options.lease_ms,
+                    first=first_source,
+                    review=True,
+                    max_bytes=self._dispatcher.claim_bytes,
+                    vacates=True,
                 )
             )
             # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.
@@ -321,7 +330,6 @@ class Worker:
         self._outage.succeeded("claiming")
         should_start = not self._stopping.is_set() and not isolation.in_progress()
         self._dispatcher.dispatch(claims, leased_at, start=should_start)
-        self._after_suspect = self._dispatcher.suspect is not None  # the next job is likely a suspect too
         return bool(claims)
 
     async def _wait_for_work(self, max_s: float = math.inf) -> bool:

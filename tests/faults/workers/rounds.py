@@ -14,7 +14,8 @@ from pathlib import Path
 
 import emq
 from emq.queue.views import State
-from emq.worker.dispatcher import INTERRUPTED_REASON, LEASE_EXPIRED_REASON
+from emq.worker.settler import INTERRUPTED_REASON
+from emq.worker.triage import LEASE_EXPIRED_REASON
 from tests.faults.workers import journal
 from tests.faults.workers.app import LEASE_VARIABLE, Kind
 from tests.faults.workers.checks import ENDED, History, violations
