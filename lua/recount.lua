@@ -9,6 +9,7 @@ ARGV   1 cursor     string  '0' at first, then the previous step's cursor
        3 mode       string  'dry' only counts the problems; anything else corrects them
 BUILT  job:<id>     hash    its group
        gactive      hash    group -> jobs in flight
+       stopping     zset    lane places of cancelled jobs whose handlers still run
        glimit       hash    group -> concurrency limit
        paused       set     paused groups
        resting      zset    lanes that are out of the ring until their rate limit allows a job
@@ -39,7 +40,7 @@ end
 
 local apply = mode ~= 'dry'
 
--- Return the number of active jobs in each group.
+-- Return the number of active jobs in each group, including cancelled ones whose handlers still run.
 local function count_active()
   local counted = {}
   for _, id in ipairs(redis.call('ZRANGE', active, 0, -1)) do
@@ -47,6 +48,10 @@ local function count_active()
     if group then
       counted[group] = (counted[group] or 0) + 1
     end
+  end
+  for _, place in ipairs(redis.call('ZRANGE', base .. 'stopping', 0, -1)) do
+    local group = string.match(place, '%S*$')
+    counted[group] = (counted[group] or 0) + 1
   end
   return counted
 end

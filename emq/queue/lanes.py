@@ -305,6 +305,8 @@ class Lanes(QueueBase):
         lease_ms: Milliseconds = 30_000,
         first: Literal["lanes", "pending"] = "lanes",
         review: bool = False,
+        max_bytes: int | None = None,
+        vacates: bool = False,
     ) -> tuple[list[Claim], int | None]:
         """Like :meth:`claim_any`, but also return the milliseconds until a rate limit allows a claim, or ``None``.
 
@@ -312,6 +314,10 @@ class Lanes(QueueBase):
             review: count an expired lease as an attempt only if the job ran alone in its process, and return jobs whose
                 leases expired as :class:`emq.results.Suspect` objects. The caller must :meth:`isolate` each suspect;
                 otherwise, a job that crashes its workers is retried forever.
+            max_bytes: take at most this many bytes of payload from lanes, and as many from the other jobs. The first
+                job of each kind is claimed whatever its size.
+            vacates: a lane job that is cancelled keeps its place in the lane until the caller calls :meth:`vacate`, or
+                its lease expires. This implies ``review``.
 
         Source: lua/claim.lua
         """
@@ -319,7 +325,14 @@ class Lanes(QueueBase):
             raise MalformedArgument(f"first must be 'lanes' or 'pending', not {first!r:.40}")
         source: Source = "lanes+pending" if first == "lanes" else "pending+lanes"
         return await claim_from(
-            self._conn, self._keys, source, size, positive_ms(lease_ms, "lease_ms"), review
+            self._conn,
+            self._keys,
+            source,
+            size,
+            positive_ms(lease_ms, "lease_ms"),
+            review,
+            max_bytes,
+            vacates,
         )
 
     async def pause(self, group: str) -> bool:
