@@ -154,7 +154,6 @@ async def _serve(root: Path, folder: Path, *, http2: bool) -> AsyncIterator[tupl
             "CODEMOJEX_HOME": str(home),
             "MINIAPP_URL": "https://miniapp.invalid/",
             "MINIAPP_LISTEN": f"127.0.0.1:{port}",
-            "LOG_LEVEL": "ERROR",
         }
         await stack.enter_async_context(_run([sys.executable, "-m", "codemojex", "up"], home, settings, port))
         if http2:
@@ -168,9 +167,6 @@ _CADDYFILE = """{{
     admin off
     auto_https off
     default_sni 127.0.0.1
-    log {{
-        level ERROR
-    }}
 }}
 https://:{port} {{
     bind 127.0.0.1
@@ -186,14 +182,16 @@ async def _run(
 ) -> AsyncIterator[None]:
     """Run a server during the block, which starts once it listens. It inherits no settings but PATH."""
     environment = {"PATH": os.environ["PATH"], "HOME": str(home), **settings}
-    process = await asyncio.create_subprocess_exec(
-        *command, cwd=home, env=environment, stdout=subprocess.DEVNULL
-    )
+    log = home / f"{port}.log"
+    with log.open("wb") as output:
+        process = await asyncio.create_subprocess_exec(
+            *command, cwd=home, env=environment, stdout=output, stderr=output
+        )
     try:
         async with asyncio.timeout(_START_TIMEOUT_S):
             while not _is_listening(port):
                 if process.returncode is not None:
-                    raise RuntimeError(f"{' '.join(command)} exited with {process.returncode}")
+                    raise RuntimeError(f"{' '.join(command)} has exited:\n{log.read_text('utf-8')}")
                 await asyncio.sleep(0.1)
         yield
     finally:

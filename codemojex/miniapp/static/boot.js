@@ -70,8 +70,9 @@
    * Fetch files at the same time, and return the status of each, or 0 if it did not arrive whole.
    * @param {string[]} urls
    * @param {number} stallMs The remaining requests are aborted once none has finished for this long.
+   * @param {(url: string) => void} onArrival
    */
-  async function fetchAll(urls, stallMs) {
+  async function fetchAll(urls, stallMs, onArrival = () => {}) {
     const controller = new AbortController();
     const watch = () => setTimeout(() => controller.abort(), stallMs);
     let watchdog = watch();
@@ -82,6 +83,7 @@
           .catch(() => 0);
         clearTimeout(watchdog);
         watchdog = watch();
+        if (status === 200) onArrival(url);
         return status;
       }),
     );
@@ -94,7 +96,7 @@
     let missing = urls;
     let failures = 0; // consecutive rounds in which no file arrived
     for (;;) {
-      const statuses = await fetchAll(missing, STALL_MS * Math.min(failures + 1, 4));
+      const statuses = await fetchAll(missing, STALL_MS * Math.min(failures + 1, 4), preload);
       const errors = statuses.filter((status) => status !== 200);
       if (errors.length === 0) return;
       failures = errors.length < missing.length ? 0 : failures + 1;
@@ -160,14 +162,15 @@
     });
   }
 
+  /** @param {string} href A file in the cache. If it is a module, the browser compiles it while others download. */
+  function preload(href) {
+    if (href.endsWith(".js")) add("link", { rel: "modulepreload", href }).catch(() => {});
+  }
+
   /** @param {string[]} urls */
   async function run(urls) {
     const styles = urls.filter((url) => url.endsWith(".css"));
-    const stylesLoaded = Promise.all(styles.map((href) => add("link", { rel: "stylesheet", href })));
-    // Without these hints, the browser finds the modules one level of imports at a time.
-    for (const href of urls.filter((url) => url.endsWith(".js")))
-      add("link", { rel: "modulepreload", href }).catch(() => {});
-    await stylesLoaded;
+    await Promise.all(styles.map((href) => add("link", { rel: "stylesheet", href })));
     await add("script", { type: "module", src: `${root}static/main.js` });
   }
 
