@@ -74,7 +74,7 @@ async def test_every_failure_screen_fits_a_small_phone_and_offers_a_way_on(game,
         await app.check(f"failure-{language}-{stage}-{kind}")
 
     def api_error(code: int, reason: str):
-        return refusal(code, reason, error_message(load_language(language), reason))
+        return refusal(code, reason, error_message(load_language(language), reason, bot="codemojex_bot"))
 
     for pattern, fault, kind in [
         ("/assets/", status(502), "down"),
@@ -91,7 +91,7 @@ async def test_every_failure_screen_fits_a_small_phone_and_offers_a_way_on(game,
         (refusal(401, "auth_expired"), "expired", "expired-title"),
         (refusal(401, "auth_missing"), "broken", "broken-title"),
         (refusal(403, "banned"), "banned", "banned-title"),
-        (refusal(403, "not_a_member"), "not-member", "not-member-title"),
+        (api_error(403, "not_a_member"), "not-member", "not-member-title"),
         (api_error(403, "member_unrecognized"), "unrecognized", "unrecognized-title"),
         (api_error(404, "no_such_group"), "link", "link-title"),
         (refusal(429, "too_much"), "wait", "wait-title"),

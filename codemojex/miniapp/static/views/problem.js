@@ -19,7 +19,7 @@ export function problem({ kind, detail = "" }) {
     expired: ["⏳", t("expired-title"), t("expired-text"), closeApp, playInChat],
     banned: ["🚫", t("banned-title"), t("banned-text"), openChat, closeApp],
     maintenance: ["🛠️", t("maintenance"), t("maintenance-text"), tryAgain, closeApp], // the chat is closed too
-    "not-member": ["🔒", t("not-member-title"), t("not-member-text"), playInChat, tryAgain],
+    "not-member": ["🔒", t("not-member-title"), detail || t("not-member-text"), tryAgain, playInChat],
     unrecognized: ["👋", t("unrecognized-title"), detail, tryAgain, playInChat],
     link: ["🔗", t("link-title"), detail, playHere, playInChat],
     gone: ["🧩", t("gone-title"), detail, playHere, playInChat],
