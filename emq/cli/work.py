@@ -10,11 +10,14 @@ from typing import Annotated
 
 import typer
 
+from ..connection.connector import REMEMBER_MS
 from ..connection.urls import parse_url
+from ..durations import to_ms
 from ..keys import Keyspace
 from ..worker.options import MAX_ATTEMPTS, MAX_DELAY_MS
 from .runner.config import Config
 from .runner.group import Totals
+from .runner.liveness import serving_liveness
 from .runner.loading import LoadError
 from .runner.process import run_process
 from .runner.supervisor import Supervisor
@@ -155,6 +158,29 @@ def work(
         typer.Option(case_sensitive=False, help="The lowest level to log.", show_default="info"),
     ] = None,
     as_json: Json = False,
+    remember: Annotated[
+        float,
+        typer.Option(
+            min=0,
+            callback=_reject_overflow,
+            help="Seconds for which the result and the id of a completed job are kept.",
+        ),
+    ] = REMEMBER_MS // 1_000,
+    max_jobs: Annotated[
+        int | None,
+        typer.Option(
+            min=1,
+            help="Replace a process after N jobs, without interrupting them. Implies --processes 1 by default.",
+        ),
+    ] = None,
+    liveness: Annotated[
+        str,
+        typer.Option(
+            metavar="[HOST:]PORT",
+            help="Serve /live for a liveness probe. It fails if the workers are stuck, but not during a server outage.",
+            show_default=False,
+        ),
+    ] = "",
 ) -> None:
     """Run a handler on the jobs of one or more queues.
 
@@ -163,6 +189,8 @@ def work(
     for queue in queues:
         Keyspace(queue)  # reject an invalid name before waiting for the server
     parse_url(url)
+    if max_jobs is not None:
+        processes = processes or 1  # only a supervisor can replace a process
     config = Config(
         handler=handler,
         queues=tuple(dict.fromkeys(queues)),
@@ -182,6 +210,9 @@ def work(
         log_level=log_level and log_level.value,
         supervised=processes is not None,
         rerun_interrupted=rerun_interrupted,
+        remember_ms=to_ms(remember, "--remember"),
+        max_jobs=max_jobs,
+        liveness=parse_host_and_port(liveness, "--liveness") if liveness else None,
     )
     try:
         totals, has_failed = (
@@ -199,7 +230,10 @@ def work(
 
 def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:
     if os.name != "posix":
-        raise typer.BadParameter("needs Linux, macOS or another Unix", param_hint="--processes")
+        raise typer.BadParameter(
+            "needs Linux, macOS or another Unix",
+            param_hint="--max-jobs" if config.max_jobs else "--processes",
+        )
     if processes > 1 and os.environ.get("EMQ_NODE"):
         raise typer.BadParameter(
             "must be 1 while EMQ_NODE is set, because processes with one node id mint the same job ids",
@@ -207,7 +241,8 @@ def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:
         )
     config.start_logging()
     supervisor = Supervisor(config, processes)
-    asyncio.run(supervisor.run())
+    with serving_liveness(config.liveness, supervisor.stuck):
+        asyncio.run(supervisor.run())
     return supervisor.totals, supervisor.failed
 
 

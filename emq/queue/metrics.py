@@ -86,6 +86,16 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
         ),
         gauge("emq_worker_held", "Jobs that this worker currently holds.", {"": stats.held}),
         gauge(
+            "emq_worker_overdue_handlers",
+            "Handlers that are still running after a timeout or cancellation.",
+            {"": stats.overdue},
+        ),
+        gauge(
+            "emq_worker_stuck",
+            "1 while the worker is stuck and its process must be replaced.",
+            {"": float(stats.stuck)},
+        ),
+        gauge(
             "emq_worker_claim_age_seconds",
             "Time since the server last answered a claim, even an empty one.",
             age,

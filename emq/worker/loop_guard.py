@@ -16,6 +16,7 @@ from ..queue.jobs import Queue
 from ..results import Again
 from .completer import Completer, Ending, settle_unfinished
 from .dispatcher import Call, Dispatcher
+from .health import STUCK_AFTER_LEASES
 from .lease import Lease
 from .slots import slot_for_task
 
@@ -25,11 +26,12 @@ SAMPLE_INTERVAL_S = 0.1
 BLOCKED_THRESHOLD_S = 0.2
 """Once the loop has been blocked for this long, the guard settles and releases jobs on the loop's behalf."""
 
-MAX_BLOCKED_LEASES = 3
-"""One handler may block the loop for this many lease durations. A lower limit would fail CPU-bound jobs, or jobs on a
-machine that is swapping. A higher limit would delay the jobs held by a loop that never recovers."""
+MIN_SETTLE_TIMEOUT_S = 1.0
 
 log: logging.Logger = logging.getLogger("emq.worker")
+
+_guards: set[LoopGuard] = set()
+"""The guards that are watching. A process may run several workers on one loop."""
 
 
 class LoopGuard:
@@ -37,12 +39,14 @@ class LoopGuard:
 
     While the loop is blocked, the guard settles finished jobs, releases those that have not started, and pauses the
     timeouts of the other running jobs. The blocking handler cannot be cancelled, so the guard fails its job when it
-    times out or has blocked for three lease durations. In the second case the worker's other leases are left to expire.
+    times out or has blocked for three lease durations. In the second case the worker is stuck, and its other leases
+    are left to expire. A job in a lane is failed only in the second case, because that lets the lane's next job start.
     """
 
     def __init__(self, queue: Queue, lease_ms: int, dispatcher: Dispatcher, completer: Completer) -> None:
         self._queue = queue
         self._lease_s = lease_ms / 1000
+        self._limit_s = STUCK_AFTER_LEASES * self._lease_s
         self._dispatcher = dispatcher
         self._completer = completer
         self._loop = asyncio.get_running_loop()
@@ -51,33 +55,74 @@ class LoopGuard:
         self._sampled_at = self._blocker_since = time.monotonic()
         self._blocker: tuple[object, Call | None] = (None, None)
         self._has_logged = False
+        self._given_up_ping: float | None = None
+        self._failing = asyncio.Lock()
+
+    @property
+    def is_stuck(self) -> bool:
+        """Whether the loop has been blocked for too long, and the blocking job has been failed. Thread-safe."""
+        if self._pinged_at is None:
+            return False
+        if time.monotonic() - self._sampled_at > 2 * self._limit_s:
+            return True  # the guard is blocked too, as when a handler hangs while it holds the log's lock
+        # The blocking job may belong to another worker, which needs a moment to fail it before the process exits.
+        return self._has_given_up and all(
+            guard._has_given_up for guard in self._neighbours() if guard._limit_s <= self._limit_s
+        )
+
+    @property
+    def _has_given_up(self) -> bool:
+        return self._given_up_ping is not None and self._given_up_ping == self._pinged_at
+
+    @property
+    def _is_blocked_too_long(self) -> bool:
+        return time.monotonic() - self._blocker_since >= self._limit_s
+
+    def _neighbours(self) -> list[LoopGuard]:
+        return [guard for guard in list(_guards) if guard._loop is self._loop and guard is not self]
 
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Sample the loop until cancelled. ``connect`` returns the queue on the keeper's connection."""
-        while True:
-            await asyncio.sleep(min(SAMPLE_INTERVAL_S, self._lease_s / 6))
-            if self._sample() < BLOCKED_THRESHOLD_S:
-                continue
-            self._dispatcher.release_overdue()
-            if not len(self._completer):
-                continue
+        _guards.add(self)
+        try:
+            while True:
+                await asyncio.sleep(min(SAMPLE_INTERVAL_S, self._lease_s / 6))
+                if self._sample() >= BLOCKED_THRESHOLD_S:
+                    await self._act_for_loop(connect)
+        finally:
+            _guards.discard(self)
+
+    async def _act_for_loop(self, connect: Callable[[], Awaitable[Queue]]) -> None:
+        ping, must_give_up = self._pinged_at, self._is_blocked_too_long and not self._has_given_up
+        self._dispatcher.release_overdue()
+        if len(self._completer) or must_give_up:
             with contextlib.suppress(EmqError, OSError):  # the next sample or the worker's loop will retry
-                async with asyncio.timeout(self._lease_s / 4):
+                async with asyncio.timeout(max(self._lease_s / 4, MIN_SETTLE_TIMEOUT_S)):
                     conn = (await connect()).conn
                     queue = Queue(conn, self._queue.name, remember_ms=self._queue.remember_ms)
                     await self._completer.flush_from_thread(queue)
+                    if must_give_up:
+                        await self(queue, ())
+        if must_give_up:
+            self._given_up_ping = ping
 
     async def __call__(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
         """Fail the job that has blocked the loop for too long. Return the leases that must not be extended."""
+        async with self._failing:
+            return await self._fail_blocker(jobs, leases)
+
+    async def _fail_blocker(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
         blocked_s = self._sample()
         if blocked_s < self._lease_s / 4:
             return ()
-        blocked_too_long = time.monotonic() - self._blocker_since >= MAX_BLOCKED_LEASES * self._lease_s
+        blocked_too_long = self._is_blocked_too_long
         _, call = self._blocker
         frame = sys._current_frames().get(self._loop_thread_id)
         stack = "".join(traceback.format_stack(frame)) if frame is not None else ""
         endings: list[Ending] = []
-        if call is not None and (blocked_too_long or call.time_left_s < 0):
+        if call is not None and (
+            blocked_too_long or (call.time_left_s < 0 and not any(job.group for job in call.jobs))
+        ):
             reason = f"the event loop of its worker was blocked for at least {blocked_s * 1000:.0f} ms"
             failure = Again(error=reason, traceback=stack)
             endings = [self._dispatcher.ending(job, failure) for job in call.jobs if job.lease.held]
@@ -93,9 +138,10 @@ class LoopGuard:
                 extra={"event_key": "emq.worker.loop_blocked"},
             )
         await asyncio.gather(*(self._fail(jobs, ending) for ending in endings))
-        return (
-            leases if blocked_too_long else [ending.lease for ending in endings if ending.lease is not None]
-        )
+        failed_leases = [ending.lease for ending in endings if ending.lease is not None]
+        for lease in failed_leases:
+            lease.lose()
+        return leases if blocked_too_long else failed_leases
 
     def _sample(self) -> float:
         """Return how long the loop has been blocked, and extend the timeouts of the calls that are not blocking it."""
@@ -109,7 +155,8 @@ class LoopGuard:
         if task is not None and (slot := slot_for_task(task)) is not None:
             culprit = next((call for call in calls if call.slot is slot), None)
         else:  # possibly a task or callback that a handler created
-            culprit = calls[0] if len(calls) == 1 else None
+            is_alone = len(calls) == 1 and not any(guard._dispatcher.running for guard in self._neighbours())
+            culprit = calls[0] if is_alone else None
         if (task, culprit) != self._blocker:
             self._blocker, self._blocker_since = (task, culprit), self._sampled_at
         for call in calls:

@@ -238,6 +238,9 @@ class WorkerStats:
         stale: jobs whose fencing token was out of date when the worker tried to settle them.
         refused: jobs that the server refused to settle. Their leases are left to expire.
         executor: how leases were last extended: ``native`` or ``scripts``.
+        running: handler calls that are running now, and have not timed out or been cancelled.
+        overdue: handlers that are still running after a timeout or cancellation, usually in a thread.
+        stuck: whether the worker is stuck; see :attr:`emq.Worker.stuck`.
     """
 
     claimed: int = 0
@@ -257,3 +260,6 @@ class WorkerStats:
     claimed_at: float | None = None
     leases: LeaseStats = field(default_factory=LeaseStats)
     released: int = 0
+    running: int = 0
+    overdue: int = 0
+    stuck: bool = False

@@ -15,16 +15,19 @@ from ..backoff import Outage
 from ..compat.calls import argument_aliases
 from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
+from ..durations import Milliseconds
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain
 from ..keys import Keyspace
 from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
+from ..queue.validation import non_negative_ms
 from ..results import Claim
 from . import handlers, isolation
 from .cancellations import watch_cancellations
 from .completer import Completer, Release
 from .dispatcher import Dispatcher
 from .handlers import BatchHandler, EachHandler
+from .health import Stuck, has_stuck_handler
 from .job import JobRecords
 from .lease import Lease
 from .lease_keeper import LeaseKeeper
@@ -139,6 +142,9 @@ class Worker:
         self._helper_error: BaseException | None = None
         self._wait_future: asyncio.Future[bytes | None] | None = None
         self._grace_timeout: asyncio.Timeout | None = None
+        self._grace_s = math.inf
+        self._guard: LoopGuard | None = None
+        self._ended_stuck = False
         self._stopping = asyncio.Event()
         self._ended = asyncio.Event()
         self._isolator = isolation.Isolator(queue, self._dispatcher, self._options.lease_ms, self._stopping)
@@ -160,8 +166,25 @@ class Worker:
             held=dispatcher.held,
             claimed_at=self._claimed_at,
             leases=self._keeper.stats,
+            running=len(dispatcher.running),
+            overdue=len(dispatcher.overdue),
+            stuck=self.stuck is not None,
             **asdict(self._completer.counts),
         )
+
+    @property
+    def stuck(self) -> str | None:
+        """Why the worker is stuck, or ``None`` if it is healthy. Any thread may read this, as a health check does.
+
+        A worker is stuck if, for three lease durations, one handler has blocked its event loop or has kept running
+        after its timeout. A server outage or a long job does not count. Python cannot stop such code, so replace the
+        process; ``emq work`` does that automatically. The worker itself never ends its process.
+        """
+        if self._guard is not None and self._guard.is_stuck:
+            return Stuck.LOOP
+        if self._ended_stuck or has_stuck_handler(self._dispatcher, self._options.lease_ms):
+            return Stuck.HANDLER
+        return None
 
     async def run(self, *, until_empty: bool = False) -> None:
         """Process jobs until ``stop()`` is called.
@@ -171,6 +194,7 @@ class Worker:
         Args:
             until_empty: also return once every job is settled and none can be claimed. The worker waits for jobs that a
                 rate limit is delaying, but not for jobs that are due later, paused or held by another worker.
+                It waits for a handler that has timed out only until the worker is :attr:`stuck`.
 
         Raises:
             Closed: the connector was closed.
@@ -191,7 +215,9 @@ class Worker:
             self._ended.set()
 
     async def _serve(self, until_empty: bool) -> None:
-        guard = LoopGuard(self._queue, self._options.lease_ms, self._dispatcher, self._completer)
+        self._guard = guard = LoopGuard(
+            self._queue, self._options.lease_ms, self._dispatcher, self._completer
+        )
         self._keeper.start(guard, guard.watch)
         helpers = [
             asyncio.create_task(helper.run())
@@ -204,26 +230,40 @@ class Worker:
             await self._work(until_empty)
         finally:
             try:
+                self._ended_stuck = self.stuck is Stuck.HANDLER
                 await self._release_remaining()
             finally:
+                self._guard = None
                 await self._stop_helpers([*helpers, self._claiming] if self._claiming else helpers)
         if self._helper_error is not None:
             raise self._helper_error
 
-    def stop(self) -> None:
+    def stop(self, *, grace_ms: Milliseconds | None = None) -> None:
         """Shut down gracefully: stop claiming and release the jobs that have not started.
 
-        Running jobs have ``grace_ms`` to finish. After that, they are cancelled and released without using up an
-        attempt. A cancelled job with a single attempt is dead-lettered instead, unless ``rerun_interrupted`` is set.
+        Running jobs have ``grace_ms`` to finish, by default the worker's option. After that, they are cancelled and
+        released without using up an attempt. A cancelled job with a single attempt is dead-lettered instead, unless
+        ``rerun_interrupted`` is set. Calling this again can shorten the grace period, but not extend it.
         """
+        grace_ms = self._options.grace_ms if grace_ms is None else non_negative_ms(grace_ms, "grace_ms")
+        self._grace_s = min(self._grace_s, grace_ms / 1000)
+        self.stop_claiming()
+        self._start_grace_period()
+
+    def stop_claiming(self) -> None:
+        """Shut down like :meth:`stop`, but let the running jobs finish however long they take."""
         self._stopping.set()
         self._dispatcher.release_waiting()
         self._dispatcher.changed.set()
         if self._wait_future is not None:
             self._wait_future.cancel()
-        if self._grace_timeout is not None and self._grace_timeout.when() is None:
-            # The deadline also ends a claim that is waiting for an unresponsive server.
-            self._grace_timeout.reschedule(asyncio.get_running_loop().time() + self._options.grace_ms / 1000)
+
+    def _start_grace_period(self) -> None:
+        # The deadline also ends a claim that is waiting for an unresponsive server.
+        timeout = self._grace_timeout
+        if timeout is not None and self._grace_s < math.inf and not timeout.expired():
+            deadline = asyncio.get_running_loop().time() + self._grace_s
+            timeout.reschedule(min(deadline, timeout.when() or math.inf))
 
     async def stopped(self) -> None:
         """Wait until ``run()`` has ended."""
@@ -233,8 +273,7 @@ class Worker:
         """Run until every job is settled after a stop, or until the grace period ends."""
         try:
             async with asyncio.timeout(None) as self._grace_timeout:
-                if self._stopping.is_set():
-                    self.stop()
+                self._start_grace_period()
                 await self._claim_until_stopped(until_empty)
                 self._dispatcher.return_suspect(Release.UNSTARTED)
                 await self._dispatcher.idle()
@@ -260,6 +299,9 @@ class Worker:
                 await self._maintenance.reap_now()
                 is_idle = await self._relay.deliver()
                 await self._maintenance.promote_now()
+            if until_empty and await self._only_stuck_handlers_remain():
+                self.stop(grace_ms=0)
+                return
             capacity = self._dispatcher.capacity
             if (suspect := self._dispatcher.suspect) is not None:
                 await self._isolator.run(suspect.jobs[0])
@@ -270,7 +312,7 @@ class Worker:
                 # job counts to find out whether the queue is empty.
                 if is_idle and not self._dispatcher.slots.free and await self._is_empty():
                     return
-                await self._dispatcher.changed.wait()
+                await (self._wait_for_settlement() if until_empty else self._dispatcher.changed.wait())
             elif await self._claim(capacity) or (was_woken and await self._promote_due_work()):
                 was_woken = False
             elif self._rate_limit_wait_s is not None:
@@ -285,6 +327,13 @@ class Worker:
                 await self._wait_for_settlement()
             else:
                 was_woken = await self._wait_for_work()
+
+    async def _only_stuck_handlers_remain(self) -> bool:
+        """Return whether the worker is stuck, is running no other job and cannot claim one."""
+        dispatcher = self._dispatcher
+        if self.stuck is not Stuck.HANDLER or dispatcher.running:
+            return False
+        return not (dispatcher.slots.free and await self._claim(1)) and not dispatcher.running
 
     async def _is_empty(self) -> bool:
         try:

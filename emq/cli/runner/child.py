@@ -1,14 +1,24 @@
 """The entry point of a supervised worker process.
 
-It reads its `Config` from a socket and answers with JSON lines: ``ready`` once startup has succeeded, then
-``totals`` after a clean exit, or ``error`` with a message.
+It reads its `Config` from a socket and answers with JSON lines, each with one of these keys:
+
+- ``ready``: startup has succeeded.
+- ``stuck``: a heartbeat, with the reason if the process is stuck.
+- ``retiring``: the process has stopped claiming, and must be replaced when it exits.
+- ``handed_over``: the process has closed its ports, and must be replaced now.
+- ``finishing``: the workers have ended, and so have the heartbeats.
+- ``totals`` or ``error``: the job counts or a message, just before the process exits.
 """
 
 from __future__ import annotations
 
+import contextlib
+import faulthandler
 import json
+import signal
 import socket
 import sys
+import threading
 
 from ...errors import EmqError
 from ...worker.subprocesses import die_with_parent
@@ -17,6 +27,10 @@ from .loading import LoadError
 from .process import run_process
 
 USAGE_ERROR_EXIT_CODE = 2
+
+DUMP_SIGNAL = getattr(signal, "SIGVTALRM", signal.SIGTERM)  # Windows lacks it, but has no supervisor either
+"""Makes a worker process print its threads' stacks and die, even while a C call holds the interpreter lock.
+Applications rarely use this signal, and it leaves no core dump."""
 
 
 def main() -> None:
@@ -28,12 +42,16 @@ def main() -> None:
         fields, sys.argv = json.loads(stream.readline())
     fields |= {name: tuple(value) for name, value in fields.items() if isinstance(value, list)}
     config = Config(**fields)
+    lock = threading.Lock()
+    with contextlib.suppress(RuntimeError):  # there is no stderr
+        faulthandler.register(DUMP_SIGNAL, chain=True)
 
     def report(**message: object) -> None:
-        channel.sendall(json.dumps(message).encode() + b"\n")
+        with lock, contextlib.suppress(ConnectionError):  # this process dies with its supervisor
+            channel.sendall(json.dumps(message).encode() + b"\n")
 
     try:
-        report(totals=run_process(config, lambda: report(ready=True)))
+        report(totals=run_process(config, report))
     except (EmqError, OSError) as error:
         report(error=str(error))
         sys.exit(USAGE_ERROR_EXIT_CODE if isinstance(error, LoadError) else 1)

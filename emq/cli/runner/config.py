@@ -6,6 +6,8 @@ import logging
 from dataclasses import dataclass, field
 
 from ...backoff import exponential, fixed
+from ...connection.connector import REMEMBER_MS
+from ...worker.health import STUCK_AFTER_LEASES
 from ...worker.options import WorkerOptions
 from ..shell import start_logging
 
@@ -14,6 +16,9 @@ CLEANUP_TIMEOUT_S = 2.0
 
 LIFESPAN_TIMEOUT_S = 5.0
 """The extra shutdown time allowed for the application's lifespan context manager to exit."""
+
+MIN_FROZEN_S = 5.0
+"""With very short leases, a supervisor still allows this much silence, because a busy machine can cause it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,8 +42,22 @@ class Config:
     metrics: tuple[str, int] | None
     log_level: str | None
     supervised: bool
-    # This field needs a default, because a supervisor that is still running an older release does not send it.
+    # These fields need defaults, because a supervisor that is still running an older release does not send them.
     rerun_interrupted: bool = False
+    remember_ms: int = REMEMBER_MS
+    max_jobs: int | None = None
+    liveness: tuple[str, int] | None = None
+    overlap: bool = False  # whether the supervisor can start a replacement while the process is still running
+
+    @property
+    def heartbeat_s(self) -> float:
+        """The interval at which a process checks its workers and reports to its supervisor."""
+        return min(self.lease_ms / 3_000, 1.0)
+
+    @property
+    def frozen_after_s(self) -> float:
+        """How long a process may send no report before its supervisor kills it."""
+        return max(STUCK_AFTER_LEASES * self.lease_ms / 1_000, MIN_FROZEN_S)
 
     @property
     def shutdown_s(self) -> float:

@@ -11,6 +11,7 @@ from typing import Any, TypeAlias
 from ...errors import EmqError
 from ...queue.jobs import Queue
 from ...queue.metrics import Metric, of_queue, of_worker
+from ...worker.health import Stuck
 from ...worker.worker import Worker
 
 COUNTED_STATS = ("claimed", "completed", "retried", "dead")
@@ -49,11 +50,27 @@ class WorkerGroup:
             if self._total_claimed() == claimed_before:
                 return
 
-    def stop(self) -> None:
+    @property
+    def has_running_jobs(self) -> bool:
+        """Whether any handler is running that has not timed out or been cancelled."""
+        return any(worker.stats.running for worker in self._workers.values())
+
+    def stop(self, *, grace_ms: int | None = None) -> None:
         """Start a graceful shutdown of every worker."""
         self._stopping = True
         for worker in self._workers.values():
-            worker.stop()
+            worker.stop(grace_ms=grace_ms)
+
+    def stop_claiming(self) -> None:
+        """Let every worker finish its running jobs, however long they take, and start no others."""
+        self._stopping = True
+        for worker in self._workers.values():
+            worker.stop_claiming()
+
+    def stuck(self) -> str | None:
+        """Return why a worker is stuck, or ``None``. A blocked event loop is reported first. Thread-safe."""
+        reasons = {worker.stuck for worker in list(self._workers.values())}
+        return next((reason for reason in Stuck if reason in reasons), None)
 
     async def metrics(self) -> list[Metric]:
         """Return the metrics of the workers, and of their queues if the server is reachable."""

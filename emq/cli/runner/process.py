@@ -20,30 +20,36 @@ from ...worker.options import Lifespan, WorkerOptions
 from ...worker.worker import Worker
 from .config import Config
 from .group import Totals, WorkerGroup
+from .liveness import serving_liveness
 from .loading import load_handler, load_options
-from .shutdown import Shutdown, restore_default_signals
+from .retirement import Retirement
+from .shutdown import Shutdown, exit_now, restore_default_signals
+from .watchdog import Watchdog
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
-def run_process(config: Config, on_ready: Callable[[], object] = lambda: None) -> Totals | None:
+def run_process(config: Config, report: Callable[..., object] = lambda **_: None) -> Totals | None:
     """Serve the queues in this process. Return the job counts, or ``None`` if it was stopped during startup.
 
+    A stuck process does not return: it exits with status 1.
+
     Args:
-        on_ready: called when startup has succeeded, before the first claim.
+        report: sends its keyword arguments to the supervisor, from any thread; see `emq.cli.runner.child`.
 
     Raises:
         LoadError: the handler, a middleware or the lifespan cannot be imported.
-        EmqError: the server refused the connection, the metrics port is in use, or the lifespan failed.
+        EmqError: the server refused the connection, a port is in use, or the lifespan failed.
     """
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
     handler, options = load_handler(config.handler), load_options(config)
     config.start_logging()
     shutdown = Shutdown(config.shutdown_s, escalate=not config.supervised)
+    watchdog = Watchdog(config.heartbeat_s, report)
 
     async def main() -> Totals | None:
         try:
-            return await _serve(config, handler, options, shutdown, on_ready)
+            totals = await _serve(config, handler, options, shutdown, watchdog, report)
         except asyncio.CancelledError:
             return None
         except BaseException:
@@ -52,8 +58,13 @@ def run_process(config: Config, on_ready: Callable[[], object] = lambda: None) -
         finally:
             if _has_abandoned_work():
                 shutdown.start_deadline()
+        if watchdog.stuck is not None:
+            report(totals=totals)
+            exit_now(1)  # the stuck handler's job is back in the queue, so its thread must not run any longer
+        return totals
 
-    return asyncio.run(main())
+    with serving_liveness(config.liveness, lambda: watchdog.stuck):
+        return asyncio.run(main())
 
 
 def _has_abandoned_work() -> bool:
@@ -64,31 +75,57 @@ def _has_abandoned_work() -> bool:
 
 
 async def _serve(
-    config: Config, handler: Any, options: WorkerOptions, shutdown: Shutdown, on_ready: Callable[[], object]
+    config: Config,
+    handler: Any,
+    options: WorkerOptions,
+    shutdown: Shutdown,
+    watchdog: Watchdog,
+    report: Callable[..., object],
 ) -> Totals:
     def make_worker(queue: Queue) -> Worker:
-        worker_options = replace(options, lifespan=lambda: contextlib.nullcontext(state))
+        middleware = [retirement.count_jobs, *options.middleware] if config.max_jobs else options.middleware
+        worker_options = replace(
+            options, middleware=middleware, lifespan=lambda: contextlib.nullcontext(state)
+        )
         if config.batch:
             return Worker(queue, batch=handler, options=worker_options)
         return Worker(queue, handler, options=worker_options)
 
     def stop() -> None:
+        shutdown.start_deadline()
         if group is not None:
             group.stop()
         if not has_started and startup is not None and not startup.cancelling():
             startup.cancel()
 
-    startup, has_started = asyncio.current_task(), False
+    def on_stuck() -> None:
+        shutdown.exit_code = 1
+        loop.call_soon_threadsafe(retirement.on_stuck)
+
+    loop, startup, has_started = asyncio.get_running_loop(), asyncio.current_task(), False
     group: WorkerGroup | None = None
     shutdown.on_signal(stop)
-    async with connect(config.url, within_s=None) as conn:
+    async with (
+        connect(config.url, within_s=None, remember_ms=config.remember_ms) as conn,
+        contextlib.AsyncExitStack() as ports,
+    ):
         group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)
-        async with _metrics_server(config.metrics, group), _enter_lifespan(options.lifespan) as state:
+        retirement = Retirement(config, group, report, stop)
+        await ports.enter_async_context(_metrics_server(config.metrics, group))
+        async with _enter_lifespan(options.lifespan) as state:
             has_started = True
-            on_ready()
+            report(ready=True)
             queues, server = ", ".join(config.queues), parse_url(config.url).display_url
             log.info("working on %s at %s", queues, server, extra={"event_key": "emq.work.started"})
-            await group.run(until_empty=config.until_empty)
+            retiring = asyncio.create_task(retirement.run(ports.aclose))
+            try:
+                with watchdog.watching(group.stuck, on_stuck):
+                    await group.run(until_empty=config.until_empty)
+            finally:
+                retiring.cancel()
+                report(finishing=True)
+                if retirement.has_begun:
+                    shutdown.start_deadline()  # a lifespan that never exits must not prevent the replacement
     total = sum(group.totals.values(), Counter[str]())
     log.info(
         "jobs done: %d, retried: %d, dead: %d",

@@ -7,9 +7,11 @@ import contextlib
 import logging
 import os
 import signal
+import sys
 import threading
 from collections.abc import Callable
 from types import FrameType
+from typing import NoReturn
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
@@ -69,6 +71,15 @@ class Shutdown:
             extra={"event_key": "emq.work.forced_exit"},
         )
         os._exit(self.exit_code)
+
+
+def exit_now(code: int) -> NoReturn:
+    """Flush the output and exit, without waiting for other threads."""
+    threading.Timer(1, os._exit, [code]).start()  # another thread may hold the lock of a stream
+    for stream in (sys.stdout, sys.stderr):
+        with contextlib.suppress(Exception):
+            stream.flush()
+    os._exit(code)
 
 
 def restore_default_signals() -> None:

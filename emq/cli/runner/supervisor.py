@@ -1,4 +1,4 @@
-"""Runs several worker processes, restarts those that crash, and stops them together."""
+"""Runs several worker processes, replaces those that crash, get stuck or retire, and stops them together."""
 
 from __future__ import annotations
 
@@ -12,12 +12,13 @@ import socket
 import sys
 import time
 from collections import Counter
-from dataclasses import asdict, dataclass, replace
+from dataclasses import asdict, dataclass, field, replace
+from typing import Any
 
 from ...backoff import doubling
 from ...errors import EmqError
 from ...worker.subprocesses import describe_exit
-from .child import USAGE_ERROR_EXIT_CODE
+from .child import DUMP_SIGNAL, USAGE_ERROR_EXIT_CODE
 from .config import Config
 from .group import Totals
 from .loading import LoadError
@@ -34,6 +35,8 @@ KILL_AFTER_S = 1.0
 A worker misses its deadline only if the process is frozen or some code never releases the GIL.
 """
 
+FROZEN_REASON = "it stopped responding; if a C call holds the interpreter lock, give its task process=True"
+
 # Start a new interpreter instead of forking, so that no connection or thread is shared.
 # The child receives this process's sys.path, so that it imports the same emq.
 _BOOTSTRAP_CODE = "import sys; sys.path[:] = sys.argv[3:]; from emq.cli.runner.child import main; main()"
@@ -41,7 +44,7 @@ _BOOTSTRAP_CODE = "import sys; sys.path[:] = sys.argv[3:]; from emq.cli.runner.c
 log: logging.Logger = logging.getLogger("emq.supervisor")
 
 
-@dataclass(slots=True)
+@dataclass(eq=False, slots=True)
 class _ProcessRun:
     """The status and results of one worker process."""
 
@@ -50,11 +53,16 @@ class _ProcessRun:
     totals: Totals | None = None
     error: str | None = None
     code: int = 0
+    stuck: str | None = None
+    is_working: bool = False  # whether heartbeats are due; startup and shutdown have none
+    is_retiring: bool = False
+    replaceable: asyncio.Event = field(default_factory=asyncio.Event)  # it has exited or handed over
+    has_exited: bool = False
 
     def __str__(self) -> str:
         if not self.pid:
             return f"cannot start a worker process: {self.error}"
-        reason = f" ({self.error})" if self.error else ""
+        reason = f" ({self.error or self.stuck})" if self.error or self.stuck else ""
         return f"worker process {self.pid} {describe_exit(self.code)}{reason}"
 
 
@@ -71,7 +79,7 @@ class Supervisor:
         self.failed: bool = False
         self._config = config
         self._size = size
-        self._processes: set[asyncio.subprocess.Process] = set()
+        self._processes: dict[_ProcessRun, asyncio.subprocess.Process] = {}
         self._startup_error: EmqError | None = None
         self._first_started = asyncio.Event()
         self._stopping = asyncio.Event()
@@ -88,6 +96,11 @@ class Supervisor:
         if self._startup_error is not None:
             raise self._startup_error
 
+    def stuck(self) -> str | None:
+        """Return a reason if every process is stuck and none has been replaced yet. Thread-safe."""
+        reasons = [run.stuck for run in list(self._processes)]
+        return reasons[0] if len(reasons) >= self._size and all(reasons) else None
+
     def _on_signal(self) -> None:
         for signum in STOP_SIGNALS:  # a second signal kills the supervisor, and the workers exit with it
             signal.signal(signum, signal.SIG_DFL)
@@ -102,30 +115,40 @@ class Supervisor:
             asyncio.get_running_loop().call_later(limit_s, self._signal_all, signal.SIGKILL)
 
     def _signal_all(self, signum: int) -> None:
-        for process in self._processes:
-            if process.returncode is None:
-                # Avoid process.send_signal, which can reap the process before asyncio reads its exit code.
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(process.pid, signum)
+        for run in self._processes:
+            self._signal(run, signum)
+
+    def _signal(self, run: _ProcessRun, signum: int) -> None:
+        if run in self._processes and self._processes[run].returncode is None:
+            # Avoid process.send_signal, which can reap the process before asyncio reads its exit code.
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(run.pid, signum)
 
     async def _keep_running(self, index: int) -> None:
         if index:  # the first process starts alone, so that an application error is reported only once
             await self._first_started.wait()
+        async with asyncio.TaskGroup() as tasks:
+            await self._start_and_replace(index, tasks)
+
+    async def _start_and_replace(self, index: int, tasks: asyncio.TaskGroup) -> None:
         until_empty, has_started, crashes = self._config.until_empty, False, 0
-        while not self._stopping.is_set():
-            run = await self._run_process(index)
-            for queue, counts in (run.totals or {}).items():
-                self.totals[queue].update(counts)
+        vacancies = asyncio.Semaphore(2)  # one process that is finishing its jobs, and its replacement
+        while await vacancies.acquire() and not self._stopping.is_set():
+            run = _ProcessRun()
+            tasks.create_task(self._supervise(index, run)).add_done_callback(lambda _: vacancies.release())
+            await run.replaceable.wait()
             if self._stopping.is_set():
-                self._record_shutdown(run)
                 return
+            if run.is_retiring and not (run.has_exited and run.code):
+                has_started, crashes = True, 0
+                continue
             if run.ready_at is None and (until_empty or not has_started):
                 message = run.error if run.pid and run.error else f"startup failed: {run}"
                 is_usage_error = run.error is not None and run.code == USAGE_ERROR_EXIT_CODE
                 self._startup_error = LoadError(message) if is_usage_error else EmqError(message)
                 self._stop()
                 return
-            if until_empty and run.totals is not None:
+            if until_empty and run.totals is not None and not run.stuck:
                 return
             has_started, self.failed = True, self.failed or until_empty
             was_stable = run.ready_at is not None and time.monotonic() - run.ready_at >= STABLE_UPTIME_S
@@ -144,9 +167,23 @@ class Supervisor:
             async with asyncio.timeout(delay_s):
                 await self._stopping.wait()
 
-    async def _run_process(self, index: int) -> _ProcessRun:
+    async def _supervise(self, index: int, run: _ProcessRun) -> None:
+        """Run one worker process, and record how it ended."""
+        try:
+            await self._run_process(index, run)
+            for queue, counts in (run.totals or {}).items():
+                self.totals[queue].update(counts)
+            if self._stopping.is_set():
+                self._record_shutdown(run)
+            elif run.code and run.replaceable.is_set():
+                self.failed = self.failed or self._config.until_empty
+                log.error("%s after it was replaced", run, extra={"event_key": "emq.work.retired_failed"})
+        finally:
+            run.has_exited = True
+            run.replaceable.set()
+
+    async def _run_process(self, index: int, run: _ProcessRun) -> None:
         """Start a worker process and wait until it exits."""
-        run = _ProcessRun()
         with contextlib.ExitStack() as sockets:
             try:
                 channel, child_channel = map(sockets.enter_context, socket.socketpair())
@@ -159,36 +196,59 @@ class Supervisor:
                     start_new_session=True,
                 )
             except OSError as error:  # possibly transient, such as running out of memory
-                return _ProcessRun(code=1, error=str(error))
+                run.code, run.error = 1, str(error)
+                return
             child_channel.close()
             child_lifeline.close()
             run.pid = process.pid
-            self._processes.add(process)
+            self._processes[run] = process
             if self._stopping.is_set():
                 self._signal_all(signal.SIGTERM)
             listen_task = asyncio.create_task(self._listen(channel, self._config_for_process(index), run))
             run.code = await process.wait()
-            self._processes.discard(process)
+            del self._processes[run]
             # Use a timeout, because a subprocess forked by a job handler can keep the channel open.
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(listen_task, 1)
-        return run
 
     async def _listen(self, channel: socket.socket, config: Config, run: _ProcessRun) -> None:
         """Send a process its settings, and record its reports in ``run``."""
         reader, writer = await asyncio.open_connection(sock=channel, limit=sys.maxsize)
         with contextlib.closing(writer), contextlib.suppress(ConnectionError):
             writer.write(json.dumps([asdict(config), sys.argv]).encode() + b"\n")
-            while (line := await reader.readline()).endswith(b"\n"):
-                report = json.loads(line)
-                run.totals, run.error = report.get("totals"), report.get("error")
-                if "ready" in report:
-                    run.ready_at = time.monotonic()
-                    self._first_started.set()
+            while (line := await self._next_line(reader, run)).endswith(b"\n"):
+                self._record(json.loads(line), run)
+
+    async def _next_line(self, reader: asyncio.StreamReader, run: _ProcessRun) -> bytes:
+        """Return a process's next report, or nothing once it has exited. Kill it if it stays silent while working."""
+        # Count intervals rather than time, so that suspending the machine or the supervisor kills no process.
+        silent_s = 0.0
+        while not run.is_working or silent_s < self._config.frozen_after_s:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(self._config.heartbeat_s):
+                    return await reader.readline()
+            silent_s += self._config.heartbeat_s
+        run.stuck = FROZEN_REASON
+        self._signal(run, DUMP_SIGNAL)
+        asyncio.get_running_loop().call_later(KILL_AFTER_S, self._signal, run, signal.SIGKILL)
+        return b""
+
+    def _record(self, report: dict[str, Any], run: _ProcessRun) -> None:
+        run.is_working = "ready" in report or (run.is_working and "finishing" not in report)
+        run.totals, run.error = report.get("totals", run.totals), report.get("error", run.error)
+        run.stuck = report.get("stuck", run.stuck)
+        run.is_retiring = report.get("retiring", run.is_retiring)
+        if "ready" in report:
+            run.ready_at = time.monotonic()
+            self._first_started.set()
+        if "handed_over" in report:
+            run.replaceable.set()
 
     def _config_for_process(self, index: int) -> Config:
         """Return the settings of process ``index``, with its own metrics port that stays the same across restarts."""
-        if self._config.metrics is None:
-            return self._config
-        host, port = self._config.metrics
-        return replace(self._config, metrics=(host, port and port + index))
+        # Two processes with one fixed node id would mint the same job ids.
+        config = replace(self._config, liveness=None, overlap=not os.environ.get("EMQ_NODE"))
+        if config.metrics is None:
+            return config
+        host, port = config.metrics
+        return replace(config, metrics=(host, port and port + index))

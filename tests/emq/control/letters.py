@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 
 import emq
+from emq.worker.policy import JobPolicy
 
 
 def say(*words):
@@ -135,3 +136,23 @@ several = emq.tasks(greet)
 
 
 def plain(job): ...
+
+
+async def perform(job):
+    """The payload names what to do. A job that gets stuck does so only in its first attempt."""
+    say(action := job.payload.decode(), job.attempt, os.getpid())
+    if action == "wait":
+        while not Path("go").exists():
+            await asyncio.sleep(0.01)
+    elif action == "thread" and job.attempt == 1:
+        await asyncio.to_thread(time.sleep, 3600)
+    elif action == "block" and job.attempt == 1:
+        time.sleep(3600)
+    elif action == "freeze" and job.token == 1:
+        ctypes.PyDLL(None).sleep(3600)
+
+
+perform.job_policy = lambda claim: JobPolicy(
+    max_attempts=1 if claim.payload == b"wait" else None,
+    timeout_ms=50 if (claim.payload, claim.attempt) == (b"thread", 1) else None,
+)

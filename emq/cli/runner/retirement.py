@@ -1,0 +1,88 @@
+"""Ends a worker process without interrupting its jobs, after ``--max-jobs`` or when a handler is stuck."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from .config import Config
+from .group import WorkerGroup
+
+STUCK_WAIT_LEASES = 10
+"""How many lease durations a stuck process waits for its other jobs, if no replacement can start beside it. Without a
+limit, one endless job would halt the queue."""
+
+POLL_INTERVAL_S = 0.1
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+
+class Retirement:
+    """Stops a process's workers from claiming, so that the process exits once its running jobs have finished.
+
+    Args:
+        report: sends a message to the supervisor.
+        stop: starts an ordinary shutdown, with the grace period.
+    """
+
+    def __init__(
+        self, config: Config, group: WorkerGroup, report: Callable[..., object], stop: Callable[[], object]
+    ) -> None:
+        self._config = config
+        self._group = group
+        self._report = report
+        self._stop = stop
+        self._started_jobs = 0
+        self._is_stuck = False
+        self._has_begun = asyncio.Event()
+
+    @property
+    def has_begun(self) -> bool:
+        """Whether the process is retiring."""
+        return self._has_begun.is_set()
+
+    async def count_jobs(self, given: Any, call_next: Callable[[Any], Awaitable[Any]]) -> Any:
+        """A middleware that retires the process when its last allowed job starts."""
+        self._started_jobs += len(given) if self._config.batch else 1
+        if self._started_jobs >= (self._config.max_jobs or 0) and not self.has_begun:
+            log.info(
+                "this process has started %d jobs, and is replaced once they have finished",
+                self._started_jobs,
+                extra={"event_key": "emq.work.max_jobs"},
+            )
+            self._begin()
+        return await call_next(given)
+
+    def on_stuck(self) -> None:
+        """Retire a process that has a stuck handler."""
+        self._is_stuck = True
+        self._begin()
+        if not self._config.overlap:
+            wait_s = STUCK_WAIT_LEASES * self._config.lease_ms / 1_000
+            asyncio.get_running_loop().call_later(wait_s, self._stop)
+
+    async def run(self, close_ports: Callable[[], Awaitable[object]]) -> None:
+        """See a retirement through, once it has begun. Cancel this when the workers have ended.
+
+        If the running jobs outlast the grace period, ask for the replacement early. Otherwise a long job would keep the
+        queue waiting, and a job that waits for another job would never finish.
+        """
+        await self._has_begun.wait()
+        hand_over_at = time.monotonic() + self._config.grace_ms / 1_000 if self._config.overlap else math.inf
+        while not self._is_stuck or self._group.has_running_jobs:
+            await asyncio.sleep(POLL_INTERVAL_S)
+            if time.monotonic() >= hand_over_at:
+                hand_over_at = math.inf
+                await asyncio.shield(close_ports())
+                self._report(handed_over=True)
+        # A stuck job keeps its lane until now, when its handler is about to end with the process.
+        self._group.stop(grace_ms=0)
+
+    def _begin(self) -> None:
+        self._has_begun.set()
+        self._group.stop_claiming()
+        self._report(retiring=True)
