@@ -23,6 +23,20 @@ from tests.servers import Kind, ServerProcess, binary_of
 
 SHOWN = 10
 
+FAULTS = (
+    "crashes",
+    "large payloads completed",
+    "new tasks claimed by an old worker",
+    "outages: server killed",
+    "outages: server paused",
+    "processes retired by --max-jobs",
+    "rate-limited jobs that waited a period",
+    "stuck processes: blocked loop",
+    "stuck processes: hung thread",
+    "stuck processes: interpreter lock",
+)
+"""The totals that show that a fault has happened. A run of several rounds fails if it lacks one."""
+
 
 def play_round(seed: int) -> Report:
     rng = random.Random(seed)
@@ -32,7 +46,7 @@ def play_round(seed: int) -> Report:
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     server = ServerProcess(kind, folder / "server").start()
     try:
-        report = asyncio.run(play(plan, server.url, folder))
+        report = asyncio.run(play(plan, server.url, folder, soak=server))
     finally:
         server.stop()
     found = report.violations
@@ -58,7 +72,10 @@ def main() -> int:
     print(f"\nTotals after {(time.monotonic() - began) / 60:.1f} minutes:")
     for name, count in sorted(totals.items()):
         print(f"{count:>10,}  {name}")
-    return int(totals["violations"] > 0)
+    missing = [fault for fault in FAULTS if not any(name.startswith(fault) for name in +totals)]
+    if missing:
+        print("These never happened:", ", ".join(missing))
+    return int(totals["violations"] > 0 or (bool(missing) and totals["rounds"] > 1))
 
 
 if __name__ == "__main__":

@@ -1,19 +1,25 @@
-"""The handler that the workers run. A payload is ``KIND SECONDS SERIAL``."""
+"""The handler that the workers run. A payload is ``KIND SECONDS SERIAL PADDING``, or a task call with that body."""
 
 from __future__ import annotations
 
 import asyncio
+import ctypes
 import os
 import time
 from enum import StrEnum
+from functools import cached_property
 
 import emq
 from emq.clock import now
+from emq.worker.handlers import EachHandler
 from emq.worker.policy import JobPolicy
-from tests.faults.workers.journal import Run, record
+from tests.faults.workers import releases
+from tests.faults.workers.journal import Run, is_first_time, record
 
 LEASE_VARIABLE = "EMQ_TEST_LEASE_S"
+SERVICE_VARIABLE = "EMQ_TEST_SERVICE"
 CRASH_CODE = 70
+TOO_OLD = "this release is too old for a job"
 
 
 class Kind(StrEnum):
@@ -27,19 +33,42 @@ class Kind(StrEnum):
     FAILING = "failing"
     HANGING = "hanging"  # times out
     CRASHING = "crashing"
+    HUNG_THREAD = "hung_thread"  # in its first attempt, times out and never returns
+    BLOCKED_LOOP = "blocked_loop"  # in its first attempt, never returns to the event loop
+    HELD_LOCK = "held_lock"  # on its first run, never releases the interpreter lock
 
 
+STUCK = {Kind.HUNG_THREAD, Kind.BLOCKED_LOOP, Kind.HELD_LOCK}
 DOOMED = {Kind.FAILING, Kind.HANGING, Kind.CRASHING}
 
 
 class Handler:
-    def job_policy(self, claim: emq.Claim) -> JobPolicy | None:
-        # Healthy jobs have no timeout, because a loaded machine could exceed any.
-        return JobPolicy(timeout_ms=100) if claim.payload.startswith(Kind.HANGING.encode()) else None
+    @cached_property
+    def _release(self) -> int:
+        return int(os.environ[releases.VARIABLE])
 
-    async def __call__(self, job: emq.HeldJob) -> None:
+    @cached_property
+    def _tasks(self) -> EachHandler:
+        return releases.handler(self._release, self._run)
+
+    def job_policy(self, claim: emq.Claim) -> JobPolicy | None:
+        if claim.payload.startswith(b"{"):
+            if releases.needed_for(claim.payload) > self._release:
+                os.write(2, f"{TOO_OLD}\n".encode())
+            return self._tasks.job_policy(claim)
+        # Healthy jobs have no timeout, because a loaded machine could exceed any.
+        kind = claim.payload[:20].split()[0].decode()
+        times_out = kind == Kind.HANGING or (kind == Kind.HUNG_THREAD and claim.attempt == 1)
+        return JobPolicy(timeout_ms=100) if times_out else None
+
+    async def __call__(self, job: emq.HeldJob) -> object:
+        return await (
+            self._tasks(job) if job.payload.startswith(b"{") else self._run(job, job.payload.decode())
+        )
+
+    async def _run(self, job: emq.HeldJob, body: str) -> None:
         cancelled, started_at = job.lease.cancelled, now()
-        kind, seconds, serial = job.payload.decode().split()
+        kind, seconds, serial, padding = body.split(" ")
         run = Run(
             id=job.id,
             token=job.token,
@@ -51,6 +80,8 @@ class Handler:
             confirmed_at=job.lease.until - float(os.environ[LEASE_VARIABLE]),
             held_at_start=job.lease.held,
             cancelled_at_start=cancelled,
+            service=os.environ[SERVICE_VARIABLE],
+            padding=len(padding),
         )
         record(run)
         run.outcome = "interrupted"
@@ -86,6 +117,13 @@ async def _perform(job: emq.HeldJob, kind: Kind, seconds: float) -> None:
             raise emq.Again
         case Kind.CRASHING:
             os._exit(CRASH_CODE)
+        case Kind.HUNG_THREAD if job.attempt == 1:
+            await asyncio.to_thread(time.sleep, 3_600)
+        case Kind.BLOCKED_LOOP if job.attempt == 1:
+            time.sleep(3_600)
+        case Kind.HELD_LOCK if is_first_time(job.id):
+            while True:  # a signal ends one sleep
+                ctypes.PyDLL(None).sleep(3_600)
 
 
 handler = Handler()

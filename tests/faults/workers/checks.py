@@ -16,9 +16,17 @@ from functools import cached_property
 from emq.queue.views import State
 from emq.worker.settler import INTERRUPTED_REASON
 from emq.worker.triage import LEASE_EXPIRED_REASON
-from tests.faults.workers.app import DOOMED, Kind
+from tests.faults.workers.app import DOOMED, STUCK, Kind
 from tests.faults.workers.journal import Run
-from tests.faults.workers.load import LANE_LIMITS, ORDERED, Job
+from tests.faults.workers.load import (
+    LANE_LIMITS,
+    LANE_RATE,
+    ORDERED,
+    QUEUE_RATE,
+    RATE_PERIOD_MS,
+    RATED_LANE,
+    Job,
+)
 
 ENDED = {State.COMPLETED, State.DEAD, State.CANCELLED}
 
@@ -29,7 +37,8 @@ class History:
 
     Attributes:
         reasons: why each dead job was dead-lettered.
-        at_most_once: whether the jobs had a single attempt, without ``--rerun-interrupted``.
+        attempts, rerun_interrupted: the workers' options.
+        rated_queue: the queue that has a rate limit, if any.
         leases_expired: whether anything happened that lets leases expire, such as a crash.
     """
 
@@ -38,8 +47,10 @@ class History:
     runs: list[Run]
     concurrency: int
     reasons: dict[str, str]
-    at_most_once: bool
+    attempts: int
+    rerun_interrupted: bool
     leases_expired: bool
+    rated_queue: str | None
 
     @cached_property
     def runs_of(self) -> dict[str, list[Run]]:
@@ -49,6 +60,9 @@ class History:
     def exclusive_runs(self) -> list[Run]:
         """The runs that started while the server still counted their job as in flight."""
         return [run for run in self.runs if run.held_at_start and run.started_at < self._freed_at(run)]
+
+    def runs_at_most_once(self, job: Job) -> bool:
+        return (self.attempts == 1 or job.release is not None) and not self.rerun_interrupted
 
     def held_until(self, run: Run) -> float:
         return min(run.ended_at, self._freed_at(run)) if run.held_at_end else run.started_at
@@ -78,19 +92,21 @@ def no_healthy_job_is_dead(history: History) -> Iterator[str]:
         orphaned = any(each.required and history.states[each.id] != State.COMPLETED for each in job.children)
         if history.states[job.id] != State.DEAD or job.kind in DOOMED or orphaned:
             continue
-        if not (history.at_most_once and history.may_have_been_interrupted(job)):
+        if job.kind in STUCK and history.attempts == 1:
+            continue
+        if not (history.runs_at_most_once(job) and history.may_have_been_interrupted(job)):
             yield f"{job} is dead ({history.reasons[job.id]}) after {history.runs_of[job.id]}"
 
 
 def a_single_attempt_runs_at_most_once(history: History) -> Iterator[str]:
-    for job in history.jobs.values() if history.at_most_once else ():
+    for job in filter(history.runs_at_most_once, history.jobs.values()):
         if any(run.outcome != "postponed" for run in history.runs_of[job.id][:-1]):
             yield f"{job} ran again: {history.runs_of[job.id]}"
 
 
 def a_job_is_charged_only_for_its_own_failures(history: History) -> Iterator[str]:
     for job in history.jobs.values():
-        failures = 0
+        failures = int(job.kind in STUCK)
         for run in () if job.kind in (Kind.HANGING, Kind.CRASHING) else history.runs_of[job.id]:
             if run.attempt > failures + 1:
                 yield f"{job} reached attempt {run.attempt} after {failures} failures"
@@ -158,6 +174,30 @@ def an_ordered_lane_keeps_its_order(history: History) -> Iterator[str]:
                 yield f"{history.jobs[earlier.id]} overtook {history.jobs[later.id]}"
 
 
+def no_rate_is_exceeded(history: History) -> Iterator[str]:
+    """A run's claim lies between its job's creation and its start, so it counts only if both lie in one period."""
+    jobs, period_s = history.jobs, RATE_PERIOD_MS / 1_000 - 0.002  # the server rounds to milliseconds
+    lanes = _grouped((run for run in history.runs if jobs[run.id].lane == RATED_LANE), lambda run: run.queue)
+    rated = [(f"the rated lane of {queue}", LANE_RATE, runs) for queue, runs in lanes.items()]
+    rated.append(
+        ("the rated queue", QUEUE_RATE, [run for run in history.runs if run.queue == history.rated_queue])
+    )
+    for name, rate, runs in rated:
+        prompt = [(jobs[run.id].created_at, run.started_at) for run in runs]
+        prompt = [(created, started) for created, started in prompt if started < created + period_s]
+        for start, _ in prompt:
+            if (
+                count := sum(start <= created and started < start + period_s for created, started in prompt)
+            ) > rate:
+                yield f"{name} started {count} jobs in one period; its rate is {rate}"
+
+
+def a_large_payload_arrives_whole(history: History) -> Iterator[str]:
+    for run in history.runs:
+        if run.padding != (job := history.jobs[run.id]).padding:
+            yield f"{job} arrived with {run.padding} of {job.padding} bytes"
+
+
 def a_job_ends_with_its_latest_payload(history: History) -> Iterator[str]:
     for job in history.jobs.values():
         serials = {run.serial for run in history.runs_of[job.id] if run.outcome == "done"}
@@ -175,6 +215,8 @@ CHECKS = (
     a_parent_runs_only_after_its_children,
     no_limit_is_exceeded,
     an_ordered_lane_keeps_its_order,
+    no_rate_is_exceeded,
+    a_large_payload_arrives_whole,
     a_job_ends_with_its_latest_payload,
 )
 

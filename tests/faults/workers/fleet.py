@@ -8,22 +8,41 @@ import os
 import random
 import signal
 import sys
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from tests.faults.workers.app import CRASH_CODE
+from emq.cli.runner.supervisor import FROZEN_REASON
+from emq.worker.health import Stuck
+from tests.faults.workers import releases
+from tests.faults.workers.app import CRASH_CODE, SERVICE_VARIABLE, TOO_OLD
 
 ROOT = Path(__file__).parents[3]
 WITHIN_S = 120
+PROBE_TIMEOUT_S = 8
+
+_STUCK_LINES = {
+    f"because {Stuck.HANDLER}": "stuck processes: hung thread",
+    f"because {Stuck.LOOP}": "stuck processes: blocked loop",
+    FROZEN_REASON: "stuck processes: interpreter lock, killed by the supervisor",
+}
+_EVENT_LINES = {
+    TOO_OLD: "new tasks claimed by an old worker",
+    "is replaced once": "processes retired by --max-jobs",
+}
 
 
 class Service:
     """Runs `emq work` with a random grace period and prefetch limit at each start.
 
+    If the command has ``--liveness``, it is killed when it does not answer a probe.
+
     Attributes:
         stops, kills: the number of graceful shutdowns, and of SIGKILLs.
         overruns: how often a shutdown ran out of time and left jobs to expire, as it may on a starved machine.
         problems: log lines that show an internal error.
+        release: the release of the application at the next start.
+        stuck, events: how often each kind of stuck process, and each other notable event, has occurred.
     """
 
     def __init__(
@@ -35,12 +54,16 @@ class Service:
         *,
         crashes: bool,
     ) -> None:
+        self.name = log.stem
+        self.release = 0
+        self.stuck = Counter[str]()
+        self.events = Counter[str]()
         self.stops = 0
         self.kills = 0
         self.overruns = 0
         self.problems: list[str] = []
         self._arguments = arguments
-        self._environment = {**os.environ, **environment}
+        self._environment = {**os.environ, **environment, SERVICE_VARIABLE: self.name}
         self._log = log
         self._rng = rng
         # A supervisor exits with 1 if a process crashes during the shutdown.
@@ -79,25 +102,54 @@ class Service:
             *(sys.executable, "-m", "emq", "work", "tests.faults.workers.app:handler", *self._arguments),
             *("--grace", grace, "--prefetch", prefetch),
             cwd=ROOT,
-            env=self._environment,
+            env={**self._environment, releases.VARIABLE: str(self.release)},
             stdin=asyncio.subprocess.DEVNULL,
             stderr=asyncio.subprocess.PIPE,
         )
+        expected_codes, probe = set(self._crash_codes), None
         try:
             with self._log.open("a", buffering=1) as log:
-                async for line in process.stderr:
-                    log.write(text := line.decode())
+                async for data in process.stderr:
+                    log.write(text := data.decode())
                     if "working on" in text and process is not self._stopped:
                         self._working.set()
+                    if "serving /live" in text:
+                        probe = asyncio.create_task(
+                            self._probe(process, int(text.split()[-1]), expected_codes)
+                        )
+                    for line, name in _STUCK_LINES.items():
+                        if line in text:
+                            self.stuck[name] += 1
+                            expected_codes.add(1)
+                    self.events.update(name for line, name in _EVENT_LINES.items() if line in text)
                     self.overruns += "when their leases expire" in text
                     if "Traceback" in text or "ERROR asyncio" in text:  # the handler's own errors have none
                         self.problems.append(f"{self._log.name} has: {text.strip()}")
             self._working.clear()
             code = await process.wait()
         finally:
+            if probe is not None:
+                probe.cancel()
             if process.returncode is None:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(process.pid, signal.SIGKILL)
                 await process.communicate()
-        if code not in self._crash_codes and (code != self._exit_code or process is not self._stopped):
+        if code not in expected_codes and (code != self._exit_code or process is not self._stopped):
             raise AssertionError(f"emq work exited with {code}; see {self._log}")
+
+    async def _probe(self, process: asyncio.subprocess.Process, port: int, expected_codes: set[int]) -> None:
+        """Kill the command once it does not answer. One that answers with an error must exit by itself."""
+        try:
+            while True:
+                await asyncio.sleep(0.5)
+                async with asyncio.timeout(PROBE_TIMEOUT_S):
+                    reader, writer = await asyncio.open_connection("127.0.0.1", port)
+                    with contextlib.closing(writer):
+                        writer.write(b"GET /live HTTP/1.1\r\n\r\n")
+                        await reader.read()
+        except TimeoutError:
+            self.stuck["stuck processes: interpreter lock, killed by the probe"] += 1
+            expected_codes.add(-signal.SIGKILL)
+            os.kill(process.pid, signal.SIGKILL)
+        except ConnectionError:
+            pass  # it is exiting

@@ -20,6 +20,8 @@ class Run:
         confirmed_at: when the worker sent the last claim or extension that the server granted before the start.
         cancelled_at_start: whether the worker knew of a cancellation when it started the job.
         outcome: ``done``, ``failed``, ``postponed`` or ``interrupted``; ``None`` if the process died first.
+        service: the `emq work` command that the process belongs to.
+        padding: the length of the filler in a large payload.
     """
 
     id: str
@@ -32,6 +34,8 @@ class Run:
     confirmed_at: float
     held_at_start: bool
     cancelled_at_start: bool
+    service: str
+    padding: int
     ended_at: float | None = None
     held_at_end: bool = False
     outcome: str | None = None
@@ -45,6 +49,14 @@ def _descriptor() -> int:
 def record(run: Run) -> None:
     """Append the current state of a run. One unbuffered write is atomic and survives a crash."""
     os.write(_descriptor(), json.dumps(vars(run)).encode() + b"\n")
+
+
+def is_first_time(id: str) -> bool:
+    """Return true for one call with this job id, among all processes."""
+    marker = Path(os.environ[VARIABLE]).with_name(id)
+    is_first = not marker.exists()
+    marker.touch()
+    return is_first
 
 
 def read(path: Path) -> list[Run]:

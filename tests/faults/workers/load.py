@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 import emq
 from emq.clock import now
 from emq.errors import Gone, WrongState
+from tests.faults.workers import releases
 from tests.faults.workers.app import DOOMED, Kind
 
 MIN_STEPS = 100
@@ -19,6 +20,12 @@ MIN_STEPS = 100
 ORDERED = emq.group("LAN", 1)
 LANE_LIMITS = {ORDERED: 1, emq.group("LAN", 2): 1, emq.group("LAN", 3): 3}
 _UNORDERED_LANES = [None, None, None, emq.group("LAN", 2), emq.group("LAN", 3), emq.group("LAN", 4)]
+
+RATED_LANE = emq.group("LAN", 5)
+LANE_RATE, QUEUE_RATE, RATE_PERIOD_MS = 5, 60, 500
+"""The jobs per period of `RATED_LANE` in each queue, and of the last queue as a whole."""
+
+LARGE_BYTES = 1_000_000
 
 # The weight of each kind, and its longest duration in seconds.
 _KINDS = {
@@ -41,6 +48,7 @@ class Job:
         serial: the sequence number in the last payload that was enqueued for it.
         required: whether its parent dies without it.
         cancelling_at, cancelled_at: the start and end of the first successful cancellation of it or of an ancestor.
+        release: if set, the job is a single-attempt task that only workers of this release or later can run.
     """
 
     id: str
@@ -54,10 +62,16 @@ class Job:
     required: bool = True
     cancelling_at: float | None = None
     cancelled_at: float | None = None
+    created_at: float = field(default_factory=now)
+    padding: int = 0
+    release: int | None = None
 
     @property
     def item(self) -> tuple[str, str]:
-        return self.id, f"{self.kind} {self.seconds:.3f} {self.serial}"
+        body = f"{self.kind} {self.seconds:.3f} {self.serial} {'x' * self.padding}"
+        if self.release is not None:
+            return self.id, releases.payload(self.release, body, changed=self.serial % 2 == 0)
+        return self.id, body
 
     def family(self) -> Iterator[Job]:
         """Yield this job and its descendants."""
@@ -74,23 +88,32 @@ class Load:
 
     Args:
         healthy: send only jobs that succeed, and cancel none.
+        soak: also set rate limits, and send large payloads and the tasks of new releases.
+
+    Attributes:
+        release: the producer's release. It is deployed before the workers are.
+        lock: held while the producer uses the server. Holding it keeps the producer out of an outage, in which it
+            could not tell what it had enqueued or cancelled.
     """
 
-    def __init__(self, conn: emq.Connector, queues: list[str], rng: random.Random, *, healthy: bool) -> None:
+    def __init__(
+        self, conn: emq.Connector, queues: list[str], rng: random.Random, *, healthy: bool, soak: bool = False
+    ) -> None:
         self.jobs: dict[str, Job] = {}
+        self.release = 0
+        self.lock = asyncio.Lock()
+        self._soak = soak
         self._conn = conn
         self._queues = queues
         self._rng = rng
         self._healthy = healthy
         self._kinds = [kind for kind in _KINDS if not (healthy and kind in DOOMED)]
         self._serials = itertools.count()
-        self._key_lock = asyncio.Lock()
 
     async def run(self, finished: asyncio.Event) -> None:
         """Act until ``finished`` is set, then wait for the pending cancellations and keyed jobs."""
-        for name in self._queues:
-            for lane, limit in LANE_LIMITS.items():
-                await self._conn.queue(name).lanes.limit(lane, limit, ordered=lane == ORDERED)
+        async with self.lock:
+            await self._set_limits()
         actions = {
             self._single: 40,
             self._keyed: 12,
@@ -100,22 +123,46 @@ class Load:
             self._burst: 2,
             self._endless: 0 if self._healthy else 2,
         }
+        if self._soak:
+            actions |= {self._new_task: 10, self._rated: 1, self._large: 0.5}
         async with asyncio.TaskGroup() as self._background:
             for step in itertools.count():
                 # A crashing job kills several processes, so there is one at the start and few later.
-                if not self._healthy and step % 250 == 10:
-                    await self._enqueue(self._job(Kind.CRASHING, lane=self._rng.choice(_UNORDERED_LANES)))
-                await self._rng.choices(list(actions), list(actions.values()))[0]()
+                async with self.lock:
+                    if not self._healthy and step % 250 == 10:
+                        await self._enqueue(self._job(Kind.CRASHING, lane=self._rng.choice(_UNORDERED_LANES)))
+                    await self._rng.choices(list(actions), list(actions.values()))[0]()
                 await asyncio.sleep(self._rng.expovariate(30))
                 await self._until_backlog_is_short()
                 if finished.is_set() and step >= MIN_STEPS:
                     return
 
+    async def send_stuck(self, kind: Kind) -> None:
+        """Send a job that makes its process stuck. In the ordered lane, other jobs queue up behind it."""
+        async with self.lock:
+            await self._enqueue(self._job(kind, lane=self._rng.choice([None, ORDERED])))
+
+    async def send_to_every_queue(self, count: int) -> None:
+        """Send slow jobs, which spread over the workers."""
+        async with self.lock:
+            for queue in self._queues * count:
+                await self._enqueue(self._long_job(queue=queue))
+
+    async def _set_limits(self) -> None:
+        for queue in map(self._conn.queue, self._queues):
+            for lane, limit in LANE_LIMITS.items():
+                await queue.lanes.limit(lane, limit, ordered=lane == ORDERED)
+            if self._soak:
+                await queue.lanes.rate(RATED_LANE, LANE_RATE, per_ms=RATE_PERIOD_MS)
+        if self._soak:
+            await self._conn.queue(self._queues[-1]).admin.rate(QUEUE_RATE, per_ms=RATE_PERIOD_MS)
+
     async def _until_backlog_is_short(self) -> None:
         """Wait, for about a second at most. Behind a long backlog, actions would rarely meet a running job."""
         for _ in range(20):
-            if sum([(await self._conn.queue(name).counts()).pending for name in self._queues]) < 10:
-                return
+            async with self.lock:
+                if sum([(await self._conn.queue(name).counts()).pending for name in self._queues]) < 10:
+                    return
             await asyncio.sleep(0.05)
 
     async def _single(self) -> None:
@@ -138,6 +185,26 @@ class Load:
         self.jobs.update((job.id, job) for job in jobs)
         for job in jobs[-12:]:
             self._maybe_cancel(job, 0.3)
+
+    async def _new_task(self) -> None:
+        job = self._job(Kind.INSTANT, lane=self._rng.choice([*_UNORDERED_LANES, ORDERED]))
+        job.release = self.release
+        await self._enqueue(job)
+
+    async def _rated(self) -> None:
+        """Send more jobs than a lane may start in one period."""
+        queue = self._rng.choice(self._queues)
+        for _ in range(3 * LANE_RATE):
+            await self._enqueue(self._job(Kind.INSTANT, queue=queue, lane=RATED_LANE))
+
+    async def _large(self) -> None:
+        """Send enough small jobs to make workers prefetch, and then large ones."""
+        queue = self._rng.choice(self._queues)
+        jobs = [self._job(Kind.INSTANT, queue=queue) for _ in range(60)]
+        for job in jobs[-10:]:
+            job.padding = LARGE_BYTES
+        await self._conn.queue(queue).enqueue_many([job.item for job in jobs])
+        self.jobs.update((job.id, job) for job in jobs)
 
     async def _endless(self) -> None:
         job = self._job(Kind.ENDLESS, lane=self._rng.choice(_UNORDERED_LANES))
@@ -162,25 +229,25 @@ class Load:
         async def follow(wait: bool) -> None:
             if wait:
                 await self._until_claimed(holder)
-            await self._enqueue_with_key(second, debounce_ms)
+            async with self.lock:  # the records must also change in the server's order
+                await self._enqueue_with_key(second, debounce_ms)
 
         self._background.create_task(follow(wait=self._rng.random() < 0.7))
 
     async def _enqueue_with_key(self, job: Job, debounce_ms: int | None) -> Job:
         """Return the job that holds the key."""
-        async with self._key_lock:  # the records must change in the server's order
-            queue = self._conn.queue(job.queue)
-            _, id = await queue.enqueue(*job.item, key=job.key, debounce_ms=debounce_ms)
-            holder = self.jobs.setdefault(id, job)
-            if debounce_ms:
-                holder.serial = job.serial
-            return holder
+        _, id = await self._conn.queue(job.queue).enqueue(*job.item, key=job.key, debounce_ms=debounce_ms)
+        holder = self.jobs.setdefault(id, job)
+        if debounce_ms:
+            holder.serial = job.serial
+        return holder
 
     async def _until_claimed(self, job: Job) -> None:
         """Wait until a job has stopped waiting, or for about five seconds."""
         for _ in range(100):
-            if await self._conn.queue(job.queue).admin.state(job.id) not in ("pending", "scheduled"):
-                return
+            async with self.lock:
+                if await self._conn.queue(job.queue).admin.state(job.id) not in ("pending", "scheduled"):
+                    return
             await asyncio.sleep(0.05)
 
     async def _flow(self) -> None:
@@ -224,9 +291,10 @@ class Load:
 
     async def _cancel(self, job: Job, after_s: float) -> None:
         await asyncio.sleep(after_s)
-        began = now()
         with contextlib.suppress(Gone, WrongState):  # it is already completed or dead
-            await self._conn.queue(job.queue).cancel(job.id)
+            async with self.lock:
+                began = now()
+                await self._conn.queue(job.queue).cancel(job.id)
             for each in job.family():
                 each.cancelling_at = min(began, each.cancelling_at or began)
                 each.cancelled_at = each.cancelled_at or now()

@@ -13,15 +13,18 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import emq
+from emq.clock import now
 from emq.queue.views import State
 from emq.worker.settler import INTERRUPTED_REASON
 from emq.worker.triage import LEASE_EXPIRED_REASON
 from tests.faults.workers import journal
-from tests.faults.workers.app import LEASE_VARIABLE, Kind
+from tests.faults.workers.app import LEASE_VARIABLE, STUCK, Kind
 from tests.faults.workers.checks import ENDED, History, violations
 from tests.faults.workers.fleet import Service
-from tests.faults.workers.load import Job, Load
+from tests.faults.workers.incidents import Incidents
+from tests.faults.workers.load import RATE_PERIOD_MS, RATED_LANE, Job, Load
 from tests.proxy import FaultProxy
+from tests.servers import ServerProcess
 
 STUCK_S = 60
 """The round gives up when no job has ended for this long."""
@@ -54,8 +57,13 @@ class Report:
     totals: Counter[str]
 
 
-async def play(plan: Round, url: str, folder: Path) -> Report:
-    """Play a round on the server at ``url``. The journal and the workers' logs are written to ``folder``."""
+async def play(plan: Round, url: str, folder: Path, *, soak: ServerProcess | None = None) -> Report:
+    """Play a round on the server at ``url``. The journal and the workers' logs are written to ``folder``.
+
+    Args:
+        soak: that server, if the round may break it. The round then also has rolling deploys, stuck processes, rate
+            limits, large payloads and ``--max-jobs``.
+    """
     queues = [f"mixed.{uuid.uuid4().hex[:8]}.{name}" for name in "ab"]
     (path := folder / "journal").touch()
     async with (
@@ -63,17 +71,21 @@ async def play(plan: Round, url: str, folder: Path) -> Report:
         FaultProxy(url) if plan.abrupt else contextlib.nullcontext() as proxy,
         asyncio.TaskGroup() as tasks,
     ):
-        services = _services(plan, queues, proxy.url if proxy else url, path)
+        services = _services(plan, queues, proxy.url if proxy else url, path, soak=bool(soak))
         running = [tasks.create_task(service.run()) for service in services]
         for service in services:
             await service.working()
-        load = Load(conn, queues, random.Random(f"{plan.seed} load"), healthy=plan.healthy)
+        load = Load(conn, queues, random.Random(f"{plan.seed} load"), healthy=plan.healthy, soak=bool(soak))
         finished = asyncio.Event()
         loading = tasks.create_task(load.run(finished))
         rng = random.Random(f"{plan.seed} restarts")
+        incidents = soak and Incidents(soak, load, services, plan.lease_s, rng)
         outages = 0
         for service in itertools.islice(itertools.cycle(services), plan.restarts):
             await service.working()
+            if incidents and service is services[0]:
+                await incidents.cause_next()
+                load.release += 1
             await asyncio.sleep(rng.uniform(0.3, 1.5))
             if proxy and service is services[0]:
                 await proxy.stop()
@@ -81,10 +93,13 @@ async def play(plan: Round, url: str, folder: Path) -> Report:
                 await proxy.start()
                 outages += 1
                 await asyncio.sleep(rng.uniform(0.3, 1.5))
+            service.release = load.release
             await service.restart(kill=plan.abrupt)
         finished.set()
         await loading
-        states = await _final_states(conn, load.jobs)
+        states = await _final_states(conn, load.jobs, {})
+        idle_workers = await _workers_that_do_not_work(load, services, queues, path) if soak else []
+        states = await _final_states(conn, load.jobs, states)
         for task in running:
             task.cancel()
         reasons = {
@@ -98,18 +113,25 @@ async def play(plan: Round, url: str, folder: Path) -> Report:
         journal.read(path),
         plan.concurrency,
         reasons,
-        at_most_once=plan.attempts == 1 and not plan.rerun_interrupted,
+        plan.attempts,
+        plan.rerun_interrupted,
         leases_expired=plan.abrupt or not plan.healthy or any(service.overruns for service in services),
+        rated_queue=queues[-1] if soak else None,
     )
     problems = [problem for service in services for problem in service.problems]
-    return Report(history, violations(history) + problems, _totals(history, services, outages))
+    totals = _totals(history, services, outages)
+    if incidents:
+        totals.update(_soak_totals(history, services) + incidents.totals)
+    return Report(history, violations(history) + problems + idle_workers, totals)
 
 
-def _services(plan: Round, queues: list[str], url: str, journal_path: Path) -> list[Service]:
+def _services(plan: Round, queues: list[str], url: str, journal_path: Path, *, soak: bool) -> list[Service]:
     """Return a single worker process, and a supervisor with two."""
     arguments = [*queues, "--url", url, "--attempts", str(plan.attempts), "--backoff", "0.02:0.1"]
     arguments += ["--concurrency", str(plan.concurrency), "--lease", str(plan.lease_s)]
     arguments += ["--rerun-interrupted"] * plan.rerun_interrupted
+    arguments += ["--liveness", "0"] * soak
+    supervisor = ["--processes", "2", *["--max-jobs", "200"] * soak]
     environment = {journal.VARIABLE: str(journal_path), LEASE_VARIABLE: str(plan.lease_s)}
     return [
         Service(
@@ -119,14 +141,31 @@ def _services(plan: Round, queues: list[str], url: str, journal_path: Path) -> l
             random.Random(f"{plan.seed} {name}"),
             crashes=not plan.healthy,
         )
-        for name, more in (("single", []), ("supervised", ["--processes", "2"]))
+        for name, more in (("single", []), ("supervised", supervisor))
     ]
 
 
-async def _final_states(conn: emq.Connector, jobs: dict[str, Job]) -> dict[str, State]:
-    """Wait until every job has ended or the queues are stuck. Return the state of each job."""
-    states: dict[str, State] = {}
-    unfinished, progress_at = list(jobs.values()), time.monotonic()
+async def _workers_that_do_not_work(
+    load: Load, services: list[Service], queues: list[str], journal_path: Path
+) -> list[str]:
+    """Send jobs until every service has completed one in every queue. Describe those that did not."""
+    since, missing = now(), {(service.name, queue) for service in services for queue in queues}
+    while missing and now() < since + STUCK_S:
+        await load.send_to_every_queue(20)
+        await asyncio.sleep(1)
+        runs = journal.read(journal_path)
+        missing -= {
+            (run.service, run.queue) for run in runs if run.started_at > since and run.outcome == "done"
+        }
+    return [f"the {name} service no longer works on {queue}" for name, queue in sorted(missing)]
+
+
+async def _final_states(
+    conn: emq.Connector, jobs: dict[str, Job], known: dict[str, State]
+) -> dict[str, State]:
+    """Wait until every job whose state is not ``known`` has ended, or the queues are stuck. Return all states."""
+    states = dict(known)
+    unfinished, progress_at = [job for job in jobs.values() if job.id not in known], time.monotonic()
     while unfinished and time.monotonic() < progress_at + STUCK_S:
         await asyncio.sleep(0.1)
         for queue in {job.queue for job in unfinished}:
@@ -163,3 +202,22 @@ def _totals(history: History, services: list[Service], outages: int) -> Counter[
             "outages": outages,
         }
     )
+
+
+def _soak_totals(history: History, services: list[Service]) -> Counter[str]:
+    completed = [job for job in history.jobs.values() if history.states[job.id] == State.COMPLETED]
+    waits = (
+        history.runs_of[job.id][0].started_at - job.created_at for job in completed if job.lane == RATED_LANE
+    )
+    totals = Counter(
+        {
+            "rolling deploys": services[-1].release,
+            "new tasks completed": sum(bool(job.release) for job in completed),
+            "large payloads completed": sum(bool(job.padding) for job in completed),
+            "rate-limited jobs that waited a period": sum(
+                wait_s > RATE_PERIOD_MS / 1_000 for wait_s in waits
+            ),
+            "stuck jobs completed on a later run": sum(job.kind in STUCK for job in completed),
+        }
+    )
+    return sum((service.stuck + service.events for service in services), totals)

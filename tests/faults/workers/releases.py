@@ -1,0 +1,40 @@
+"""The tasks of an application that changes with every deploy. Each has a single attempt.
+
+Release N adds the task ``added_N``, and adds an argument to ``changed_N``. Older workers can run neither call.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Awaitable, Callable
+
+import emq
+from emq.worker.handlers import EachHandler
+
+VARIABLE = "EMQ_TEST_RELEASE"
+LAST = 12
+
+
+def payload(release: int, body: str, *, changed: bool) -> str:
+    """Return a call that only workers of ``release`` or later can run."""
+    name, more = (f"changed_{release}", {"extra": 1}) if changed else (f"added_{release}", {})
+    return json.dumps({"task": name, "arguments": {"body": body, **more}}, separators=(",", ":"))
+
+
+def needed_for(call: bytes) -> int:
+    """Return the oldest release that can run a call."""
+    return int(json.loads(call)["task"].rpartition("_")[2])
+
+
+def handler(release: int, perform: Callable[[emq.HeldJob, str], Awaitable[None]]) -> EachHandler:
+    """Return the handler of a release. Its tasks pass their job and body to ``perform``."""
+
+    async def plain(job: emq.HeldJob, body: str) -> None:
+        await perform(job, body)
+
+    async def extended(job: emq.HeldJob, body: str, extra: int) -> None:
+        await perform(job, body)
+
+    functions = {f"added_{number}": plain for number in range(release + 1)}
+    functions |= {f"changed_{number}": extended if number <= release else plain for number in range(LAST + 1)}
+    return emq.tasks(*(emq.task(function, name=name, attempts=1) for name, function in functions.items()))
