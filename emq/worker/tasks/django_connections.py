@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_opened: ContextVar[list[Any]] = ContextVar("emq_django_connections")
+_opened: ContextVar[list[Any] | None] = ContextVar("emq_django_connections", default=None)
 """The connections that the current async task has opened."""
 
 
@@ -33,9 +33,11 @@ def fresh_connections() -> Iterator[None]:
         if connection not in borrowed:
             with _discard_on_error(connection):
                 _prepare(connection)
+    token = _opened.set(None)  # an enclosing async task cannot close this thread's connections
     try:
         yield
     finally:
+        _opened.reset(token)
         for connection in _thread_connections():
             if connection not in borrowed:
                 with _discard_on_error(connection):
@@ -104,7 +106,7 @@ async def _run_in_own_context(call: Awaitable[T]) -> T:
     opened: list[Any] = []
     token = _opened.set(opened)
     try:
-        async with ThreadSensitiveContext():  # type: ignore[no-untyped-call]
+        async with ThreadSensitiveContext():
             try:
                 return await call
             finally:
@@ -122,7 +124,7 @@ def _watch_connections() -> None:
 
 
 def _note_opened(connection: Any, **_: object) -> None:
-    if (opened := _opened.get(None)) is not None and connection not in opened:
+    if (opened := _opened.get()) is not None and connection not in opened:
         opened.append(connection)
 
 
