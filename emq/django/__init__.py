@@ -1,0 +1,31 @@
+"""A backend for Django's Tasks framework, with a worker command; see docs/emq/django.md.
+
+    INSTALLED_APPS += ["emq.django"]
+    TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"URL": "redis://127.0.0.1:6379"}}}
+
+It works with ``django.tasks`` in Django 6, and with the ``django-tasks`` package in Django 5.2.
+"""
+
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+__all__ = ["EmqBackend", "TaskResult", "options", "report_progress"]
+
+if TYPE_CHECKING:
+    from .backend import EmqBackend
+    from .declarations import options
+    from .progress import report_progress
+    from .results import TaskResult
+else:
+    _MODULES = {
+        "EmqBackend": "backend",
+        "TaskResult": "results",
+        "options": "declarations",
+        "report_progress": "progress",
+    }
+
+    def __getattr__(name: str) -> object:
+        # These modules depend on the settings, and pytest loads emq.django.testing before it configures them.
+        if name not in _MODULES:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(import_module(f".{_MODULES[name]}", __name__), name)

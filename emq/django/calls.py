@@ -1,0 +1,81 @@
+"""A call of a Django task: its job payload and its result id."""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any, NamedTuple
+
+from django.utils.crypto import get_random_string
+
+from ..errors import MalformedQueue
+from ..ids import is_valid
+from ..keys import Keyspace
+from .framework import base, normalize_json
+
+QUEUE_CHARS = 32
+"""The longest queue name. It is part of a result id, which Django limits to 63 characters."""
+
+_SECRET_CHARS = 15
+_RESULT_ID = re.compile(rf"(.{{1,{QUEUE_CHARS}}})-(\w+)-(\w{{{_SECRET_CHARS}}})", re.ASCII)
+
+
+def to_json(value: object) -> str:
+    """Encode a value by Django's rules for task arguments. Raise ``TypeError`` or ``ValueError`` if they refuse it."""
+    return json.dumps(normalize_json(value), separators=(",", ":"), allow_nan=False)
+
+
+def check_queue_name(name: str) -> None:
+    """Raise ``MalformedQueue`` unless a Django task can use this queue."""
+    Keyspace(name)
+    if len(name) > QUEUE_CHARS:
+        raise MalformedQueue(f"a queue name must be at most {QUEUE_CHARS} characters, not {name!r}")
+
+
+class ResultId(NamedTuple):
+    """The parts of ``TaskResult.id``. Job ids are predictable, so it includes a random secret."""
+
+    queue: str
+    job_id: str
+    secret: str
+
+    def __str__(self) -> str:
+        return "-".join(self)
+
+    @classmethod
+    def parse(cls, text: object) -> ResultId | None:
+        """Return the parts of an id, or ``None`` if it is malformed."""
+        match = _RESULT_ID.fullmatch(text) if isinstance(text, str) else None
+        if match is None or not is_valid(match[2], "JOB"):
+            return None
+        try:
+            check_queue_name(match[1])
+        except MalformedQueue:
+            return None
+        return cls(*match.groups())
+
+
+@dataclass(frozen=True, slots=True)
+class Call:
+    """Everything that a job needs besides the name of its task.
+
+    Attributes:
+        backend: the alias in the ``TASKS`` setting.
+        run_after: ``Task.run_after`` in ISO format.
+        secret: the last part of the result id.
+    """
+
+    backend: str
+    args: list[Any] = field(default_factory=list)
+    kwargs: dict[str, Any] = field(default_factory=dict)
+    run_after: str | None = None
+    secret: str = field(default_factory=lambda: get_random_string(_SECRET_CHARS))
+
+    def enqueued_task(self, declared: Any, queue: str) -> Any:
+        """Return the declared task with the settings that it was enqueued with."""
+        run_after = None if self.run_after is None else datetime.fromisoformat(self.run_after)
+        return declared.using(
+            backend=self.backend, queue_name=queue, run_after=run_after, priority=base.DEFAULT_TASK_PRIORITY
+        )

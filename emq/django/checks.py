@@ -1,0 +1,52 @@
+"""System checks for the backend's settings. They do not contact the queue server."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from django.apps import apps
+from django.conf import settings
+from django.core import checks
+
+from ..connection.urls import parse_url
+from ..durations import to_ms
+from ..errors import EmqError
+from .calls import check_queue_name
+
+OPTIONS = ("URL", "RESULT_TTL")
+
+
+def check_backend(backend: Any) -> Iterator[Any]:
+    """Yield a message for each problem with an `EmqBackend`."""
+    setting = f"TASKS[{backend.alias!r}]"
+    for name in backend.options:
+        if name not in OPTIONS:
+            yield checks.Error(
+                f"OPTIONS must be among {', '.join(OPTIONS)}, not {name!r}", obj=setting, id="emq.E001"
+            )
+    validations: list[tuple[str, Callable[[Any], object], object]] = [
+        ("emq.E002", parse_url, str(backend.url)),
+        ("emq.E003", lambda ttl: to_ms(ttl, "RESULT_TTL"), backend.result_ttl),
+        *(("emq.E004", check_queue_name, name) for name in backend.queues),
+    ]
+    for id, validate, value in validations:
+        try:
+            validate(value)
+        except EmqError as error:
+            yield checks.Error(str(error), obj=setting, id=id)
+    if not apps.is_installed("emq.django"):
+        yield checks.Warning(
+            "The emq_worker command is not available.",
+            hint="Add 'emq.django' to INSTALLED_APPS.",
+            obj=setting,
+            id="emq.W001",
+        )
+    for alias, database in settings.DATABASES.items():
+        if database.get("OPTIONS", {}).get("pool") and not database.get("CONN_HEALTH_CHECKS"):
+            yield checks.Warning(
+                "After a database restart, each dropped connection in the pool fails one task.",
+                hint="Set CONN_HEALTH_CHECKS to True.",
+                obj=f"DATABASES[{alias!r}]",
+                id="emq.W002",
+            )

@@ -1,0 +1,115 @@
+"""The tasks that a project declares, and their emq options.
+
+A job names its task by module path, but that path is only ever looked up here. It is never imported.
+"""
+
+from __future__ import annotations
+
+import inspect
+import sys
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from importlib import import_module
+from types import ModuleType
+from typing import Any, TypeVar
+
+from django.conf import settings
+from django.utils.module_loading import autodiscover_modules
+
+from ..backoff import Backoff
+from ..durations import Duration
+from ..errors import MalformedArgument
+from ..queue.repeats import Repeat
+from ..worker.tasks import Task
+from .framework import base
+
+T = TypeVar("T")
+
+_declared: dict[str, Any] = {}
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """The arguments of `options`."""
+
+    attempts: int | None = None
+    timeout: Duration | None = None
+    backoff: Duration | Backoff | None = None
+    cron: str | None = None
+
+
+def options(
+    *,
+    attempts: int | None = None,
+    timeout: Duration | None = None,
+    backoff: Duration | Backoff | None = None,
+    cron: str | None = None,
+) -> Callable[[T], T]:
+    """Set the options that Django's ``@task`` does not have. Other backends ignore them.
+
+        @task
+        @emq.django.options(attempts=5, cron="0 3 * * *")
+        def nightly_report(): ...
+
+    Args:
+        attempts: how many times the task may run before it fails permanently. The default is 1.
+        timeout, backoff: as for `emq.task`.
+        cron: run the task, without arguments, on this schedule in the project's ``TIME_ZONE``.
+
+    Raises:
+        MalformedArgument: an option is invalid.
+    """
+    if cron is not None:
+        if not isinstance(cron, str):
+            raise MalformedArgument(f"cron must be an expression such as '0 3 * * *', not {cron!r:.60}")
+        Repeat("", b"", 0, cron=f"{cron} UTC").after(time.time_ns() // 1_000_000)
+
+    def decorate(target: T) -> T:
+        function: Any = getattr(target, "func", target)  # the decorators work in either order
+        Task(function, attempts=attempts, timeout=timeout, backoff=backoff)  # validates them
+        function.emq_options = Options(attempts, timeout, backoff, cron)
+        return target
+
+    return decorate
+
+
+def options_of(task: Any) -> Options:
+    """Return the options of a Django task."""
+    return getattr(task.func, "emq_options", Options())
+
+
+def check_arguments(task: Any, args: Sequence[object], kwargs: Mapping[str, object]) -> None:
+    """Raise ``TypeError`` if the task's function does not accept these arguments."""
+    context = [None] if task.takes_context else []
+    try:
+        # A decorator may supply arguments itself, so only the outermost signature counts.
+        inspect.signature(task.func, follow_wrapped=False).bind(*context, *args, **kwargs)
+    except TypeError as error:
+        raise TypeError(f"invalid arguments for task {task.module_path}: {error}") from None
+
+
+def declare(task: Any) -> None:
+    """Register a task. The copies that ``task.using()`` makes do not replace the original."""
+    known = _declared.get(task.module_path)
+    if known is None or known.func is not task.func:
+        _declared[task.module_path] = task
+
+
+def find(path: str) -> Any | None:
+    """Return the declared task with this module path, if there is one."""
+    return _declared.get(path) or discover().get(path)
+
+
+def discover() -> dict[str, Any]:
+    """Import each app's ``tasks`` module and the URLconf, and return every declared task by module path."""
+    autodiscover_modules("tasks")
+    if urlconf := getattr(settings, "ROOT_URLCONF", None):
+        import_module(urlconf)
+    # A task that was declared for another backend has not registered itself, but `using(backend=...)` can send it here.
+    for module in list(sys.modules.values()):
+        if type(module) is ModuleType:  # reading a lazy module would import it
+            for value in list(vars(module).values()):
+                if issubclass(type(value), base.Task):  # isinstance() would evaluate lazy objects
+                    declare(value)
+    return dict(_declared)

@@ -1,0 +1,147 @@
+"""Runs one attempt of a Django task: calls its function, sends Django's signals and records the outcome."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import inspect
+import json
+import os
+import socket
+import time
+from collections.abc import Awaitable, Callable
+from typing import Any, TypeAlias
+
+from asgiref.sync import sync_to_async
+
+from ..errors import EmqError, LeaseLost
+from ..results import Dead, Later, Result, described
+from ..worker.job import HeldJob
+from .calls import Call, to_json
+from .framework import base, signals
+from .progress import ProgressReporter
+from .records import Attempt, Error, Record, load
+from .results import TaskResult, build_result
+
+RELOAD_DELAY_MS = 1_000
+
+RunBlocking: TypeAlias = Callable[[Callable[[], object]], Awaitable[object]]
+
+
+class Execution:
+    """One attempt of a Django task.
+
+    Args:
+        task: the Django task as it was enqueued.
+    """
+
+    def __init__(self, job: HeldJob, task: Any, call: Call) -> None:
+        self._job = job
+        self._task = task
+        self._sender = type(task.get_backend())
+        self._record = Record(task.module_path, call)
+        self._progress = ProgressReporter(job)
+        self._is_interrupted = False
+
+    async def run(self, run_blocking: RunBlocking) -> Result:
+        """Run the task, and return the job's result. A plain ``def`` task is passed to ``run_blocking``."""
+        await self._start()
+        try:
+            async with self._progress:
+                if inspect.iscoroutinefunction(self._task.func):
+                    await self._run_async()
+                else:
+                    await run_blocking(self._run_sync)
+        except asyncio.CancelledError:
+            self._is_interrupted = True
+            raise
+        except BaseException:
+            await self._save()
+            raise
+        return Result(self._record.to_result())
+
+    async def _start(self) -> None:
+        job = self._job
+        if job.token > 1:
+            try:
+                earlier = await load(job.source, job.id)
+            except EmqError as error:  # running now would overwrite the errors of the earlier attempts
+                raise Later(RELOAD_DELAY_MS) from error
+            if earlier is not None:
+                self._record.attempts, self._record.progress = earlier.attempts, earlier.progress
+        self._record.add_attempt(Attempt(job.token, f"{socket.gethostname()[:50]}:{os.getpid()}", _now_ms()))
+        await self._save()
+        job.lease.check()
+
+    async def _save(self) -> None:
+        """Store the attempts. A server that is full or unavailable must not fail the task or replace its error."""
+        with contextlib.suppress(EmqError, LeaseLost):
+            await self._job.checkpoint(self._record.to_checkpoint())
+
+    def _run_sync(self) -> None:
+        result = self._send(signals.task_started)
+        try:
+            self._succeed(self._call(result))
+        except BaseException as error:
+            self._fail(error)
+            raise
+        finally:
+            self._send_finished()
+
+    async def _run_async(self) -> None:
+        result = await sync_to_async(self._send)(signals.task_started)  # receivers may use the ORM
+        try:
+            self._succeed(await self._call(result))
+        except asyncio.CancelledError:
+            raise
+        except BaseException as error:
+            self._fail(error)
+            raise
+        finally:
+            if self._record.finished_ms is not None:
+                await sync_to_async(self._send_finished)()
+
+    def _call(self, result: TaskResult) -> Any:
+        context = [base.TaskContext(task_result=result)] if self._task.takes_context else []
+        return self._task.func(*context, *result.args, **result.kwargs)
+
+    def _succeed(self, value: object) -> None:
+        record = self._record
+        try:
+            record.return_value = json.loads(to_json(value))
+        except (TypeError, ValueError, RecursionError) as error:  # the work is done, so do not retry it
+            raise _InvalidReturnValue(
+                f"the return value must be JSON serializable: {described(error)}"
+            ) from error
+        record.status, record.finished_ms = "SUCCESSFUL", _now_ms()
+        record.progress = self._progress.latest or record.progress
+
+    def _fail(self, error: BaseException) -> None:
+        record = self._record
+        if isinstance(error, Later):  # postponing a job does not use an attempt
+            record.attempts.pop()
+            return
+        cause = error.__cause__ if isinstance(error, _InvalidReturnValue) else None
+        record.attempts[-1].error = Error.raised(cause or error)
+        record.progress = self._progress.latest or record.progress
+        if isinstance(error, Dead) or self._job.attempt >= self._job.max_attempts:
+            record.status, record.finished_ms = "FAILED", _now_ms()
+
+    def _send_finished(self) -> None:
+        # A thread keeps running after its attempt has timed out or lost its lease, but its outcome is discarded.
+        if self._record.finished_ms is not None and not self._is_interrupted and self._job.lease.held:
+            self._send(signals.task_finished)
+
+    def _send(self, signal: Any) -> TaskResult:
+        """Send a signal with the current result, and return that result. Django logs a receiver's exception."""
+        result = build_result(self._task, self._job.id, self._record)
+        signal.send_robust(self._sender, task_result=result)
+        return result
+
+
+class _InvalidReturnValue(Dead):
+    """The task returned a value that cannot be stored. Django reports the cause as the task's error."""
+
+
+def _now_ms() -> int:
+    return time.time_ns() // 1_000_000

@@ -1,0 +1,106 @@
+"""``manage.py emq_worker``: runs `emq work` on the project's tasks."""
+
+from __future__ import annotations
+
+import functools
+from argparse import ArgumentParser
+from collections.abc import Iterator
+from typing import Any
+
+import typer
+from django.core.exceptions import ImproperlyConfigured
+from django.core.management.base import BaseCommand, CommandError
+from typer.main import get_command
+
+from ....cli.work import work
+from ....durations import to_ms
+from ....errors import EmqError
+from ....sync import Producer
+from ...backend import EmqBackend
+from ...framework import base, task_backends
+from ...handler import DEFAULT_ATTEMPTS
+from ...schedules import sync_schedules
+
+HANDLER = "emq.django.entrypoint:handler"
+
+_OMITTED_FLAGS = {"--url", "--remember", "--batch"}  # the first two are settings, and a task takes one job
+
+
+class Command(BaseCommand):  # type: ignore[misc]
+    """Its flags are those of `emq work`, which parses and validates their values."""
+
+    help = "Run the project's tasks and their schedules. SIGTERM or Ctrl-C starts a graceful shutdown."
+
+    def add_arguments(self, parser: ArgumentParser) -> None:
+        """Add the queue names, the backend and the flags of `emq work`."""
+        parser.add_argument(
+            "queues", nargs="*", metavar="QUEUE", help="Queue names. The default is all queues."
+        )
+        parser.add_argument(
+            "--backend", default=base.DEFAULT_TASK_BACKEND_ALIAS, help="The alias in the TASKS setting."
+        )
+        for flag in _work_flags():
+            kind: dict[str, Any] = {"action": "store_true"}
+            if not flag.is_flag:
+                kind = {"action": "append" if flag.multiple else "store", "metavar": flag.metavar}
+            parser.add_argument(*flag.opts, dest=flag.name, help=flag.help.replace("%", "%%"), **kind)
+        parser.set_defaults(attempts=DEFAULT_ATTEMPTS)
+
+    def handle(self, *, queues: list[str], backend: str, **options: Any) -> None:
+        """Register the schedules, then work until stopped."""
+        emq_backend = _get_backend(backend)
+        queues = queues or emq_backend.queue_names()
+        if emq_backend.queues and (unknown := set(queues) - emq_backend.queues):
+            raise CommandError(
+                f"QUEUE must be one of {', '.join(emq_backend.queue_names())}, not {min(unknown)!r}; "
+                f"see TASKS[{backend!r}]['QUEUES']"
+            )
+        try:
+            remember_s = to_ms(emq_backend.result_ttl, "RESULT_TTL") / 1_000
+            words = [f"--url={emq_backend.url}", f"--remember={remember_s}", *_flag_words(options)]
+            context = _work_command().make_context("emq_worker", [*words, "--", HANDLER, *queues])
+            with Producer(emq_backend.url, within_s=None) as producer:
+                for name in queues:
+                    sync_schedules(producer.queue(name), backend)
+            with context:
+                _work_command().invoke(context)
+        except typer.Exit as exit:
+            raise SystemExit(exit.exit_code) from None
+        except typer.TyperException as error:
+            raise CommandError(error.format_message(), returncode=2) from error
+        except (EmqError, OSError) as error:
+            raise CommandError(str(error)) from error
+
+
+def _get_backend(alias: str) -> EmqBackend:
+    try:
+        backend = task_backends[alias]
+    except ImproperlyConfigured as error:
+        raise CommandError(f"cannot load TASKS[{alias!r}]: {error}") from error
+    if not isinstance(backend, EmqBackend):
+        raise CommandError(
+            f"TASKS[{alias!r}]['BACKEND'] must be 'emq.django.EmqBackend', not {type(backend).__name__}"
+        )
+    return backend
+
+
+@functools.cache
+def _work_command() -> Any:
+    app = typer.Typer(add_completion=False)
+    app.command()(work)
+    return get_command(app)
+
+
+def _work_flags() -> list[Any]:
+    flags = [param for param in _work_command().params if param.param_type_name == "option"]
+    return [flag for flag in flags if _OMITTED_FLAGS.isdisjoint(flag.opts)]
+
+
+def _flag_words(options: dict[str, Any]) -> Iterator[str]:
+    """Turn the parsed flags back into a command line."""
+    for flag in _work_flags():
+        value = options[flag.name]
+        if flag.is_flag:
+            yield from flag.opts[:1] if value else ()
+        elif value is not None:
+            yield from (f"{flag.opts[0]}={item}" for item in (value if flag.multiple else [value]))

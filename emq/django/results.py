@@ -1,0 +1,63 @@
+"""Builds Django's ``TaskResult`` from a stored record."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict
+from datetime import UTC, datetime
+from typing import Any
+
+from django.conf import settings
+from django.utils import timezone
+
+from ..ids import parse
+from .calls import ResultId
+from .framework import base
+from .records import Record
+
+
+class TaskResult(base.TaskResult):  # type: ignore[misc]
+    """Django's ``TaskResult``, with the task's progress."""
+
+    progress: Any = None
+    """The last value that the task passed to `report_progress`, or ``None``."""
+
+    def refresh(self) -> None:
+        """Reload the result, including its progress."""
+        self._copy(self.task.get_backend().get_result(self.id))
+
+    async def arefresh(self) -> None:
+        """See `refresh`."""
+        self._copy(await self.task.get_backend().aget_result(self.id))
+
+    def _copy(self, latest: TaskResult) -> None:
+        for name in (*base.TASK_REFRESH_ATTRS, "progress"):
+            object.__setattr__(self, name, getattr(latest, name))
+
+
+def build_result(task: Any, job_id: str, record: Record) -> TaskResult:
+    """Return the result of a job. ``task`` is the Django task as it was enqueued."""
+    attempts = record.attempts
+    result = TaskResult(
+        task=task,
+        id=str(ResultId(task.queue_name, job_id, record.call.secret)),
+        status=base.TaskResultStatus[record.status],
+        enqueued_at=_to_datetime(parse(job_id).unix_ms),
+        started_at=_to_datetime(attempts[0].started_ms) if attempts else None,
+        last_attempted_at=_to_datetime(attempts[-1].started_ms) if attempts else None,
+        finished_at=None if record.finished_ms is None else _to_datetime(record.finished_ms),
+        args=record.call.args,
+        kwargs=record.call.kwargs,
+        backend=task.backend,
+        errors=[base.TaskError(**asdict(error)) for error in record.errors],
+        worker_ids=[attempt.worker_id for attempt in attempts],
+    )
+    object.__setattr__(result, "_return_value", record.return_value)
+    object.__setattr__(result, "progress", json.loads(record.progress or "null"))
+    return result
+
+
+def _to_datetime(unix_ms: int) -> datetime:
+    """Return a time in the same form as ``timezone.now()``."""
+    moment = datetime.fromtimestamp(unix_ms / 1_000, UTC)
+    return moment if settings.USE_TZ else timezone.make_naive(moment, timezone.get_default_timezone())

@@ -1,0 +1,362 @@
+"""The backend against the contract of Django's Tasks framework. tests/emq/django/test_project.py runs this file."""
+
+import json
+import sys
+from datetime import datetime, timedelta
+
+import pytest
+import redis
+from asgiref.sync import async_to_sync
+from demo import tasks
+from demo.framework import IMMEDIATE, InvalidTask, default_task_backend, exceptions, signals, task
+from django.contrib.contenttypes.models import ContentType
+from django.core import checks
+from django.core.management import CommandError, call_command
+from django.db import connection
+from django.utils import timezone
+
+import emq
+from emq.django import EmqBackend, options, report_progress
+from emq.django.schedules import sync_schedules
+from emq.errors import Died, MalformedArgument
+from emq.worker.tasks.django_connections import fresh_connections
+
+
+@pytest.fixture
+def producer(emq_server):
+    with emq.sync.Producer(emq_server) as producer:
+        yield producer
+
+
+@pytest.fixture
+def sent():
+    """The signals sent so far, each with its result's status and the exception being handled."""
+    names = {
+        signals.task_enqueued: "enqueued",
+        signals.task_started: "started",
+        signals.task_finished: "finished",
+    }
+    sent = []
+
+    def receive(signal, sender, task_result, **_):
+        assert sender is EmqBackend
+        sent.append((names[signal], task_result.status, sys.exc_info()[0]))
+
+    for signal in names:
+        signal.connect(receive)
+    yield sent
+    for signal in names:
+        signal.disconnect(receive)
+
+
+def finish(result, run_tasks):
+    run_tasks()
+    result.refresh()
+    return result
+
+
+def job_id(result):
+    return result.id.split("-")[-2]
+
+
+@pytest.mark.parametrize("add", [tasks.add, tasks.add_async], ids=["def", "async"])
+def test_a_result_follows_its_task_from_ready_to_successful(add, run_tasks, sent):
+    before = timezone.now() - timedelta(milliseconds=1)
+    result = add.using(queue_name="bulk-mail").enqueue((1,), b=[2])
+
+    assert (result.status, result.attempts, result.started_at) == ("READY", 0, None)
+    assert (result.args, result.kwargs, result.backend) == ([[1]], {"b": [2]}, "default")
+    assert add.get_result(result.id) == result
+    assert len(result.id) < 64
+
+    finish(result, run_tasks)
+
+    assert (result.status, result.return_value, result.errors, result.attempts) == (
+        "SUCCESSFUL",
+        [1, 2],
+        [],
+        1,
+    )
+    assert before <= result.enqueued_at <= result.started_at <= result.finished_at <= timezone.now()
+    assert result.last_attempted_at == result.started_at
+    assert default_task_backend.get_result(result.id) == result
+    assert sent == [
+        ("enqueued", "READY", None),
+        ("started", "RUNNING", None),
+        ("finished", "SUCCESSFUL", None),
+    ]
+
+
+def test_the_async_methods_enqueue_and_refresh(run_tasks):
+    result = async_to_sync(tasks.add_async.aenqueue)(1, 2)
+    run_tasks()
+    async_to_sync(result.arefresh)()
+
+    assert (result.return_value, result.progress) == (3, {"step": 1})
+    assert async_to_sync(tasks.add_async.aget_result)(result.id) == result
+
+
+@pytest.mark.parametrize("fail", [tasks.fail, tasks.fail_async], ids=["def", "async"])
+def test_a_task_fails_after_one_attempt_by_default(fail, run_tasks, sent):
+    result = finish(fail.enqueue(), run_tasks)
+
+    assert (result.status, result.attempts) == ("FAILED", 1)
+    assert result.finished_at >= result.started_at
+    assert [error.exception_class for error in result.errors] == [KeyError]
+    assert 'raise KeyError("boom")' in result.errors[0].traceback
+    assert sent[-1] == ("finished", "FAILED", KeyError)
+
+
+def test_a_requeued_dead_letter_keeps_its_errors_and_progress(run_tasks, producer):
+    result = finish(tasks.fail.enqueue(), run_tasks)
+    producer.queue("default").call(lambda queue: queue.dead_letters.requeue(job_id(result)))
+    result.refresh()
+
+    assert (result.status, result.finished_at, result.progress) == ("READY", None, "halfway")
+    assert (finish(result, run_tasks).attempts, len(result.errors)) == (2, 2)
+
+
+def test_retries_record_each_error_and_finish_once(run_tasks, sent):
+    result = finish(tasks.succeed_on.enqueue(3), run_tasks)
+
+    assert (result.return_value, result.attempts) == ([result.id, "RUNNING", 2], 3)
+    assert [error.traceback.splitlines()[-1] for error in result.errors] == [
+        f"OSError: attempt {n}" for n in (1, 2)
+    ]
+    assert [name for name, *_ in sent] == ["enqueued", "started", "started", "started", "finished"]
+    assert finish(tasks.succeed_on.enqueue(4), run_tasks).status == "FAILED"
+
+
+@pytest.mark.parametrize(
+    ("failing", "errors"),
+    [(tasks.return_a_set, [TypeError]), (tasks.give_up, [emq.Dead]), (tasks.hang, [TimeoutError] * 2)],
+    ids=["return value", "Dead", "timeout"],
+)
+def test_other_failures_are_reported_as_errors(failing, errors, run_tasks):
+    result = finish(failing.enqueue(), run_tasks)
+
+    assert (result.status, result.attempts) == ("FAILED", len(errors))
+    assert [error.exception_class for error in result.errors] == errors
+
+
+def test_a_job_that_dies_without_running_has_the_queues_reason(run_tasks, producer):
+    async def dead_letter(queue):
+        claim = await queue.claim()
+        await queue.retry(claim.id, claim.token, delay_ms=0, max_attempts=1, error="its worker crashed")
+
+    result = tasks.add.enqueue(1)
+    producer.queue("default").call(dead_letter)
+    result.refresh()
+
+    assert (result.status, result.attempts) == ("FAILED", 0)
+    assert [(error.exception_class, error.traceback) for error in result.errors] == [
+        (Died, "its worker crashed")
+    ]
+
+
+def test_a_task_that_returns_after_its_timeout_does_not_signal_success(run_tasks, sent):
+    assert finish(tasks.overrun.enqueue(), run_tasks).status == "FAILED"
+    assert "finished" not in [name for name, *_ in sent]
+
+
+def test_postponing_uses_no_attempt(run_tasks):
+    result = finish(tasks.postpone.enqueue(), run_tasks)
+
+    assert (result.status, result.attempts, result.errors) == ("READY", 0, [])
+
+
+def test_a_running_task_shows_its_latest_progress(run_tasks):
+    assert finish(tasks.watch_self.enqueue(), run_tasks).return_value == ["RUNNING", 10_000, None]
+
+
+def test_a_failing_receiver_does_not_fail_the_task(run_tasks):
+    def receive(**_):
+        raise RuntimeError
+
+    signals.task_started.connect(receive)
+    signals.task_finished.connect(receive)
+    try:
+        assert finish(tasks.add.enqueue(1), run_tasks).status == "SUCCESSFUL"
+    finally:
+        signals.task_started.disconnect(receive)
+        signals.task_finished.disconnect(receive)
+
+
+def test_a_full_server_does_not_fail_a_task(run_tasks, emq_server):
+    result = tasks.add_async.enqueue(1)
+    with redis.Redis.from_url(emq_server) as client:
+        client.config_set("maxmemory", 1)
+        try:
+            run_tasks()
+        finally:
+            client.config_set("maxmemory", 0)
+    result.refresh()
+
+    assert (result.return_value, result.attempts) == (1, 1)
+
+
+@pytest.mark.parametrize("use_tz", [True, False])
+def test_a_deferred_task_waits_until_run_after(use_tz, run_tasks, settings):
+    settings.USE_TZ = use_tz
+    run_after = timezone.now() + timedelta(hours=2)
+    result = tasks.add.using(run_after=run_after).enqueue(1)
+
+    run_tasks(skip_delays=timedelta(minutes=90))
+    assert tasks.add.get_result(result.id).status == "READY"
+    run_tasks(skip_delays=timedelta(hours=1))
+    result = tasks.add.get_result(result.id)
+    assert (result.status, result.task.run_after) == ("SUCCESSFUL", run_after)
+    assert result.enqueued_at < run_after
+
+
+def test_unsupported_and_invalid_calls_enqueue_nothing(run_tasks, producer):
+    for changes in [
+        {"priority": 1},
+        {"queue_name": "unlisted"},
+        {"run_after": datetime(2030, 1, 1)},
+        {"backend": "other", "queue_name": "q" * 33},
+        {"backend": "other", "queue_name": "a b"},
+    ]:
+        with pytest.raises(InvalidTask):
+            tasks.add.using(**changes)
+    for args in [(), (1, 2, 3), (object(),), (float("nan"),), (b"\xff",)]:
+        with pytest.raises((TypeError, ValueError)):
+            tasks.add.enqueue(*args)
+    for invalid in [{"attempts": 0}, {"timeout": "1"}, {"cron": "nightly"}, {"cron": 3}]:
+        with pytest.raises(MalformedArgument):
+            options(**invalid)(tasks.add)
+    with pytest.raises(ValueError, match="progress"):
+        report_progress("x" * 2**20)
+
+    assert producer.queue("default").counts().pending == 0
+
+
+def test_only_the_whole_id_finds_a_result(run_tasks, producer):
+    result, cancelled, foreign = tasks.add.enqueue(1), tasks.add.enqueue(2), emq.mint("JOB")
+    producer.queue("default").cancel(job_id(cancelled))
+    producer.queue("default").enqueue(foreign, b"\xff")
+
+    for id in [
+        "",
+        None,
+        "é-é-é",
+        job_id(result),
+        result.id[:-15] + "x" * 15,
+        cancelled.id,
+        f"default-{foreign}-{'x' * 15}",
+    ]:
+        with pytest.raises(exceptions.TaskResultDoesNotExist):
+            tasks.add.get_result(id)
+    with pytest.raises(exceptions.TaskResultDoesNotExist):
+        tasks.add.using(backend="other").get_result(result.id)
+    with pytest.raises(exceptions.TaskResultMismatch):
+        tasks.fail.get_result(result.id)
+
+
+def test_an_enqueue_whose_reply_is_lost_creates_one_job(run_tasks, producer, monkeypatch):
+    enqueue = emq.Queue.enqueue
+
+    async def lose_reply(queue, *args):
+        monkeypatch.undo()
+        await enqueue(queue, *args)
+        raise emq.Uncertain("the connection failed")
+
+    monkeypatch.setattr(emq.Queue, "enqueue", lose_reply)
+    result = tasks.add.enqueue(1)
+
+    assert producer.queue("default").counts().pending == 1
+    assert finish(result, run_tasks).return_value == 1
+
+
+@pytest.mark.parametrize(
+    ("path", "changes"),
+    [
+        ("this.s", {}),
+        ("demo.tasks.report_progress", {}),
+        ("demo.tasks.add", {"args": [1, 2, 3]}),
+        ("demo.tasks.add", {"backend": "newer"}),
+    ],
+    ids=["import path", "plain function", "changed signature", "unknown backend"],
+)
+def test_a_job_that_this_worker_cannot_run_waits_uncharged(path, changes, run_tasks, producer, sent):
+    call = {"backend": "default", "args": [1], "secret": "x" * 15, **changes}
+    queue, id = producer.queue("default"), emq.mint("JOB")
+    queue.enqueue(id, json.dumps({"task": path, "arguments": {"call": call}}))
+
+    run_tasks()
+
+    assert (queue.status(id), sent) == ("scheduled", [])
+    assert "this" not in sys.modules
+
+
+def test_tasks_see_the_tests_transaction_and_leave_it_open(db, run_tasks):
+    ContentType.objects.create(app_label="uncommitted", model="row")
+    results = [tasks.count_rows.enqueue(), tasks.count_rows_async.enqueue()]
+    with fresh_connections():
+        run_tasks()
+
+    assert [result.task.get_result(result.id).return_value for result in results] == [1, 1]
+    assert connection.in_atomic_block
+    assert tasks.count_rows.call() == 1
+
+
+def test_run_tasks_also_runs_follow_ups_in_other_queues(run_tasks):
+    follow_up = finish(tasks.enqueue_follow_up.enqueue(), run_tasks).return_value
+
+    assert tasks.add.get_result(follow_up).return_value == 2
+
+
+def double(number):
+    report_progress(50)
+    return 2 * number
+
+
+def test_options_and_progress_work_with_another_backend(run_tasks, settings, monkeypatch):
+    settings.TASKS = {**settings.TASKS, "immediate": {"BACKEND": IMMEDIATE}}
+    declared = task(options(attempts=2)(double), backend="immediate")
+    monkeypatch.setitem(globals(), "declared", declared)
+
+    assert declared.enqueue(2).return_value == 4
+    assert finish(declared.using(backend="default").enqueue(3), run_tasks).return_value == 6
+
+
+def test_schedules_follow_the_declarations(run_tasks, producer):
+    queue = producer.queue("bulk-mail")
+    for name in ("django:default:demo.tasks.deleted", "django:other:demo.tasks.kept", "mine"):
+        queue.repeats.cron(name, "0 0 1 1 *", "")
+
+    sync_schedules(queue, "default")
+
+    repeats = {repeat.name: repeat for repeat in queue.repeats.browse()}
+    nightly = repeats.pop("django:default:demo.tasks.nightly")
+    assert set(repeats) == {"django:other:demo.tasks.kept", "mine"}
+    assert nightly.cron == "0 3 * * * Asia/Tokyo"
+    queue.enqueue(emq.mint("JOB"), nightly.payload)
+    run_tasks()
+    assert queue.counts().completed == 1
+
+
+def test_system_checks_report_invalid_settings(settings, monkeypatch):
+    assert checks.run_checks() == []
+
+    invalid = {"URL": "http://x", "RESULT_TTL": "1d", "TTL": 1}
+    settings.TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "QUEUES": ["a b"], "OPTIONS": invalid}}
+    monkeypatch.setitem(settings.DATABASES["default"], "OPTIONS", {"pool": True})
+
+    assert [message.id for message in checks.run_checks()] == [
+        f"emq.{id}" for id in ("E001", "E002", "E003", "E004", "W002")
+    ]
+
+
+@pytest.mark.parametrize(
+    ("words", "problem"),
+    [
+        (["unlisted"], "must be one of bulk-mail, default"),
+        (["--backend", "missing"], "missing"),
+        (["--concurrency", "0"], "--concurrency"),
+        (["--backoff", "soon"], "--backoff"),
+    ],
+)
+def test_the_command_rejects_invalid_arguments(words, problem, run_tasks):
+    with pytest.raises(CommandError, match=problem):
+        call_command("emq_worker", *words)

@@ -1,0 +1,83 @@
+"""emq.django and Django's database connections, on whichever version of Django is installed."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import redis
+from sqlalchemy import make_url
+
+import emq
+from codemojex.testing.servers import conninfo
+from tests.emq.runtime.processes import alive, eventually
+
+pytestmark = pytest.mark.usefixtures("starts_processes")
+
+PROJECT = Path(__file__).with_name("project")
+
+
+def python(*words: str, **env: str) -> str:
+    """Run Python in the project's folder, and return its output."""
+    done = subprocess.run(
+        [sys.executable, *words],
+        cwd=PROJECT,
+        env=os.environ | env,
+        capture_output=True,
+        text=True,
+        timeout=250,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+def test_backend_follows_the_contract_of_the_tasks_framework() -> None:
+    python("-m", "pytest", "-q", "test_backend.py", PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
+
+
+def test_tasks_survive_dropped_connections(empty_postgres_url: str, valkey_url: str, queue: str) -> None:
+    database_url = conninfo(make_url(empty_postgres_url))
+
+    first, second, after_drop = json.loads(
+        python("drop_connections.py", queue, DATABASE_URL=database_url, REDIS_URL=valkey_url)
+    )
+
+    reused = {
+        task: {alias for alias, pid in pids.items() if second[task][alias] == pid}
+        for task, pids in first.items()
+    }
+    assert reused["in_process"] == {"persistent", "checked", "pooled"}
+    assert reused["in_thread"] == {"persistent", "checked", "pooled"}
+    assert reused["on_loop"] == {"pooled"}
+    for task, pids in after_drop.items():
+        assert set(pids.values()).isdisjoint(second[task].values())
+
+
+def test_worker_command_supervises_processes_and_stops_on_sigterm(emq_server: str) -> None:
+    env = {"DJANGO_SETTINGS_MODULE": "demo.settings", "REDIS_URL": emq_server}
+    command = [sys.executable, "-m", "django", "emq_worker", "--max-jobs", "2"]
+    with subprocess.Popen(command, cwd=PROJECT, env=os.environ | env) as worker:
+        try:
+            first, second, third = json.loads(python("use_worker.py", **env))
+            eventually(lambda: not alive(int(first["workers"][0].rpartition(":")[2])))
+        finally:
+            worker.terminate()
+
+    assert worker.returncode == 0
+    assert first["value"] == second["value"] == third["value"] == 3
+    assert first["workers"] == second["workers"] != third["workers"]  # --max-jobs replaced the process
+    with redis.Redis.from_url(emq_server) as client, emq.sync.Producer(emq_server) as producer:
+        assert 3_000 < client.ttl(f"emq:{{default}}:job:{first['id'].split('-')[1]}") <= 3_600  # RESULT_TTL
+        assert [repeat.cron for repeat in producer.queue("bulk-mail").repeats.browse()] == [
+            "0 3 * * * Asia/Tokyo"
+        ]
+
+
+def test_emq_does_not_import_django() -> None:
+    code = "import sys, emq; emq.tasks(emq.task(lambda: 1)); print({'django', 'asgiref'} & set(sys.modules))"
+
+    assert python("-c", code) == "set()\n"
