@@ -5,10 +5,12 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from importlib.util import find_spec
 from pathlib import Path
 
 import httpx
@@ -92,20 +94,48 @@ def test_fastapi_returns_the_typed_result_of_a_task(shell: Shell) -> None:
     assert receipts == [{"item": "tea", "total_ordered": 2}, {"item": "tea", "total_ordered": 5}]
 
 
-def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shell: Shell) -> None:
-    shell.run(EXAMPLES / "django_app.py", "migrate")
-    welcomes = []
+@pytest.fixture
+def shop(shell: Shell) -> Shell:
+    """A shell in a copy of the Django project, with the import that the installed version of Django needs."""
+    shutil.copytree(EXAMPLES / "django_shop", shell.folder, dirs_exist_ok=True)
+    if find_spec("django_tasks") is None:
+        tasks = shell.folder / "shop/tasks.py"
+        tasks.write_text(tasks.read_text().replace("from django_tasks", "from django.tasks"))
+    shell.env.pop("PGDATABASE", None)
+    return shell
+
+
+def test_django_guide_quotes_the_project() -> None:
+    source = "".join(file.read_text() for file in (EXAMPLES / "django_shop").rglob("*.py"))
+    blocks = re.findall(
+        r"```python\n# [\w/]+\.py\n(.*?)```", (EXAMPLES.parent / "docs/emq/django.md").read_text(), re.S
+    )
+
+    assert len(blocks) >= 4
+    assert [line for block in blocks for line in block.splitlines() if line not in source] == []
+
+
+def test_django_project_passes_its_own_tests(shop: Shell) -> None:
+    shop.env["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
+
+    assert "4 passed" in shop.run("-m", "pytest", "-p", "pytest_django.plugin")[-1]
+
+
+def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shop: Shell) -> None:
+    shop.run("manage.py", "migrate")
+    addresses = []
 
     for number, flags in enumerate(["-k sync --workers 2 --preload", "-k gthread --threads 4", "-k gevent"]):
-        names = [f"user{number}-{n}" for n in range(8)]
-        with shell.serve("gunicorn", "django_app", "--bind", "127.0.0.1:0", *flags.split()) as client:
+        forms = [{"email": f"user{number}-{n}@example.org"} for n in range(8)]
+        with shop.serve("gunicorn", "shop.wsgi", "--bind", "127.0.0.1:0", *flags.split()) as client:
             with ThreadPoolExecutor(4) as threads:
-                replies = list(threads.map(client.post, [f"/users/{name}" for name in names]))
-            assert [reply.status_code for reply in replies] == [200] * len(names), flags
-            assert client.post(f"/users/{names[0]}").status_code == 500  # rolled back, so it enqueues nothing
-        welcomes += [f"Welcome, {name}!" for name in names]
+                replies = list(threads.map(lambda form: client.post("/signup", data=form), forms))
+            assert [reply.status_code for reply in replies] == [201] * len(forms), flags
+            assert (
+                client.post("/signup", data=forms[0]).status_code == 500
+            )  # rolled back, so it enqueues nothing
+            assert '<progress max="100" value="0">' in client.post("/exports", follow_redirects=True).text
+        addresses += [f"To: {form['email']}" for form in forms]
 
-    printed = shell.run(
-        "-m", "emq", "work", "django_app:welcome", "signups", "--until-empty", "--concurrency", "1"
-    )
-    assert sorted(printed) == welcomes
+    printed = shop.run("manage.py", "emq_worker", "--until-empty", "--concurrency", "1")
+    assert sorted(line for line in printed if line.startswith("To: ")) == addresses

@@ -1,0 +1,29 @@
+from django.contrib.auth.models import User
+from django.db import transaction
+from django.http import HttpResponse, JsonResponse
+from django.shortcuts import redirect
+from django.urls import path
+
+from .tasks import export_emails, send_welcome
+
+
+@transaction.atomic
+def sign_up(request):
+    user = User.objects.create_user(request.POST["email"], request.POST["email"])
+    transaction.on_commit(lambda: send_welcome.enqueue(user.pk))
+    return HttpResponse(status=201)
+
+
+def start_export(request):
+    return redirect(show_export, export_emails.enqueue().id)
+
+
+def show_export(request, id):
+    result = export_emails.get_result(id)
+    if result.is_finished:
+        return JsonResponse({"emails": result.return_value})
+    bar = f'<progress max="100" value="{result.progress or 0}"></progress>'
+    return HttpResponse(bar, headers={"Refresh": 1})
+
+
+urlpatterns = [path("signup", sign_up), path("exports", start_export), path("exports/<id>", show_export)]
