@@ -24,9 +24,7 @@ IS_BACKPORT = _uses_backport()
 _PACKAGE = "django_tasks" if IS_BACKPORT else "django.tasks"
 
 if find_spec(_PACKAGE) is None:
-    raise ImproperlyConfigured(
-        "emq.django needs Django 6, or Django 5.2 and a backport: pip install django-tasks"
-    )
+    raise ImportError("emq.django needs Django 6, or Django 5.2 and a backport: pip install django-tasks")
 
 import_module(f"{_PACKAGE}.checks")  # registers them, so the backport need not be in INSTALLED_APPS
 

@@ -13,6 +13,7 @@ MODULES = (
     "emq",
     "emq.backoff",
     "emq.console",
+    "emq.django",
     "emq.errors",
     "emq.ids",
     "emq.jobs",
