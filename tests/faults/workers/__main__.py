@@ -70,7 +70,7 @@ def main() -> int:
         if time.monotonic() - began >= arguments.minutes * 60:
             break
     print(f"\nTotals after {(time.monotonic() - began) / 60:.1f} minutes:")
-    for name, count in sorted(totals.items()):
+    for name, count in sorted({**+totals, "violations": totals["violations"]}.items()):
         print(f"{count:>10,}  {name}")
     missing = [fault for fault in FAULTS if not any(name.startswith(fault) for name in +totals)]
     if missing:
