@@ -269,6 +269,8 @@ METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
     ("emq_worker_jobs_total", "stale"): _worker(stale=1),
     ("emq_worker_moved_total", "promoted"): _worker(promoted=1),
     ("emq_worker_moved_total", "reaped"): _worker(reaped=1),
+    ("emq_worker_overdue_handlers",): _worker(overdue=1),
+    ("emq_worker_stuck",): _worker(stuck=True),
 }
 
 

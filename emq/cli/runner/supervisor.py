@@ -157,7 +157,9 @@ class Supervisor:
 
     def _record_shutdown(self, run: _ProcessRun) -> None:
         # A signal kills a process that is still starting up. That is not a failure, because it has claimed no jobs.
-        if run.code and run.ready_at is not None:
+        # Nor is it for a retired process whose interpreter was already exiting, and had dropped its signal handlers.
+        was_exiting = run.code == -signal.SIGTERM and run.totals is not None and not run.stuck
+        if run.code and run.ready_at is not None and not was_exiting:
             self.failed = True
             log.error("shutdown failed: %s", run, extra={"event_key": "emq.work.shutdown_failed"})
 

@@ -6,6 +6,7 @@ import ctypes
 import multiprocessing
 import os
 import signal
+import sys
 import time
 from pathlib import Path
 
@@ -156,3 +157,15 @@ perform.job_policy = lambda claim: JobPolicy(
     max_attempts=1 if claim.payload == b"wait" else None,
     timeout_ms=50 if (claim.payload, claim.attempt) == (b"thread", 1) else None,
 )
+
+
+class SlowExit:
+    """Delays the interpreter's exit at a point where it has dropped its signal handlers."""
+
+    def __del__(self, write=os.write, sleep=time.sleep):
+        write(1, b"exiting\n")
+        sleep(3600)
+
+
+async def exit_slowly(job):
+    sys.modules["slow_exit"] = SlowExit()

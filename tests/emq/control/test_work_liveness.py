@@ -161,3 +161,13 @@ async def test_max_jobs_replaces_the_process_after_exactly_that_many_jobs(
     assert set(attempts) == {"1"}
     assert [pids.count(pid) for pid in dict.fromkeys(pids)] == [3, 2]
     assert (code, json.loads(lines[-1])["completed"], "ERROR" in log) == (0, 5, False)
+
+
+async def test_a_shutdown_that_meets_a_retired_process_as_it_exits_succeeds(
+    work: Work, jobs: emq.Queue
+) -> None:
+    await enqueue(jobs, "")
+    running = await work.start("letters:exit_slowly", "--max-jobs", "1")
+    assert await running.line() == "exiting"
+
+    assert (await running.ended(signal.SIGTERM))[0] == 0
