@@ -75,7 +75,7 @@ async def _isolation(conn: emq.Connector, concurrency: int) -> bool:
             await asyncio.sleep(_POLL_INTERVAL_S)
     waits_s: list[float] = []
     async with _worker(conn.url, concurrency):
-        await _ask(other, "probe")
+        await _until(main, "active", 1)
         started_at = time.monotonic()
         while (counts := await main.counts()).completed + counts.dead < _SUSPECTS:
             enqueued_at = time.time()

@@ -55,6 +55,9 @@ limit = positive(limit)
 if not limit or limit > 1000 then
   return redis.error_reply('EMQARG a limit must be a whole number from 1 to 1000')
 end
+if redis.pcall('EXISTS', active, base .. 'stopping') == 0 then
+  return { 0, 0 } -- an idle queue costs one command
+end
 -- include: clock
 
 local expired = redis.call('ZRANGEBYSCORE', active, '-inf', digits(now), 'LIMIT', 0, digits(limit))
