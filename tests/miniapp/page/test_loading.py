@@ -114,16 +114,18 @@ async def test_a_page_whose_version_is_gone_reloads_once(game, gateway, visitor,
     async def upgrade(_) -> None:
         server.site = upgraded
 
+    loads = []
+    visitor.page.on("request", lambda request: request.is_navigation_request() and loads.append(request))
     gateway.fail("/main.js", upgrade, 1)
     gateway.fail("/main.js", refusal(404, "not_found"))  # the reloaded page has no better luck
     app = await visitor.opens(None)
     await shows_problem(app, "broken")
-    assert gateway.requests.count("/") == 3  # the first load, the check before the reload, and the reload
+    assert len(loads) == 2
 
     gateway.rules.clear()
     await app.shows("board")
     assert await app.frame.evaluate("upgraded")
-    assert gateway.requests.count("/") == 3
+    assert len(loads) == 2
 
 
 async def test_an_open_page_survives_upgrades_with_its_draft(game, gateway, visitor, tmp_path, monkeypatch):
