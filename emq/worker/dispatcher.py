@@ -11,20 +11,21 @@ import time
 from collections import deque
 from collections.abc import Awaitable, Callable, Sequence
 from contextvars import Context, copy_context
-from dataclasses import dataclass, field
 from functools import partial
-from itertools import compress, repeat
+from itertools import compress
+from typing import cast
 
-from ..limits import KIB, MIB
-from ..queue.batches import CLAIM_SLICE
-from ..results import Again, Claim, Dead, Outcome, Suspect
+from ..results import Again, Claim, Dead, Outcome
+from .call import Call as Call
+from .call import CallBuilder
 from .completer import Completer, Ending, Postponed, Release
 from .handlers import Outcomes, describe_jobs, format_task_stack
 from .job import HeldJob, JobRecords
-from .lease import Lease, held_flags
+from .lease import held_flags
 from .lease_keeper import LeaseKeeper
 from .options import WorkerOptions
 from .policy import JobPolicy, Policies
+from .prefetch import CLAIM_BATCH_SIZE, Prefetch
 from .settler import Overdue, Settler
 from .slots import Slot, SlotPool
 from .triage import LEASE_EXPIRED_REASON, Admitted, must_run_alone, triage
@@ -35,9 +36,6 @@ CANCEL_TIMEOUT_S = 1.0
 YIELD_AFTER_S = 0.001
 """How long one task may call handlers back to back before it yields to the event loop."""
 
-PREFETCH_WINDOW_S = 0.02
-"""The worker prefetches as many jobs as it expects to start within this time."""
-
 MAX_WAIT_S = 0.2
 """A claimed job that has not started within this time is released."""
 
@@ -45,50 +43,12 @@ SLOW_CLAIM_S = 0.8
 """If a claim takes longer than this, the excess is deducted from the time that its jobs may wait to start
 (`MAX_WAIT_S`), because they may have been cancelled while the reply was delayed."""
 
-CLAIM_BATCH_SIZE = CLAIM_SLICE["lanes+pending"]
-MAX_PREFETCHED = 2 * CLAIM_BATCH_SIZE
-"""The default prefetch limit: two full claims of jobs, so that the worker can run one batch while it claims the
-next."""
-
-CLAIM_BYTES = 512 * KIB
-BATCH_CLAIM_BYTES = 8 * MIB
-"""The payload limit of one claim, and of the prefetched jobs. A batch handler has the larger one, to fill its batches.
-A larger job is claimed on its own."""
-
 SUSPECT_DELAY_S = (0.25, 5.0)
 """The range for how long a suspect waits while another is on trial. The wait grows with that trial's duration."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 Work = Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]
-
-
-@dataclass(eq=False, slots=True)
-class Call:
-    """One call of the handler, waiting or running. Times are in seconds of ``time.monotonic()``."""
-
-    start_by: float
-    cancel: Callable[[Slot], None]
-    jobs: list[HeldJob] = field(default_factory=list)  # empty once the call is over
-    slot: Slot | None = None
-    started_at: float = 0.0
-    timeout_s: float = math.inf
-    blocked_s: float = 0.0  # how long other code has blocked the event loop during this call
-    lost: int = 0
-    has_expired: bool = False  # an earlier lease of its job expired without counting as an attempt
-    timer: asyncio.TimerHandle | None = None
-    override: Again | Release | None = None  # set on timeout or shutdown; replaces the handler's outcome
-
-    @property
-    def time_left_s(self) -> float:
-        """The time until the call times out."""
-        return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
-
-    def on_lease_lost(self, lease: Lease) -> None:
-        """Count a lost lease, and cancel the call once the leases of all its jobs are lost."""
-        self.lost += 1
-        if self.lost == len(self.jobs) and self.slot is not None and self.override is None:
-            self.cancel(self.slot)
 
 
 class Dispatcher:
@@ -130,24 +90,17 @@ class Dispatcher:
     ) -> None:
         self._work = work
         self._jobs_per_call = jobs_per_call
-        self._keeper = keeper
         self._completer = completer
         self._options = options
-        self._records = records
         self._policies = policies
-        self._max_prefetched = (
-            max(1, MAX_PREFETCHED // jobs_per_call)
-            if options.prefetch is None
-            else options.prefetch // jobs_per_call
-        )
-        self._prefetch_limit = self._max_prefetched  # lowered according to the jobs of the last claim
+        self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel)
+        self._prefetch = Prefetch(options, policies, jobs_per_call)
         self._settler = Settler(keeper, completer, policies)
         # The loop guard's thread also takes calls from this deque. The thread that pops a call owns it.
         self._waiting_calls: deque[Call] = deque()
         self._running_calls: dict[Slot, Call] = {}
         self._starting_slots: set[Slot] = set()
         self._context = copy_context()
-        self._call_duration_s = math.inf
         self._allowed_wait_s = MAX_WAIT_S
         self._overdue_timer: asyncio.TimerHandle | None = None
         self._released_at = -math.inf
@@ -155,7 +108,7 @@ class Dispatcher:
         self.suspect: Call | None = None
         self.suspect_runs_alone: bool = False
         self.trial: Call | None = None
-        self.claim_bytes: int = CLAIM_BYTES if jobs_per_call == 1 else BATCH_CLAIM_BYTES
+        self.claim_bytes: int = self._prefetch.claim_bytes
         self.changed: asyncio.Event = asyncio.Event()
         self.claimed: int = 0
         self.finished: int = 0
@@ -179,7 +132,7 @@ class Dispatcher:
     @property
     def capacity(self) -> int:
         """How many jobs the worker may claim now."""
-        prefetch = self._prefetch_calls
+        prefetch = self._prefetch.calls(self.slots.size)
         free_calls = self.slots.free + len(self._starting_slots) - len(self._waiting_calls) + prefetch
         if (
             free_calls
@@ -238,8 +191,9 @@ class Dispatcher:
                 self._completer.release([Ending.of(claim, Release.UNSTARTED) for claim in jobs.claims])
                 return
         if jobs.claims:
-            self._limit_prefetch(jobs)
-            self._enqueue(self._build_calls(jobs, leased_at))
+            self._prefetch.record_claim(jobs)
+            start_by = min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._allowed_wait_s
+            self._enqueue(self._calls.build(jobs, leased_at, start_by))
 
     def start_suspect(self) -> None:
         """Start the suspect in the next free slot."""
@@ -252,21 +206,23 @@ class Dispatcher:
         """Schedule the suspect for later, without running it."""
         call, self.suspect = self.suspect, None
         if call is not None:
-            jobs, call.jobs = call.jobs, []
+            jobs, call.jobs = call.jobs, ()
             self._settler.settle(jobs, {jobs[0].id: self._postponement(delay_ms)})
 
     def return_suspect(self, reason: Release) -> None:
         """Release the suspect without running it."""
         call, self.suspect = self.suspect, None
         if call is not None:
-            jobs, call.jobs = call.jobs, []
+            jobs, call.jobs = call.jobs, ()
             self._settler.release(jobs, reason)
 
     def _take_suspect(self, suspects: Admitted, leased_at: float) -> None:
         """Keep the first suspect for a trial, and postpone the others."""
         claims, limits, timeouts = suspects
         if self.suspect is None:
-            (self.suspect,) = self._build_calls(Admitted(claims[:1], limits[:1], timeouts[:1]), leased_at)
+            (self.suspect,) = self._calls.build(
+                Admitted(claims[:1], limits[:1], timeouts[:1]), leased_at, math.inf
+            )
             self.suspect_runs_alone = must_run_alone(claims[0], limits[0])
             claims = claims[1:]
         self._completer.settle([Ending.of(claim, self._postponement()) for claim in claims])
@@ -279,20 +235,6 @@ class Dispatcher:
             # A random delay spreads the suspects out, so that one is due soon after each trial ends.
             delay_ms = int(min(max(shortest_s, trial_s / 4), longest_s) * random.uniform(500, 1_500))
         return Postponed(delay_ms)
-
-    def _limit_prefetch(self, jobs: Admitted) -> None:
-        """Prefetch only as many calls as would fit in ``claim_bytes`` if their jobs were like these.
-
-        Unless ``prefetch`` is set, do not prefetch jobs that run at most once: a crash would dead-letter them although
-        they never started.
-        """
-        if self._options.prefetch is None and self._policies.is_at_most_once(min(jobs.limits)):
-            self._prefetch_limit = 0
-            return
-        call_bytes = (
-            sum([len(claim.payload) for claim in jobs.claims]) * self._jobs_per_call // len(jobs.claims)
-        )
-        self._prefetch_limit = min(self._max_prefetched, self.claim_bytes // max(call_bytes, 1))
 
     def _enqueue(self, calls: Sequence[Call]) -> None:
         self._context = copy_context()
@@ -312,11 +254,10 @@ class Dispatcher:
             while True:
                 call = self._waiting_calls.popleft()
                 jobs += call.jobs
-                call.jobs = []
+                call.jobs = ()
         if jobs:
             self._released_at = time.monotonic()
-            # Stop prefetching until handlers are fast again.
-            self._call_duration_s = max(self._call_duration_s, MAX_WAIT_S)
+            self._prefetch.record_wait(MAX_WAIT_S)
             self._settler.release(jobs, Release.UNSTARTED)
 
     def release_overdue(self) -> None:
@@ -363,37 +304,6 @@ class Dispatcher:
         jobs = [job for call in self.running for job in call.jobs if not job.lease.held]
         withheld = [end.job for end in self._settler.withheld if end.lease is None or not end.lease.held]
         return [(job.id, job.token, job.group) for job in (*jobs, *withheld) if job.group]
-
-    @property
-    def _prefetch_calls(self) -> int:
-        """How many calls may wait for a slot: as many as recent calls would finish in ``PREFETCH_WINDOW_S``."""
-        if self._call_duration_s > PREFETCH_WINDOW_S:
-            return 0
-        return min(
-            int(self.slots.size * PREFETCH_WINDOW_S / max(self._call_duration_s, 1e-6)), self._prefetch_limit
-        )
-
-    def _build_calls(self, admitted: Admitted, leased_at: float) -> list[Call]:
-        claims, limits, timeouts = admitted
-        size, start_by = (
-            self._jobs_per_call,
-            min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._allowed_wait_s,
-        )
-        starts = range(0, len(claims), size)
-        calls = list(map(Call, repeat(start_by, len(starts)), repeat(self._cancel)))
-        on_lost = [calls[index // size].on_lease_lost for index in range(len(claims))]
-        ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
-        leases = self._keeper.track_many(zip(ids, tokens, on_lost, strict=True), leased_at)
-        jobs = _held_jobs(claims, limits, leases, self._records)
-        has_timeout = min(timeouts) < math.inf
-        for index, call in zip(starts, calls, strict=True):
-            call.jobs = jobs[index : index + size]
-            if has_timeout:
-                call.timeout_s = max(timeouts[index : index + size])
-        if size == 1 and Suspect in map(type, claims):
-            for call, claim in zip(calls, claims, strict=True):
-                call.has_expired = isinstance(claim, Suspect) and claim.excused > 0
-        return calls
 
     def _watch_waiting(self) -> None:
         self._overdue_timer = None
@@ -475,7 +385,8 @@ class Dispatcher:
         policies.late[job.lease] = policy
         # The next claim is judged by the worker's limit, so a higher one could not take effect.
         limit = min(policy.max_attempts or job.max_attempts, job.max_attempts)
-        call.jobs[0] = call.jobs[0]._replace(max_attempts=limit)
+        # Change the list in place, because the handler's wrapper reads it to report a failure.
+        cast("list[HeldJob]", call.jobs)[0] = call.jobs[0]._replace(max_attempts=limit)
         if call.has_expired and policies.is_at_most_once(limit):
             raise Dead(LEASE_EXPIRED_REASON)
         if job.attempt > limit:
@@ -549,52 +460,33 @@ class Dispatcher:
         self._fill_slots()
         self.changed.set()
 
-    def _end_call(self, slot: Slot, outcomes: Outcomes, *, abandoned: bool = False) -> None:
+    def _end_call(self, slot: Slot, outcomes: Outcomes, abandoned: bool = False) -> None:
         """Settle the jobs of the slot's call, if it still has one."""
         if (call := self._running_calls.pop(slot, None)) is None:
             return
         if call.timer is not None:
             call.timer.cancel()
-        # Update the duration estimate that controls prefetching. It rises immediately after one slow call, but falls
-        # only gradually after fast calls.
-        duration_s = time.monotonic() - call.started_at
-        self._call_duration_s = (
-            0.8 * self._call_duration_s + 0.2 * duration_s
-            if duration_s < self._call_duration_s < math.inf
-            else duration_s
-        )
+        self._prefetch.record_call(time.monotonic() - call.started_at)
         # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.
-        jobs, call.jobs, call.slot = call.jobs, [], None
+        jobs, call.jobs, call.slot = call.jobs, (), None
         self.finished += len(jobs)
-        if isinstance(call.override, Again):
-            outcomes = dict.fromkeys([job.id for job in jobs], call.override)
+        override = call.override
         try:
-            if isinstance(call.override, Release):
-                self._settler.release(jobs, call.override)
-            elif abandoned or slot.threads:
-                self._settle_while_running(slot, jobs, outcomes, timed_out=call.override is not None)
+            if override is not None:
+                if isinstance(override, Release):
+                    self._settler.release(jobs, override)
+                    return
+                outcomes = dict.fromkeys([job.id for job in jobs], override)
+            if abandoned or slot.threads:
+                self._settler.settle_running(
+                    Overdue(jobs, time.monotonic(), override is not None, slot), outcomes
+                )
             else:
                 self._settler.settle(jobs, outcomes)
         finally:
             if self._policies.late:
                 self._policies.late.pop(jobs[0].lease, None)
             self.changed.set()  # wake the claim loop last, so that the settlement is sent before a claim
-
-    def _settle_while_running(
-        self, slot: Slot, jobs: Sequence[HeldJob], outcomes: Outcomes, *, timed_out: bool
-    ) -> None:
-        handler = Overdue(jobs, time.monotonic(), timed_out, slot)
-        if not timed_out and not slot.task.cancelling():  # the handler returned, and left a thread behind
-            self._settler.settle(jobs, outcomes)
-            self._settler.watch(handler)
-            return
-        if slot.threads:
-            log.warning(
-                "the handler of %s was cancelled, but its thread keeps its slot and lane until it returns",
-                describe_jobs(jobs),
-                extra={"event_key": "emq.worker.thread_still_running"},
-            )
-        self._settler.settle_cancelled(handler, outcomes)
 
 
 def _same_context(first: Context, second: Context) -> bool:
@@ -603,15 +495,3 @@ def _same_context(first: Context, second: Context) -> bool:
         return False
     # A context of size 1 holds only the worker's own slot variable, so there is nothing to compare.
     return size == 1 or all(second.get(var) is value for var, value in first.items())
-
-
-def _held_jobs(
-    claims: Sequence[Claim], limits: Sequence[int], leases: Sequence[Lease], records: JobRecords
-) -> list[HeldJob]:
-    new_tuple = tuple.__new__  # a named tuple's own constructor takes twice as long
-    return [
-        new_tuple(HeldJob, (id, payload, token, token - uncounted_claims, group, lease, limit, records))
-        for (id, payload, token, group, uncounted_claims), limit, lease in zip(
-            claims, limits, leases, strict=True
-        )
-    ]

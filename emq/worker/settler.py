@@ -6,12 +6,13 @@ would let the retry, or the next job of its lane, overlap with it.
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ..results import DONE, Again, Dead, Outcome
 from .completer import Completer, Ending, Place, Release
-from .handlers import Outcomes
+from .handlers import Outcomes, describe_jobs
 from .job import HeldJob
 from .lease import held_flags
 from .lease_keeper import LeaseKeeper
@@ -19,6 +20,8 @@ from .policy import Policies
 from .slots import Slot
 
 INTERRUPTED_REASON = "its handler was interrupted by a shutdown; a job with a single attempt is not run again"
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -77,12 +80,24 @@ class Settler:
         elif endings := self._endings(jobs, outcomes):
             self._completer.settle(endings)
 
-    def settle_cancelled(self, handler: Overdue, outcomes: Outcomes) -> None:
-        """Settle the jobs of a cancelled handler when it ends, and keep their leases until then.
+    def settle_running(self, handler: Overdue, outcomes: Outcomes) -> None:
+        """List a handler as overdue. If it was cancelled, keep the leases of its jobs, and settle them when it ends.
 
         A job without a lane is settled now if nothing can overlap with a thread: it will not be retried, or the handler
         is a coroutine that ignores its cancellation.
         """
+        if (
+            not handler.timed_out and not handler.slot.task.cancelling()
+        ):  # it returned, and left a thread behind
+            self.settle(handler.jobs, outcomes)
+            self.overdue = [*self.overdue, handler]
+            return
+        if handler.slot.threads:
+            log.warning(
+                "the handler of %s was cancelled, but its thread keeps its slot and lane until it returns",
+                describe_jobs(handler.jobs),
+                extra={"event_key": "emq.worker.thread_still_running"},
+            )
         withheld: list[Ending] = []
         for ending in self._endings(handler.jobs, outcomes):
             if ending.job.group is None and (ending.is_fatal or not handler.slot.threads):
@@ -90,11 +105,7 @@ class Settler:
             else:
                 withheld.append(ending._replace(lease=ending.lease and self._keeper.track_copy(ending.lease)))
         self._revoke(handler.jobs)
-        self.watch(Overdue(handler.jobs, handler.since, handler.timed_out, handler.slot, withheld))
-
-    def watch(self, handler: Overdue) -> None:
-        """List a handler as overdue until it ends."""
-        self.overdue = [*self.overdue, handler]
+        self.overdue = [*self.overdue, replace(handler, endings=withheld)]
 
     def settle_overdue(self, *, even_if_running: bool = False) -> None:
         """Settle the jobs of the overdue handlers that have ended."""

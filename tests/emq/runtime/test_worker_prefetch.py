@@ -114,7 +114,7 @@ async def test_a_stopping_worker_completes_or_releases_every_prefetched_batch(
 async def test_large_payloads_are_not_prefetched(
     jobs: emq.Queue, in_lanes: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.worker.dispatcher.PREFETCH_WINDOW_S", 600)
+    monkeypatch.setattr("emq.worker.prefetch.PREFETCH_WINDOW_S", 600)
     monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
     items = [(emq.mint("JOB"), b"x" * size) for size in [100] * 50 + [600_000] * 8]
     await (jobs.lanes.enqueue_many([(A, *item) for item in items]) if in_lanes else jobs.enqueue_many(items))

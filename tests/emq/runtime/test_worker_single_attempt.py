@@ -186,7 +186,7 @@ async def test_a_lost_reply_never_repeats_the_job(
 async def test_single_attempt_jobs_are_not_prefetched_by_default(
     jobs: emq.Queue, options: dict[str, Any], prefetches: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.worker.dispatcher.PREFETCH_WINDOW_S", 600)
+    monkeypatch.setattr("emq.worker.prefetch.PREFETCH_WINDOW_S", 600)
     await enqueued(jobs, 30)
     held: list[int] = []
 

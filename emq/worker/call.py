@@ -1,0 +1,87 @@
+"""One call of a worker's handler, and how claimed jobs are grouped into calls."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from itertools import repeat
+
+from ..results import Again, Claim, Suspect
+from .completer import Release
+from .job import HeldJob, JobRecords
+from .lease import Lease
+from .lease_keeper import LeaseKeeper
+from .slots import Slot
+from .triage import Admitted
+
+
+@dataclass(eq=False, slots=True)
+class Call:
+    """One call of the handler, waiting or running. Times are in seconds of ``time.monotonic()``."""
+
+    start_by: float
+    cancel: Callable[[Slot], None]
+    jobs: Sequence[HeldJob] = ()  # empty once the call is over
+    slot: Slot | None = None
+    started_at: float = 0.0
+    timeout_s: float = math.inf
+    blocked_s: float = 0.0  # how long other code has blocked the event loop during this call
+    lost: int = 0
+    has_expired: bool = False  # an earlier lease of its job expired without counting as an attempt
+    timer: asyncio.TimerHandle | None = None
+    override: Again | Release | None = None  # set on timeout or shutdown; replaces the handler's outcome
+
+    @property
+    def time_left_s(self) -> float:
+        """The time until the call times out."""
+        return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
+
+    def on_lease_lost(self, lease: Lease) -> None:
+        """Count a lost lease, and cancel the call once the leases of all its jobs are lost."""
+        self.lost += 1
+        if self.lost == len(self.jobs) and self.slot is not None and self.override is None:
+            self.cancel(self.slot)
+
+
+@dataclass(frozen=True, slots=True)
+class CallBuilder:
+    """Groups claimed jobs into calls of at most ``size`` jobs, and starts extending their leases."""
+
+    size: int
+    keeper: LeaseKeeper
+    records: JobRecords
+    cancel: Callable[[Slot], None]
+
+    def build(self, admitted: Admitted, leased_at: float, start_by: float) -> list[Call]:
+        """Return the calls for these jobs, in order."""
+        (claims, limits, timeouts), size = admitted, self.size
+        starts = range(0, len(claims), size)
+        calls = list(map(Call, repeat(start_by, len(starts)), repeat(self.cancel)))
+        on_lost = [calls[index // size].on_lease_lost for index in range(len(claims))]
+        ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
+        leases = self.keeper.track_many(zip(ids, tokens, on_lost, strict=True), leased_at)
+        jobs = _held_jobs(claims, limits, leases, self.records)
+        has_timeout = min(timeouts) < math.inf
+        for index, call in zip(starts, calls, strict=True):
+            call.jobs = jobs[index : index + size]
+            if has_timeout:
+                call.timeout_s = max(timeouts[index : index + size])
+        if size == 1 and max(tokens) > 1:
+            for call, claim in zip(calls, claims, strict=True):
+                call.has_expired = isinstance(claim, Suspect) and claim.excused > 0
+        return calls
+
+
+def _held_jobs(
+    claims: Sequence[Claim], limits: Sequence[int], leases: Sequence[Lease], records: JobRecords
+) -> list[HeldJob]:
+    new_tuple = tuple.__new__  # a named tuple's own constructor takes twice as long
+    return [
+        new_tuple(HeldJob, (id, payload, token, token - uncounted_claims, group, lease, limit, records))
+        for (id, payload, token, group, uncounted_claims), limit, lease in zip(
+            claims, limits, leases, strict=True
+        )
+    ]

@@ -1,0 +1,74 @@
+"""Decides how many jobs a worker claims ahead of its free slots, so that fast handlers do not wait for claims."""
+
+from __future__ import annotations
+
+import math
+
+from ..limits import KIB, MIB
+from ..queue.batches import CLAIM_SLICE
+from .options import WorkerOptions
+from .policy import Policies
+from .triage import Admitted
+
+PREFETCH_WINDOW_S = 0.02
+"""The worker prefetches as many jobs as it expects to start within this time."""
+
+CLAIM_BATCH_SIZE = CLAIM_SLICE["lanes+pending"]
+MAX_PREFETCHED = 2 * CLAIM_BATCH_SIZE
+"""The default prefetch limit: two full claims of jobs, so that the worker can run one batch while it claims the
+next."""
+
+CLAIM_BYTES = 512 * KIB
+BATCH_CLAIM_BYTES = 8 * MIB
+"""The payload limit of one claim, and of the prefetched jobs. A batch handler has the larger one, to fill its batches.
+A larger job is claimed on its own."""
+
+
+class Prefetch:
+    """Estimates how many calls may wait for a slot, from recent calls and claims.
+
+    Attributes:
+        claim_bytes: the payload limit for a claim.
+    """
+
+    def __init__(self, options: WorkerOptions, policies: Policies, jobs_per_call: int) -> None:
+        self._options = options
+        self._policies = policies
+        self._jobs_per_call = jobs_per_call
+        self._max_calls = (
+            max(1, MAX_PREFETCHED // jobs_per_call)
+            if options.prefetch is None
+            else options.prefetch // jobs_per_call
+        )
+        self._limit = self._max_calls
+        self._call_duration_s = math.inf
+        self.claim_bytes: int = CLAIM_BYTES if jobs_per_call == 1 else BATCH_CLAIM_BYTES
+
+    def calls(self, slots: int) -> int:
+        """Return as many calls as ``slots`` slots would finish in ``PREFETCH_WINDOW_S``, within the limits."""
+        if self._call_duration_s > PREFETCH_WINDOW_S:
+            return 0
+        return min(int(slots * PREFETCH_WINDOW_S / max(self._call_duration_s, 1e-6)), self._limit)
+
+    def record_call(self, duration_s: float) -> None:
+        """Update the estimated duration. It rises immediately after one slow call, but falls only gradually."""
+        estimate_s = self._call_duration_s
+        self._call_duration_s = (
+            0.8 * estimate_s + 0.2 * duration_s if duration_s < estimate_s < math.inf else duration_s
+        )
+
+    def record_wait(self, waited_s: float) -> None:
+        """Stop prefetching until handlers are fast again, because jobs waited too long for a slot."""
+        self._call_duration_s = max(self._call_duration_s, waited_s)
+
+    def record_claim(self, jobs: Admitted) -> None:
+        """Allow only as many calls as would fit in ``claim_bytes`` if their jobs were like these.
+
+        Unless ``prefetch`` is set, do not prefetch jobs that run at most once: a crash would dead-letter them although
+        they never started.
+        """
+        if self._options.prefetch is None and self._policies.is_at_most_once(min(jobs.limits)):
+            self._limit = 0
+            return
+        job_bytes = sum([len(claim.payload) for claim in jobs.claims]) // len(jobs.claims)
+        self._limit = min(self._max_calls, self.claim_bytes // max(job_bytes * self._jobs_per_call, 1))
