@@ -19,6 +19,7 @@ pytest_plugins = [
     "tests.collection",
     "tests.sampling",
     "tests.databases",
+    "tests.browser",
     "codemojex.testing.plugin",
     "emq.testing",
 ]

@@ -10,14 +10,13 @@ from playwright.async_api import expect
 from codemojex.config.locales import LANGUAGES
 from codemojex.texts.api_errors import error_message
 from codemojex.texts.language import language as load_language
-from tests.local.web.conftest import browser, chromium_address
 from tests.miniapp.page.app import App
 from tests.miniapp.page.devices import SMALL_LIGHT, Device
 from tests.miniapp.page.gateway import cut, gateway, hang, refusal, status, visitor
 from tests.miniapp.raw import Api
 from tests.wording import message_text
 
-__all__ = ["browser", "chromium_address", "gateway", "visitor"]
+__all__ = ["gateway", "visitor"]
 
 pytestmark = [pytest.mark.usefixtures("at_length"), pytest.mark.game(miniapp=True)]
 

@@ -12,7 +12,6 @@ from codemojex.local.telegram.init_data import sign
 from codemojex.store.schema import games, guesses
 from tests.faults import places
 from tests.faults.miniapp import SETTINGS, Balancer
-from tests.local.web.conftest import browser, chromium_address  # noqa: F401
 from tests.miniapp.page.devices import LARGE_LIGHT
 from tests.miniapp.page.native import NativePhone
 from tests.system.deployment import TOKEN, until
@@ -21,7 +20,7 @@ from tests.system.deployment import TOKEN, until
 KILLS = (("bot", "app_in_transaction"), ("bot", "committed"), ("worker", "scored"))
 
 
-async def test_each_guess_counts_once_when_the_bot_or_the_worker_is_killed(at_length, browser):  # noqa: F811
+async def test_each_guess_counts_once_when_the_bot_or_the_worker_is_killed(at_length, browser):
     init_data = sign(TOKEN, {"id": 1_001, "first_name": "Ada"}, auth_date=int(time.time()))
     async with (
         places.stage("sqlite", places.PAIRS["sqlite"], settings=SETTINGS) as stage,

@@ -17,9 +17,6 @@ from codemojex.texts import miniapp
 from codemojex.texts.catalog import Catalog
 from codemojex.texts.language import language
 from codemojex.texts.miniapp import export_strings
-from tests.local.web.conftest import browser, chromium_address
-
-__all__ = ["browser", "chromium_address"]
 
 ORIGIN = "http://localhost/"  # every request is answered by `serve`, so nothing connects to it
 

@@ -26,9 +26,9 @@ import emq
 from codemojex.store import revision
 from emq import console
 from emq.embedded.server import EmbeddedServer
+from tests.chromium import CHROMIUM_FLAGS, find_chromium
 from tests.emq.core.topologies import free_ports
 from tests.local.web import phone_screens
-from tests.local.web.chromium import CHROMIUM_FLAGS, find_chromium
 from tests.local.web.tab import Scheme, Windows
 from tests.miniapp.page import picture as miniapp_picture
 

@@ -13,7 +13,7 @@ from playwright.async_api import Browser
 from codemojex.local.web import Listener, People, Site
 from codemojex.testing.game import Game
 from codemojex.testing.setup import Setup
-from tests.local.web.conftest import browser, chromium_address, served
+from tests.local.web.conftest import served
 from tests.local.web.hosted import listener
 from tests.miniapp.page import scripts
 from tests.miniapp.page.devices import LARGE_LIGHT, Device
