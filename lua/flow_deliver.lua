@@ -25,6 +25,7 @@ BUILT  job:<id>     hash    the parent
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  {verdict ...}        one for each signal, in input order; a server error on an item is its verdict
        1                    applied, or no longer needed
+       {parent ...}         applied, and these parents died: {id, reason, start of payload}
 ]]
 local pending, base = KEYS[1], KEYS[2]
 
@@ -32,6 +33,7 @@ local pending, base = KEYS[1], KEYS[2]
 -- include: error_of
 -- include: each
 -- include: flow
+-- include: failed_parents
 -- include: clock
 
 local function deliver(i)
@@ -39,6 +41,7 @@ local function deliver(i)
   local reason = apply_signal(base, parent, child, policy, text, now)
   if reason then
     signal_ancestors(base, parent, 'died', reason, now)
+    return take_failed_parents(base)
   end
   return 1
 end

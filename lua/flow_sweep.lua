@@ -29,12 +29,14 @@ BUILT  job:<id>     hash    a parent, or a child
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        metrics:failed hash the count of dead-lettered jobs
 REPLY  {after, problems}    where to continue, '' after the last page; how many problems were found
+       {cursor, problems, parent ...} the same, and the parents that died: {id, reason, start of payload}
 ]]
 local parents, base = KEYS[1], KEYS[2]
 local after, mode = ARGV[1], ARGV[2]
 
 -- include: number
 -- include: flow
+-- include: failed_parents
 -- include: discard
 -- include: clock
 
@@ -104,4 +106,4 @@ for _, id in ipairs(page) do
     check_children(id)
   end
 end
-return { #page == PAGE and page[PAGE] or '', problems }
+return { #page == PAGE and page[PAGE] or '', problems, unpack(take_failed_parents(base)) }

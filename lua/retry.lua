@@ -35,6 +35,7 @@ BUILT  job:<id>     hash    its ancestors, and a debounced successor
        gordered     hash    ordered group -> the scheduled job that blocks its lane
 REPLY  scheduled            the job is scheduled
        dead                 the job is a dead letter
+       {parent ...}         the job is a dead letter, and so are these ancestors: {id, reason, start of payload}
        0                    no row
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
        EMQARG               delay or max is malformed
@@ -82,9 +83,12 @@ redis.call('ZCARD', exhausted and dead or schedule) -- fail on a wrong type befo
 
 -- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', row)
+local dead_ancestors = {}
 if exhausted and parent then
   -- include: flow
+  -- include: failed_parents
   signal_ancestors(base, id, 'died', reason, now) -- first, so that an interrupted call can be repeated
+  dead_ancestors = take_failed_parents(base)
 end
 local line = digits(now) .. ' ' .. attempts .. ' ' .. string.gsub(string.sub(reason, 1, 200), '%c', ' ')
 local history = append_history(job[5], line)
@@ -109,6 +113,9 @@ if exhausted then
   if successor then
     -- include: successor
     pcall(promote_successor, base, successor)
+  end
+  if #dead_ancestors > 0 then
+    return { unpack(dead_ancestors) }
   end
   return 'dead'
 end

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import re
+from collections.abc import Iterable, Sequence
 
 from ..escaping import sanitize_record
 
@@ -26,3 +27,9 @@ def log_dead_letter(queue: str, id: str, payload: bytes, reason: str) -> None:
         reason,
         extra={"event_key": "emq.worker.dead_lettered"},
     )
+
+
+def log_failed_parents(queue: str, parents: Iterable[Sequence[bytes]]) -> None:
+    """Log the parents that a script has dead-lettered, given as lua/shared/failed_parents.lua returns them."""
+    for id, reason, payload in parents:
+        log_dead_letter(queue, id.decode(), payload, reason.decode(errors="replace"))

@@ -26,6 +26,7 @@ from ..keys import Keyspace
 from ..results import Refused
 from ..scripts import script
 from .batches import flush_chunks
+from .dead_letter_log import log_failed_parents
 
 log: logging.Logger = logging.getLogger("emq.flows")
 
@@ -191,6 +192,8 @@ class Outbox:
             return _Receipt(0, 0, error)
         delivered_signals, poison_signals, refusal = [], [], None
         for raw, reply in zip(raw_signals, replies, strict=True):
+            if isinstance(reply, list):
+                log_failed_parents(queue, reply)
             if not isinstance(reply, ServerError):
                 delivered_signals.append(raw)
             elif reply.code == "NOPERM" or Refused(reply.code).transient:

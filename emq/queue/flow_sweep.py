@@ -5,6 +5,7 @@ from __future__ import annotations
 from ..connection.connector import Connector
 from ..keys import Keyspace
 from ..scripts import script
+from .dead_letter_log import log_failed_parents
 
 
 async def sweep_page(
@@ -15,7 +16,8 @@ async def sweep_page(
     Source: lua/flow_sweep.lua
     """
     args = (after, "" if apply else "dry")
-    after, problems = await conn.run(script("flow_sweep"), (keys.parents, keys.base), args)
+    after, problems, *failed_parents = await conn.run(script("flow_sweep"), (keys.parents, keys.base), args)
+    log_failed_parents(keys.queue, failed_parents)
     return after, int(problems)
 
 

@@ -37,6 +37,7 @@ from .batches import (
     read_settlement,
     read_verdict,
 )
+from .dead_letter_log import log_failed_parents
 from .validation import (
     NOT_A_GROUP,
     encode_payload,
@@ -210,7 +211,9 @@ class QueueBase:
             )
             if reply == 0:
                 raise Gone(_GONE_MESSAGE)
-        return "dead" if reply == b"dead" else "scheduled"
+        if isinstance(reply, list):
+            log_failed_parents(self.name, reply)
+        return "scheduled" if reply == b"scheduled" else "dead"
 
     async def delay(self, id: str, token: int, *, delay_ms: Milliseconds) -> None:
         """Postpone a claimed job by ``delay_ms`` milliseconds (0 or more), without using up an attempt.

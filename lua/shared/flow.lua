@@ -25,6 +25,8 @@ local function children_left_if_awaited(base, id, child, recount)
   return left
 end
 
+local failed_parents = {} -- the ids of the parents that this call has dead-lettered
+
 -- Dead-letter a waiting parent because of its child. Return the parent's reason, or nil if it was not waiting.
 local function fail_parent(base, id, child, text, now)
   local row, lost = base .. 'job:' .. id, string.byte(text, -1) == 0
@@ -34,6 +36,7 @@ local function fail_parent(base, id, child, text, now)
   if state == 'awaiting_children' then
     redis.call('ZADD', base .. 'dead', 0, id)
     redis.call('HSET', row, 'state', 'dead', 'last_error', reason, 'dead_at', digits(now), 'spent', '0')
+    failed_parents[#failed_parents + 1] = id
     redis.pcall('ZREM', base .. 'parents', id)
     redis.pcall('HINCRBY', base .. 'metrics:failed', 'count', 1)
     -- No worker settles this job, so the script publishes the event that wakes the callers of `result`.

@@ -87,3 +87,19 @@ async def test_lost_reply(
 
     assert (proxy.counts.cuts, stats.dead) == (1, 1)
     await assert_logged(direct_jobs, {id: "task send"}, caplog)
+
+
+@pytest.mark.parametrize("where", ["same queue", "other queue", "removed by another client"])
+async def test_ancestors_of_a_failed_child(make: Maker, where: str, caplog: pytest.LogCaptureFixture) -> None:
+    root, parent, child = hang.job(), charge.job(), send.job("dead")
+    children = make.conn.queue(make.jobs.name + ".other" * (where == "other queue"))
+    await make.jobs.flows.enqueue(emq.Flow(root, [emq.Flow(parent, [emq.Child(child, queue=children.name)])]))
+    tasks = {root[0]: "task hang", parent[0]: "task charge"}
+
+    if where == "removed by another client":
+        await make.conn.command("DEL", make.keys.job(child[0]))
+        await make.jobs.lanes.recount()
+    else:
+        await run_until_empty(children, HANDLER)
+
+    await assert_logged(make.jobs, tasks | ({child[0]: "task send"} if where == "same queue" else {}), caplog)
