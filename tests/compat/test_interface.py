@@ -5,7 +5,7 @@ import re
 import pytest
 
 from tests.compat.frozen import RELEASES, interface, missing
-from tests.compat.probes import declared, defaults, environment, miniapp, operations
+from tests.compat.probes import declared, defaults, django_backend, environment, miniapp, operations
 from tests.compat.signatures import breaks, defaults_of
 
 # 2272a5b inserted fields into these result types, so the two releases disagree and the later one stands.
@@ -39,6 +39,13 @@ def test_commands_flags_settings_and_other_declared_names_exist():
 
 def test_flag_defaults_match_earlier_releases():
     assert missing(defaults.describe_flags(), "flag_defaults") == []
+
+
+def test_django_options_and_worker_flags_match_earlier_releases():
+    lines = django_backend.describe()
+
+    assert missing(lines, "django") == []
+    assert "flag emq_worker --backend VALUE" in lines
 
 
 @pytest.mark.timeout(900)  # about 150 commands, one after another

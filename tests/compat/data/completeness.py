@@ -15,6 +15,7 @@ _NOT_RECORDED = {
     *("job:<id>:lock", "lock", "stalled", "told"),  # written by EchoMQ, or kept only for jobs that it ended
     *("metrics:dropped", "flow:poison"),  # only after the data was damaged
     "events",  # a channel
+    "node:<n>",  # names the recording process
     "lease_epoch",  # names one run of a server with the native module
 }
 # Set only on a notice that a newer release wrote, so a release cannot record it alone.
@@ -47,10 +48,9 @@ def kinds_never_pending(tables: Tables, delivered: list[str]) -> list[str]:
 def unused_keys(documentation: str, keys: Mapping[str, Any]) -> list[str]:
     """Return the queue keys and row fields that emq's key reference lists, but that a queue dump lacks."""
     documented = {
-        name
+        name.removeprefix("{emq}:")
         for cell in re.findall(r"^\| (`.*?) \|", documentation, re.MULTILINE)
         for name in re.findall(r"`(.*?)`", cell)
-        if not name.startswith("{emq}:")
     }
     found = {key.partition("}:")[2] for key in keys}
     found |= {field for key in keys if re.search(r"}:job:\w+$", key) for field in keys[key]["value"]}

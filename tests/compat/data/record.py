@@ -9,6 +9,9 @@
     emq/
         queue.json        jobs in every state (recorders/jobs.py)
         report.json       their ids
+    django/
+        queue.json        Django tasks in every status (recorders/django_project.py)
+        report.json       their results
     play/                 CODEMOJEX_HOME after `codemojex play` and `play --web`, each file compressed
 
 Recording works for 0.3.0 and later. It needs pg_dump, PgBouncer and the PostgreSQL server that the tests use.
@@ -40,7 +43,7 @@ from emq.testing import queue_server
 from tests.compat.data import completeness, database_dump, queue_dump
 from tests.compat.data.recordings import DOWNTIME, read, read_json
 from tests.compat.data.rows import as_text, losses, read_tables
-from tests.compat.data.scrub import scrub, traces
+from tests.compat.data.scrub import scrub, scrub_tracebacks, traces
 from tests.databases import SERVER, postgres_server
 from tests.pooler import PGBOUNCER, pooler
 
@@ -75,6 +78,7 @@ def record(python: Path, source: Path, target: Path) -> None:
         release = _Release(python.absolute(), source.absolute(), Path(folder))
         shutil.copytree(_RECORDERS, release.scratch / "recorders")
         _record_jobs(release, target / "emq")
+        _record_django(release, target / "django")
         _record_history(release, _sqlite_database, target / "sqlite")
         _record_history(release, partial(postgres_database, server), target / "postgresql")
         _record_play(release, target / "play")
@@ -202,6 +206,16 @@ def _record_jobs(release: _Release, target: Path) -> None:
     documentation = (release.source / "docs/contributing/emq/keys.md").read_text("utf-8")
     missing = completeness.unused_keys(documentation, read_json(target / "queue.json")["keys"])
     _refuse(missing, "recorders/jobs.py leaves none of these keys and fields")
+
+
+def _record_django(release: _Release, target: Path) -> None:
+    target.mkdir(parents=True)
+    with queue_server() as redis_url:
+        release.run(
+            "recorders.django_project", "record", target.absolute() / "report.json", REDIS_URL=redis_url
+        )
+        queue_dump.dump(redis_url, target / "queue.json")
+    scrub_tracebacks(target / "queue.json")
 
 
 def _record_play(release: _Release, target: Path) -> None:

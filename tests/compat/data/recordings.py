@@ -5,10 +5,13 @@ from __future__ import annotations
 import gzip
 import json
 import sqlite3
+from collections.abc import Callable
 from contextlib import closing
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
+
+import pytest
 
 _FOLDER = Path(__file__).parent.parent / "releases"
 
@@ -21,6 +24,17 @@ DOWNTIME = timedelta(minutes=5)
 def data_of(release: str) -> Path:
     """Return the folder with a release's recorded data."""
     return _FOLDER / release / "data"
+
+
+def for_releases(has_scene: Callable[[str], bool]) -> Callable[[Any], Any]:
+    """Run a test once for each release that recorded its scene. Until one has, the test is not collected."""
+
+    def decorate(test: Any) -> Any:
+        releases = list(filter(has_scene, RELEASES))
+        test.__test__ = bool(releases)
+        return pytest.mark.parametrize("release", releases)(test)
+
+    return decorate
 
 
 def read(file: Path) -> bytes:

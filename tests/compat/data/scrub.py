@@ -14,6 +14,8 @@ from codemojex.store.indexes import skip_expression_indexes
 from tests.compat.data.recordings import read
 
 _RECENT = timedelta(hours=12)
+# JSON escapes the quote once for each level of nesting.
+_TRACEBACK_FOLDER = re.compile(r'(File \\+")/[^"]*/')
 
 
 def scrub(database_url: str, stopped_at: datetime) -> None:
@@ -33,6 +35,11 @@ def scrub(database_url: str, stopped_at: datetime) -> None:
     if engine.dialect.name == "sqlite":
         with engine.connect().execution_options(isolation_level="AUTOCOMMIT") as connection:
             connection.exec_driver_sql("VACUUM")  # free pages still hold the old values
+
+
+def scrub_tracebacks(queue_dump: Path) -> None:
+    """Remove the folders from the file names in a queue's stored tracebacks."""
+    queue_dump.write_text(_TRACEBACK_FOLDER.sub(r"\1", queue_dump.read_text("utf-8")), "utf-8")
 
 
 def traces(folder: Path, paths: Iterable[Path]) -> list[str]:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import gzip
+import json
 import sqlite3
 from contextlib import closing
 
 from tests.compat.data.completeness import kinds_never_pending, unused_columns, unused_keys
-from tests.compat.data.scrub import traces
+from tests.compat.data.scrub import scrub_tracebacks, traces
 
 
 def test_unused_columns_reports_empty_tables_and_default_values(tmp_path):
@@ -31,9 +32,23 @@ def test_kinds_never_pending_reports_a_kind_that_the_restart_did_not_deliver():
 
 def test_unused_keys_reports_documented_keys_and_fields():
     documentation = "| `job:<id>`, `job:<id>:logs` | Uses `ring` |\n| `state`, `strikes` | Fields |\n"
-    keys = {"emq:{mail}:job:JOB1": {"value": {"state": "pending"}}}
+    documentation += "| `{emq}:version`, `{emq}:generation` | Shared keys |\n"
+    keys = {"emq:{mail}:job:JOB1": {"value": {"state": "pending"}}, "{emq}:version": {"value": "3"}}
 
-    assert unused_keys(documentation, keys) == ["job:<id>:logs", "strikes"]
+    assert unused_keys(documentation, keys) == ["generation", "job:<id>:logs", "strikes"]
+
+
+def test_scrub_tracebacks_keeps_only_file_names_at_any_depth_of_json(tmp_path):
+    def dump(folder):
+        traceback = f'File "{folder}tasks.py", line 7, in divide\n    1 / 0\n  File "{folder}run.py", line 1'
+        return json.dumps({"traceback": traceback, "checkpoint": json.dumps({"error": traceback})})
+
+    file = tmp_path / "queue.json"
+    file.write_text(dump("/srv/my shop/"))
+
+    scrub_tracebacks(file)
+
+    assert file.read_text() == dump("")
 
 
 def test_traces_finds_a_leaked_local_path_in_a_compressed_file(tmp_path):

@@ -12,6 +12,7 @@ from functools import partial, reduce
 import pytest
 
 import emq
+from codemojex.testing.miniapp import ApiError
 from tests.compat.data import changes, leaderboards
 from tests.compat.data.changes import STREAK_COLUMNS
 from tests.compat.data.recorders.restart import ask_the_api, chat_text
@@ -69,6 +70,8 @@ def test_db_upgrade_keeps_every_row_and_value(upgraded):
 
 async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded, game):
     await check_work_in_flight_is_finished_once(upgraded, game)
+    if "sightings" in upgraded.expected:
+        await check_group_members_are_recognized(upgraded, game)
     await check_default_settings_delete_nothing(upgraded, game)
 
 
@@ -122,6 +125,18 @@ def check_hidden_rating_is_stored(old_text, tables, player_id):
     if ratings := changes.hidden_ratings(old_text):
         rows = [row for row in tables["seasons"] if (row["scope"], row["period"]) == (0, "all")]
         assert [row["rating"] for row in rows if row["player_id"] == player_id] == ratings[-1:]
+
+
+async def check_group_members_are_recognized(upgraded, game):
+    """Telegram does not say who is a member, so only the release's sightings can admit or refuse a player."""
+    group, link = game.telegram.groups[upgraded.report["group"]["id"]], upgraded.report["app_link"]["link"]
+    group.hide_members()
+
+    await (await (await game.person("Bo")).open_app(link)).close()
+    for name, reason in {"Dee": "not_a_member", "Eli": "member_unrecognized"}.items():
+        with pytest.raises(ApiError) as refusal:
+            await (await game.person(name)).open_app(link)
+        assert refusal.value.reason == reason
 
 
 async def check_default_settings_delete_nothing(upgraded, game):

@@ -11,9 +11,11 @@ import redis
 
 import emq
 from emq.errors import Cancelled, WrongState
+from emq.queue.repeat_copies import RepeatCopies
 from tests.compat.data import queue_dump
 from tests.compat.data.recorders.jobs import (
     BINARY,
+    GENERATION_KEY,
     LIMITED,
     ORDER,
     ORDERED,
@@ -22,7 +24,7 @@ from tests.compat.data.recorders.jobs import (
     Order,
     print_order,
 )
-from tests.compat.data.recordings import RELEASES, data_of, read_json
+from tests.compat.data.recordings import RELEASES, data_of, for_releases, read_json
 from tests.servers import Kind, ServerProcess, binary_of
 
 # Everything recorded for a minute has expired or is due; everything recorded for a day is still in force.
@@ -30,8 +32,8 @@ DOWNTIME = timedelta(hours=1)
 IDS = {release: read_json(data_of(release) / "emq/report.json") for release in RELEASES}
 
 
-def releases_with(feature: str) -> pytest.MarkDecorator:
-    return pytest.mark.parametrize("release", [release for release in RELEASES if feature in IDS[release]])
+def releases_with(feature: str):
+    return for_releases(lambda release: feature in IDS[release])
 
 
 @pytest.fixture(scope="module", params=[Kind.REDIS7, Kind.VALKEY], ids=str)
@@ -275,3 +277,63 @@ async def test_exhausted_rate_limit_persists_and_a_debounced_job_runs_after_its_
 
     assert sorted(payloads) == [b"follower", b"running", b"weighted 0", b"weighted 1"]
     assert await queue.lanes.depth(LIMITED) == 1
+
+
+@releases_with("stopping")
+async def test_cancelled_jobs_keep_their_lane_places_until_vacated_or_expired(conn, release):
+    queue = conn.queue("stopping")
+    assert await queue.lanes.recount() == 0
+    assert await queue.lanes.claim() is None
+
+    await queue.reap()
+    assert [claim.payload for claim in await queue.lanes.claim_batch(2)] == [b"after abandoned"]
+
+    await queue.vacate([(IDS[release]["stopping"]["held"], 1, ORDERED)])
+    assert [claim.payload for claim in await queue.lanes.claim_batch(2)] == [b"after held"]
+
+
+@releases_with("unknown_tasks")
+async def test_job_that_waited_for_its_task_has_used_no_attempt(conn):
+    attempts = []
+
+    @emq.task(name="scan")
+    async def scan(job: emq.HeldJob) -> None:
+        attempts.append(job.attempt)
+
+    await emq.Worker(conn.queue("unknown_tasks"), emq.tasks(scan)).run(until_empty=True)
+
+    assert attempts == [1]
+
+
+@releases_with("unknown_tasks")
+async def test_time_that_a_job_waited_for_its_task_still_counts(conn, release):
+    queue, id = conn.queue("unknown_tasks"), IDS[release]["unknown_tasks"]["waiting"]
+    claims = int((await queue.admin.job(id))["attempts"])
+
+    await emq.Worker(queue, emq.tasks(print_order, wait_for_worker=0.001)).run(until_empty=True)
+
+    assert await queue.admin.state(id) == "dead"
+    assert int((await queue.admin.job(id))["attempts"]) == claims + 1  # it did not wait again
+
+
+@releases_with("folded")
+async def test_debounced_id_follows_the_job_that_took_its_payload(conn, release):
+    queue, ids = conn.queue("folded", remember_ms=60_000), IDS[release]["folded"]
+    assert await queue.admin.state(ids["second"]) == "scheduled"
+
+    async def handle(job: emq.HeldJob) -> emq.Result:
+        return emq.Result(job.payload)
+
+    await emq.Worker(queue, handle).run(until_empty=True)
+
+    assert await queue.result(ids["second"]) == await queue.result(ids["first"]) == b"second"
+
+
+@releases_with("generation")
+async def test_generation_is_kept_so_that_running_workers_restore_no_cancelled_repeat(conn):
+    recorded = await conn.command("GET", GENERATION_KEY)
+
+    await RepeatCopies(conn, "generation").sync()
+
+    assert recorded is not None
+    assert await conn.command("GET", GENERATION_KEY) == recorded

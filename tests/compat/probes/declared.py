@@ -2,6 +2,7 @@
 
 import re
 import tomllib
+from importlib import import_module
 
 import emq
 
@@ -10,7 +11,7 @@ from .internals import ROOT
 
 
 def describe():
-    """Yield commands, flags, settings, packaging names, alerts, queue keys and routes."""
+    """Yield commands, flags, settings, packaging names, fixtures, alerts, queue keys and routes."""
     yield from (f"export emq.{name}" for name in emq.__all__)
     for path, command in commands():
         yield from _command(path, command)
@@ -18,6 +19,7 @@ def describe():
     yield from (f"bot command {name}" for name in internals.bot_commands())
     yield from (f"make {name}" for name in _find(r"^([a-z-]+):.*## ", "Makefile"))
     yield from _packaging()
+    yield from _fixtures()
     yield from _alerts()
     yield from _queue_keys()
     yield from _local_routes()
@@ -50,6 +52,15 @@ def _packaging():
         groups = {"extra": project["optional-dependencies"], "script": project["scripts"]}
         for group, names in (groups | project.get("entry-points", {})).items():
             yield from (f"distribution {project['name']}: {group} {name}" for name in names)
+
+
+def _fixtures():
+    for plugin in ("emq.testing", "emq.django.testing"):
+        for name, value in vars(import_module(plugin)).items():
+            if hasattr(value, "_fixture_function_marker") and not name.startswith("_"):
+                yield f"fixture {plugin} {name}"
+    for name, parameter in internals.run_tasks_parameters().items():
+        yield f"fixture run_tasks accepts {name} = {parameter.default}"
 
 
 def _alerts():

@@ -1,5 +1,9 @@
 """The exit codes and JSON output of the `emq` commands, and the fields of a job's row."""
 
+import re
+
+import aiohttp
+
 import emq
 
 from .terminal import closed_port, free_port
@@ -20,6 +24,7 @@ async def exercise(game, terminal):
     queue = f"{game.app.settings.guess_queue}.probe"
     await _jobs(terminal, game.app.queue, queue)
     await _work(terminal, game.app.queue, f"{queue}.work")
+    await _liveness(terminal, f"{queue}.work")
     await _repair(terminal, game.app.queue, f"{queue}.repair")
     await _fail(terminal, queue)
     await _servers(terminal, queue)
@@ -74,6 +79,17 @@ async def _work(terminal, conn, queue):
         await terminal.run(f"emq work handlers:{handler} {queue} --until-empty --attempts 1 --json", handler)
         await terminal.run(f"emq job {queue} {id} --json", f"its handler {handler}")
     await terminal.run(f"emq work handlers:missing {queue} --until-empty", "no such handler")
+
+
+async def _liveness(terminal, queue):
+    def logged_ports():
+        return re.findall(r"serving /live on port (\d+)", terminal.errors)
+
+    line = f"emq work handlers:succeeds {queue} --liveness 127.0.0.1:0"
+    async with terminal.running(line, None, ready=logged_ports), aiohttp.ClientSession() as http:
+        for path in ("/live", "/unknown"):
+            async with http.get(f"http://127.0.0.1:{logged_ports()[0]}{path}") as response:
+                terminal.lines.append(f"route emq work --liveness GET {path}: {response.status}")
 
 
 async def _repair(terminal, conn, queue):

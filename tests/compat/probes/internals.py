@@ -1,6 +1,7 @@
 """Everything that the probes need beyond the public interface. When a module or a table moves, update this file."""
 
 import contextlib
+import inspect
 import sqlite3
 from pathlib import Path
 
@@ -16,6 +17,7 @@ from codemojex.miniapp.routes import ROUTES
 from codemojex.monitoring.listener import serve_ops_endpoints
 from codemojex.play.rooms import preferences
 from emq.cli.main import app as emq_app
+from emq.django.testing import _run_tasks
 
 ROOT = Path(emq.__file__).parents[1]
 
@@ -40,6 +42,11 @@ def bot_api_proxy():
 
 def bot_commands():
     return [f"/{name}" for handler in handlers() for name in getattr(handler, "commands", ())]
+
+
+def run_tasks_parameters():
+    """Return the parameters of the function that the `run_tasks` fixture provides."""
+    return inspect.signature(_run_tasks).parameters
 
 
 def miniapp_routes():

@@ -74,13 +74,25 @@ class Client:
                 while missing:
                     block = (await response.content.readuntil(b"\n\n")).decode()
                     assert block, f"the stream ended without {missing}"
-                    fields = dict(line.partition(":")[::2] for line in block.splitlines())
-                    if (name := fields.get("event", "").strip()) in missing:
+                    name, data = _parse_event(block)
+                    if name in missing:
                         missing.remove(name)
                         self._lines.append(f"event {name}")
-                        self._lines += shape(f"event {name} ", json.loads(fields["data"]), enums=ENUMS)
+                        self._lines += shape(f"event {name} ", json.loads(data), enums=ENUMS)
 
             yield until
+
+    async def poll(self, id, cursor, situation):
+        """Send a long poll, and return the next cursor."""
+        url, route = f"{self._game.miniapps.url}api/events", f"GET api/events?after={{cursor}} ({situation})"
+        async with self._http.get(
+            url, params={"game": id, "after": cursor}, headers=self._headers
+        ) as response:
+            events = dict(map(_parse_event, (await response.text()).split("\n\n")))
+        self._lines.append(f"{route}: {response.status} {response.content_type}")
+        for name in filter(None, events):
+            self._lines += shape(f"{route} sends ", {name: json.loads(events[name])}, enums=ENUMS)
+        return json.loads(events["cursor"])
 
     async def _record(self, route, situation, response):
         body = await response.read()
@@ -98,6 +110,12 @@ class Client:
             self._lines.append(f"{name}: {response.status}")
             self._lines += shape(f"{route} returns ", answer, enums=ENUMS)
         return answer
+
+
+def _parse_event(block):
+    """Return the name and data of a server-sent event. A ping has neither."""
+    fields = dict(line.partition(":")[::2] for line in block.splitlines())
+    return fields.get("event", "").strip(), fields.get("data")
 
 
 async def describe(game):
@@ -143,7 +161,9 @@ async def _solo(app):
     await app.send("PUT api/games/{id}/notes", "foreign", notes | {"crossed_out": ["🚗"]}, id=id)
     await app.send("POST api/games/{id}/review", "an open game", id=id)
     await app.look(id)
+    cursor = await app.poll(id, "", "the first poll")
     await app.guess(id, SECRET)
+    await app.poll(id, cursor, "a change")
     await app.look(id)
     await app.guess(id, SECRET[::-1], "a closed game")
     while await app.send("POST api/games/{id}/review", id=id) == {"review": None}:
@@ -248,6 +268,10 @@ async def _group(game, launch):
     await cy.look(id)
     await cy.guess(id, SECRET)
     await cy.look(id)
+
+    link = group.app_link
+    group.group.hide_members()
+    await launch(await game.person("Flo"), link).send("GET api/session", "not seen in the group")
 
 
 async def _faulty_requests(app):

@@ -14,6 +14,7 @@ MODULES = (
     "emq.backoff",
     "emq.console",
     "emq.django",
+    "emq.django.testing",
     "emq.errors",
     "emq.ids",
     "emq.jobs",

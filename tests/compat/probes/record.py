@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from . import button_effects, buttons, declared, defaults, miniapp, operations, python_api
+from . import button_effects, buttons, declared, defaults, django_backend, miniapp, operations, python_api
 
 
 def write(name, lines):
@@ -19,6 +19,7 @@ def test_record_static_interface():
     write("python_defaults", defaults.describe_python())
     write("declared", declared.describe())
     write("flag_defaults", defaults.describe_flags())
+    write("django", django_backend.describe())
 
 
 async def test_record_operations(game):

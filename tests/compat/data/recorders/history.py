@@ -65,6 +65,7 @@ class History(Stage):
             elif days_ago == 3:
                 await self.choose_preferences()
                 await self.add_friends()
+                await self.visit_the_group()
             elif days_ago == 1:
                 await self.play_in_the_forum()
         await self.leave_games_open()
@@ -203,12 +204,19 @@ class History(Stage):
         """Two players accept Ada's link, and she removes one. Bo's request to a rival stays unanswered."""
         await self.ada.says("/friends invite")
         [token] = re.findall(r"=daily_(\w+)", self.ada.last)
+        await self.vera.starts(f"daily_{token}")
         for person in (self.vera, self.dee):
             await person.says(f"/friends accept {token}")
         await self.ada.says("/friends edit")
         await self.ada.presses(next(label for label in self.ada.chat.buttons if self.dee.name in label))
         await self.bo.says("/friends")
         await self.bo.presses(next(label for label in self.bo.chat.buttons if self.vera.name in label))
+
+    async def visit_the_group(self) -> None:
+        """Dee joins and leaves, which the bot remembers."""
+        self.group.group.join(self.dee.person)
+        self.group.group.leave(self.dee.person)
+        await self.game.rest()
 
     async def play_in_the_forum(self) -> None:
         """Bo enters the daily from the group's post. In a topic, Eli's guess comes just after the winning one."""

@@ -12,6 +12,7 @@ import contextlib
 import json
 import sys
 from collections import defaultdict
+from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, timedelta
 from decimal import Decimal
@@ -28,6 +29,7 @@ DAY_MS = 86_400_000
 BINARY = bytes(range(256))
 LIMITED, PAUSED, WEIGHTED = (emq.group("CUS", number) for number in (1, -2, 3))
 ORDERED = emq.group("ACC", 7)
+GENERATION_KEY = "{emq}:generation"
 
 
 class Paper(Enum):
@@ -77,6 +79,16 @@ class Ids(dict[str, str]):
         """Return the id and payload of a new job."""
         self[name] = str(emq.mint("JOB"))
         return self[name], name
+
+
+@contextlib.asynccontextmanager
+async def working(queue: emq.Queue) -> AsyncIterator[None]:
+    """Run a worker whose only task is `print_order`."""
+    worker = emq.Worker(queue, emq.tasks(print_order))
+    running = asyncio.create_task(worker.run())
+    yield
+    worker.stop()
+    await running
 
 
 async def states(conn: emq.Connector, ids: Ids) -> None:
@@ -175,12 +187,9 @@ async def task_options(conn: emq.Connector, ids: Ids) -> None:
     for label, chosen in options.items():
         ids[label] = str((await print_order.using(**chosen).enqueue(queue, ORDER, label)).id)
         if label == "retried":
-            worker = emq.Worker(queue, emq.tasks(print_order))
-            running = asyncio.create_task(worker.run())
-            while await queue.admin.states(list(ids.values())) != ["completed", "scheduled"]:
-                await asyncio.sleep(0.01)
-            worker.stop()
-            await running
+            async with working(queue):
+                while await queue.admin.states(list(ids.values())) != ["completed", "scheduled"]:
+                    await asyncio.sleep(0.01)
 
 
 async def ordered(conn: emq.Connector, ids: Ids) -> None:
@@ -267,9 +276,49 @@ async def busy_lanes(conn: emq.Connector, ids: Ids) -> None:
     await queue.lanes.claim_any(1, lease_ms=MINUTE_MS)
 
 
+async def stopping(conn: emq.Connector, ids: Ids) -> None:
+    """In each lane, a job was cancelled while its handler ran. The worker that holds the shorter lease has died."""
+    queue = conn.queue("stopping", remember_ms=DAY_MS)
+    for name, lane, lease_ms in (("abandoned", LIMITED, MINUTE_MS), ("held", ORDERED, DAY_MS)):
+        await queue.lanes.limit(lane, 1)
+        await queue.lanes.enqueue_many([(lane, *ids.job(name)), (lane, *ids.job(f"after {name}"))])
+        await queue.lanes.claim_any_and_look(1, lease_ms=lease_ms, vacates=True)
+        await queue.cancel(ids[name])
+
+
+async def unknown_tasks(conn: emq.Connector, ids: Ids) -> None:
+    """A job waits for a worker that has its task."""
+
+    @emq.task(name="scan")
+    async def scan() -> None: ...
+
+    queue = conn.queue("unknown_tasks")
+    ids["waiting"] = str((await scan.enqueue(queue)).id)
+    async with working(queue):
+        while "waited" not in await queue.admin.job(ids["waiting"]):
+            await asyncio.sleep(0.01)
+
+
+async def folded(conn: emq.Connector, ids: Ids) -> None:
+    """Debouncing has passed the second job's payload to the first."""
+    queue = conn.queue("folded", remember_ms=DAY_MS)
+    for name in ("first", "second"):
+        await queue.enqueue(*ids.job(name), key="report", debounce_ms=MINUTE_MS)
+
+
+async def generation(conn: emq.Connector, _: Ids) -> None:
+    """A worker has copied a repeat, and has left the key by which workers detect a loss of data."""
+    queue = conn.queue("generation")
+    await queue.repeats.cron("leap day", "0 3 29 2 *", "leap day")
+    async with working(queue):
+        while not await conn.command("EXISTS", GENERATION_KEY):
+            await asyncio.sleep(0.01)
+
+
 async def main(redis_url: str, report_file: str) -> None:
     features = [states, paused, lanes, results, keys, rates, flows, repeats, tasks]
     features += [task_options, ordered, crashes, failed_flows, cancellations, busy_lanes]
+    features += [stopping, unknown_tasks, folded, generation]
     report: dict[str, Ids] = defaultdict(Ids)
     async with await emq.connect(redis_url) as conn:
         for feature in features:
