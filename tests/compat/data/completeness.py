@@ -15,6 +15,7 @@ _NOT_RECORDED = {
     *("job:<id>:lock", "lock", "stalled", "told"),  # written by EchoMQ, or kept only for jobs that it ended
     *("metrics:dropped", "flow:poison"),  # only after the data was damaged
     "events",  # a channel
+    "codemojex.owner",  # in the game's queues; see recorders/history.py
     "node:<n>",  # names the recording process
     "lease_epoch",  # names one run of a server with the native module
 }

@@ -12,6 +12,7 @@ from functools import partial, reduce
 import pytest
 
 import emq
+from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.testing.miniapp import ApiError
 from tests.compat.data import changes, leaderboards
 from tests.compat.data.changes import STREAK_COLUMNS
@@ -70,6 +71,8 @@ def test_db_upgrade_keeps_every_row_and_value(upgraded):
 
 async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded, game):
     await check_work_in_flight_is_finished_once(upgraded, game)
+    if b"codemojex.owner" in read(upgraded.files / "queue.json"):
+        await check_queues_keep_their_owner(game)
     if "sightings" in upgraded.expected:
         await check_group_members_are_recognized(upgraded, game)
     await check_default_settings_delete_nothing(upgraded, game)
@@ -125,6 +128,17 @@ def check_hidden_rating_is_stored(old_text, tables, player_id):
     if ratings := changes.hidden_ratings(old_text):
         rows = [row for row in tables["seasons"] if (row["scope"], row["period"]) == (0, "all")]
         assert [row["rating"] for row in rows if row["player_id"] == player_id] == ratings[-1:]
+
+
+async def check_queues_keep_their_owner(game):
+    bot_id = game.telegram.world.bot.id
+    owners = QueueOwners(game.app.queue, game.app.settings)
+
+    with pytest.raises(ForeignQueue) as refusal:
+        await owners.claim(bot_id + 1)
+
+    assert refusal.value.owner == bot_id
+    await owners.claim(bot_id)
 
 
 async def check_group_members_are_recognized(upgraded, game):

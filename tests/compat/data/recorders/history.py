@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any
 
 import aiohttp
+import redis.asyncio
 
 from codemojex.local.telegram import LocalTelegram
 from codemojex.testing.setup import Servers, Setup, running_game
@@ -270,12 +271,22 @@ class History(Stage):
         }
 
 
+async def copy_queue_owners(source_url: str, target_url: str) -> None:
+    """Copy the owner records, which only a real process writes."""
+    async with redis.asyncio.from_url(source_url) as source, redis.asyncio.from_url(target_url) as target:
+        keys = await source.keys("*:codemojex.owner")
+        assert keys, "the bot has claimed no queue"
+        for key in keys:
+            await target.hset(key, mapping=await source.hgetall(key))
+
+
 async def main(database_url: str, redis_url: str, report_file: str, spare_redis_url: str) -> None:
     setup = Setup(secret=None, dice=1, at=END - timedelta(days=DAYS_AGO[0]), settings=SETTINGS, miniapp=True)
     async with running_game(setup, Servers(redis_url, QUEUE, database_url, Path.cwd())) as game:
         history = History(game, database_url)
         try:
             await history.kill_a_starting_bot(spare_redis_url)
+            await copy_queue_owners(spare_redis_url, redis_url)
             await history.command("audit")
             report = await history.play()
             in_flight = InFlight(game, database_url)

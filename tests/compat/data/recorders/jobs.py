@@ -201,7 +201,7 @@ async def ordered(conn: emq.Connector, ids: Ids) -> None:
 
 
 async def crashes(conn: emq.Connector, ids: Ids) -> None:
-    """One job has crashed two workers and is now running alone. Another has died with a history and a traceback."""
+    """One job has crashed several workers and is now running alone. Another has died with a history and a traceback."""
     queue = conn.queue("crashes")
     await queue.enqueue(*ids.job("dead"))
     for attempt in (1, 2):
@@ -213,7 +213,7 @@ async def crashes(conn: emq.Connector, ids: Ids) -> None:
         await queue.promote()
 
     await queue.enqueue(*ids.job("suspect"))
-    for _ in range(3):
+    while "isolated" not in await queue.admin.job(ids["suspect"]):
         process = await asyncio.create_subprocess_exec(sys.executable, "-c", _CRASHING_WORKER, sys.argv[1])
         assert await process.wait() == 9
 
