@@ -1,6 +1,8 @@
 --[[
 recount: one step of a scan that rebuilds the ring and the in-flight counts of lanes from the jobs themselves.
 
+It also frees the expired places in `stopping`, because the workers of emq 0.2.0 never do.
+
 KEYS   1 active     zset    jobs in flight
        2 ring       list    groups that can be served
        3 base       string  emq:{q}:
@@ -38,6 +40,8 @@ if cursor == '0' and redis.call('ZCARD', active) > 10000 then
   return redis.error_reply('EMQSTATE too many jobs are in flight to count them at once: pause the queue until most are done')
 end
 
+-- include: clock
+
 local apply = mode ~= 'dry'
 
 -- Return the number of active jobs in each group, including cancelled ones whose handlers still run.
@@ -49,7 +53,7 @@ local function count_active()
       counted[group] = (counted[group] or 0) + 1
     end
   end
-  for _, place in ipairs(redis.call('ZRANGE', base .. 'stopping', 0, -1)) do
+  for _, place in ipairs(redis.call('ZRANGEBYSCORE', base .. 'stopping', '(' .. digits(now), '+inf')) do
     local group = string.match(place, '%S*$')
     counted[group] = (counted[group] or 0) + 1
   end
@@ -59,6 +63,9 @@ end
 -- Correct the stored in-flight counts, and return how many were wrong.
 local function correct_counts()
   local counted, problems = count_active(), 0
+  if apply then
+    redis.call('ZREMRANGEBYSCORE', base .. 'stopping', '-inf', digits(now))
+  end
   local known = redis.call('HGETALL', base .. 'gactive')
   for i = 1, #known, 2 do
     local group = known[i]

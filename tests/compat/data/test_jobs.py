@@ -284,11 +284,11 @@ async def test_exhausted_rate_limit_persists_and_a_debounced_job_runs_after_its_
 @releases_with("stopping")
 async def test_cancelled_jobs_keep_their_lane_places_until_vacated_or_expired(conn, release):
     queue = conn.queue("stopping")
-    assert await queue.lanes.recount() == 0
     assert await queue.lanes.claim() is None
 
     await queue.reap()
     assert [claim.payload for claim in await queue.lanes.claim_batch(2)] == [b"after abandoned"]
+    assert await queue.lanes.recount() == 0
 
     await queue.vacate([(IDS[release]["stopping"]["held"], 1, ORDERED)])
     assert [claim.payload for claim in await queue.lanes.claim_batch(2)] == [b"after held"]

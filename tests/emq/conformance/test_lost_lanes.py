@@ -99,3 +99,25 @@ async def test_recount_handles_more_lanes_than_fit_in_one_step(
 
     assert await lanes.recount() == 300
     assert sorted(await make.ring()) == sorted(groups)
+
+
+@pytest.mark.parametrize("is_counted", [True, False], ids=["counted", "after a recount by 0.2.0"])
+async def test_recount_frees_only_the_expired_places_of_cancelled_jobs(
+    lanes: emq.Lanes, make: Maker, is_counted: bool
+) -> None:
+    for group in (A, B):
+        await lanes.limit(group, 1)
+    (expired, follower), (held, _) = [await fill(lanes, group, 2) for group in (A, B)]
+    await lanes.claim_any_and_look(2, lease_ms=600_000, vacates=True)
+    await make.expire_lease(expired)
+    for id in (expired, held):
+        await make.jobs.cancel(id)
+    if not is_counted:
+        await make.conn.command("HDEL", make.keys.gactive, A)
+
+    # The problems are the missing lane and, if it still includes the place, the lane's count.
+    assert await lanes.recount(apply=False) == await lanes.recount() == 1 + is_counted
+
+    assert [claim.id for claim in await lanes.claim_batch(2)] == [follower]
+    await lanes.reap()  # must not free the same place again
+    assert await lanes.recount() == 0
