@@ -261,15 +261,15 @@ async def _settings_and_leaderboards(app):
 async def _group(game, launch):
     group = await game.group("Fruit", "Cy", admins=["Di"])
     await group.di.says("/new", NEAR_MISS)
-    await launch(await game.person("Ed"), group.app_link).send("GET api/session", "not in the group")
-    cy = launch(group.cy, group.app_link)
+    link = group.app_link
+    await launch(await game.person("Ed"), link).send("GET api/session", "not in the group")
+    cy = launch(group.cy, link)
     id = await cy.start("POST api/games", "in a group", {"group": True})
     await cy.guess(id, SECRET[::-1])
     await cy.look(id)
     await cy.guess(id, SECRET)
     await cy.look(id)
 
-    link = group.app_link
     group.group.hide_members()
     await launch(await game.person("Flo"), link).send("GET api/session", "not seen in the group")
 
