@@ -3,6 +3,7 @@
     .venv/bin/python .ci/api_reference.py build/reference
 
 It covers ``emq.__all__``, the types that those names return, expose or inherit from, and the optional modules.
+The core API, which emq's docstring lists, comes first.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ EXTRA_NAMES = [
     ("emq.worker.tasks.sender", "Sender"),
 ]
 """Types that public names return, expose or inherit from."""
-WHOLE_MODULES = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.opentelemetry")
+WHOLE_MODULES = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.opentelemetry", "emq.console")
 
 
 def main(folder: Path) -> None:
@@ -52,6 +53,25 @@ def main(folder: Path) -> None:
         ]
     pdoc.render.configure(docformat="google", show_source=False, footer_text=f"emq {emq.__version__}")
     pdoc.pdoc("emq", r"!emq\.", *modules, *WHOLE_MODULES, output_directory=folder)
+    _add_headings(folder / "emq.html")
+
+
+def _add_headings(page: Path) -> None:
+    """Divide the package's page and its sidebar into the core API and the advanced API."""
+    core = re.findall(r"`emq\.(\w+)`", "".join(re.findall(r"^- .+", emq.__doc__ or "", re.MULTILINE)))
+    first_advanced = emq.__all__[len(core)]
+    html = page.read_text("utf-8")
+    for pattern, replacement in (
+        ("<h2>API Documentation</h2>", "<h2>Core API</h2>"),
+        (
+            rf'<li>\s*<a class="\w+" href="#{first_advanced}">',
+            r'</ul><h2>Advanced API</h2><ul class="memberlist">\g<0>',
+        ),
+        (f'<section id="{core[0]}">', r"<h2>Core API</h2>\g<0>"),
+        (f'<section id="{first_advanced}">', r"<h2>Advanced API</h2>\g<0>"),
+    ):
+        html = re.sub(pattern, replacement, html, count=1)
+    page.write_text(html, "utf-8")
 
 
 def _resolve_types() -> None:

@@ -1,26 +1,39 @@
 """A job queue on Valkey or Redis with idempotent enqueueing, so that a batch is safe to resend.
 
-A producer and a worker:
+Define a task, enqueue a call, and run a worker:
 
     import asyncio
     import emq
 
+    @emq.task(attempts=3)
+    async def send(to: str) -> str:
+        return f"sent to {to}"
+
     async def main() -> None:
         async with emq.connect("redis://127.0.0.1:6379") as conn:
             mail = conn.queue("mail")
-            await mail.enqueue(emq.mint("JOB"), "a letter")
-
-            async def send(job: emq.HeldJob) -> None:
-                print("sending", job.payload.decode())      # sending a letter
-                worker.stop()                               # otherwise it keeps running
-
-            worker = emq.Worker(mail, send)
-            await worker.run()
+            handle = await send.enqueue(mail, "Ada")
+            await emq.Worker(mail, emq.tasks(send)).run(until_empty=True)
+            print(await handle.result())        # sent to Ada
 
     asyncio.run(main())
 
-``emq.errors`` has every error, ``emq.backoff`` the retry delays, ``emq.ids`` ids and lane groups, and ``emq.results``
-and ``emq.queue.views`` the return types. Most of their names can also be imported from ``emq``.
+An application needs only the core API:
+
+- Define tasks: `emq.task`, `emq.Task`, `emq.HeldJob`, `emq.from_thread`
+- Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`
+- Connect: `emq.connect`, `emq.Connector`, `emq.Queue`, `emq.sync`
+- Follow a job: `emq.TaskHandle`, `emq.State`
+- Enqueue a batch: `emq.mint`, `emq.send_until_landed`, `emq.ENQUEUED`, `emq.DUPLICATE`, `emq.Refused`
+- Use lanes and flows: `emq.group`, `emq.Flow`, `emq.Child`
+- Run a worker: `emq.tasks`, `emq.Worker`, `emq.WorkerOptions`
+- Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`, `emq.ServerRefused`, `emq.Gone`, `emq.LeaseLost`
+
+The other names are for advanced uses, such as claiming jobs without a worker. `emq.errors` has every exception, and
+`emq.testing` the pytest fixtures.
+
+Pass every duration as a `timedelta`. A plain number also works. It means milliseconds if the parameter's name ends in
+``_ms`` and in a backoff function, and otherwise seconds.
 """
 
 import os
@@ -103,43 +116,64 @@ __version__ = "0.3.0"  # the Codemojex game reports this version too
 
 __path__.append(os.path.join(__path__[0], "compat", "modules"))  # keeps earlier releases' imports working
 
-__all__ = [
-    "DONE",
-    "DUPLICATE",
+__all__ = [  # noqa: RUF022 (the API reference follows this order)
+    # The core API, as in the docstring
+    "task",
+    "Task",
+    "HeldJob",
+    "from_thread",
+    "Again",
+    "Later",
+    "Dead",
+    "exponential",
+    "connect",
+    "Connector",
+    "Queue",
+    "sync",
+    "TaskHandle",
+    "State",
+    "mint",
+    "send_until_landed",
     "ENQUEUED",
+    "DUPLICATE",
+    "Refused",
+    "group",
+    "Flow",
+    "Child",
+    "tasks",
+    "Worker",
+    "WorkerOptions",
+    "EmqError",
+    "NotSent",
+    "Uncertain",
+    "ServerRefused",
+    "Gone",
+    "LeaseLost",
+    # Advanced
+    "DONE",
     "Admin",
     "Admission",
-    "Again",
     "Ages",
     "Backoff",
     "BrandedId",
-    "Child",
     "Claim",
     "Closed",
-    "Connector",
     "Counts",
-    "Dead",
     "DeadLetter",
     "DeadLetters",
     "Done",
     "EmbeddedServer",
     "EmptyPipeline",
-    "EmqError",
     "Event",
     "Events",
     "Failure",
-    "Flow",
-    "Gone",
     "HandshakeRefused",
-    "HeldJob",
     "Jobs",
     "Keyspace",
     "Kind",
     "Lanes",
-    "Later",
     "Lease",
     "LeaseKeeper",
-    "LeaseLost",
     "LeaseStats",
     "Locked",
     "MalformedArgument",
@@ -155,53 +189,34 @@ __all__ = [
     "NodeLapsed",
     "NodeLease",
     "NotActive",
-    "NotSent",
     "Orphan",
     "Outcome",
-    "Queue",
-    "Refused",
     "Requeued",
     "Result",
     "Script",
-    "ServerRefused",
     "Settlement",
     "Stale",
-    "State",
     "SyncTaskHandle",
-    "Task",
-    "TaskHandle",
     "Throughput",
-    "Uncertain",
     "Unreachable",
     "Verdict",
     "VersionMismatch",
-    "Worker",
-    "WorkerOptions",
     "WorkerStats",
     "WrongKind",
     "WrongState",
     "__version__",
-    "connect",
     "doubling",
     "encode",
-    "exponential",
     "fixed",
-    "from_thread",
     "full_jitter",
-    "group",
     "group_number",
     "is_valid",
     "lease_node",
     "metrics",
-    "mint",
     "mint_many",
     "parse",
-    "send_until_landed",
     "set_node",
     "slot",
-    "sync",
-    "task",
-    "tasks",
 ]
 
 # Imported on first use, because most producers and workers do not need them.

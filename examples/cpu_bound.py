@@ -3,12 +3,13 @@
 import asyncio
 import math
 import os
+from datetime import timedelta
 
 import emq
 from emq.errors import Died
 
 
-@emq.task(process=True, timeout=2, attempts=1)
+@emq.task(process=True, timeout=timedelta(seconds=2), attempts=1)
 def count_primes(below: int) -> int:
     return sum(all(n % divisor for divisor in range(2, math.isqrt(n) + 1)) for n in range(2, below))
 

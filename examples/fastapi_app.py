@@ -4,6 +4,7 @@ import asyncio
 import os
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from datetime import timedelta
 
 from fastapi import FastAPI, Request
 from pydantic import BaseModel
@@ -22,7 +23,7 @@ class Receipt(BaseModel):
     total_ordered: int
 
 
-@emq.task(attempts=3, timeout=10)
+@emq.task(attempts=3, timeout=timedelta(seconds=10))
 def place(job: emq.HeldJob, order: Order) -> Receipt:
     values = {"id": job.id, **order.model_dump()}  # with the job id as the key, a retry inserts nothing
     with job.state.begin() as db:
@@ -60,4 +61,4 @@ app = FastAPI(lifespan=lifespan)
 async def create_order(order: Order, request: Request) -> Receipt:
     orders: emq.Queue = request.state.orders
     handle = await place.enqueue(orders, order)
-    return await handle.result(timeout=30)
+    return await handle.result(timeout=timedelta(seconds=30))

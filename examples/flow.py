@@ -23,7 +23,8 @@ async def main() -> None:
     async with emq.connect(os.getenv("REDIS_URL", "redis://127.0.0.1:6379")) as conn:
         queue = conn.queue("books")
         id, payload = add_up.job()
-        await queue.flows.enqueue(emq.Flow((id, payload), [count_words.job(text) for text in CHAPTERS]))
+        flow = emq.Flow((id, payload), [count_words.job(text) for text in CHAPTERS])
+        await emq.send_until_landed(queue.flows, [flow])
 
         await emq.Worker(queue, emq.tasks(count_words, add_up)).run(until_empty=True)
 

@@ -3,6 +3,7 @@
 import asyncio
 import os
 from collections import Counter
+from datetime import timedelta
 
 import emq
 
@@ -20,11 +21,11 @@ async def main() -> None:
         queue = conn.queue("invoices")
 
         # Simulate an interrupted attempt: 400 jobs arrived and ran, but the producer never learned which.
-        await queue.enqueue_many(burst[:400])
+        await emq.send_until_landed(queue, burst[:400])
         await emq.Worker(queue, emq.tasks(send_invoice)).run(until_empty=True)
 
         # Send the whole burst again. This call also retries by itself if the connection fails.
-        verdicts = Counter(await emq.send_until_landed(queue, burst, within_s=30))
+        verdicts = Counter(await emq.send_until_landed(queue, burst, within_s=timedelta(seconds=30)))
         print(verdicts[emq.DUPLICATE], "duplicate,", verdicts[emq.ENQUEUED], "enqueued")
 
         await emq.Worker(queue, emq.tasks(send_invoice)).run(until_empty=True)

@@ -1,16 +1,20 @@
-"""emq's documentation lists exactly the options, defaults, subcommands and extras that exist."""
+"""emq's documentation lists exactly the names, options, defaults, subcommands and extras that exist."""
 
 from __future__ import annotations
 
 import inspect
 import re
+import shlex
 import subprocess
 import sys
 import tomllib
 from dataclasses import fields
+from datetime import timedelta
 from pathlib import Path
+from typing import Any
 
 import pytest
+import yaml
 from typer.main import get_command
 
 import emq
@@ -21,6 +25,7 @@ from emq.errors import MalformedUrl
 ROOT = Path(__file__).parents[2]
 DOCS = ROOT / "docs/emq"
 CODE = re.compile(r"`([^`]+)`")
+NAME = re.compile(r"\bemq\.(\w+)")
 
 
 def rows(page: str, first: str) -> list[list[str]]:
@@ -37,6 +42,44 @@ def defaults(page: str, first: str, column: int = 1) -> dict[str, str]:
     return documented
 
 
+def evaluate(expression: str) -> Any:
+    """Return the value of a documented default."""
+    return eval(expression, {"timedelta": timedelta, "exponential": emq.exponential})  # noqa: S307
+
+
+def blocks(page: Path, language: str) -> list[str]:
+    """Return a page's code blocks in one language."""
+    return re.findall(rf"```{language}\n(.*?)```", page.read_text("utf-8"), re.DOTALL)
+
+
+def core_names() -> list[str]:
+    """Return the core API, as the quickstart lists it."""
+    return [name for _, names in rows("README.md", "To") for name in NAME.findall(names)]
+
+
+def parse_work(words: list[str]) -> dict[str, Any]:
+    """Return the arguments of an ``emq work`` command line, without running it."""
+    command = get_command(emq.cli.main.app).commands["work"]  # type: ignore[attr-defined]
+    return dict(command.make_context("work", words[words.index("work") + 1 :]).params)
+
+
+def test_quickstart_docstring_and_exports_agree_on_the_core_api() -> None:
+    in_docstring = re.findall(r"^- (.+): (.+)", emq.__doc__ or "", re.MULTILINE)
+    core = core_names()
+
+    assert in_docstring == [(use[1:].partition("]")[0], names) for use, names in rows("README.md", "To")]
+    assert emq.__all__[: len(core)] == core
+
+
+def test_examples_use_only_the_core_api() -> None:
+    pages = [*DOCS.glob("*.md"), ROOT / "packaging/emq/README.md"]
+    programs = [block for page in pages for block in blocks(page, "python")]
+    programs += [file.read_text("utf-8") for file in (ROOT / "examples").glob("*.py")]
+
+    used = set(NAME.findall("".join(programs))) & set(emq.__all__)
+    assert {"task", "connect"} <= used <= set(core_names())
+
+
 def test_worker_options_and_flags_match_the_docs() -> None:
     options = emq.WorkerOptions()
     flags = {
@@ -44,11 +87,15 @@ def test_worker_options_and_flags_match_the_docs() -> None:
     }
     command = get_command(emq.cli.main.app).commands["work"]  # type: ignore[attr-defined]
     accepted = {name for option in command.params for name in option.opts if name.startswith("--")}
+    documented = {name: evaluate(text) for name, text in defaults("working.md", "`WorkerOptions`", 2).items()}
+    process_flags = {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
+    process_flags |= {"--remember", "--max-jobs", "--liveness"}
+    manual = "".join(page.read_text("utf-8") for page in DOCS.glob("*.md"))
 
-    assert defaults("working.md", "`WorkerOptions`", 2) == {
-        field.name: repr(getattr(options, field.name)) for field in fields(options)
-    }
-    assert flags == accepted - {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
+    assert set(documented) == {field.name for field in fields(options)}
+    assert repr(emq.WorkerOptions(**documented)) == repr(options)
+    assert flags == accepted - process_flags
+    assert process_flags <= set(re.findall(r"--[\w-]+", manual))
 
 
 def test_url_options_match_the_docs() -> None:
@@ -58,7 +105,7 @@ def test_url_options_match_the_docs() -> None:
     plain = parse_url("redis://host")
     by_default = {**plain.options, "max_connections": plain.max_connections}
 
-    documented = defaults("connections.md", "Option")
+    documented = defaults("deployment.md", "Option")
     assert set(documented) == set(known)
     for name, value in by_default.items():
         assert float(documented[name]) == value, name
@@ -66,9 +113,26 @@ def test_url_options_match_the_docs() -> None:
 
 def test_connect_arguments_match_the_docs() -> None:
     accepted = inspect.signature(emq.connect).parameters
-    assert defaults("connections.md", "Argument") == {
-        name: str(one.default) for name, one in accepted.items() if name != "url"
-    }
+    documented = {name: evaluate(text) for name, text in defaults("deployment.md", "`emq.connect`").items()}
+    documented["within_s"] /= timedelta(seconds=1)
+    documented["remember_ms"] /= timedelta(milliseconds=1)
+
+    assert documented == {name: one.default for name, one in accepted.items() if name != "url"}
+
+
+def test_deployment_commands_are_valid_and_get_time_to_shut_down() -> None:
+    page = DOCS / "deployment.md"
+    (shell,), (unit,), (manifest,) = (blocks(page, language) for language in ("sh", "ini", "yaml"))
+    service, pod = dict(re.findall(r"^(\w+)=(.+)", unit, re.MULTILINE)), yaml.safe_load(manifest)
+    (container,) = pod["containers"]
+    in_pod = parse_work(container["command"])
+
+    assert [*parse_work(shlex.split(shell))["queues"]] == ["mail", "reports"]
+    assert int(service["TimeoutStopSec"]) >= parse_work(shlex.split(service["ExecStart"]))["grace"] + 10
+    assert pod["terminationGracePeriodSeconds"] >= in_pod["grace"] + 10
+    for probe in ("startupProbe", "livenessProbe"):
+        request = container[probe]["httpGet"]
+        assert (request["path"], f"0.0.0.0:{request['port']}") == ("/live", in_pod["liveness"])
 
 
 def test_subcommands_match_the_docs() -> None:
@@ -85,13 +149,16 @@ def test_extras_match_the_docs(page: str) -> None:
 
 
 @pytest.mark.usefixtures("starts_processes")
-def test_api_reference_lists_every_public_name_and_needs_no_network(tmp_path: Path) -> None:
+def test_api_reference_lists_every_name_with_the_core_first_and_needs_no_network(tmp_path: Path) -> None:
     subprocess.run(
         [sys.executable, "-W", "error", ROOT / ".ci/api_reference.py", tmp_path], check=True, timeout=200
     )
 
     pages = {page.relative_to(tmp_path): page.read_text("utf-8") for page in tmp_path.rglob("*.html")}
     missing = [name for name in emq.__all__ if f'id="{name}"' not in pages[Path("emq.html")]]
-    assert missing == ["metrics", "sync"]  # modules, which have pages
+    assert missing == ["sync", "metrics"]  # modules, which have pages
     assert {Path("emq/queue/metrics.html"), Path("emq/sync.html")} <= set(pages)
+    _, sidebar, _, core, _ = re.split("<h2>(?:Core|Advanced) API</h2>", pages[Path("emq.html")])
+    expected = [name for name in core_names() if name not in missing]
+    assert re.findall(r'<section id="(\w+)">', core) == re.findall(r'href="#(\w+)"', sidebar) == expected
     assert not re.search(r"<(script|link|img)[^>]* (src|href)=.https?:", "".join(pages.values()))

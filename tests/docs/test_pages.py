@@ -79,6 +79,14 @@ def test_page_examples_run_and_print_the_documented_output(page, tmp_path, valke
     reader.run_tests()
 
 
+@pytest.mark.parametrize("page", [page for page in PAGES if page.parent == ROOT / "docs/emq"], ids=_name)
+def test_no_python_block_of_the_emq_manual_is_skipped(page):
+    for language, text in BLOCK.findall(page.read_text()):
+        if language == "python" and page.name != "django.md":  # tests/examples runs the Django project
+            assert "\nimport emq\n" in page.read_text()
+            assert FILE.match(text) or "import emq" in text
+
+
 async def test_documented_web_app_enqueues_a_burst(tmp_path, valkey_url, queue):
     blocks = BLOCK.findall((ROOT / "docs/emq/producing.md").read_text())
     for language, text in blocks:
