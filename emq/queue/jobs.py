@@ -154,8 +154,8 @@ class Queue(QueueBase):
                 sooner.
             debounce_ms: debounce by key. The new payload replaces that of the waiting job, which becomes due once this
                 many milliseconds pass without another enqueue. If the job is already running, a new job starts after it
-                ends. An id whose payload went to the waiting job stands for that job in ``result``, ``cancel`` and
-                ``admin.state``, for ``remember_ms``.
+                ends. An id whose payload went to the waiting job stands for that job in ``result`` and ``admin.state``,
+                for ``remember_ms``.
 
         Raises:
             ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.
@@ -306,7 +306,7 @@ class Queue(QueueBase):
         cancelled before this method returns.
 
         Raises:
-            Gone: there is no such job, or it has completed.
+            Gone: there is no such job, it has completed, or debouncing passed its payload to another job.
             WrongState: the job is a dead letter.
             Locked: an EchoMQ worker holds the job's lock.
             ServerRefused, NotSent, Uncertain: the queue of the job or of a descendant is unavailable. Retry the call.
@@ -316,11 +316,11 @@ class Queue(QueueBase):
         k = self._keys
         with about(id):
             reply = await self._conn.run(script("remove"), (k.job(id), k.base), (id, "", self._remember_ms))
-        if not reply:
-            if not (folded_into := await self._conn.command("HGET", k.job(id), "folded_into")):
-                raise Gone(f"{id}: there is no such job, or it was completed")
-            await self.cancel(folded_into.decode())
-            return
+            if not reply:
+                # The job that received a debounced payload is not cancelled, because it may hold a later one by now.
+                if folded_into := await self._conn.command("HGET", k.job(id), "folded_into"):
+                    raise Gone(f"debouncing passed its payload to {folded_into.decode()}; cancel that job")
+                raise Gone("there is no such job, or it was completed")
         await self.events.publish("cancelled", id)
         if reply == 2:
             await finish_cancellations(self._conn, k.queue)

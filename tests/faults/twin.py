@@ -49,6 +49,7 @@ class Twin:
     jobs: dict[str, Job] = field(default_factory=dict)
     remembered: set[str] = field(default_factory=set)  # the ids of completed or cancelled jobs
     cancelled: set[str] = field(default_factory=set)  # the subset that was cancelled
+    folded: dict[str, str] = field(default_factory=dict)  # debounced id -> the job that received its payload
     keys: dict[str, str] = field(default_factory=dict)  # natural key -> the job that has it
     paused: bool = False
     completed: int = 0
@@ -66,13 +67,14 @@ class Twin:
     def enqueue_keyed(self, id: str, payload: bytes, key: str, last_wins: bool) -> tuple[emq.Verdict, str]:
         holder = self.keys.get(key)
         if id in self.jobs or id in self.remembered:
-            return emq.DUPLICATE, holder or id
+            return emq.DUPLICATE, self.folded.get(id) or holder or id
         if holder is not None and not last_wins:
             return emq.DUPLICATE, holder
         old = self.jobs[holder] if holder is not None else Job(b"", "dead")
         if holder is not None and old.state in ("pending", "scheduled") and old.attempts == old.spent:
             old.payload, old.due, old.deferred = payload, False, False
             self.remembered.add(id)
+            self.folded[id] = holder
             return emq.DUPLICATE, holder
         self.keys[key] = id
         self.jobs[id] = Job(payload, "scheduled" if last_wins else "pending", key=key, after=holder or "")
@@ -204,6 +206,7 @@ class Twin:
         if id in self.remembered:
             self.remembered.remove(id)
             self.cancelled.discard(id)
+            self.folded.pop(id, None)
             return ""
         if id not in self.jobs:
             return "gone"

@@ -161,11 +161,16 @@ async def test_a_folded_id_follows_the_job_that_runs_its_payload(jobs: emq.Queue
     assert await jobs.enqueue(folded, "new", key=KEY, debounce_ms=0) == (emq.DUPLICATE, holder)
 
 
-async def test_cancelling_a_folded_id_cancels_the_job_that_holds_its_payload(jobs: emq.Queue) -> None:
+async def test_cancelling_a_folded_id_names_the_job_with_its_payload_and_cancels_nothing(
+    jobs: emq.Queue,
+) -> None:
     holder, folded = emq.mint_many("JOB", 2)
     for id in (holder, folded):
         await jobs.enqueue(id, "", key=KEY, debounce_ms=0)
 
-    await jobs.cancel(folded)
+    with pytest.raises(emq.Gone, match=holder):
+        await jobs.cancel(folded)
+    assert await jobs.admin.states([holder, folded]) == [emq.State.PENDING] * 2
 
+    await jobs.cancel(holder)
     assert await jobs.admin.states([holder, folded]) == [emq.State.CANCELLED] * 2
