@@ -68,7 +68,7 @@ def task(
 ) -> Any:
     """Turn a function into a `Task`, whose calls can be enqueued.
 
-        @emq.task(attempts=3, timeout=30)
+        @emq.task(attempts=3, timeout=timedelta(seconds=30))
         def add(a: int, b: int) -> int:
             return a + b
 

@@ -111,7 +111,7 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
         debounce: Duration | None = None,
         lane: str | None = None,
     ) -> Sender[EnqueueParams, R]:
-        """Set options for an enqueue: ``await send.using(delay=60).enqueue(queue, "Ada")``.
+        """Set options for an enqueue: ``await send.using(delay=timedelta(hours=1)).enqueue(queue, "Ada")``.
 
         Args:
             delay: run the job after this delay.

@@ -1,3 +1,5 @@
+from datetime import timedelta
+
 from django.contrib.auth.models import User
 from django.core.mail import send_mail
 from django_tasks import task  # in Django 6: from django.tasks import task
@@ -18,7 +20,7 @@ def nightly_report():
 
 
 @task
-@options(attempts=10, timeout=600)
+@options(attempts=10, timeout=timedelta(minutes=10))
 def export_emails():
     emails, total = [], User.objects.count()
     for user in User.objects.order_by("pk")[:total]:
