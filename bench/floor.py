@@ -82,7 +82,7 @@ def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
     with BareConnection(url) as server:
         server.exchange(_pack_enqueues(server, keys, ids, payload))
         claim_keys = (keys.pending, keys.ring, keys.active, keys.base)
-        claim_call = pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0))
+        claim_call = pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0, 0, 0))
         complete_sha, calls = server.load("complete"), []
         # Jobs are claimed in id order and a first claim always gets lease token 1, so the calls that complete them can
         # also be encoded in advance.

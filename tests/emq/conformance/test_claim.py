@@ -104,8 +104,8 @@ async def test_claim_promote_and_reap_scripts_reject_malformed_numbers(make: Mak
     k = make.keys
 
     for verb, keys, args in (
-        ("claim", (k.pending, k.ring, k.active, k.base), (text, "5", "pending")),
-        ("claim", (k.pending, k.ring, k.active, k.base), ("5", text, "pending")),
+        ("claim", (k.pending, k.ring, k.active, k.base), (text, "5", "pending", 0, 0, 0)),
+        ("claim", (k.pending, k.ring, k.active, k.base), ("5", text, "pending", 0, 0, 0)),
         ("promote", (k.schedule, k.pending, k.base), (text,)),
         ("reap", (k.active, k.pending, k.base), (text,)),
     ):

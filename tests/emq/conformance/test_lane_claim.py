@@ -235,11 +235,11 @@ async def test_lane_scripts_reject_malformed_arguments(lanes: emq.Lanes, make: M
 
     for verb, keys, args in (
         *(
-            ("claim", (k.pending, k.ring, k.active, k.base), (*numbers, source))
+            ("claim", (k.pending, k.ring, k.active, k.base), (*numbers, source, 0, 0, 0))
             for source in ("lanes", "turn", "lanes+pending", "pending+lanes")
             for numbers in ((text, "5"), ("5", text))
         ),
-        ("claim", (k.pending, k.ring, k.active, k.base), ("5", "5", text)),
+        ("claim", (k.pending, k.ring, k.active, k.base), ("5", "5", text, 0, 0, 0)),
         ("lane_limit", (k.glimit, k.ring, k.base), (A, text)),
         ("lane_weight", (k.gweight,), (A, text)),
         ("schedule", (k.job(id), k.schedule), (id, "x", A, text, "5")),
