@@ -8,6 +8,9 @@ other supplies more. In such a mixed claim, lanes supply at most 100 jobs, becau
 
 Each source stops before the job whose payload would take it over `bytes`, but always supplies its first job.
 
+A job's terms are its attempts, group, uncounted claims, strikes and excused expiries, joined by spaces. Only the first
+one or three are sent if the rest are empty.
+
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 ring       list    groups that can be served
        3 active     zset    job id -> lease deadline, server ms
@@ -37,7 +40,7 @@ BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit 
        wake:emq     list    one token if a worker has something to do
        wake         list    the same for EchoMQ's consumers, for each lane that enters the ring
        gordered     hash    ordered group -> the scheduled job that blocks its lane
-REPLY  {{id, payload, attempts, group, uncounted, strikes, excused} ...}  served, lanes first; 3 or 5 fields if the rest are empty
+REPLY  {id, payload, terms ...}  the jobs served, lanes first
        {}                   paused
        {ms}                 none served: a rate limit allows the next job in ms
        n                    none served after n misses (0: no job is waiting; 1000 or more: call again)
@@ -143,4 +146,12 @@ if #served == 0 then
   local first = rates and misses < 1000 and redis.call('ZRANGE', base .. 'resting', 0, 0, 'WITHSCORES')[2]
   return first and { math.max(1, tonumber(first) - now) } or misses
 end
-return served
+-- The reply is flat, because a nested list for each job adds a tenth to the time of a claim.
+local claims = {}
+for i = 1, #served do
+  local job = served[i]
+  claims[3 * i - 2] = job[1]
+  claims[3 * i - 1] = job[2]
+  claims[3 * i] = job[4] and table.concat(job, ' ', 3) or job[3]
+end
+return claims

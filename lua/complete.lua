@@ -53,9 +53,10 @@ end
 
 -- Read all leases with one command. For an id that appears twice, the second result may be out of date. That is
 -- harmless, because `check` sees that the job is already deleted before it looks at the lease.
-local ids = {}
-for i = 2, #ARGV, 2 do
-  ids[#ids + 1] = ARGV[i]
+local ids, rows, size = {}, {}, math.floor(#ARGV / 2)
+for i = 1, size do
+  local id = ARGV[i * 2]
+  ids[i], rows[i] = id, base .. 'job:' .. id
 end
 local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- after an error, every leases[i] is nil
 
@@ -64,7 +65,7 @@ local leases = redis.pcall('ZMSCORE', active, unpack(ids)) -- after an error, ev
 -- set, so the caller treats that field as a sign that there may be extra keys to delete.
 local function check(i)
   local id, token, result = ids[i], ARGV[i * 2 + 1], nil
-  local job = redis.call('HMGET', base .. 'job:' .. id, 'attempts', 'group', 'parent', 'spent')
+  local job = redis.call('HMGET', rows[i], 'attempts', 'group', 'parent', 'spent')
   local attempts, group = job[1], job[2]
   if not attempts then
     return 0
@@ -84,10 +85,11 @@ end
 
 -- Write the `completed` markers for deleted rows. Copying the first marker, with its time to live, is three times as
 -- fast as writing each one.
-local function write_markers(rows)
-  if note_end(rows[1], 'completed', remember) then
-    for i = 2, #rows do
-      redis.pcall('COPY', rows[1], rows[i])
+local function write_markers(deleted)
+  local first, try_call = deleted[1], redis.pcall
+  if note_end(first, 'completed', remember) then
+    for i = 2, #deleted do
+      try_call('COPY', first, deleted[i])
     end
   end
 end
@@ -171,45 +173,41 @@ local function ring_update_all(completed_by_group)
   end
 end
 
-local function write_all(jobs, groups)
-  local rows, logs, completed_by_group = {}, {}, {}
-  for i = 1, #jobs do
-    local id, group = jobs[i], groups[i]
-    rows[i], logs[i] = base .. 'job:' .. id, base .. 'job:' .. id .. ':logs'
+local group_of = {} -- by index, for the batched jobs that have one
+
+local function write_all(indexes)
+  local jobs, deleted, logs, completed_by_group = {}, {}, {}, {}
+  for position = 1, #indexes do
+    local i = indexes[position]
+    local id, group = ids[i], group_of[i]
+    jobs[position], deleted[position], logs[position] = id, rows[i], base .. 'job:' .. id .. ':logs'
     if group then
       completed_by_group[group] = (completed_by_group[group] or 0) + 1
     end
   end
-  redis.call('DEL', unpack(rows))
+  redis.call('DEL', unpack(deleted))
   redis.call('DEL', unpack(logs))
-  write_markers(rows)
+  write_markers(deleted)
   redis.call('ZREM', base .. 'active', unpack(jobs))
   ring_update_all(completed_by_group)
 end
 
--- Finish several active jobs together: all rows, then all leases, then each group's counters. `groups` has false for a
--- job without one. If that fails, finish each job separately. Return the errors by index.
-local function finish_all(jobs, groups)
-  local failed, whole = {}, pcall(write_all, jobs, groups)
-  for i = 1, whole and 0 or #jobs do
-    local done, failure = pcall(finish, jobs[i], groups[i], 'active')
-    failed[i] = not done and (error_of(failure) or { err = tostring(failure) }) or nil
-  end
-  return failed
-end
-
 local completed, failed = 0, {}
-local indexes, flying, groups, planned = {}, {}, {}, {} -- the jobs to finish together
+local batch, batch_size, planned = {}, 0, {} -- the jobs to finish together: their indexes, and their ids as a set
 
+-- Finish the batch of active jobs together: all rows, then all leases, then each group's counters. If that fails,
+-- finish each job separately, and add the errors to `failed` by index.
 local function flush_batch()
-  if #flying > 0 then
-    local refused = finish_all(flying, groups)
-    for i = 1, #flying do
-      failed[indexes[i]] = refused[i]
-      completed = completed + (refused[i] and 0 or 1)
+  completed = completed + batch_size
+  if batch_size > 0 and not pcall(write_all, batch) then
+    for _, i in ipairs(batch) do
+      local done, failure = pcall(finish, ids[i], group_of[i], 'active')
+      if not done then
+        failed[i], completed = error_of(failure) or { err = tostring(failure) }, completed - 1
+      end
     end
-    indexes, flying, groups, planned = {}, {}, {}, {}
   end
+  batch, batch_size, planned = {}, 0, {}
 end
 
 local function complete(i)
@@ -224,9 +222,12 @@ local function complete(i)
   if parent then
     notify_parent(id, result)
   end
-  if place == 'active' and #ids > 1 and not has_extra_keys and not result then
-    local slot = #flying + 1
-    indexes[slot], flying[slot], groups[slot], planned[id] = i, id, group, true
+  if place == 'active' and size > 1 and not has_extra_keys and not result then
+    batch_size = batch_size + 1
+    batch[batch_size], planned[id] = i, true
+    if group then
+      group_of[i] = group
+    end
     return 1
   end
   finish(id, group, place, has_extra_keys, result)
@@ -234,7 +235,7 @@ local function complete(i)
   return 1
 end
 
-local settlements = each(#ids, complete)
+local settlements = each(size, complete)
 flush_batch()
 for i, refused in pairs(failed) do
   settlements[i] = refused

@@ -107,7 +107,7 @@ def pack_items(
 def _encode_column(words: Column) -> Sequence[bytes]:
     if isinstance(words[0], bytes):
         return cast("Sequence[bytes]", words)
-    return [word.encode() for word in cast("Sequence[str]", words)]
+    return list(map(str.encode, cast("Sequence[str]", words)))
 
 
 def _length_prefixes(words: Column, length_format: Any) -> list[Any]:

@@ -144,6 +144,8 @@ def _read_all(replies: list[Reply], read: Callable[[Reply], T]) -> list[T]:
 
 
 def _unresolved_indexes(outcomes: Sequence[object]) -> Sequence[int]:
+    if outcomes.count(None) == len(outcomes):
+        return range(len(outcomes))
     return [index for index, outcome in enumerate(outcomes) if outcome is None]
 
 
@@ -270,17 +272,23 @@ async def _claim_slice(
         if isinstance(reply, list):
             if reply and type(reply[0]) is int:
                 return [], reply[0]
-            return [_read_claim(reply_fields) for reply_fields in reply], None
+            return _read_claims(reply), None
         if reply < _MAX_INVALID_ENTRIES:
             return [], None
 
 
-def _read_claim(reply_fields: Sequence[bytes]) -> Claim:
-    if len(reply_fields) == 3:
-        id, payload, token = reply_fields
-        return _new_tuple(Claim, (id.decode(), payload, int(token), None, 0))
-    id, payload, token, group, uncounted_claims, *expiries = reply_fields
-    fields = (id.decode(), payload, int(token), group.decode() or None, int(uncounted_claims or 0))
+def _read_claims(reply: Sequence[bytes]) -> list[Claim]:
+    return [
+        _new_tuple(Claim, (id, payload, 1, None, 0)) if terms == b"1" else _read_claim(id, payload, terms)
+        for id, payload, terms in zip(map(bytes.decode, reply[::3]), reply[1::3], reply[2::3], strict=True)
+    ]
+
+
+def _read_claim(id: str, payload: bytes, terms: bytes) -> Claim:
+    if terms.isdigit():
+        return _new_tuple(Claim, (id, payload, int(terms), None, 0))
+    token, group, uncounted_claims, *expiries = terms.split(b" ")
+    fields = (id, payload, int(token), group.decode() or None, int(uncounted_claims or 0))
     if not expiries:
         return _new_tuple(Claim, fields)
     suspect = Suspect(*fields)

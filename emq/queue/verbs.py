@@ -352,7 +352,7 @@ class QueueBase:
         Source: lua/extend_locks.lua, natively EMQ.EXTENDS of native/emq.c
         """
         pairs = _id_token_pairs(held)
-        ids, tokens = [id for id, _ in pairs], [_format_token(token) for _, token in pairs]
+        ids, tokens = [id for id, _ in pairs], _format_tokens(pairs)
         if not surely_valid(ids):
             ids = list(map(gate, ids))
         return await extend_all(self._conn, self._keys, (ids, tokens), positive_ms(lease_ms, "lease_ms"))
@@ -559,9 +559,9 @@ def _split_held_jobs(
     if not pairs:
         raise EmptyPipeline(f"there is nothing to {action}")
     ids = [id for id, _ in pairs]
-    outcomes: list[Settlement | Refused | None] = [None] * len(pairs)
-    if not surely_valid(ids):
-        outcomes = [None if is_valid(id) else NOT_AN_ID for id in ids]
+    if surely_valid(ids):
+        return ids, _format_tokens(pairs), [None] * len(pairs)
+    outcomes: list[Settlement | Refused | None] = [None if is_valid(id) else NOT_AN_ID for id in ids]
     tokens = [
         "" if refusal else _format_token(token) for (_, token), refusal in zip(pairs, outcomes, strict=True)
     ]
@@ -588,6 +588,10 @@ def _id_token_pair(job: Any) -> tuple[str, int]:
 def _with_result(token: str, result: bytes) -> bytes:
     """Return the token, followed by a space and the result if there is one."""
     return b"%b %b" % (token.encode(), result) if result else token.encode()
+
+
+def _format_tokens(pairs: Sequence[tuple[str, int]]) -> list[str]:
+    return [f"{token}" if type(token) is int else _format_token(token) for _, token in pairs]
 
 
 def _format_token(token: int) -> str:

@@ -11,7 +11,7 @@ local function put_in_flight(base, deadline, members, served, leases, claimed_by
   local before, lease_slots, served_count = #served, #leases, #served
   for i = 1, #members do
     local id = members[i]
-    local row = job_row(base, id)
+    local row, key = job_row(base, id)
     if row then
       local size = #row[3]
       if used + size > limit and used > 0 then
@@ -25,9 +25,9 @@ local function put_in_flight(base, deadline, members, served, leases, claimed_by
       local attempts = row[1] == '0' and '1' or digits(tonumber(row[1]) + 1)
       local group, uncounted = row[2], row[4]
       if group and attempts == '1' and vacates == '1' then -- review.lua sets `holder` for later claims
-        redis.call('HSET', base .. 'job:' .. id, 'state', 'active', 'attempts', attempts, 'holder', attempts)
+        redis.call('HSET', key, 'state', 'active', 'attempts', attempts, 'holder', attempts)
       else
-        redis.call('HSET', base .. 'job:' .. id, 'state', 'active', 'attempts', attempts)
+        redis.call('HSET', key, 'state', 'active', 'attempts', attempts)
       end
       leases[lease_slots + 1], leases[lease_slots + 2] = deadline, id
       lease_slots, served_count = lease_slots + 2, served_count + 1

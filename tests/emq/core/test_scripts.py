@@ -128,7 +128,7 @@ def test_script_header_lists_every_reply_that_the_body_returns(verb: str) -> Non
 
     assert errors | values == head.replies - shaped
     assert bool(shaped) == bool(
-        re.search(r"return (\{|served|failed|verdicts|settlements|heard|excerpts|at )", code)
+        re.search(r"return (\{|claims|failed|verdicts|settlements|heard|excerpts|at )", code)
     )
 
 
@@ -136,7 +136,7 @@ def test_script_header_lists_every_reply_that_the_body_returns(verb: str) -> Non
 def test_scripts_return_all_errors_before_their_first_write(verb: str) -> None:
     code = body(script_file_text(verb))
     helpers = (
-        r"\b(?:admit|finish|finish_all|claim_pending|claim_lanes|claim_round|put_in_flight|write_leases|take_out|note_end|free_key|replace|count|count_dropped|wake"
+        r"\b(?:admit|finish|write_all|claim_pending|claim_lanes|claim_round|put_in_flight|write_leases|take_out|note_end|free_key|replace|count|count_dropped|wake"
         r"|ring_\w+)\("
     )
     first_write = min(
