@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import runpy
 import sys
 import tomllib
 from pathlib import Path
@@ -49,6 +50,15 @@ serve(enqueue, drain, extend)
 def test_every_peer_has_a_driver_and_pinned_requirements(peer):
     assert (DRIVERS / peer.driver).is_file()
     assert installing.version(peer)[0].isdigit()
+
+
+@pytest.mark.parametrize("driver", sorted(DRIVERS.glob("drive_*.py")), ids=lambda path: path.stem)
+def test_python_drivers_use_only_names_that_the_protocol_defines(driver):
+    protocol, source = runpy.run_path(str(DRIVERS / "protocol.py")), driver.read_text()
+    (imported,) = re.findall(r"^from protocol import (.+)$", source, re.MULTILINE)
+
+    assert set(imported.split(", ")) <= protocol.keys()
+    assert set(re.findall(r"\bhandled\.(\w+)", source)) <= set(dir(protocol["handled"]))
 
 
 def test_every_package_is_pinned_to_a_version_not_a_url():

@@ -10,7 +10,7 @@ from typing import Any
 from arq import create_pool
 from arq.connections import ArqRedis, RedisSettings
 from arq.worker import Worker
-from protocol import PAYLOAD, URL, handled, many, serve
+from protocol import PAYLOAD, URL, call_concurrently, handled, serve
 
 
 async def noop(_: dict[str, Any], payload: str) -> None:
@@ -18,7 +18,7 @@ async def noop(_: dict[str, Any], payload: str) -> None:
 
 
 async def _fill(pool: ArqRedis, jobs: int) -> None:
-    await many(jobs, lambda: pool.enqueue_job("noop", PAYLOAD))
+    await call_concurrently(jobs, lambda: pool.enqueue_job("noop", PAYLOAD))
 
 
 async def _pool() -> ArqRedis:

@@ -7,7 +7,7 @@ import logging
 import time
 from typing import Any
 
-from protocol import CONCURRENCY, PAYLOAD, URL, handled, many, serve
+from protocol import CONCURRENCY, PAYLOAD, URL, call_concurrently, handled, serve
 from saq import Job, Queue, Worker
 
 
@@ -23,7 +23,7 @@ async def _fill(queue: Queue, jobs: int) -> list[Job]:
         if job is not None:
             enqueued_jobs.append(job)
 
-    await many(jobs, enqueue_one)
+    await call_concurrently(jobs, enqueue_one)
     return enqueued_jobs
 
 

@@ -10,7 +10,7 @@ import itertools
 import logging
 import time
 
-from protocol import CONCURRENCY, PAYLOAD, URL, handled, many, serve
+from protocol import CONCURRENCY, PAYLOAD, URL, call_concurrently, handled, serve
 from taskiq.receiver import Receiver
 from taskiq_redis import RedisStreamBroker
 
@@ -33,7 +33,7 @@ async def _fill(broker: RedisStreamBroker, jobs: int) -> float:
     noop = broker.find_task("noop")
 
     started_at = time.perf_counter()
-    await many(jobs, lambda: noop.kiq(PAYLOAD))
+    await call_concurrently(jobs, lambda: noop.kiq(PAYLOAD))
     return time.perf_counter() - started_at
 
 
