@@ -443,7 +443,7 @@ def mint(namespace: str) -> str:
         MalformedId: the namespace is not three capital letters.
         EmqError: ``EMQ_NODE`` is not a number from 0 to 1023.
     """
-    return (_process_minter or process_minter()).mint(namespace)
+    return encode(namespace, (_process_minter or process_minter()).snowflake())
 
 
 def mint_many(namespace: str, count: int) -> list[str]:

@@ -60,7 +60,8 @@ class CallBuilder:
         (claims, limits, timeouts), size = admitted, self.size
         starts = range(0, len(claims), size)
         calls = list(map(Call, repeat(start_by, len(starts)), repeat(self.cancel)))
-        on_lost = [calls[index // size].on_lease_lost for index in range(len(claims))]
+        owners = calls if size == 1 else [calls[index // size] for index in range(len(claims))]
+        on_lost = [call.on_lease_lost for call in owners]
         ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
         leases = self.keeper.track_many(zip(ids, tokens, on_lost, strict=True), leased_at)
         jobs = _held_jobs(claims, limits, leases, self.records)

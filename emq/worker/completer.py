@@ -302,8 +302,9 @@ class Completer:
 
     def complete(self, jobs: Sequence[HeldJob]) -> None:
         """Complete jobs in the next flush. This is the common case, so it creates no ``Ending``."""
+        if not self._done_jobs:
+            self._wakeup.set()
         self._done_jobs += jobs
-        self._wakeup.set()
 
     def release(self, endings: Sequence[Ending]) -> None:
         """Release jobs in the next flush. Thread-safe."""

@@ -330,12 +330,10 @@ class Dispatcher:
         slot.enter()
         context, yield_at = copy_context(), time.monotonic() + YIELD_AFTER_S
         while (call := self._start_next(slot)) is not None:
-            held_jobs = (
-                call.jobs
-                if len(call.jobs) == 1 and call.jobs[0].lease.held
-                else self._startable_jobs(call.jobs)
-            )
-            outcomes = await self._work(held_jobs) if held_jobs else {}
+            jobs = call.jobs
+            if len(jobs) != 1 or not jobs[0].lease.held:
+                jobs = self._startable_jobs(jobs)
+            outcomes = await self._work(jobs) if jobs else {}
             self._end_call(slot, outcomes)
             if (
                 slot.task.cancelling()

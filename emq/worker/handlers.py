@@ -98,7 +98,8 @@ def each(
     async def run(jobs: Sequence[HeldJob]) -> Outcomes:
         (job,) = jobs
         try:
-            return {job.id: outcome_reader.outcome(await handler(job))}
+            answer = await handler(job)
+            return {job.id: DONE if answer is None or answer is DONE else outcome_reader.outcome(answer)}
         except BaseException as error:
             return {job.id: _outcome_for_error(error, jobs, delay_of)}
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import operator
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -37,9 +38,8 @@ class Admitted(NamedTuple):
 def triage(claims: Sequence[Claim], policies: Policies, completer: Completer) -> tuple[Admitted, Admitted]:
     """Return the ordinary jobs and the suspects. Settle the jobs that must not run."""
     everything = Admitted(claims, *policies.limits(claims))
-    if Suspect not in map(type, claims) and all(
-        claim.token - claim.uncounted <= limit for claim, limit in zip(claims, everything.limits, strict=True)
-    ):
+    attempts = [claim.token - claim.uncounted for claim in claims]
+    if Suspect not in map(type, claims) and all(map(operator.le, attempts, everything.limits)):
         return everything, Admitted((), (), ())
     ordinary, suspects = list[int](), list[int]()
     for index, (claim, limit) in enumerate(zip(claims, everything.limits, strict=True)):

@@ -46,7 +46,7 @@ def fresh_connections() -> Iterator[None]:
 
 def with_fresh_connections(call: Awaitable[T]) -> Awaitable[T]:
     """Give an async task its own thread and connections for ORM calls, as Django does for an ASGI request."""
-    return _run_in_own_context(call) if _is_configured() else call
+    return _run_in_own_context(call) if "django.db" in sys.modules and _is_configured() else call
 
 
 def _is_configured() -> bool:
