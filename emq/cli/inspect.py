@@ -27,7 +27,20 @@ from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
 from ..queue.views import DeadLetter, JobRow, Rate, State
 from ..results import Counts
-from .shell import DEFAULT_URL, Json, Queue, Url, echo, on, parse_lane, print_json, read_from, show, table
+from .shell import (
+    DEFAULT_URL,
+    Json,
+    Queue,
+    Url,
+    echo,
+    extract_job_id,
+    on,
+    parse_lane,
+    print_json,
+    read_from,
+    show,
+    table,
+)
 
 _MAX_PEEKED_IDS = 20_000
 """The maximum number of IDs that `emq peek` reads across all lanes."""
@@ -158,6 +171,7 @@ def job(
     log_offset: Annotated[int, typer.Option(min=0, help="Skip this many of the newest log lines.")] = 0,
 ) -> None:
     """Show a job's state, its fields and the last 1,000 lines of its log."""
+    id = extract_job_id(id)
 
     async def read(conn: Connector) -> tuple[dict[str, object], int]:
         previews = Previews(conn.queue(queue))

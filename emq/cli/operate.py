@@ -27,6 +27,7 @@ from .shell import (
     Yes,
     confirm,
     echo,
+    extract_job_id,
     on,
     parse_lane,
     print_result,
@@ -57,7 +58,7 @@ def requeue(
         raise typer.BadParameter("give either job IDs or --all")
 
     if ids:
-        job_ids = ids
+        job_ids = [extract_job_id(id) for id in ids]
 
         async def requeue_listed(conn: Connector) -> list[str]:
             outcomes = await DeadLetters(conn, queue).requeue_many(job_ids)
@@ -100,6 +101,7 @@ def remove(
 
     A worker that is running one of them can no longer complete it.
     """
+    ids = [extract_job_id(id) for id in ids]
     confirm(f"Permanently delete {format_count(len(ids), 'job')} from {queue}?", yes)
     _raise_if_failed(on(url, lambda conn: _apply_to_jobs(ids, Admin(conn, queue).remove, "removed", as_json)))
 
@@ -112,6 +114,7 @@ def cancel(
     as_json: Json = False,
 ) -> None:
     """Cancel jobs, including any running handlers."""
+    ids = [extract_job_id(id) for id in ids]
     confirm(f"Cancel {format_count(len(ids), 'job')} in {queue}?", yes)
     _raise_if_failed(
         on(url, lambda conn: _apply_to_jobs(ids, conn.queue(queue).cancel, "cancelled", as_json))

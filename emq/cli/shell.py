@@ -23,7 +23,7 @@ from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..connection.urls import parse_url
 from ..errors import EmqError
 from ..escaping import SafeFormatter, printable
-from ..ids import gate, group
+from ..ids import gate, group, is_valid
 from ..queue.batches import Progress
 
 T = TypeVar("T")
@@ -41,6 +41,12 @@ def parse_lane(value: str) -> str:
     with contextlib.suppress(EmqError):
         return group(namespace, key) if colon else value and gate(value)
     raise typer.BadParameter(f"a lane must be NAMESPACE:KEY (like CUS:7) or a group ID, not {value!r:.60}")
+
+
+def extract_job_id(text: str) -> str:
+    """Return the job id within a longer id, such as ``mail-JOB0KHTOWnGLuA-x7``. Return any other text unchanged."""
+    job_ids = [part for part in text.split("-") if is_valid(part, "JOB")]
+    return job_ids[0] if len(job_ids) == 1 else text
 
 
 Yes = Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")]

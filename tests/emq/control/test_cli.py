@@ -314,6 +314,17 @@ async def test_dead_letters_are_listed_requeued_and_removed(emq_: Run, made: Mak
     assert (await emq_("requeue", code=2)).stdout == ""
 
 
+async def test_job_commands_accept_a_longer_id_that_contains_the_job_id(emq_: Run, made: Maker) -> None:
+    id, other = (await made.dead()).id, (await made.dead()).id
+    result_id = f"bulk-mail-{id}-JOBaaaaaaaaaaaa"
+
+    assert lines(await emq_("job", result_id, "--json"))[0]["id"] == id
+    assert (await emq_("requeue", result_id)).stdout == f"{id} requeued\n"
+    assert (await emq_("cancel", result_id, "--yes")).stdout == f"{id} cancelled\n"
+    assert "not a valid id" in (await emq_("remove", f"{id}-{other}", "--yes", code=1)).stderr
+    assert (await emq_("remove", f"mail-{other}-x", "--yes")).stdout == f"{other} removed\n"
+
+
 async def test_remove_reports_a_missing_job_and_removes_the_others(emq_: Run, made: Maker) -> None:
     there, gone = await made.waiting(), ids(1)[0]
 
