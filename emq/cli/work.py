@@ -15,7 +15,7 @@ from ..connection.urls import parse_url
 from ..durations import to_ms
 from ..keys import Keyspace
 from ..worker.options import MAX_ATTEMPTS, MAX_DELAY_MS
-from .runner.config import Config
+from .runner.config import Config, start_worker_logging
 from .runner.group import Totals
 from .runner.liveness import serving_liveness
 from .runner.loading import LoadError
@@ -239,7 +239,7 @@ def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:
             "must be 1 while EMQ_NODE is set, because processes with one node id mint the same job ids",
             param_hint="--processes",
         )
-    config.start_logging()
+    start_worker_logging(config.log_level, supervised=True)
     supervisor = Supervisor(config, processes)
     with serving_liveness(config.liveness, supervisor.stuck):
         asyncio.run(supervisor.run())

@@ -17,6 +17,10 @@ CLEANUP_TIMEOUT_S = 2.0
 LIFESPAN_TIMEOUT_S = 5.0
 """The extra shutdown time allowed for the application's lifespan context manager to exit."""
 
+STUCK_WAIT_LEASES = 10
+"""How many lease durations a stuck process waits for its other jobs, if no replacement can start beside it. Without a
+limit, one endless job would halt the queue."""
+
 MIN_FROZEN_S = 5.0
 """With very short leases, a supervisor still allows this much silence, because a busy machine can cause it."""
 
@@ -60,6 +64,11 @@ class Config:
         return max(STUCK_AFTER_LEASES * self.lease_ms / 1_000, MIN_FROZEN_S)
 
     @property
+    def stuck_wait_s(self) -> float | None:
+        """How long a stuck process waits for its other jobs before it shuts down, or ``None`` for no limit."""
+        return None if self.overlap else STUCK_WAIT_LEASES * self.lease_ms / 1_000
+
+    @property
     def shutdown_s(self) -> float:
         """The longest time from a stop signal until the process exits."""
         return self.grace_ms / 1_000 + CLEANUP_TIMEOUT_S + (LIFESPAN_TIMEOUT_S if self.lifespan else 0)
@@ -79,9 +88,10 @@ class Config:
             rerun_interrupted=self.rerun_interrupted,
         )
 
-    def start_logging(self) -> None:
-        """Log to stderr unless the application has configured logging. ``--log-level`` applies in both cases."""
-        process = " [%(process)d]" if self.supervised else ""
-        start_logging(logging.INFO, f"%(asctime)s{process} %(levelname)s %(name)s: %(message)s")
-        if self.log_level is not None:
-            logging.getLogger().setLevel(self.log_level.upper())
+
+def start_worker_logging(level: str | None, *, supervised: bool) -> None:
+    """Log to stderr unless the application has configured logging. ``level`` applies in both cases."""
+    process = " [%(process)d]" if supervised else ""
+    start_logging(logging.INFO, f"%(asctime)s{process} %(levelname)s %(name)s: %(message)s")
+    if level is not None:
+        logging.getLogger().setLevel(level.upper())

@@ -18,7 +18,7 @@ from ...queue.jobs import Queue
 from ...results import described
 from ...worker.options import Lifespan, WorkerOptions
 from ...worker.worker import Worker
-from .config import Config
+from .config import Config, start_worker_logging
 from .group import Totals, WorkerGroup
 from .liveness import serving_liveness
 from .loading import load_handler, load_options
@@ -43,9 +43,9 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     """
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
     handler, options = load_handler(config.handler), load_options(config)
-    config.start_logging()
+    start_worker_logging(config.log_level, supervised=config.supervised)
     shutdown = Shutdown(config.shutdown_s, escalate=not config.supervised)
-    watchdog = Watchdog(config.heartbeat_s, report)
+    watchdog = Watchdog(config, report)
 
     async def main() -> Totals | None:
         try:

@@ -12,10 +12,6 @@ from typing import Any
 from .config import Config
 from .group import WorkerGroup
 
-STUCK_WAIT_LEASES = 10
-"""How many lease durations a stuck process waits for its other jobs, if no replacement can start beside it. Without a
-limit, one endless job would halt the queue."""
-
 POLL_INTERVAL_S = 0.1
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -61,8 +57,7 @@ class Retirement:
         """Retire a process that has a stuck handler."""
         self._is_stuck = True
         self._begin()
-        if not self._config.overlap:
-            wait_s = STUCK_WAIT_LEASES * self._config.lease_ms / 1_000
+        if (wait_s := self._config.stuck_wait_s) is not None:
             asyncio.get_running_loop().call_later(wait_s, self._stop)
 
     async def run(self, close_ports: Callable[[], Awaitable[object]]) -> None:

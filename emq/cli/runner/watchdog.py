@@ -9,6 +9,7 @@ import threading
 from collections.abc import Callable, Iterator
 
 from ...worker.health import Stuck
+from .config import Config
 from .shutdown import exit_now
 
 CONFIRM_AFTER_S = 0.2
@@ -21,16 +22,15 @@ class Watchdog:
     """Checks the workers of a process at an interval.
 
     Args:
-        interval_s: the time between checks.
         report: sends a message to the supervisor. The watchdog's messages show that Python threads can still run.
 
     Attributes:
         stuck: why the process is stuck. Once set, it is never cleared, because the process is about to exit.
     """
 
-    def __init__(self, interval_s: float, report: Callable[..., object]) -> None:
+    def __init__(self, config: Config, report: Callable[..., object]) -> None:
         self.stuck: str | None = None
-        self._interval_s = interval_s
+        self._config = config
         self._report = report
         self._finished = threading.Event()
 
@@ -55,7 +55,7 @@ class Watchdog:
             if check() not in (None, self.stuck) and not self._finished.wait(CONFIRM_AFTER_S):
                 self._act_on(check(), retire)
             self._report(stuck=self.stuck)
-            self._finished.wait(self._interval_s)
+            self._finished.wait(self._config.heartbeat_s)
         self._act_on(check(), retire)  # with --until-empty, a stuck worker ends by itself
         self._report(stuck=self.stuck)
 
@@ -68,9 +68,19 @@ class Watchdog:
         log.error(
             "this process is stuck, because %s; %s",
             reason,
-            "exiting" if reason == Stuck.LOOP else "exiting once its other jobs have finished",
+            "exiting" if reason == Stuck.LOOP else self._describe_retirement(),
             extra={"event_key": "emq.work.stuck"},
         )
         if reason == Stuck.LOOP:
             exit_now(1)
         retire()
+
+    def _describe_retirement(self) -> str:
+        plan, config = "exiting once its other jobs have finished", self._config
+        if config.stuck_wait_s is None:
+            return plan
+        remedy = "unset EMQ_NODE" if config.supervised else "run with --processes 1"
+        return (
+            f"{plan}. Jobs still running in {config.stuck_wait_s + config.grace_ms / 1_000:g} s will be interrupted, "
+            f"which dead-letters those with a single attempt; to let them finish, {remedy}"
+        )

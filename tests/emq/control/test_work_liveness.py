@@ -73,8 +73,10 @@ async def test_a_hung_thread_fails_the_probe_and_ends_the_process_after_its_heal
         hung, healthy = await enqueue(jobs, "thread", LANE), await enqueue(other, "wait")
         await proxy.start()
         metrics_port = await port_of(running, "metrics")
-        await running.logged("is stuck")
+        message = await running.logged("is stuck")
 
+        assert "in 15 s" in message  # ten leases and the grace period
+        assert "--processes 1" in message
         assert (await get(port))[0] == 503
         _, metrics = await get(metrics_port, "/metrics")
         assert f'emq_worker_stuck{{queue="{jobs.name}"}} 1.0' in metrics
@@ -134,7 +136,7 @@ async def test_a_supervisor_replaces_a_stuck_process_while_its_long_job_continue
     await enqueue(jobs, "behind", LANE)
     running = await work.start("letters:perform", "--processes", "1", "--grace", "0", *QUICK)
     (stuck_pid,) = {(await next_run(running))[2] for _ in range(2)}
-    await running.logged("is stuck")
+    assert "interrupt" not in await running.logged("is stuck")
 
     await enqueue(jobs, "other")
     action, _, pid = await next_run(running)
