@@ -5,18 +5,13 @@ Enable it with ``pytest_plugins = ["emq.testing"]`` in the top-level conftest.py
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import math
-import shutil
-import tempfile
 from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import fields, replace
-from pathlib import Path
 from typing import Any, TypeVar
 
 import pytest
-import redis
 
 try:
     from pytest_asyncio import fixture as _async_fixture
@@ -33,7 +28,7 @@ from .backoff import fixed
 from .connection import connector
 from .connection.connector import Connector, connect
 from .durations import Duration, to_ms
-from .embedded.server import EmbeddedServer
+from .embedded.temporary import empty_process_server, process_server_url, temporary_server
 from .errors import EmqError
 from .ids import mint
 from .keys import Keyspace
@@ -58,27 +53,15 @@ MAX_IDLE_SKIPS = 200
 @contextlib.contextmanager
 def queue_server() -> Iterator[str]:
     """Start a private queue server without persistence, yield its URL, and stop it afterwards."""
-    folder = Path(tempfile.mkdtemp(prefix="emq-"))
-    server = asyncio.run(EmbeddedServer.start(folder, persist=False))
-    try:
-        yield server.url
-    finally:
-        asyncio.run(server.stop())
-        shutil.rmtree(folder, ignore_errors=True)
-
-
-@pytest.fixture(scope="session")
-def _emq_server() -> Iterator[str]:
-    with queue_server() as url:
+    with temporary_server() as url:
         yield url
 
 
 @pytest.fixture
-def emq_server(_emq_server: str) -> str:
+def emq_server() -> str:
     """The URL of a private queue server, emptied before each test."""
-    with redis.Redis.from_url(_emq_server) as client:
-        client.flushall()
-    return _emq_server
+    empty_process_server()
+    return process_server_url()
 
 
 @_async_fixture

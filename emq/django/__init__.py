@@ -9,16 +9,18 @@ It works with ``django.tasks`` in Django 6, and with the ``django-tasks`` packag
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-__all__ = ["EmqBackend", "TaskResult", "options", "report_progress"]
+__all__ = ["EmqBackend", "RunTasksMixin", "TaskResult", "options", "report_progress"]
 
 if TYPE_CHECKING:
     from .backend import EmqBackend
     from .declarations import options
     from .progress import report_progress
     from .results import TaskResult
+    from .testcases import RunTasksMixin
 else:
     _MODULES = {
         "EmqBackend": "backend",
+        "RunTasksMixin": "testcases",
         "TaskResult": "results",
         "options": "declarations",
         "report_progress": "progress",

@@ -24,6 +24,7 @@ from .checks import check_backend
 from .declarations import check_arguments, declare, discover, find
 from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, signals
 from .handler import adapt
+from .isolation import is_testing, private_url
 from .results import TaskResult, build_result
 
 DEFAULT_URL = "redis://127.0.0.1:6379"
@@ -35,6 +36,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
 
     Attributes:
         url: the ``URL`` option, which is the queue server. The default is ``$REDIS_URL``, or else the local server.
+        test_url: the ``TEST_URL`` option, which is the server that tests use instead of a private one.
         result_ttl: the ``RESULT_TTL`` option, which is how long the result of a successful task is kept.
     """
 
@@ -47,6 +49,16 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         super().__init__(alias, params)
         self.url: str = self.options.get("URL") or os.environ.get("REDIS_URL") or DEFAULT_URL
         self.result_ttl: Duration = self.options.get("RESULT_TTL", DEFAULT_RESULT_TTL)
+        self.test_url: str | None = self.options.get("TEST_URL")
+
+    @property
+    def active_url(self) -> str:
+        """The server in use: ``url``, except while Django's test environment is set up.
+
+        Raises:
+            ImproperlyConfigured: a test needs a private server, and none can be started.
+        """
+        return (self.test_url or private_url()) if is_testing() else self.url
 
     def validate_task(self, task: Any) -> None:
         """Raise ``InvalidTask`` if the backend cannot run the task. Django calls this when a task is declared."""
@@ -74,7 +86,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
         job_task = adapt(find(task.module_path))
         job_id = (
-            _producer(self.url)
+            _producer(self.active_url)
             .queue(task.queue_name)
             .call(lambda queue: _send(queue, job_task, call, run_after))
         )
@@ -91,7 +103,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         id = ResultId.parse(result_id)
         if id is None or (self.queues and id.queue not in self.queues):
             raise TaskResultDoesNotExist(result_id)
-        record = _producer(self.url).queue(id.queue).call(lambda queue: records.load(queue, id.job_id))
+        record = _producer(self.active_url).queue(id.queue).call(lambda queue: records.load(queue, id.job_id))
         if (
             record is None
             or record.call.backend != self.alias

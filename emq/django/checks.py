@@ -14,7 +14,7 @@ from ..durations import to_ms
 from ..errors import EmqError
 from .calls import check_queue_name
 
-OPTIONS = ("URL", "RESULT_TTL")
+OPTIONS = ("URL", "TEST_URL", "RESULT_TTL")
 
 
 def check_backend(backend: Any) -> Iterator[Any]:
@@ -26,7 +26,7 @@ def check_backend(backend: Any) -> Iterator[Any]:
                 f"OPTIONS must be among {', '.join(OPTIONS)}, not {name!r}", obj=setting, id="emq.E001"
             )
     validations: list[tuple[str, Callable[[Any], object], object]] = [
-        ("emq.E002", parse_url, str(backend.url)),
+        *(("emq.E002", parse_url, str(url)) for url in (backend.url, backend.test_url) if url),
         ("emq.E003", lambda ttl: to_ms(ttl, "RESULT_TTL"), backend.result_ttl),
         *(("emq.E004", check_queue_name, name) for name in backend.queues),
     ]

@@ -98,9 +98,9 @@ def test_fastapi_returns_the_typed_result_of_a_task(shell: Shell) -> None:
 def shop(shell: Shell) -> Shell:
     """A shell in a copy of the Django project, with the import that the installed version of Django needs."""
     shutil.copytree(EXAMPLES / "django_shop", shell.folder, dirs_exist_ok=True)
-    if find_spec("django_tasks") is None:
-        tasks = shell.folder / "shop/tasks.py"
-        tasks.write_text(tasks.read_text().replace("from django_tasks", "from django.tasks"))
+    if find_spec("django.tasks") is None:
+        for file in shell.folder.glob("shop/*.py"):
+            file.write_text(file.read_text().replace("from django.tasks", "from django_tasks"))
     shell.env.pop("PGDATABASE", None)
     return shell
 
@@ -115,10 +115,28 @@ def test_django_guide_quotes_the_project() -> None:
     assert [line for block in blocks for line in block.splitlines() if line not in source] == []
 
 
+EXPORT_ERRORS_TEST = """
+from shop.tasks import export_emails, nightly_report
+
+def test_unknown_and_failed_exports(client, run_tasks):
+    for id in ("unknown", nightly_report.enqueue().id):
+        assert client.get(f"/exports/{id}").status_code == 404
+    failing = export_emails.enqueue()  # this test has no database access
+    run_tasks()
+    assert client.get(f"/exports/{failing.id}").json() == {"status": "FAILED", "emails": None}
+"""
+
+
 def test_django_project_passes_its_own_tests(shop: Shell) -> None:
     shop.env["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
 
-    assert "4 passed" in shop.run("-m", "pytest", "-p", "pytest_django.plugin")[-1]
+    (shop.folder / "test_errors.py").write_text(EXPORT_ERRORS_TEST)
+    plugins = ("-p", "pytest_django.plugin", "-p", "pytest_asyncio.plugin")
+
+    assert (
+        "5 passed"
+        in shop.run("-W", "error::DeprecationWarning:pytest_asyncio.plugin", "-m", "pytest", *plugins)[-1]
+    )
 
 
 def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shop: Shell) -> None:

@@ -2,7 +2,7 @@ from datetime import timedelta
 
 from django.contrib.auth.models import User
 from django.core.mail import send_mail
-from django_tasks import task  # in Django 6: from django.tasks import task
+from django.tasks import task
 
 from emq.django import options, report_progress
 

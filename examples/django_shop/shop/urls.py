@@ -2,6 +2,7 @@ from django.contrib.auth.models import User
 from django.db import transaction
 from django.http import HttpResponse, JsonResponse
 from django.shortcuts import redirect
+from django.tasks.exceptions import TaskResultDoesNotExist, TaskResultMismatch
 from django.urls import path
 
 from .tasks import export_emails, send_welcome
@@ -19,9 +20,13 @@ def start_export(request):
 
 
 def show_export(request, id):
-    result = export_emails.get_result(id)
+    try:
+        result = export_emails.get_result(id)
+    except (TaskResultDoesNotExist, TaskResultMismatch):
+        return HttpResponse(status=404)
     if result.is_finished:
-        return JsonResponse({"emails": result.return_value})
+        emails = result.return_value if result.status == "SUCCESSFUL" else None
+        return JsonResponse({"status": result.status, "emails": emails})
     bar = f'<progress max="100" value="{result.progress or 0}"></progress>'
     return HttpResponse(bar, headers={"Refresh": 1})
 

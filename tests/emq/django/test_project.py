@@ -35,8 +35,13 @@ def python(*words: str, **env: str) -> str:
     return done.stdout
 
 
-def test_backend_follows_the_contract_of_the_tasks_framework() -> None:
-    python("-m", "pytest", "-q", "test_backend.py", PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
+def test_backend_follows_the_contract_of_the_tasks_framework(emq_server: str) -> None:
+    files = ("test_isolation.py", "test_backend.py")
+
+    python("-m", "pytest", "-q", *files, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", REDIS_URL=emq_server)
+
+    with redis.Redis.from_url(emq_server) as configured_server:
+        assert configured_server.keys("emq:{default}:*") == []
 
 
 def test_tasks_survive_dropped_connections(empty_postgres_url: str, valkey_url: str, queue: str) -> None:

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import functools
+import os
+import threading
 from argparse import ArgumentParser
 from collections.abc import Iterator
 from typing import Any
@@ -12,14 +14,14 @@ from django.core.exceptions import ImproperlyConfigured
 from django.core.management.base import BaseCommand, CommandError
 from typer.main import get_command
 
+from ....cli.runner.config import start_worker_logging
 from ....cli.work import work
 from ....durations import to_ms
 from ....errors import EmqError
-from ....sync import Producer
 from ...backend import EmqBackend
 from ...framework import base, task_backends
 from ...handler import DEFAULT_ATTEMPTS
-from ...schedules import sync_schedules
+from ...schedules import keeping_schedules
 
 HANDLER = "emq.django.entrypoint:handler"
 
@@ -55,14 +57,17 @@ class Command(BaseCommand):  # type: ignore[misc]
                 f"QUEUE must be one of {', '.join(emq_backend.queue_names())}, not {min(unknown)!r}; "
                 f"see TASKS[{backend!r}]['QUEUES']"
             )
+        if options["processes"] is None and not options["until_empty"] and _can_supervise():
+            options["processes"] = (
+                1  # otherwise one hung task would end the worker, and could fail healthy ones
+            )
         try:
+            url = emq_backend.active_url
             remember_s = to_ms(emq_backend.result_ttl, "RESULT_TTL") / 1_000
-            words = [f"--url={emq_backend.url}", f"--remember={remember_s}", *_flag_words(options)]
+            words = [f"--url={url}", f"--remember={remember_s}", *_flag_words(options)]
             context = _work_command().make_context("emq_worker", [*words, "--", HANDLER, *queues])
-            with Producer(emq_backend.url, within_s=None) as producer:
-                for name in queues:
-                    sync_schedules(producer.queue(name), backend)
-            with context:
+            start_worker_logging(context.params["log_level"], supervised=options["processes"] is not None)
+            with context, keeping_schedules(url, queues, backend):
                 _work_command().invoke(context)
         except typer.Exit as exit:
             raise SystemExit(exit.exit_code) from None
@@ -70,6 +75,12 @@ class Command(BaseCommand):  # type: ignore[misc]
             raise CommandError(error.format_message(), returncode=2) from error
         except (EmqError, OSError) as error:
             raise CommandError(str(error)) from error
+
+
+def _can_supervise() -> bool:
+    """Return whether this thread can handle a supervisor's signals, and a new process can load the settings."""
+    is_main_thread = threading.current_thread() is threading.main_thread()
+    return os.name == "posix" and is_main_thread and "DJANGO_SETTINGS_MODULE" in os.environ
 
 
 def _get_backend(alias: str) -> EmqBackend:

@@ -2,6 +2,7 @@
 
 import json
 import sys
+import time
 from datetime import datetime, timedelta
 
 import pytest
@@ -17,7 +18,8 @@ from django.utils import timezone
 
 import emq
 from emq.django import EmqBackend, options, report_progress
-from emq.django.schedules import sync_schedules
+from emq.django.declarations import Options
+from emq.django.schedules import Schedules, keeping_schedules
 from emq.errors import Died, MalformedArgument
 from emq.worker.tasks.django_connections import fresh_connections
 
@@ -320,20 +322,105 @@ def test_options_and_progress_work_with_another_backend(run_tasks, settings, mon
     assert finish(declared.using(backend="default").enqueue(3), run_tasks).return_value == 6
 
 
+NIGHTLY = "django:default:demo.tasks.nightly"
+
+
+def crons(queue):
+    return {repeat.name: repeat.cron for repeat in queue.repeats.browse()}
+
+
+def expire_declarations(queue):
+    """Simulate that the workers which declared the schedules have been gone for a while."""
+    for key in queue.call(lambda queue: queue.conn.command("KEYS", "*:declared:*")):
+        assert queue.call(lambda queue, key=key: queue.conn.command("PTTL", key)) > 0
+        queue.call(lambda queue, key=key: queue.conn.command("DEL", key))
+
+
 def test_schedules_follow_the_declarations(run_tasks, producer):
     queue = producer.queue("bulk-mail")
     for name in ("django:default:demo.tasks.deleted", "django:other:demo.tasks.kept", "mine"):
         queue.repeats.cron(name, "0 0 1 1 *", "")
 
-    sync_schedules(queue, "default")
+    Schedules(queue, "default").sync()
 
     repeats = {repeat.name: repeat for repeat in queue.repeats.browse()}
-    nightly = repeats.pop("django:default:demo.tasks.nightly")
+    nightly = repeats.pop(NIGHTLY)
     assert set(repeats) == {"django:other:demo.tasks.kept", "mine"}
     assert nightly.cron == "0 3 * * * Asia/Tokyo"
     queue.enqueue(emq.mint("JOB"), nightly.payload)
     run_tasks()
     assert queue.counts().completed == 1
+
+
+def test_a_schedule_lasts_while_any_worker_declares_it(producer, monkeypatch, caplog):
+    caplog.set_level("INFO", "emq.repeats")
+    queue = producer.queue("bulk-mail")
+    new = Schedules(queue, "default")
+    monkeypatch.setattr(tasks.nightly.func, "emq_options", Options())
+    old = Schedules(queue, "default")
+
+    new.sync()
+    registered = [(repeat.name, repeat.next_ms) for repeat in queue.repeats.browse()]
+    for worker in (old, new, old):
+        worker.sync()
+        assert [(repeat.name, repeat.next_ms) for repeat in queue.repeats.browse()] == registered != []
+
+    expire_declarations(queue)
+    old.sync()
+    assert crons(queue) == {}
+    new.sync()
+    assert list(crons(queue)) == [NIGHTLY]
+    assert [(record.event_key, NIGHTLY in record.getMessage()) for record in caplog.records] == [
+        (f"emq.django.schedule_{change}", True) for change in ("registered", "cancelled", "registered")
+    ]
+
+
+def test_a_changed_schedule_follows_the_last_worker_to_start_while_it_runs(producer, monkeypatch):
+    queue = producer.queue("bulk-mail")
+    new = Schedules(queue, "default")
+    monkeypatch.setattr(tasks.nightly.func, "emq_options", Options(cron="0 4 * * *"))
+    old = Schedules(queue, "default")
+
+    for worker in (new, old, new):
+        worker.sync()
+    assert crons(queue) == {NIGHTLY: "0 4 * * * Asia/Tokyo"}
+
+    expire_declarations(queue)
+    new.sync()
+    assert crons(queue) == {NIGHTLY: "0 3 * * * Asia/Tokyo"}
+
+
+def test_a_running_worker_restores_its_schedules_after_an_error(producer, emq_server, monkeypatch, caplog):
+    def wait_for(condition):
+        deadline = time.monotonic() + 60
+        while not condition():
+            assert time.monotonic() < deadline
+            time.sleep(0.005)
+
+    monkeypatch.setattr("emq.django.schedules.SYNC_INTERVAL_S", 0.01)
+    queue = producer.queue("bulk-mail")
+    with keeping_schedules(emq_server, ["bulk-mail"], "default"), redis.Redis.from_url(emq_server) as client:
+        client.config_set("maxmemory", 1)
+        try:
+            queue.repeats.cancel(NIGHTLY)
+            wait_for(lambda: "cannot update the schedules" in caplog.text)
+        finally:
+            client.config_set("maxmemory", 0)
+        wait_for(lambda: NIGHTLY in crons(queue))
+
+
+@pytest.mark.parametrize(
+    ("words", "processes"), [([], 1), (["--processes", "2"], 2), (["--until-empty"], None)]
+)
+def test_the_command_is_supervised_by_default(words, processes, run_tasks, monkeypatch):
+    started = []
+    monkeypatch.setenv("DJANGO_SETTINGS_MODULE", "demo.settings")
+    monkeypatch.setattr("emq.cli.work.run_process", lambda config: started.append(None))
+    monkeypatch.setattr("emq.cli.work._supervise", lambda config, size: (started.append(size), False))
+
+    call_command("emq_worker", *words)
+
+    assert started == [processes]
 
 
 def test_system_checks_report_invalid_settings(settings, monkeypatch):

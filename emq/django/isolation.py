@@ -1,0 +1,30 @@
+"""Keeps a project's tests away from its configured queue server."""
+
+from __future__ import annotations
+
+import sys
+
+from django.core.exceptions import ImproperlyConfigured
+
+from ..errors import NoServer
+
+
+def is_testing() -> bool:
+    """Return whether Django's test environment is set up, as it is under ``manage.py test`` and pytest-django."""
+    # Django has no public flag. `mail.outbox` is not one: a site that uses the in-memory email backend has it too, and
+    # its tasks would be lost.
+    test_utils = sys.modules.get("django.test.utils")
+    return hasattr(getattr(test_utils, "_TestState", None), "saved_data")
+
+
+def private_url() -> str:
+    """Return the URL of the test process's own queue server, starting it if necessary."""
+    from ..embedded.temporary import process_server_url  # deferred: only tests need it
+
+    try:
+        return process_server_url()
+    except NoServer as error:
+        raise ImproperlyConfigured(
+            "Tests use a private queue server, and it could not be started. Install the emq[testing] extra, "
+            "or set TEST_URL in the OPTIONS of the TASKS setting."
+        ) from error

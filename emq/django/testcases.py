@@ -1,0 +1,73 @@
+"""Runs a project's queued tasks inside a test."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from importlib.util import find_spec
+from typing import Any
+
+from asgiref.sync import async_to_sync, sync_to_async
+from django.core.exceptions import ImproperlyConfigured
+
+from ..backoff import fixed
+from ..connection.connector import connect
+from ..durations import Duration
+from ..embedded.temporary import empty_process_server
+from ..worker.options import WorkerOptions
+from .backend import EmqBackend
+from .framework import task_backends
+from .handler import DEFAULT_ATTEMPTS, build_handler
+
+
+class RunTasksMixin:
+    """Gives a Django ``TestCase`` an empty private queue for each test, and a method that runs the queued tasks.
+
+    List it before ``TestCase`` in the base classes.
+    """
+
+    def run(self, result: Any = None) -> Any:
+        """Run the test, without the tasks that earlier tests left behind."""
+        empty_process_server()
+        return super().run(result)  # type: ignore[misc]
+
+    def run_tasks(self, *, skip_delays: bool | Duration = False) -> None:
+        """Run the queued tasks, and those that they enqueue, with a real worker.
+
+        The tasks run in the test's thread, so they see its transaction. Retries are immediate, unless the task sets a
+        backoff. ``skip_delays`` is as for `emq.testing.run_until_empty`.
+        """
+        run_tasks(skip_delays=skip_delays)
+
+
+def run_tasks(*, skip_delays: bool | Duration = False) -> None:
+    """See `RunTasksMixin.run_tasks`."""
+    if find_spec("pytest") is None:
+        raise ImproperlyConfigured("run_tasks needs the emq[testing] extra")
+    from ..testing import run_until_empty  # deferred: it imports pytest
+
+    handler = build_handler(_run_in_test_thread)
+    options = WorkerOptions(concurrency=1, max_attempts=DEFAULT_ATTEMPTS, backoff=fixed(0))
+    backends = [backend for backend in task_backends.all() if isinstance(backend, EmqBackend)]
+    if not backends:
+        raise ImproperlyConfigured("run_tasks needs 'emq.django.EmqBackend' in the TASKS setting")
+    queues = sorted({(backend.active_url, name) for backend in backends for name in backend.queue_names()})
+
+    async def drain() -> None:
+        # A task can enqueue into a queue that was already drained. Later passes skip no more time, unless all delays
+        # are skipped.
+        claimed, skip = 1, skip_delays
+        while claimed:
+            claimed = 0
+            for url, name in queues:
+                async with connect(url) as conn:
+                    stats = await run_until_empty(
+                        conn.queue(name), handler, options=options, skip_delays=skip
+                    )
+                claimed += stats.claimed
+            skip = skip is True
+
+    async_to_sync(drain)()
+
+
+async def _run_in_test_thread(function: Callable[[], object]) -> object:
+    return await sync_to_async(function)()
