@@ -40,7 +40,7 @@ class RepeatCopies:
 
     @property
     def interval_s(self) -> float:
-        """The time to leave between calls of :meth:`sync`, so that many or large repeats do not load the server."""
+        """The time to leave between calls of :meth:`sync`, so that many repeats do not load the server; 0 if none."""
         payload_bytes = sum(len(repeat.payload) for repeat in self._copies.values())
         return len(self._copies) / _REPEATS_PER_S + payload_bytes / _BYTES_PER_S
 

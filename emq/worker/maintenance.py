@@ -149,16 +149,16 @@ class Maintenance:
             return
         try:
             await self._repeat_copies.sync()
-        except (
-            Exception
-        ) as error:  # the next tick tries again, and reaping and promotion already report outages
+        except Exception as error:  # reaping and promotion already report outages
             log.debug(
                 "cannot copy or restore the repeats of %s: %s",
                 self._jobs.name,
                 error,
                 extra={"event_key": "emq.repeats.copy_failed"},
             )
-        self._next_copy_at = time.monotonic() + self._repeat_copies.interval_s
+        # Most queues have no repeats, so look for a first one only as often as the sweeps run.
+        interval_s = self._repeat_copies.interval_s or SWEEP_INTERVAL_TICKS * self._tick_s
+        self._next_copy_at = time.monotonic() + interval_s
 
     async def _reap(self) -> tuple[int, float]:
         """Return the number of jobs reaped, and the seconds to wait after a failure."""
