@@ -17,12 +17,17 @@ HEAD_BYTES = 2_000
 _find_task = re.compile(rb'^\{\s*"task"\s*:\s*"([^"]*)"', re.MULTILINE).search
 
 
+def describe_job(id: str, payload: bytes) -> str:
+    """Return a job's id, followed by the name of its task if it has one."""
+    match = _find_task(payload, 0, HEAD_BYTES)
+    return id if match is None else f"{id} (task {match[1].decode(errors='replace')})"
+
+
 def log_dead_letter(queue: str, id: str, payload: bytes, reason: str) -> None:
     """Log one error that names the job, its queue, its task if it has one, and the reason."""
-    task = match[1].decode(errors="replace") if (match := _find_task(payload, 0, HEAD_BYTES)) else None
     log.error(
         "dead-lettered %s in queue %s: %s",
-        id if task is None else f"{id} (task {task})",
+        describe_job(id, payload),
         queue,
         reason,
         extra={"event_key": "emq.worker.dead_lettered"},

@@ -411,7 +411,7 @@ class Dispatcher:
             self._set_timer(slot, remaining_s, self._time_out)
             return
         reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
-        stack = format_task_stack(slot.task)
+        stack = format_task_stack(slot.task) + slot.format_thread_stacks()
         log.warning(
             "%s for %s, and is cancelled. It waited here:\n%s",
             reason,

@@ -13,6 +13,7 @@ from typing import Any, TypeAlias
 
 from ..errors import MalformedArgument
 from ..escaping import sanitize_record
+from ..queue.dead_letter_log import describe_job
 from ..results import DONE, Again, Dead, Later, Outcome, Result, described
 from .job import HeldJob as HeldJob  # also a public import path
 from .job import JobRecords as JobRecords
@@ -207,7 +208,8 @@ def _strip_worker_frames(error: BaseException) -> None:
 
 def describe_jobs(jobs: Sequence[HeldJob]) -> str:
     """Describe the jobs of one handler call, for a log message."""
-    return jobs[0].id if len(jobs) == 1 else f"{len(jobs)} jobs from {jobs[0].id} on"
+    first = jobs[0]
+    return describe_job(first.id, first.payload) if len(jobs) == 1 else f"{len(jobs)} jobs from {first.id} on"
 
 
 def format_task_stack(task: asyncio.Task[Any]) -> str:

@@ -9,6 +9,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
+import sys
+import threading
+import traceback
 from collections.abc import Callable, Iterator
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from contextvars import ContextVar
@@ -19,6 +23,7 @@ from .policy import JobPolicy
 
 _current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
 _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
+_slot_by_thread_id: dict[int, Slot] = {}
 
 
 class Slot:
@@ -43,6 +48,26 @@ class Slot:
         """Make this the slot of the current task and of the tasks that it creates."""
         _current_slot.set(self)
         _slot_by_task[self.task] = self
+
+    def format_thread_stacks(self) -> str:
+        """Format the current stack of each of the slot's threads, without the thread pool's frames."""
+        lines: list[str] = []
+        for thread_id, innermost in sys._current_frames().items():
+            if _slot_by_thread_id.get(thread_id) is self:
+                frames = itertools.takewhile(
+                    lambda entry: entry[0].f_code is not _run_in_slot.__code__,
+                    traceback.walk_stack(innermost),
+                )
+                lines += ["In its thread:\n", *traceback.StackSummary.extract(reversed([*frames])).format()]
+        return "".join(lines)
+
+
+def _run_in_slot(slot: Slot, function: Callable[..., Any], *args: Any) -> Any:
+    _slot_by_thread_id[threading.get_ident()] = slot
+    try:
+        return function(*args)
+    finally:
+        del _slot_by_thread_id[threading.get_ident()]
 
 
 def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
@@ -107,7 +132,9 @@ class SlotPool:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 loop.call_soon_threadsafe(self._on_thread_done, slot, thread)
 
-        thread = (self._extra_threads if slot.threads else self._threads).submit(function, *args)
+        thread = (self._extra_threads if slot.threads else self._threads).submit(
+            _run_in_slot, slot, function, *args
+        )
         slot.threads.add(thread)
         thread.add_done_callback(on_done)
         return asyncio.wrap_future(thread)

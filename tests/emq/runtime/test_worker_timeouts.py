@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,8 @@ from emq.keys import Keyspace
 from emq.queue.dead_letters import DeadLetters
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
+from emq.worker.policy import JobPolicy
+from emq.worker.slots import apply_policy
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import WorkerProcess, running
@@ -45,6 +48,43 @@ async def test_hung_handler_is_cancelled_and_its_job_retried(
     (warning,) = records(caplog, "emq.worker.timeout")
     for detail in (id, " 50 ms", "await asyncio.Event().wait()"):
         assert detail in warning.getMessage()
+
+
+async def test_warnings_name_the_task_and_show_where_its_thread_waits(
+    conn: emq.Connector, queue: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    entered, release = threading.Event(), threading.Event()
+
+    @emq.task(name="export")
+    def export(job: HeldJob) -> None:
+        if job.attempt == 1:
+            raise OSError("disk full")
+        entered.set()
+        release.wait()
+
+    async def time_out_once_entered(
+        job: HeldJob, call_next: Callable[[HeldJob], Awaitable[object]]
+    ) -> object:
+        if job.attempt == 1:
+            return await call_next(job)
+        call = asyncio.ensure_future(call_next(job))
+        await until(entered.is_set)
+        apply_policy(job, JobPolicy(timeout_ms=1))
+        return await call
+
+    handle = await export.enqueue(conn.queue(queue))
+    options = WorkerOptions(max_attempts=2, backoff=fixed(0), middleware=[time_out_once_entered])
+    async with running(Worker(conn.queue(queue), emq.tasks(export), options=options)):
+        try:
+            await until(lambda: bool(records(caplog, "emq.worker.timeout")))
+        finally:
+            release.set()
+
+    for event in ("emq.worker.handler_failed", "emq.worker.timeout"):
+        assert f"{handle.id} (task export)" in records(caplog, event)[0].getMessage()
+    stack = records(caplog, "emq.worker.timeout")[0].getMessage()
+    assert "in export\n" in stack
+    assert "_bootstrap" not in stack
 
 
 async def test_job_that_always_hangs_is_dead_lettered_with_a_traceback(
