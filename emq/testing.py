@@ -57,11 +57,16 @@ def queue_server() -> Iterator[str]:
         yield url
 
 
+@pytest.fixture(scope="session")
+def _emq_server() -> str:
+    return process_server_url()
+
+
 @pytest.fixture
-def emq_server() -> str:
+def emq_server(_emq_server: str) -> str:
     """The URL of a private queue server, emptied before each test."""
     empty_process_server()
-    return process_server_url()
+    return _emq_server
 
 
 @_async_fixture
