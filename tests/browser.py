@@ -24,13 +24,25 @@ _START_TIMEOUT_S = 90.0
 
 
 @pytest.fixture
-def _function_scoped_runner(request: pytest.FixtureRequest) -> asyncio.Runner:
+def _function_scoped_runner(request: pytest.FixtureRequest) -> Iterator[asyncio.Runner]:
     """Run browser tests and their fixtures on the session's event loop, to which the driver is bound.
 
     This overrides a fixture of pytest-asyncio, whose ``loop_scope`` cannot vary by test for a shared fixture.
     """
-    scope = "session" if request.node.get_closest_marker("browser") else "function"
-    return request.getfixturevalue(f"_{scope}_scoped_runner")
+    if not request.node.get_closest_marker("browser"):
+        yield request.getfixturevalue("_function_scoped_runner")
+        return
+    runner = request.getfixturevalue("_session_scoped_runner")
+    earlier_tasks = asyncio.all_tasks(runner.get_loop())
+    yield runner
+    runner.run(_cancel(asyncio.all_tasks(runner.get_loop()) - earlier_tasks))
+
+
+async def _cancel(tasks: set[asyncio.Task[object]]) -> None:
+    """Cancel the tasks that a test has left, as closing its own event loop would."""
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)
 
 
 @pytest.fixture(scope="session")

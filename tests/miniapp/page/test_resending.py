@@ -76,6 +76,7 @@ async def test_each_guess_counts_once_after_drops_double_taps_and_reloads(game, 
         async with phone.page.expect_response(GUESS_ROUTE) as resent:
             await app.frame.evaluate("setTimeout(() => location.reload())")
         assert (await (await resent.value).json())["duplicate"] == committed
+        await route.abort()  # ends the task in which Playwright waits for a decision
         await counts_once(guess, requests=2)
 
     await reload_in_flight("🍍🍒🍓🍇", committed=False)
