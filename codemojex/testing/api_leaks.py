@@ -11,6 +11,7 @@ from typing import Any
 
 from sqlalchemy import Connection
 
+from codemojex.game.keyboards import THEMES
 from codemojex.game.modes import Mode
 from codemojex.testing import facts
 from codemojex.testing.api_traffic import Received
@@ -21,6 +22,12 @@ from codemojex.testing.secret_search import Leak, pattern_of, unescaped
 _SCORE_FIELDS = ("exact", "misplaced", "points")
 _CODE_LENGTHS = range(4, 19)
 _GROUP_ROOM_KINDS = ("group", "topic")
+# Every session lists each theme with its first four symbols, which can also be a code or a guess.
+_THEME_SAMPLES = json.dumps(
+    [{"name": theme.name, "symbols": [each.char for each in theme.symbols[:4]]} for theme in THEMES.values()],
+    ensure_ascii=False,
+    separators=(",", ":"),
+)
 
 
 class ApiLeakScan:
@@ -59,6 +66,7 @@ class ApiLeakScan:
             return
         body = received.response.body.decode(errors="replace")
         text = unescaped("\n".join([body, *received.response.headers.values()]))
+        text = text.replace(_THEME_SAMPLES, "(themes)")  # only the whole list: a sample elsewhere is a leak
         for sequence in sorted(self._known_sequences(received), key=len, reverse=True):
             text = pattern_of(sequence).sub("(known)", text)
         for game in ended_dailies:

@@ -199,6 +199,21 @@ async def test_scan_finds_each_injected_leak_in_responses_and_events(game, monke
     game.miniapps.leaks.clear()
 
 
+@pytest.mark.game(secret="🍎🍌🍇🍓", usual="first")
+async def test_a_code_that_equals_a_theme_sample_is_a_leak_only_outside_the_themes(game, monkeypatch):
+    app, scan = await (await game.person("Ada")).open_app(), LeakScan(game)
+    await app.new_game()
+    session = await app.client.call("GET", "api/session")
+    assert app.secret in ["".join(theme["symbols"]) for theme in session["themes"]]
+    assert await scan.look() == []
+
+    with monkeypatch.context() as patch:
+        plant(patch, lambda board: board | {"themes": [{"name": "fruit", "symbols": list(app.secret)}]})
+        await app.client.call("GET", "api/session")
+    assert [each.game_id for each in await scan.look()] == [app.played.id]
+    game.miniapps.leaks.clear()
+
+
 async def test_challenge_and_daily_secrets_are_hidden_until_the_player_finishes(game, monkeypatch):
     playing = await scene(game, "challenge")
     app, other, scan = playing.app, playing.other, LeakScan(game)
