@@ -32,6 +32,7 @@ _IMMUTABLE_HEADERS = {
 }
 # A comment that starts a line. Comments make up over a quarter of the compressed scripts and style sheets.
 _COMMENT = re.compile(rb"^ *(/\*.*?\*/|//[^\n]*)", re.MULTILINE | re.DOTALL)
+_TYPE_CAST = re.compile(rb"/\*\* @type \{[^\n]*?\} \*/ ?")
 _INDENTATION = re.compile(rb"^ +", re.MULTILINE)
 _ACCEPTS_GZIP = re.compile(r"\bgzip\b(?!\s*;\s*q=0(?![.0]*[1-9]))", re.IGNORECASE)
 
@@ -99,4 +100,5 @@ def load_assets(folder: Path) -> Assets:
 
 def _shrink(code: bytes) -> bytes:
     """Remove comments and indentation, but no line, so that line numbers in errors still match the source."""
-    return _INDENTATION.sub(b"", _COMMENT.sub(lambda comment: b"\n" * comment[0].count(b"\n"), code))
+    uncommented_code = _COMMENT.sub(lambda comment: b"\n" * comment[0].count(b"\n"), code)
+    return _INDENTATION.sub(b"", _TYPE_CAST.sub(b"", uncommented_code))

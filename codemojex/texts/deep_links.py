@@ -11,6 +11,9 @@ from typing import Protocol
 
 from codemojex.play.rooms.members import CODE_ALPHABET, CODE_LENGTH
 
+RESUME_PAYLOAD = "play"
+"""The ``/start`` payload that shows what the Mini App opens when its launch has no payload."""
+
 _SOLO = "new"
 _DAILY = "daily"
 _ROOM_PREFIX = "r_"

@@ -46,8 +46,10 @@ def test_every_asset_of_the_page_has_a_known_type():
 
 
 def test_scripts_are_served_without_comments_and_keep_their_line_numbers(tmp_path):
-    (tmp_path / "app.js").write_text('/**\n */\n// First.\nrun("/** text */");\n  /** Second. */ stop();\n')
-    assert load_assets(tmp_path).files["static/app.js"].content == b'\n\n\nrun("/** text */");\nstop();\n'
+    (tmp_path / "app.js").write_text(
+        '/**\n */\n// First.\nrun("/** text */");\n  /** Second. */ stop(/** @type {A} */ (a));\n'
+    )
+    assert load_assets(tmp_path).files["static/app.js"].content == b'\n\n\nrun("/** text */");\nstop((a));\n'
 
 
 def test_the_page_downloads_every_module_and_style_sheet_that_it_does_not_contain():

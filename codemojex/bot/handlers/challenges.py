@@ -19,6 +19,11 @@ def accept_challenge(turn: Turn, code: str) -> None:
     _reply(turn, challenges.accept(turn.ctx, code), retry_command=f"/start {challenge_payload(code)}")
 
 
+def play_rematch(turn: Turn, game_id: int) -> None:
+    """Start a rematch against the opponent in a game, or offer to start it after the player's current game."""
+    _reply(turn, challenges.rematch(turn.ctx, game_id), retry_command=f"/rematch {game_id}")
+
+
 @command("rematch", aliases=["rivals"], menu=Menu.HIDDEN, in_groups=only_in_private)
 def rematch(turn: Turn) -> None:
     """Start a rematch against the opponent in the given game. Without a game id, list the player's rivals."""
@@ -27,7 +32,7 @@ def rematch(turn: Turn) -> None:
             rivals = records.rivals(turn.ctx)
             turn.show(turn.texts.rivals(rivals), turn.texts.rivals_buttons(rivals))
         case [game_id] if _GAME_ID.fullmatch(game_id):
-            _reply(turn, challenges.rematch(turn.ctx, int(game_id)), retry_command=f"/rematch {game_id}")
+            play_rematch(turn, int(game_id))
         case _:
             raise UnknownArgument(turn.command, turn.args[-1])
 

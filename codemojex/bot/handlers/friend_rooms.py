@@ -74,6 +74,12 @@ def enter(turn: Turn, code: str) -> None:
     turn.reply(text, turn.texts.joined_buttons(playing=result.playing))
 
 
+def show_room(turn: Turn) -> None:
+    """Show the player's room and its link, as ``/invite`` does."""
+    if isinstance(result := friend_rooms.invite(turn.ctx), Lobby):
+        _show_lobby(turn, result)
+
+
 def _show_lobby(turn: Turn, lobby: Lobby) -> None:
     texts, code = turn.texts, lobby.room.code or lobby.room.title
     link = room_link(turn.bot, code)

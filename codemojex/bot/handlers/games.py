@@ -58,7 +58,16 @@ def new(turn: Turn) -> None:
         send_answer = turn.show if words else turn.reply
         send_answer(turn.texts.levels(options), _chooser_buttons(turn.texts, options))
         return
-    match games.start(turn.ctx, requested_options, _running_game_policy(turn), solo=is_solo):
+    _start(turn, requested_options, _running_game_policy(turn), solo=is_solo)
+
+
+def play_solo(turn: Turn) -> None:
+    """Show the player's solo game, starting one if none is open."""
+    _start(turn, RequestedOptions(), IfRunning.RESUME, solo=True)
+
+
+def _start(turn: Turn, requested_options: RequestedOptions, if_running: IfRunning, *, solo: bool) -> None:
+    match games.start(turn.ctx, requested_options, if_running, solo=solo):
         case Queued(options):
             turn.show(turn.texts.next_level_queued(options.level))
         case Resumed(left_daily=True):

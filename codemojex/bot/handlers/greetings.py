@@ -7,7 +7,8 @@ from datetime import timedelta
 
 from codemojex.bot.commands import Menu, command
 from codemojex.bot.filters import ANYONE
-from codemojex.bot.handlers import challenges, daily, friend_rooms, friends
+from codemojex.bot.handlers import challenges, daily, friend_rooms, friends, handover
+from codemojex.bot.handlers.games import play_solo
 from codemojex.bot.turn import Turn
 from codemojex.game.keyboards import THEMES
 from codemojex.game.spelling import closest_match
@@ -15,11 +16,12 @@ from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
 from codemojex.play.actions.types import RateLimitKind
 from codemojex.texts.deep_links import (
+    RESUME_PAYLOAD,
+    AppTarget,
     group_link,
     has_code,
-    parse_challenge_code,
+    parse_app_target,
     parse_daily,
-    parse_room_code,
 )
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.options import closest_name, option
@@ -51,20 +53,29 @@ def start(turn: Turn) -> None:
 
 
 def follow_link(turn: Turn, payload: str) -> None:
-    """Join the room, accept the challenge or start the daily that a link names. Otherwise greet the player."""
+    """Open the game or the room that a link names. Otherwise greet the player."""
     chats.register(turn.ctx)
-    if (room := parse_room_code(payload)) is not None:
-        friend_rooms.enter(turn, room)
-    elif (challenge := parse_challenge_code(payload)) is not None:
-        challenges.accept_challenge(turn, challenge)
-    elif (friend_token := parse_daily(payload)) is not None:
-        if friend_token:
-            friends.offer_comparison(turn, friend_token)
-        daily.play(turn)
-    else:
-        person = turn.ctx.actor.person
-        greeting = turn.texts.start(None if person is None else person.first_name)
-        turn.reply(greeting, turn.texts.start_buttons(group_link(turn.bot)))
+    match parse_app_target(payload):
+        case AppTarget("room", str(code)):
+            friend_rooms.enter(turn, code)
+        case AppTarget("challenge", str(code)):
+            challenges.accept_challenge(turn, code)
+        case AppTarget("daily"):
+            if friend_token := parse_daily(payload):
+                friends.offer_comparison(turn, friend_token)
+            daily.play(turn)
+        case AppTarget("solo"):
+            play_solo(turn)
+        case AppTarget("game", str(game_id)):
+            handover.resume(turn, int(game_id))
+        case AppTarget("rematch", str(game_id)):
+            challenges.play_rematch(turn, int(game_id))
+        case None if payload == RESUME_PAYLOAD:
+            handover.resume(turn)
+        case _:
+            person = turn.ctx.actor.person
+            greeting = turn.texts.start(None if person is None else person.first_name)
+            turn.reply(greeting, turn.texts.start_buttons(group_link(turn.bot)))
 
 
 @command("help", menu=Menu.EVERYWHERE, order=210, senders=ANYONE)

@@ -6,3 +6,6 @@ declare var earlyRequest:
       arrival: Promise<{ response: Response; receivedAt: number }>;
     }
   | undefined;
+
+/** Whether the app was opened from a group's link, and the `/start` payload that stands in for this launch. */
+declare var launchTarget: { isGroup: boolean; payload: string };

@@ -26,6 +26,7 @@
   const launch = new URLSearchParams(location.hash.slice(1));
   const initData = launch.get("tgWebAppData") || "";
   const user = parseObject(new URLSearchParams(initData).get("user"));
+  const startQuery = new URLSearchParams(location.search).get("start");
   const preferred = (user.language_code || navigator.language).slice(0, 2).toLowerCase();
   const language = preferred in messages ? preferred : "en";
 
@@ -139,8 +140,7 @@
 
   /** Request the session while the assets load, which saves a round trip. net/api.js takes over the request. */
   function requestSession() {
-    const start = new URLSearchParams(location.search).get("start");
-    const path = start ? `api/session?start=${encodeURIComponent(start)}` : "api/session";
+    const path = startQuery ? `api/session?start=${encodeURIComponent(startQuery)}` : "api/session";
     const controller = new AbortController();
     const headers = { Authorization: `tma ${initData}`, "Accept-Language": "" };
     const arrival = fetch(path, { headers, signal: controller.signal }).then((response) => ({
@@ -186,17 +186,27 @@
       endWait();
       reload();
     };
-    chatLink.textContent = t("play-in-chat");
+  }
+
+  /** Link to the game that this launch asks for. No link can lead to a group, so its launch offers a solo game. */
+  function prepareChatLink() {
+    const payload = new URLSearchParams(initData).get("start_param") || startQuery || "";
+    const isGroup = payload.startsWith("g_");
+    const namesGame = /^(new|daily|(daily|c|r|game|rematch)_\w{1,32})$/.test(payload);
+    window.launchTarget = { isGroup, payload: isGroup ? "new" : namesGame ? payload : "play" };
+    chatLink.search = `start=${launchTarget.payload}`;
+    chatLink.textContent = isGroup ? t("play-solo-in-chat") : t("play-in-chat");
     chatLink.onclick = (event) => {
       if ((launch.get("tgWebAppVersion") || "6.0") === "6.0") return; // older clients just follow the link
       event.preventDefault();
-      postToTelegram("web_app_open_tg_link", { path_full: chatLink.pathname });
+      postToTelegram("web_app_open_tg_link", { path_full: chatLink.pathname + chatLink.search });
       postToTelegram("web_app_close", {});
     };
   }
 
   async function start() {
     prepareScreen();
+    prepareChatLink();
     if (!("HTMLDialogElement" in window && "showModal" in HTMLDialogElement.prototype && "hasOwn" in Object))
       return show("old-browser");
     addEventListener("online", () => endWait());

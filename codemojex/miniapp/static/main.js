@@ -4,7 +4,7 @@ import { loadFriends } from "./actions/friends.js";
 import { launch } from "./actions/launch.js";
 import { askBeforePromising } from "./actions/messages.js";
 import { canGoBack, goBack } from "./actions/navigation.js";
-import { connect, refreshSession } from "./actions/sync.js";
+import { connect, refreshSession, trackOutage } from "./actions/sync.js";
 import { followAppearance } from "./platform/appearance.js";
 import { onResume } from "./platform/lifecycle.js";
 import { onBack, showBack } from "./platform/telegram.js";
@@ -22,6 +22,7 @@ function refresh() {
 }
 
 onUpdate(() => {
+  trackOutage();
   render();
   showBack(canGoBack());
   askBeforePromising();

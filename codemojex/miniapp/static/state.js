@@ -5,7 +5,7 @@
 /** @import { Contact, Friends, Game, Leaderboard, Notes, Review, Room, Session, Settings, Stats } from "./types.js" */
 
 /** @typedef {"friends" | "manage-friends" | "remove-friend" | "replace-link"} FriendsSheet */
-/** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "leaderboard" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave"} Sheet */
+/** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "leaderboard" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave" | "start-chat"} Sheet */
 /** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "unrecognized" | "link" | "gone" | "forgotten" | "offline" | "unreachable" | "down" | "broken" | "wait"} ProblemKind */
 /** @typedef {{ level?: string, mode?: string, theme?: string }} GameOptions */
 
@@ -49,6 +49,8 @@ const initial = {
   /** What the player has picked for the next game. */
   options: /** @type {GameOptions} */ ({}),
   connection: /** @type {"online" | "offline" | "maintenance"} */ ("online"),
+  /** How long the connection has been lost, or a guess has been unsent. Null for the first few seconds. */
+  outage: /** @type {"noticeable" | "long" | null} */ (null),
   /** Whether a command is waiting for the server. */
   busy: false,
   celebrating: false,

@@ -130,19 +130,23 @@ class Visitor:
         self.phone, self.page = phone, phone.page
         self._game, self._gateway = game, gateway
 
-    async def launch(self, name: str = "Ada") -> Launch:
+    async def launch(self, name: str = "Ada", payload: str = "") -> Launch:
         person = (await self._game.person(name)).person
-        launch = self._game.telegram.mini_apps.from_link(person, "https://t.me/codemojex_bot?startapp")
+        launch = self._game.telegram.mini_apps.from_link(
+            person, f"https://t.me/codemojex_bot?startapp={payload}"
+        )
         return replace(launch, url=self._gateway.url)
 
-    async def opens(self, screen: str | None = "board", *, name: str = "Ada", cold: bool = False) -> App:
+    async def opens(
+        self, screen: str | None = "board", *, name: str = "Ada", payload: str = "", cold: bool = False
+    ) -> App:
         """Launch the app, with an empty cache if ``cold``. This resets the gateway's list of requests."""
         await self.page.goto("about:blank")
         if cold:
             devtools = await self.page.context.new_cdp_session(self.page)
             await devtools.send("Network.clearBrowserCache")
         self._gateway.requests.clear()
-        return await self.phone.loads(await self.launch(name), screen)
+        return await self.phone.loads(await self.launch(name, payload), screen)
 
 
 @pytest.fixture

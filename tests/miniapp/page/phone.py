@@ -114,6 +114,12 @@ class Phone(Tab):
             arg=[f"web_app_{event}", data],
         )
 
+    async def is_sent_to_chat(self, button: Locator, payload: str) -> None:
+        """Tap a button, and wait until the app has asked for the bot's chat with this ``/start`` payload."""
+        await self.page.evaluate("fromApp.length = 0")
+        await button.tap()
+        await self.received("open_tg_link", path_full=f"/codemojex_bot?start={payload}")
+
     async def requests(self) -> list[str]:
         """Return the names of the events that the app has sent to Telegram."""
         events = await self.page.evaluate("fromApp")

@@ -68,5 +68,7 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
     await app.taps(
         *(message_text(key, language="ru") for key in ("app-close", "app-menu", "app-play-in-chat"))
     )
-    await phone.received("open_tg_link", path_full="/codemojex_bot")
+    await phone.received(
+        "open_tg_link", path_full=f"/codemojex_bot?start=game_{(await game.played())[-1].id}"
+    )
     await expect(phone.sheet).to_be_hidden()

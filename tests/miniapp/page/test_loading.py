@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import os
+from datetime import UTC, datetime
 
 import pytest
 from aiohttp import web
@@ -21,6 +22,10 @@ from tests.wording import message_text
 __all__ = ["gateway", "visitor"]
 
 pytestmark = pytest.mark.game(secret=SECRET)
+
+
+def russian(key: str) -> str:
+    return message_text(key, language="ru")
 
 
 async def shows_problem(app: App, kind: str) -> None:
@@ -65,18 +70,21 @@ async def test_the_app_starts_after_failed_requests_and_then_launches_from_its_c
     assert [each for each in gateway.requests if "/api/events" not in each] == ["/", "/api/session"]
 
 
+@pytest.mark.game(secret=SECRET, at=datetime.now(UTC).replace(hour=12))
 @on(SMALL_LIGHT)
-async def test_a_failed_launch_names_its_cause_and_offers_a_way_on(game, gateway, visitor):
-    await game.person("Ира", language="ru")
-    phone, retry = visitor.phone, message_text("app-try-again", language="ru")
+async def test_a_failed_launch_names_its_cause_and_offers_a_way_on(game, api, gateway, visitor):
+    ira = await game.person("Ира", language="ru")
+    await visitor.page.clock.install()
+    phone, retry, in_chat = visitor.phone, russian("app-try-again"), russian("app-play-in-chat")
     gateway.fail("/assets/.*(main.js|base.css|json)", status(502))
-    app = await visitor.opens(None, name="Ира")
+    await api.ok(ira, "POST", "api/daily")
+    (daily,) = await game.played()
+    app = await visitor.opens(None, name="Ира", payload="daily")
     await phone.received("ready")
     await shows_problem(app, "down")
-    await app.reads(message_text("app-down-title", language="ru"))
+    await app.reads(russian("app-down-title"))
     await app.check("loading-1-no-assets")
-    await app.frame.get_by_role("link", name=message_text("app-play-in-chat", language="ru")).tap()
-    await phone.received("open_tg_link", path_full="/codemojex_bot")
+    await phone.is_sent_to_chat(app.frame.get_by_role("link", name=in_chat), "daily")
 
     # A reload now would replace the page with the browser's error page.
     await phone.page.context.set_offline(True)
@@ -87,6 +95,7 @@ async def test_a_failed_launch_names_its_cause_and_offers_a_way_on(game, gateway
     session = gateway.fail("/api/session", status(502))
     await phone.page.context.set_offline(False)
     await app.shows("problem")
+    await phone.is_sent_to_chat(app.button(in_chat), "daily")
     for fault, kind in [
         (status(502), "down"),
         (cut, "unreachable"),
@@ -99,12 +108,39 @@ async def test_a_failed_launch_names_its_cause_and_offers_a_way_on(game, gateway
         while await app.frame.locator("[data-problem]").get_attribute("data-problem") != kind:
             await app.taps(retry)  # a tap during a request has nothing to retry
     await app.reads("Send /board.")
+    await app.reads(russian("app-not-member-advice"))
     await app.check("loading-2-unrecognized")
 
     gateway.rules.clear()
     await app.taps(retry)
     await app.shows("board")
     assert gateway.requests.count("/") == 1
+
+    # The server fails in the middle of the first guess.
+    tip, outage, guess = app.frame.locator(".tip"), app.main.get_by_role("alert"), daily.secret[::-1]
+    await expect(tip).to_be_visible()
+    gateway.restart()
+    gateway.fail("/api/", status(502))
+    await app.composes(guess)
+    await app.submit.tap()
+    await expect(app.header.locator(".status")).to_have_text(russian("app-reconnecting"))
+    await expect(tip).to_be_hidden()
+    await app.composes(guess[::-1])
+    await expect(tip).to_be_hidden()
+    await visitor.page.clock.fast_forward(12_000)
+    await expect(outage).to_contain_text(russian("app-outage-guess-saved"))
+    await app.check("loading-4-outage")
+    await phone.is_sent_to_chat(app.button(in_chat), f"game_{daily.id}")
+
+    await app.taps(russian("app-hint"))
+    async with visitor.page.expect_response("**/hints/*"):
+        await app.taps(russian("app-hint-take"))
+    await expect(app.announcements).to_contain_text(russian("app-failed-down"))
+
+    gateway.rules.clear()
+    await visitor.page.clock.fast_forward(8_000)
+    await expect(app.results).to_contain_text([guess])
+    await expect(outage).to_be_hidden()
 
 
 async def test_a_page_whose_version_is_gone_reloads_once(game, gateway, visitor, tmp_path, monkeypatch):
@@ -166,6 +202,7 @@ async def test_an_open_page_survives_upgrades_with_its_draft(game, gateway, visi
 @on(SMALL_LIGHT)
 async def test_a_race_is_played_behind_a_proxy_that_buffers_streams(game, api, gateway, visitor):
     gateway.buffers = True
+    await visitor.page.clock.install()
     ada, bo = await game.person("Ada"), await game.person("Bo")
     room = (await api.ok(bo, "PUT", "api/room"))["room"]
     await api.ok(ada, "POST", f"api/rooms/{room['code']}/members")
@@ -177,15 +214,16 @@ async def test_a_race_is_played_behind_a_proxy_that_buffers_streams(game, api, g
     await app.shows("board")
     gateway.fail(f"/api/games/{race}$", status(500))
     await app.guesses(FAR)
-    left = message_text("app-guesses-left", n=9)
-    await expect(app.header.locator(".status")).to_have_text(left)
+    await expect(app.header.locator(".status")).to_have_text(message_text("app-guesses-left", n=9))
     assert [each for each in gateway.requests if "/api/events" in each and "after=" not in each] == [
         "/api/events"
     ]
 
     gateway.restart()
     gateway.fail("/api/events", status(502))
-    await expect(app.header.locator(".status")).to_have_text(f"{left} {message_text('app-reconnecting')}")
+    await expect(app.header.locator(".status")).to_have_text(message_text("app-reconnecting"))
+    await visitor.page.clock.fast_forward(12_000)
+    await app.reads(message_text("app-outage-retrying"))
     await app.check("loading-3-reconnecting")
     gateway.rules.clear()
     await app.cracks(SECRET)

@@ -107,7 +107,7 @@ async def test_a_game_is_won_in_a_native_client_while_every_other_host_hangs(gam
     await expect(app.title).to_have_text(message_text("app-ended-won", n=2))
 
 
-async def test_the_oldest_telegram_client_gets_only_requests_that_it_knows(game, phones):
+async def test_the_oldest_telegram_client_gets_only_requests_that_it_knows(game, api, phones):
     await game.group("Fruit", "Ada")
     phone = await phones.of("Ada", query="?version=6.0")
     app = await phone.launches()
@@ -119,9 +119,12 @@ async def test_the_oldest_telegram_client_gets_only_requests_that_it_knows(game,
     reminder = app.sheet.get_by_role("switch", name=message_text("app-remind"))
     await reminder.tap()
     await expect(app.sheet).to_contain_text(message_text("app-start-chat-first"))
-    await expect(reminder).not_to_be_checked()
+    await app.check("client-start-chat")
+    assert not (await api.ok(await game.person("Ada"), "GET", "api/settings"))["reminder"]["enabled"]
     known = {"iframe_ready", "ready", "expand", "request_theme", "request_viewport", "open_tg_link"}
     assert set(await phone.requests()) == known
+    await app.taps(message_text("app-open-chat"))
+    await phone.received("open_tg_link", path_full="/codemojex_bot")
 
 
 async def test_a_browser_without_dialogs_offers_to_play_in_chat(game, phones):
@@ -130,7 +133,7 @@ async def test_a_browser_without_dialogs_offers_to_play_in_chat(game, phones):
     await phone.loads(await launch_of(game, "Ada"), screen=None)
     await expect(phone.page.locator("#boot")).to_contain_text(message_text("app-old-browser-text"))
     await phone.page.get_by_role("link", name=message_text("app-play-in-chat")).tap()
-    await phone.received("open_tg_link", path_full="/codemojex_bot")
+    await phone.received("open_tg_link", path_full="/codemojex_bot?start=play")
     assert await phone.requests() == ["ready", "expand", "open_tg_link", "close"]
 
 

@@ -39,11 +39,31 @@ export function isMaintenance(error) {
 }
 
 /**
- * Return the server's explanation, which is in the player's language, or else a generic message.
+ * @param {ApiError} error A transient error.
+ * @returns {ProblemKind}
+ */
+export function outageKind(error) {
+  if (error.limited) return "wait";
+  if (isMaintenance(error)) return "maintenance";
+  if (error.reason === "membership_unknown") return "unrecognized";
+  if (error.status) return "down";
+  return navigator.onLine ? "unreachable" : "offline";
+}
+
+/**
+ * Return the server's explanation, which is in the player's language, or else the cause as far as the page knows it.
  * @param {ApiError} error
  */
 export function explain(error) {
-  return error.message || (error.transient ? t("no-connection") : t("failed"));
+  if (error.message || !error.transient) return error.message || t("failed");
+  /** @type {Partial<Record<ProblemKind, string>>} */
+  const causes = {
+    offline: t("no-connection"),
+    unreachable: t("failed-unreachable"),
+    down: t("failed-down"),
+    wait: t("failed-wait"),
+  };
+  return causes[outageKind(error)] ?? t("failed");
 }
 
 /**

@@ -7,7 +7,7 @@ import { load, selectPlayer } from "../platform/storage.js";
 import { initData, launchId } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { adoptSession, wasForgotten } from "./account.js";
-import { call, command, explain, isMaintenance, reportIfFatal, toast } from "./feedback.js";
+import { call, command, explain, outageKind, reportIfFatal, toast } from "./feedback.js";
 import { loadInviter } from "./friends.js";
 import { enter } from "./games.js";
 import { resumeSendingGuesses } from "./guesses.js";
@@ -15,7 +15,6 @@ import { resumeSavingNotes } from "./notebook.js";
 import { enterRoom, showRoom } from "./room.js";
 import { connect, open } from "./sync.js";
 
-/** @import { ProblemKind } from "../state.js" */
 /** @import { Session, Strings } from "../types.js" */
 
 /** The language for messages until the session arrives. boot.js has chosen it, and downloaded its texts. */
@@ -156,18 +155,6 @@ function showOutage(error, failures) {
   const hasKnownCause = kind === "maintenance" || kind === "unrecognized" || isLongLimit(error);
   if (hasKnownCause || failures > 1) update({ problem: { kind, detail: error.message } });
   return true;
-}
-
-/**
- * @param {ApiError} error A transient error.
- * @returns {ProblemKind}
- */
-function outageKind(error) {
-  if (error.limited) return "wait";
-  if (isMaintenance(error)) return "maintenance";
-  if (error.reason === "membership_unknown") return "unrecognized";
-  if (error.status) return "down";
-  return navigator.onLine ? "unreachable" : "offline";
 }
 
 /**

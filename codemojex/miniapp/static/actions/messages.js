@@ -1,6 +1,5 @@
 /** Get permission to message the player before promising a message. Opening the app does not grant it. */
 
-import { t } from "../i18n.js";
 import { canRequestWriteAccess, requestWriteAccess } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { toast } from "./feedback.js";
@@ -10,14 +9,14 @@ import { toast } from "./feedback.js";
 let hasAsked = false;
 
 /**
- * Ask for the permission, and return whether the bot has it. If the client cannot ask, tell the player what to do.
+ * Ask for the permission, and return whether the bot has it. If the client cannot ask, offer the chat instead.
  * @param {string} [refusal] Shown if the player declines.
  */
 export async function allowMessages(refusal) {
   const allowed = await requestWriteAccess();
-  const explanation = canRequestWriteAccess() ? refusal : t("start-chat-first");
   if (allowed) update({});
-  else if (explanation) toast(explanation);
+  else if (!canRequestWriteAccess()) update({ sheet: "start-chat" });
+  else if (refusal) toast(refusal);
   return allowed;
 }
 

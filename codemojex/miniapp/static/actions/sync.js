@@ -13,12 +13,17 @@ import { adoptSession, forget } from "./account.js";
 import { loadReview, loadStats } from "./ending.js";
 import { call, explain, isMaintenance, reportIfFatal } from "./feedback.js";
 import { loadFriends } from "./friends.js";
+import { isSending } from "./guesses.js";
 import { lockHints, openNotebook } from "./notebook.js";
 
 /** @import { Game, Room, Session } from "../types.js" */
 
 const FINAL_ROW_MS = 1200; // how long the last result stays on the board before the ending replaces it
+const NOTICEABLE_OUTAGE_MS = 3000;
+const LONG_OUTAGE_MS = 12_000;
 
+/** @type {number[]} */
+let outageTimers = [];
 let closeStream = () => {};
 let latestRefresh = 0;
 
@@ -59,6 +64,20 @@ export function connect() {
       refreshSession(false); // the game may be gone because the player's data was deleted
     },
   });
+}
+
+/** Measure an outage; call this after each update. A guess whose request hangs counts, although nothing has failed. */
+export function trackOutage() {
+  const isStalled = state.connection !== "online" || (state.game !== null && isSending(state.game));
+  if (isStalled && outageTimers.length === 0) {
+    outageTimers = [
+      setTimeout(() => update({ outage: "noticeable" }), NOTICEABLE_OUTAGE_MS),
+      setTimeout(() => update({ outage: "long" }), LONG_OUTAGE_MS),
+    ];
+  } else if (!isStalled) {
+    for (const timer of outageTimers.splice(0)) clearTimeout(timer);
+    if (state.outage) update({ outage: null });
+  }
 }
 
 /**

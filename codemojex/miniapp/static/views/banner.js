@@ -1,8 +1,11 @@
-/** A one-line banner about something outside this screen that needs the player's attention. */
+/** A banner about something outside this screen that needs the player's attention. */
 
+import { isInGroup, playInChat } from "../actions/chat.js";
 import { giveUp, resume } from "../actions/games.js";
+import { isSending } from "../actions/guesses.js";
 import { rivalNews, showRivals } from "../actions/rivals.js";
 import { t } from "../i18n.js";
+import { close } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { button, iconButton } from "./controls.js";
@@ -11,6 +14,7 @@ import { rivalHeadline } from "./rivals.js";
 
 export function banner() {
   const { game, inviter, room, screen, session } = state;
+  if (state.outage) return outage();
   if (!game || screen === "room") return null;
   const race = room?.game_id;
   if (race && race !== game.id && game.kind !== "group")
@@ -45,6 +49,20 @@ export function banner() {
   const idle = screen === "ending" || (game.kind === "solo" && game.guesses.length === 0);
   const news = idle && rivalNews();
   return news ? view(rivalHeadline(news), t("rivals-open"), showRivals) : null;
+}
+
+function outage() {
+  const { connection, game } = state;
+  const isClosed = connection === "maintenance"; // the chat is closed too
+  const status = isClosed ? t("outage-maintenance") : t("outage-retrying");
+  // Closing the app returns to the group, whose board shows the same game.
+  const [label, onclick] = isInGroup() ? [t("back-to-chat"), close] : playInChat();
+  return h(
+    "div.banner.outage",
+    { key: "outage", role: "alert" },
+    h("p", {}, game && isSending(game) ? t("outage-guess-saved") : status),
+    state.outage === "long" && !isClosed && button("quiet", label, onclick),
+  );
 }
 
 /**

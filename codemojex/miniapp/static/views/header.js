@@ -34,7 +34,7 @@ export function header() {
         icon("down"),
         (state.session?.daily.state === "new" || rivalNews()) && h("span.dot"),
       ),
-      h("span.status", {}, game && status(game), " ", state.connection !== "online" && connection()),
+      h("span.status", {}, state.connection === "online" ? game && status(game) : connection()),
       spoken(t("games")),
     ),
     game && timer(game),

@@ -1,11 +1,11 @@
 /** The contents of the sheets that list games, levels and other commands. */
 
+import { playInChat } from "../actions/chat.js";
 import { chooseLevel, play, playDaily, playInGroup, playWith, resume } from "../actions/games.js";
 import { showSheet } from "../actions/navigation.js";
 import { rivalNews, showRivals } from "../actions/rivals.js";
 import { showRoom } from "../actions/room.js";
 import { isolate, levelName, modeDescription, modeName, t, themeName } from "../i18n.js";
-import { switchToChat } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { button, menuItem, segmented } from "./controls.js";
@@ -103,9 +103,10 @@ export function levelsMenu({ levels, modes, themes }) {
 }
 
 /** @param {Session} session */
-export function mainMenu({ chat_link: chatLink, registered_at: registeredAt }) {
+export function mainMenu({ registered_at: registeredAt }) {
   const game = state.screen === "board" || state.screen === "ending" ? state.game : null;
   const canGiveUp = game && !game.ending && game.kind !== "daily" && !game.vote?.voted;
+  const [chatLabel, goToChat] = playInChat();
   return [
     h(
       "div.menu",
@@ -118,7 +119,7 @@ export function mainMenu({ chat_link: chatLink, registered_at: registeredAt }) {
       menuItem({ symbol: "🏆", title: t("leaderboard"), onclick: () => showSheet("leaderboard") }),
       menuItem({ symbol: "📖", title: t("help"), onclick: () => showSheet("help") }),
       registeredAt && menuItem({ symbol: "⚙️", title: t("settings"), onclick: () => showSheet("settings") }),
-      menuItem({ symbol: "💬", title: t("play-in-chat"), onclick: () => switchToChat(chatLink) }),
+      menuItem({ symbol: "💬", title: chatLabel, onclick: goToChat }),
       canGiveUp && menuItem({ symbol: "🏳️", title: t("give-up"), onclick: () => showSheet("give-up") }),
       game?.kind === "room" &&
         state.room &&

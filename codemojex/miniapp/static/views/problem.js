@@ -1,10 +1,11 @@
 /** The error screens that replace the game when it cannot be shown. Each tells the player what to do next. */
 
+import { isInGroup, openChat, playInChat } from "../actions/chat.js";
 import { play } from "../actions/games.js";
 import { retryLaunch } from "../actions/launch.js";
 import { showRoom } from "../actions/room.js";
 import { t } from "../i18n.js";
-import { canClose, close, switchToChat } from "../platform/telegram.js";
+import { canClose, close } from "../platform/telegram.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { button, emoji, screenTitle } from "./controls.js";
@@ -15,9 +16,9 @@ import { button, emoji, screenTitle } from "./controls.js";
 export function problem({ kind, detail = "" }) {
   /** @type {Record<ProblemKind, [string, string, string, ...Action[]]>} */
   const screens = {
-    outside: ["✈️", t("outside-title"), t("outside-text"), openChat],
+    outside: ["✈️", t("outside-title"), t("outside-text"), goToChat],
     expired: ["⏳", t("expired-title"), t("expired-text"), closeApp, playInChat],
-    banned: ["🚫", t("banned-title"), t("banned-text"), openChat, closeApp],
+    banned: ["🚫", t("banned-title"), t("banned-text"), goToChat, closeApp],
     maintenance: ["🛠️", t("maintenance"), t("maintenance-text"), tryAgain, closeApp], // the chat is closed too
     "not-member": ["🔒", t("not-member-title"), detail || t("not-member-text"), tryAgain, playInChat],
     unrecognized: ["👋", t("unrecognized-title"), detail, tryAgain, playInChat],
@@ -31,6 +32,10 @@ export function problem({ kind, detail = "" }) {
     wait: ["⏳", t("wait-title"), t("wait-text"), tryAgain, playInChat],
   };
   const [symbol, title, text, ...actions] = screens[kind];
+  const isAboutMembership = kind === "not-member" || kind === "unrecognized";
+  // The group's own board still works, and closing the app returns to it.
+  if (isInGroup() && actions.includes(tryAgain) && !actions.includes(closeApp) && !isAboutMembership)
+    actions.splice(1, 0, backToChat);
   const buttons = actions.map((action) => action()).filter((each) => each !== null);
   return [
     h(
@@ -39,6 +44,7 @@ export function problem({ kind, detail = "" }) {
       emoji(symbol),
       screenTitle(title),
       h("p.muted", {}, text),
+      isAboutMembership && h("p.muted", {}, t("not-member-advice")),
     ),
     h(
       "div.actions",
@@ -50,8 +56,6 @@ export function problem({ kind, detail = "" }) {
 
 /** @typedef {() => [string, () => unknown] | null} Action A button's label and handler; null if it cannot work here. */
 
-const goToChat = () => switchToChat(document.body.dataset.chatLink ?? "");
-
 /** @type {Action} */
 const tryAgain = () => [t("try-again"), retryLaunch];
 
@@ -59,10 +63,10 @@ const tryAgain = () => [t("try-again"), retryLaunch];
 const playHere = () => state.session && [t("play"), state.room ? showRoom : play];
 
 /** @type {Action} */
-const playInChat = () => [t("play-in-chat"), goToChat];
+const backToChat = () => [t("back-to-chat"), close];
 
 /** @type {Action} */
-const openChat = () => [t("open-chat"), goToChat];
+const goToChat = () => [t("open-chat"), openChat];
 
 /** @type {Action} */
 const closeApp = () => (canClose() ? [t("close"), close] : null);

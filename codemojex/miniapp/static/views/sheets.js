@@ -1,5 +1,6 @@
 /** The sheet: the page's only modal dialog, which slides up from the bottom. The browser manages its focus. */
 
+import { openChat } from "../actions/chat.js";
 import { removeFriend, replaceLink } from "../actions/friends.js";
 import { giveUp, replaceGame, takeHint } from "../actions/games.js";
 import { closeSheet, goBack } from "../actions/navigation.js";
@@ -113,6 +114,11 @@ function contentOf() {
       return [t("replace-title"), confirm(t("replace-text"), t("replace-confirm"), replaceGame)];
     case "leave":
       return [t("leave-title"), confirm(t("leave-text"), t("room-leave"), leaveRoom, t("leave-cancel"))];
+    case "start-chat":
+      return [
+        t("allow-messages"),
+        [h("p", {}, t("start-chat-first")), button("primary", t("open-chat"), openChat)],
+      ];
     default:
       return null;
   }

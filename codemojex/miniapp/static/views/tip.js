@@ -3,7 +3,7 @@
 import { hideTips } from "../actions/compose.js";
 import { t } from "../i18n.js";
 import { completed } from "../logic/draft.js";
-import { scored } from "../logic/snapshots.js";
+import { ownGuesses, scored } from "../logic/snapshots.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { explainResults } from "../wording.js";
@@ -25,6 +25,8 @@ export function tip(game) {
 /** @param {Game} game */
 function lesson(game) {
   const [first, ...later] = scored(game);
+  // Every lesson asks for a guess, which must wait for the previous one.
+  if (state.outage || (!first && ownGuesses(game, state.outbox).length > 0)) return null;
   if (!first) return completed(state.draft) ? t("tip-submit") : t("tip-begin", { n: game.places });
   switch (later.length) {
     case 0:

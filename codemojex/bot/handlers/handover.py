@@ -1,0 +1,24 @@
+"""Show in the chat what the Mini App was showing, or would have opened. Its "Play in chat" links lead here."""
+
+from __future__ import annotations
+
+from codemojex.bot.handlers import daily, friend_rooms, games
+from codemojex.bot.turn import Turn
+from codemojex.play.actions import friend_rooms as room_actions
+from codemojex.play.actions.games import show_board
+from codemojex.play.actions.handover import Destination, destination
+
+
+def resume(turn: Turn, game_id: int | None = None) -> None:
+    """Show the given game if the player can continue it. Otherwise show what an ordinary launch opens."""
+    match destination(turn.ctx, game_id):
+        case Destination.CURRENT_GAME:
+            show_board(turn.ctx)
+        case Destination.SOLO:
+            games.play_solo(turn)
+        case Destination.DAILY:
+            daily.play(turn)
+        case Destination.RACE:
+            room_actions.start(turn.ctx)
+        case Destination.LOBBY:
+            friend_rooms.show_room(turn)

@@ -1,0 +1,46 @@
+"""Decide where a player continues when they leave the Mini App for the chat."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from enum import Enum, auto
+
+from codemojex.game.refusals import NoSuchGame, NotYourGame
+from codemojex.play.actions.action import action
+from codemojex.play.actions.miniapp import views
+from codemojex.play.context import Context
+from codemojex.play.views.miniapp.snapshots import GameKind
+
+
+class Destination(Enum):
+    """What the chat shows."""
+
+    CURRENT_GAME = auto()
+    SOLO = auto()
+    DAILY = auto()
+    RACE = auto()
+    LOBBY = auto()
+
+
+@action(private_only=True)
+def destination(ctx: Context, game_id: int | None) -> Destination:
+    """Return the way to the given game if the player can continue it, or else to what an ordinary launch opens."""
+    session, kind = views.session(ctx), _open_game_kind(ctx, game_id)
+    if kind is GameKind.DAILY:
+        return Destination.DAILY
+    if kind in (GameKind.SOLO, GameKind.CHALLENGE):
+        return Destination.SOLO
+    if kind is GameKind.ROOM and session.room is not None and session.room.game_id == game_id:
+        return Destination.RACE
+    if session.game is not None:
+        return Destination.CURRENT_GAME
+    # In a room, a new game would start the other members' timer too.
+    return Destination.SOLO if session.room is None else Destination.LOBBY
+
+
+def _open_game_kind(ctx: Context, game_id: int | None) -> GameKind | None:
+    if game_id is not None:
+        with suppress(NoSuchGame, NotYourGame):
+            game = views.game(ctx, game_id)
+            return game.kind if game.ending is None else None
+    return None
