@@ -27,15 +27,6 @@ CONFLICTS = [
         ["test_a_value_that_would_change_is_refused", "test_any_value_at_all_arrives_equal"],
     ),
     (
-        ["71dd5f3"],
-        "The marker of a debounced id has one more field, which names the job that received its payload.",
-        [
-            "test_the_new_job_starts_as_soon_as_the_old_one_ends",
-            "test_the_checkers_find_what_is_wrong",
-            "test_after_any_operations_the_books_are_right",
-        ],
-    ),
-    (
         ["80f80da", "2272a5b"],
         "An expired lease costs one of several attempts only if the job ran alone.",
         ["test_lapsed_leases_count_towards_the_attempts", "test_a_job_whose_leases_lapsed_too_often"],

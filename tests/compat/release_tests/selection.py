@@ -19,7 +19,14 @@ RELEASED = "released_emq"
 
 _COMMAND = {(module, name) for module in ("emq.cli", "emq.cli.main") for name in ("app", "main")}
 # Internal names that helpers must share with the working tree, so that the release's own copy cannot replace them.
-_RENAMED = {("emq.connection.resp", "MORE"): "INCOMPLETE", ("emq.nodes", "_Process"): "_ProcessIdentity"}
+_RENAMED = {
+    ("emq.resp", "MORE"): "INCOMPLETE",
+    ("emq.connection.wire", "MORE"): "INCOMPLETE",
+    ("emq.connection.resp", "MORE"): "INCOMPLETE",
+    ("emq.nodes", "_Process"): "_ProcessIdentity",
+}
+# A helper's script recognizes a finished job's marker by counting its fields, and a marker may now have one more.
+_HAS_RESULT, _HAS_HOLDER = (f"redis.call('HEXISTS', key, '{field}')" for field in ("result", "folded_into"))
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 _SENTENCE = re.compile(r"\w[,.:;]? +\S*\w|[a-z] $|^ [a-z]")
 _PRIVATE = re.compile(r"_(?!_|(asdict|fields|replace)$)")
@@ -49,7 +56,7 @@ class Api:
 
 def adapt(source, api):
     """Return a module's new source, the names of the tests that remain, and the names of the removed tests."""
-    tree = ast.parse(source)
+    tree = ast.parse(source.replace(_HAS_RESULT, f"{_HAS_RESULT} + {_HAS_HOLDER}"))
     tests = [
         node.name for node in tree.body if isinstance(node, _FUNCTIONS) and node.name.startswith("test_")
     ]
@@ -226,6 +233,7 @@ class _Adapter(ast.NodeTransformer):
         if module.startswith("codemojex"):
             return ast.parse(f"{alias.asname or alias.name} = None").body[0]
         if new_name := _RENAMED.get((module, alias.name)):
+            module = self._api.locate(module, new_name)
             alias = ast.alias(new_name, alias.asname or alias.name)
         elif (module, alias.name) in _COMMAND:
             module = "emq.cli.main"
