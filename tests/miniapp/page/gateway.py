@@ -49,9 +49,10 @@ def refusal(code: int, reason: str, message: str = "") -> Fault:
 async def cut(request: web.BaseRequest) -> web.StreamResponse:
     """Close the connection in the middle of the response. A browser retries by itself if no byte has arrived."""
     response = web.StreamResponse(headers={"Content-Length": "100"})
-    await response.prepare(request)
-    await response.write(b" ")
-    request.transport.close()
+    with contextlib.suppress(ConnectionError):  # the page may have gone already
+        await response.prepare(request)
+        await response.write(b" ")
+        request.transport.close()
     return response
 
 
