@@ -25,6 +25,6 @@ def private_url() -> str:
         return process_server_url()
     except NoServer as error:
         raise ImproperlyConfigured(
-            "Tests use a private queue server, and it could not be started. Install the emq[testing] extra, "
+            "Tests use a private queue server, and it could not be started. Install emq's testing extra, "
             "or set TEST_URL in the OPTIONS of the TASKS setting."
         ) from error

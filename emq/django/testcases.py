@@ -42,7 +42,7 @@ class RunTasksMixin:
 def run_tasks(*, skip_delays: bool | Duration = False) -> None:
     """See `RunTasksMixin.run_tasks`."""
     if find_spec("pytest") is None:
-        raise ImproperlyConfigured("run_tasks needs the emq[testing] extra")
+        raise ImproperlyConfigured("run_tasks needs pytest, which emq's testing extra installs")
     from ..testing import run_until_empty  # deferred: it imports pytest
 
     handler = build_handler(_run_in_test_thread)

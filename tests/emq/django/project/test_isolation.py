@@ -58,7 +58,7 @@ def test_a_missing_server_program_is_an_error(monkeypatch):
     monkeypatch.setattr("emq.embedded.temporary._url_by_pid", {})
 
     assert checks.run_checks() == []
-    with pytest.raises(ImproperlyConfigured, match=r"emq\[testing\].*TEST_URL"):
+    with pytest.raises(ImproperlyConfigured, match=r"testing extra.*TEST_URL"):
         tasks.add.enqueue(1)
 
 
