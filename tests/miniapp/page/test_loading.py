@@ -61,9 +61,15 @@ async def test_the_app_starts_after_failed_requests_and_then_launches_from_its_c
     while gateway.requests.count(next(each for each in gateway.requests if "/state.js" in each)) < 2:
         await visitor.page.clock.fast_forward(8_000)
     await app.shows("board")
-    await app.guesses(FAR)
+    async with visitor.page.expect_request("**/guesses") as guess:
+        await app.guesses(FAR)
     assert all(rule.hits for rule in rules)
     assert gateway.requests.count("/") == 1
+    # The result can arrive before the guess is acknowledged, and the next launch would then send the guess again.
+    await visitor.page.wait_for_function(
+        "(key) => !Object.values(localStorage).some((value) => value.includes(key))",
+        arg=(await guess.value).headers["idempotency-key"],
+    )
 
     app = await visitor.opens()
     await expect(app.results).to_contain_text([FAR])
