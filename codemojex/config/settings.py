@@ -100,6 +100,20 @@ def _check_folder(value: Path) -> Path:
     return value
 
 
+def _check_optional_folder(value: Path | None) -> Path | None:
+    return None if value is None else _check_folder(value)
+
+
+def _parse_chat_id(value: object) -> object:
+    """Accept any dash as the minus sign of a group's id, because web pages and word processors replace it."""
+    if value is None:
+        return None
+    text = re.sub(r"^[\u2010-\u2015\u2212]", "-", str(value))
+    if not re.fullmatch(r"-?[1-9][0-9]{0,17}", text):
+        raise ValueError("must be a chat's numeric id, like 123456789 or -1001234567890, not a name or link")
+    return int(text)
+
+
 def _strip_trailing_slash(value: object) -> object:
     return value.rstrip("/") if isinstance(value, str) else value
 
@@ -280,6 +294,10 @@ class Settings(BaseSettings):
     games_kept_days: int = Field(0, ge=0, le=36_500)
     poison_kept_days: int = Field(0, ge=0, le=36_500)
 
+    backup_dir: Annotated[Path | None, AfterValidator(_check_optional_folder)] = None
+    backups_kept: int = Field(7, ge=1, le=3_650)
+
+    operator_chat_id: Annotated[int | None, BeforeValidator(_parse_chat_id)] = None
     ops_listen: Annotated[str | None, AfterValidator(_check_optional_address)] = None
     console_token: Annotated[SecretStr | None, AfterValidator(_check_console_token)] = None
     sentry_dsn: SecretStr | None = None
@@ -364,6 +382,11 @@ class Settings(BaseSettings):
             if self.database_url is None and default_has_database and not home_has_database
             else None
         )
+
+    @property
+    def backup_folder(self) -> Path | None:
+        """BACKUP_DIR as an absolute path with `~` expanded; None if daily backups are off."""
+        return None if self.backup_dir is None else self.backup_dir.expanduser().absolute()
 
     @property
     def webhook_address(self) -> tuple[str, int]:
