@@ -1,0 +1,1 @@
+"""Daily backups: their schedule, rotation and status. `codemojex.store.backups` writes the files."""
