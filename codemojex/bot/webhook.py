@@ -64,6 +64,7 @@ SECRET_FILE = "webhook.secret"  # noqa: S105 - the file's name
 SECRET_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - the header's name
 
 _BATCH_SIZE = 100
+_TELEGRAM_MAX_CONNECTIONS = 100
 _MAX_IN_FLIGHT = 1_000
 _BODY_TIMEOUT_S = 15.0
 _SHUTDOWN_TIMEOUT_S = 5
@@ -112,8 +113,20 @@ async def register(bot: Bot, address: WebhookAddress) -> None:
         TelegramError: the call failed.
     """
     await bot.set_webhook(
-        address.url, allowed_updates=ALLOWED_UPDATES, secret_token=address.secret, drop_pending_updates=False
+        address.url,
+        max_connections=_max_connections(),
+        allowed_updates=ALLOWED_UPDATES,
+        secret_token=address.secret,
+        drop_pending_updates=False,
     )
+
+
+def _max_connections() -> int:
+    """Return the most connections that Telegram can open and the listener can accept.
+
+    A connection carries one update per round trip and commit, so Telegram's default of 40 would limit throughput.
+    """
+    return min(_TELEGRAM_MAX_CONNECTIONS, file_shares().webhook)
 
 
 def _endpoint(url: str) -> tuple[str | None, int | None, str]:
@@ -205,6 +218,9 @@ class Webhook:
             return
         self.checked_at = time.monotonic()
         self.last_error = self._delivery_error(info)
+        # An earlier release resets the limit when it starts. Registering clears Telegram's record of a delivery error.
+        if not self.last_error and info.max_connections not in (None, _max_connections()):
+            await self._register_with_retry()
 
     def _delivery_error(self, info: WebhookInfo) -> str:
         """Return Telegram's last delivery error, if updates are pending and none was committed after the error."""

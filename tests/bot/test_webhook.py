@@ -21,6 +21,7 @@ from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress, load_o
 from codemojex.concurrency.batcher import Batcher
 from codemojex.config.settings import WEBHOOK_SECRET_PATTERN, BadSettings
 from codemojex.local.telegram import LocalTelegram
+from codemojex.net.open_files import FileShares
 from codemojex.store.errors import StoreDown
 from tests.emq.core.topologies import free_ports
 from tests.log_events import events
@@ -305,3 +306,34 @@ def test_damaged_secret_file_is_replaced_with_a_valid_secret(tmp_path, contents)
 
     assert WEBHOOK_SECRET_PATTERN.fullmatch(secret)
     assert load_or_create_secret(path) == secret
+
+
+@pytest.mark.parametrize(("files", "connections"), [(1_024, 100), (256, 32)])
+async def test_webhook_asks_for_as_many_connections_as_telegram_and_the_listener_allow(
+    telegram: LocalTelegram, monkeypatch: pytest.MonkeyPatch, files: int, connections: int
+) -> None:
+    monkeypatch.setattr(webhooks, "file_shares", lambda: FileShares.of(files))
+    async with listening(telegram, FakeIntake()):
+        await until(lambda: _is_registered(telegram), "the webhook is registered")
+        assert telegram.webhook.max_connections == connections
+
+
+async def test_webhook_is_registered_again_only_if_its_connection_limit_was_changed(
+    telegram: LocalTelegram,
+) -> None:
+    address = WebhookAddress("http://127.0.0.1:1/hook", "127.0.0.1", 1, SECRET)
+    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as bot:
+        webhook = Webhook(bot, FakeIntake().handle, address)
+        webhook.is_set = True
+        await bot.set_webhook(address.url, secret_token=SECRET)  # as an earlier release does
+
+        for _ in range(2):
+            await webhook.compare(await bot.get_webhook_info())
+
+    assert telegram.webhook.max_connections == 100
+    assert telegram.responses["setWebhook", 200] == 2
+    assert (webhook.is_set, webhook.last_error) == (True, "")
+
+
+async def _is_registered(telegram: LocalTelegram) -> bool:
+    return telegram.webhook is not None

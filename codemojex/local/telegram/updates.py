@@ -2,9 +2,11 @@
 
 An update is removed only when it is confirmed, by a later getUpdates with a higher offset or by a 2xx response. A new
 getUpdates request ends a waiting one with 409. A webhook receives each chat's updates in order, and a failed delivery
-is retried with backoff without delaying other chats.
+is retried with backoff without delaying other chats. Each connection carries one update at a time, so a webhook receives
+at most ``max_connections`` updates per round trip.
 
-Not simulated: a method call in a webhook's response, and the expiry of updates after 24 hours.
+Not simulated: a method call in a webhook's response, the expiry of updates after 24 hours, and the limit of 20 new
+webhook connections a second.
 """
 
 from __future__ import annotations
@@ -12,7 +14,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections import OrderedDict, deque
-from collections.abc import Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from itertools import count, islice
@@ -239,9 +241,16 @@ class Delivery:
 
 
 class WebhookPusher:
-    """Delivers queued updates to the webhook, if one is set."""
+    """Delivers queued updates to the webhook, if one is set.
 
-    def __init__(self, updates: UpdateQueue, retries: WebhookRetries) -> None:
+    Args:
+        travel: waits while a request or a response crosses the network.
+    """
+
+    def __init__(
+        self, updates: UpdateQueue, retries: WebhookRetries, travel: Callable[[], Awaitable[None]]
+    ) -> None:
+        self._travel = travel
         self._updates = updates
         self._retries = retries
         self._lanes: dict[int, deque[tuple[int, Raw]]] = {}
@@ -320,7 +329,9 @@ class WebhookPusher:
         retry = Retry(self._retries.pause_s, self._retries.longest_pause_s, rng=lambda: 1.0)
         while True:
             async with self._connection_slots:
+                await self._travel()
                 delivery = await self._post(webhook, update)
+                await self._travel()
             self.deliveries.append(delivery)
             if delivery.taken:
                 return

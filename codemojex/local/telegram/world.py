@@ -157,7 +157,7 @@ class Options:
     latency_s: float = 0.0
     """The simulated round-trip time of a Bot API request.
 
-    Half of it passes before the request takes effect, and half afterwards. Webhook deliveries are not delayed.
+    Half of it passes before the request takes effect, and half afterwards. See also ``webhook_latency_s``.
     """
     sleep: Callable[[float], Awaitable[object]] = asyncio.sleep
     """The sleep function for simulated latency, delays and flood waits. Replace it together with ``clock``."""
@@ -166,9 +166,11 @@ class Options:
     """Keep each message's earlier versions and the event log. Load tests turn this off to save memory."""
     main_web_app: str | None = None
     """The URL of the main Mini App, as set with BotFather. ``t.me/BOT?startapp`` links open it."""
+    webhook_latency_s: float = 0.0
+    """The simulated round-trip time of a webhook delivery, which occupies one connection for all of that time."""
 
     def __post_init__(self) -> None:
-        for name in ("global_limit", "latency_s"):
+        for name in ("global_limit", "latency_s", "webhook_latency_s"):
             if not getattr(self, name) >= 0:
                 raise ValueError(f"{name} must be at least 0, not {getattr(self, name)}")
 
@@ -191,7 +193,7 @@ class World:
         self.counters = counters
         self.options = options
         self.updates = UpdateQueue()
-        self.webhook_pusher = WebhookPusher(self.updates, options.patience)
+        self.webhook_pusher = WebhookPusher(self.updates, options.patience, self._travel_to_webhook)
         self.users: dict[int, User] = {}
         self.chats: dict[int, Chat] = {}
         self.commands: dict[tuple[str, str], list[Raw]] = {}
@@ -211,6 +213,10 @@ class World:
     def now(self) -> int:
         """Return the time in Unix seconds."""
         return int(self.options.clock())
+
+    async def _travel_to_webhook(self) -> None:
+        if self.options.webhook_latency_s:
+            await self.options.sleep(self.options.webhook_latency_s / 2)
 
     # -- chats and messages ---------------------------------------------------------------
 

@@ -134,6 +134,28 @@ async def test_concurrent_deliveries_never_exceed_max_connections(
     assert (await bot.get_webhook_info()).max_connections == 2
 
 
+async def test_a_delivery_occupies_its_connection_for_the_whole_round_trip(endpoint: Endpoint) -> None:
+    legs: asyncio.Queue[tuple[float, asyncio.Event]] = asyncio.Queue()
+
+    async def travel(seconds: float) -> None:
+        legs.put_nowait((seconds, arrived := asyncio.Event()))
+        await arrived.wait()
+
+    async with (
+        LocalTelegram(options=Options(webhook_latency_s=0.2, sleep=travel)) as tg,
+        telegram.Bot(tg.token, base_url=f"{tg.url}/bot") as bot,
+        asyncio.timeout(10),
+    ):
+        await bot.set_webhook(endpoint.url, max_connections=1)
+        for name in ("Ada", "Bo"):
+            await tg.person(name).send("x")
+        for accepted, pending in ((0, 2), (1, 2), (1, 1), (2, 1)):
+            seconds, arrived = await legs.get()
+            assert (seconds, len(endpoint.accepted), len(tg.pending())) == (0.1, accepted, pending)
+            assert legs.empty()
+            arrived.set()
+
+
 async def test_only_allowed_update_kinds_are_delivered(
     ada: Person, bot: telegram.Bot, endpoint: Endpoint
 ) -> None:
