@@ -44,6 +44,8 @@ def call_telegram(settings: Settings, call: Callable[[Bot], Awaitable[T]]) -> T:
             "TELEGRAM_TOKEN: Telegram rejects this token. Ask @BotFather for the current one."
         ) from None
     except BadRequest as error:
+        if "webhook" not in error.message.lower():
+            raise CommandError(f"Telegram rejected the request: {error.message}.") from None
         raise BadSettings(
             f"WEBHOOK_URL: Telegram rejects this URL: {error.message}. "
             "Use HTTPS, a public host name, and port 443, 80, 88 or 8443."
