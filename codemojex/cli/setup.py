@@ -5,8 +5,9 @@ from __future__ import annotations
 import os
 import re
 import shlex
+import shutil
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import asdict
 from functools import partial
 from pathlib import Path
@@ -58,23 +59,43 @@ def init(
     """Set up a bot: write `.env`, create the database and run the checks.
 
     Settings from the environment are saved too, so that later commands use the same servers.
-    Existing lines are kept. For a new database, retention periods are added.
+    Existing lines are kept. Daily backups are turned on and, for a new database, retention periods are added.
     If another bot uses the default data folder, this bot gets its own.
     """
     from codemojex.cli.doctor.checks import print_findings, run_checks
     from codemojex.cli.doctor.findings import Level
+    from codemojex.store import revision
+    from codemojex.store.errors import StoreError
+    from codemojex.telemetry.logs import start_logs
 
     file = _open_settings_file()
     saved_values = {name: entry.value for name, entry in file.entries.items() if entry.value}
-    username = _save_settings(file, saved_values, token, replace)
+    settings, username = _verified_settings(file, token.strip() or saved_values.get("TELEGRAM_TOKEN"))
+    changes = _changes_from_environment(file, saved_values, settings.token(), replace)
+    start_logs(settings)
+    added_values: dict[str, str] = {}
+    try:
+        if folder := runtime.run(lambda: _make_separate_home_if_needed(settings)):
+            settings = settings.model_copy(update={"codemojex_home": folder})
+            added_values["CODEMOJEX_HOME"] = str(folder)
+        previous_url = runtime.run(lambda: _find_previous_database_url(settings, saved_values))
+        # Retention stays off if players were left in another database, or it would delete history that is copied later.
+        if not previous_url and revision.is_new(settings.store_url):
+            added_values |= _absent(file, _DEFAULT_RETENTION_DAYS)
+    except (StoreError, BadSettings):
+        file.update(changes)  # so that the next attempt does not ask for the token again
+        raise
+    added_values |= backup_setting(file, settings)
+    # Write everything at once, and before creating the database. After an interruption it would no longer count as new.
+    if changes or added_values:
+        file.update(changes | added_values)
     progress = partial(echo, err=as_json)
     progress(f"Saved the settings for @{username} in {file.path}")
-    if folder := runtime.run(lambda: _make_separate_home_if_needed(read_settings())):
-        _open_settings_file().update({"CODEMOJEX_HOME": str(folder)})
-        progress(
-            f"Another bot uses the default data folder: wrote CODEMOJEX_HOME={folder} to {file.path.name}."
-        )
-    previous_url = _prepare_database(saved_values, progress)
+    for line in _describe_added_values(added_values):
+        progress(line)
+    if settings.database_url is None:
+        settings.make_home()
+    progress(revision.upgrade(settings.store_url, settings.daily_tz))
     findings = runtime.run(lambda: run_checks(read_settings()))
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
@@ -92,7 +113,8 @@ def init(
                 f"  DATABASE_URL={shlex.quote(previous_url)} codemojex{option} db copy TARGET_URL"
             )
         if ok:
-            echo(f"\nNext, in this folder: codemojex{option} up")
+            echo(f"\nTo install the bot as a service, run this in this folder: codemojex{option} deploy")
+            echo(f"To try it in this terminal first: codemojex{option} up")
     if not ok:
         raise SystemExit(1)
 
@@ -108,15 +130,19 @@ def _open_settings_file() -> EnvFile:
     return file
 
 
-def _save_settings(file: EnvFile, saved_values: Mapping[str, str], token: str, replace: bool) -> str:
-    """Validate the token and the exported settings, write them to the file, and return the bot's username."""
-    settings = read_settings(
-        _env_file=... if file.path.exists() else None,
-        telegram_token=token.strip() or saved_values.get("TELEGRAM_TOKEN"),
-    )
+def _verified_settings(file: EnvFile, token: str | None) -> tuple[Settings, str]:
+    """Return the settings with a token that Telegram accepts, and the bot's username. Ask for a missing token."""
+    settings = read_settings(_env_file=... if file.path.exists() else None, telegram_token=token)
     token, username = (
         _verify_token(settings, settings.token()) if settings.telegram_token else _ask_for_token(settings)
     )
+    return settings.model_copy(update={"telegram_token": SecretStr(token)}), username
+
+
+def _changes_from_environment(
+    file: EnvFile, saved_values: Mapping[str, str], token: str, replace: bool
+) -> dict[str, str]:
+    """Return the token and the exported settings that the file lacks. Ask before replacing a saved value."""
     new_values = {
         name: value for name in SETTING_NAMES if (value := os.environ.get(name, "").strip("\r\n"))
     } | {"TELEGRAM_TOKEN": token}
@@ -125,9 +151,7 @@ def _save_settings(file: EnvFile, saved_values: Mapping[str, str], token: str, r
         conflict = f"{file.path} has a different {conflicts}"
         if not (sys.stdin.isatty() and typer.confirm(f"{conflict}. Replace it?", err=True)):
             raise BadSettings(f"{conflict} and was not changed; add --replace to overwrite it.")
-    if changes:
-        file.update(changes)
-    return username
+    return changes
 
 
 def _ask_for_token(settings: Settings) -> tuple[str, str]:
@@ -175,31 +199,8 @@ async def _make_separate_home_if_needed(settings: Settings) -> Path | None:
     return data_folder.make_subfolder(home, settings.bot_id)
 
 
-def _prepare_database(saved_values: Mapping[str, str], progress: Callable[[str], None]) -> str | None:
-    """Create or upgrade the schema.
-
-    If this database has no players but a previously used database may have some, return that database's redacted URL.
-    """
-    from codemojex.store import revision
-    from codemojex.telemetry.logs import start_logs
-
-    settings = read_settings()
-    start_logs(settings)
-    if settings.database_url is None:
-        settings.make_home()
-    is_new = revision.is_new(settings.store_url)
-    progress(revision.upgrade(settings.store_url, settings.daily_tz))
-    if previous_url := runtime.run(lambda: _find_previous_database_url(settings, saved_values)):
-        return redact_url(
-            previous_url
-        )  # leave retention off, or it would delete history that is copied later
-    if is_new:
-        _enable_retention(progress)
-    return None
-
-
 async def _find_previous_database_url(settings: Settings, saved_values: Mapping[str, str]) -> str | None:
-    """Return the URL of a previously used database that may have players, if the configured database has none.
+    """Return the redacted URL of a previously used database that may have players, if the configured one has none.
 
     The candidates are the DATABASE_URL that was saved in the settings file and the default SQLite file.
     """
@@ -208,30 +209,37 @@ async def _find_previous_database_url(settings: Settings, saved_values: Mapping[
 
     if (await read_database_usage(settings.store_url)).players:
         return None
-    default_url = read_settings(
-        database_url=None, codemojex_home=saved_values.get("CODEMOJEX_HOME", settings.home)
-    ).store_url
+    saved_home = Path(saved_values.get("CODEMOJEX_HOME", settings.home))
+    default_url = settings.model_copy(update={"database_url": None, "codemojex_home": saved_home}).store_url
     for url in filter(None, (saved_values.get("DATABASE_URL"), default_url)):
         try:
             if (await read_database_usage(url)).may_have_players_for(settings.bot_id):
-                return url
+                return redact_url(url)
         except MalformedDatabaseUrl:
             continue
         except StoreError:
-            return url  # an unavailable database may still have players
+            return redact_url(url)  # an unavailable database may still have players
     return None
 
 
-def _enable_retention(progress: Callable[[str], None]) -> None:
-    """Write a retention period for each retention setting that is absent. An empty value counts as present."""
-    file = _open_settings_file()
-    sources = find_sources(_DEFAULT_RETENTION_DAYS, file)
-    if new_values := {
-        name: days for name, days in _DEFAULT_RETENTION_DAYS.items() if sources[name].kind == "default"
-    }:
-        file.update(new_values)
-        progress(
-            f"New database: wrote {', '.join(f'{name}={days}' for name, days in new_values.items())} "
-            f"to {file.path.name}."
-        )
-        progress("Older data will be deleted. Set these to 0 to keep everything.")
+def backup_setting(file: EnvFile, settings: Settings) -> dict[str, str]:
+    """Return the setting that turns on daily backups, or nothing if BACKUP_DIR is present or pg_dump is missing."""
+    if not settings.store_url.startswith("sqlite") and shutil.which("pg_dump") is None:
+        return {}
+    return _absent(file, {"BACKUP_DIR": str(settings.home.absolute() / "backups")})
+
+
+def _absent(file: EnvFile, values: Mapping[str, str]) -> dict[str, str]:
+    """Return the values that neither the file nor the environment sets. An empty value counts as set."""
+    sources = find_sources(values, file)
+    return {name: value for name, value in values.items() if sources[name].kind == "default"}
+
+
+def _describe_added_values(values: Mapping[str, str]) -> Iterator[str]:
+    if "CODEMOJEX_HOME" in values:
+        yield f"Another bot uses the default data folder: wrote CODEMOJEX_HOME={values['CODEMOJEX_HOME']}."
+    if periods := [f"{name}={values[name]}" for name in _DEFAULT_RETENTION_DAYS if name in values]:
+        yield f"New database: wrote {', '.join(periods)}."
+        yield "Older data will be deleted. Set these to 0 to keep everything."
+    if "BACKUP_DIR" in values:
+        yield f"Daily backups are on: wrote BACKUP_DIR={values['BACKUP_DIR']}."

@@ -6,6 +6,7 @@ skips lines that it cannot parse. Messages never quote the file, since any line 
 
 from __future__ import annotations
 
+import contextlib
 import io
 import os
 import re
@@ -107,6 +108,10 @@ class EnvFile:
         Raises:
             EnvFileError: the file cannot be written.
         """
+        replace_settings_file(self.path, self.with_values(values))
+
+    def with_values(self, values: Mapping[str, str]) -> bytes:
+        """Return the contents that `update` would write."""
         text, missing_values = "", dict(values)
         for binding in self._bindings:
             name, original_text = (binding.key or "").upper(), binding.original.string
@@ -119,9 +124,7 @@ class EnvFile:
         if text and not text.endswith("\n"):
             text += "\n"
         text += "".join(f"{name}={_quote(value)}\n" for name, value in missing_values.items())
-        _replace_atomically(
-            self.path.resolve(), text.replace("\n", self._newline).encode("utf-8", "surrogateescape")
-        )
+        return text.replace("\n", self._newline).encode("utf-8", "surrogateescape")
 
     def _assignments(self) -> Iterator[Entry]:
         variables = ChainMap[str, str]({}, os.environ)
@@ -213,7 +216,13 @@ def _quote(value: str) -> str:
     return f"'{escaped_value}'"
 
 
-def _replace_atomically(path: Path, data: bytes) -> None:
+def replace_settings_file(path: Path, data: bytes) -> None:
+    """Replace a file atomically, with mode 0600. If root does so, the file keeps its owner, which may be a service.
+
+    Raises:
+        EnvFileError: the file cannot be written.
+    """
+    path = path.resolve()
     if path.exists() and not path.is_file():
         raise EnvFileError(f"Cannot write the settings file {path}: it is not a regular file.")
     try:
@@ -224,6 +233,8 @@ def _replace_atomically(path: Path, data: bytes) -> None:
                 file.write(data)
                 file.flush()
                 os.fsync(file.fileno())
+            with contextlib.suppress(FileNotFoundError, PermissionError):
+                os.chown(temp_path, path.stat().st_uid, path.stat().st_gid)
             temp_path.replace(path)
     except OSError as error:
         raise EnvFileError(f"Cannot write the settings file {path}: {error.strerror}.") from None

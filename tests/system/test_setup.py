@@ -9,9 +9,14 @@ from functools import partial
 
 import pytest
 from dotenv import dotenv_values
+from telegram.error import BadRequest
 
+from codemojex.cli.bot_api import call_telegram
 from codemojex.cli.settings import env_template
+from codemojex.config.errors import CommandError
+from codemojex.config.settings import Settings
 from codemojex.local.telegram import LocalTelegram
+from codemojex.store import revision
 from codemojex.store.engine import open_store
 from tests.commands import run_codemojex
 from tests.play.makers import open_table
@@ -93,6 +98,56 @@ async def test_init_enables_retention_for_a_new_database_and_says_so(init, short
     assert _retention(short_folder) == ["0", "90", "14"]
     assert "GAMES_KEPT_DAYS=90, POISON_KEPT_DAYS=14" in done.stdout
     assert "keeping sent messages forever, games for 90 days" in done.stdout
+
+
+async def test_init_interrupted_after_creating_the_database_has_saved_every_setting(
+    init, short_folder, monkeypatch
+):
+    token, run = init
+    upgrade = revision.upgrade
+
+    def upgrade_then_interrupt(*arguments):
+        upgrade(*arguments)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(revision, "upgrade", upgrade_then_interrupt)
+
+    assert (await run(TELEGRAM_TOKEN=token)).returncode == 130
+    assert _retention(short_folder) == ["14", "90", "14"]
+    assert dotenv_values(short_folder / ".env")["BACKUP_DIR"] == f"{short_folder}/backups"
+
+
+async def test_init_keeps_backups_off_if_the_setting_is_empty(init, short_folder):
+    token, run = init
+    (short_folder / ".env").write_text("BACKUP_DIR=\n")
+
+    assert (await run(TELEGRAM_TOKEN=token)).returncode == 0
+    assert dotenv_values(short_folder / ".env")["BACKUP_DIR"] == ""
+
+
+async def test_init_saves_the_token_if_the_database_is_unavailable(init, short_folder):
+    token, run = init
+
+    done = await run(TELEGRAM_TOKEN=token, DATABASE_URL=f"postgresql:///game?host={short_folder}")
+
+    assert done.returncode == 1
+    assert dotenv_values(short_folder / ".env")["TELEGRAM_TOKEN"] == token
+
+
+@pytest.mark.parametrize(
+    ("description", "blames_the_url"),
+    [("Chat not found", False), ("Bad webhook: failed to resolve host", True)],
+)
+async def test_only_a_rejected_webhook_is_blamed_on_its_url(description, blames_the_url):
+    async def reject(_):
+        raise BadRequest(description)
+
+    async with LocalTelegram() as telegram:
+        settings = Settings(None, telegram_api_url=telegram.url, telegram_token=telegram.token)
+        with pytest.raises(CommandError, match=description) as raised:
+            await asyncio.to_thread(call_telegram, settings, reject)
+
+    assert ("WEBHOOK_URL" in str(raised.value)) is blames_the_url
 
 
 async def test_init_leaves_retention_off_for_an_existing_database(init, short_folder, database_url):
