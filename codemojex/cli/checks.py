@@ -21,12 +21,25 @@ def doctor(
             "--preflight", help="Skip the check for running processes. Use this before starting the bot."
         ),
     ] = False,
+    live: Annotated[
+        bool,
+        typer.Option(
+            "--live",
+            help="Instead, send, edit and delete test messages in the operator's chat, "
+            "and compare Telegram's responses with what the game assumes.",
+        ),
+    ] = False,
 ) -> None:
     """Check the settings, database, queue, Telegram and running processes, and suggest fixes.
 
     Exits with 1 if a check fails.
     """
     settings = load_settings()
+    if live:
+        from codemojex.cli.doctor.live.command import run_live
+
+        run_live(settings, as_json=as_json)
+        return
     from codemojex.cli.doctor.checks import print_findings, run_checks
     from codemojex.cli.doctor.findings import Level
     from codemojex.cli.doctor.roles import check_roles

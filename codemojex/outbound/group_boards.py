@@ -16,7 +16,7 @@ from codemojex.game.modes import Mode
 from codemojex.game.scoring import max_points
 from codemojex.outbound import render_cards
 from codemojex.outbound.limits.rate_limits import Budgets
-from codemojex.outbound.messages import CatchUp, Housekeeping, Outgoing, Reaction, guess_ids_of
+from codemojex.outbound.messages import CatchUp, Housekeeping, Outgoing, Reaction, ReactionEmoji, guess_ids_of
 from codemojex.play.outbox import board_messages, cards, kinds
 from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card
@@ -232,7 +232,9 @@ def choose_reaction(result: Notice) -> Reaction | None:
         return None
     places = len(result.data["symbols"])
     if result.data["total"] == max_points(places) or result.data.get("exact") == places:
-        return Reaction(result.reply_to, "🎉")
+        return Reaction(result.reply_to, ReactionEmoji.CORRECT)
     if "points" not in Mode(result.data["mode"]).spec.reveals:
-        return Reaction(result.reply_to, "👌")
-    return Reaction(result.reply_to, "🔥" if result.data.get("new_best") else "👍")
+        return Reaction(result.reply_to, ReactionEmoji.SCORED)
+    return Reaction(
+        result.reply_to, ReactionEmoji.NEW_BEST if result.data.get("new_best") else ReactionEmoji.NOT_BEST
+    )

@@ -10,6 +10,7 @@ import gzip
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from enum import StrEnum
 from typing import Any, NamedTuple
 
 import structlog
@@ -32,6 +33,15 @@ class Document:
 
     name: str
     content: bytes
+
+
+class ReactionEmoji(StrEnum):
+    """The reactions to a guess. Telegram accepts only the emojis on its own list."""
+
+    CORRECT = "🎉"
+    SCORED = "👌"
+    NEW_BEST = "🔥"
+    NOT_BEST = "👍"
 
 
 @dataclass(frozen=True, slots=True)

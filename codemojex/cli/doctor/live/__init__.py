@@ -1,0 +1,1 @@
+"""`codemojex doctor --live`, which tests the real Bot API in the operator's chat."""
