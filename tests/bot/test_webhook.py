@@ -315,7 +315,7 @@ async def test_webhook_asks_for_as_many_connections_as_telegram_and_the_listener
     monkeypatch.setattr(webhooks, "file_shares", lambda: FileShares.of(files))
     async with listening(telegram, FakeIntake()):
         await until(lambda: _is_registered(telegram), "the webhook is registered")
-        assert telegram.webhook.max_connections == connections
+        assert telegram.world.webhook_pusher.webhook.max_connections == connections
 
 
 async def test_webhook_is_registered_again_only_if_its_connection_limit_was_changed(
@@ -330,10 +330,10 @@ async def test_webhook_is_registered_again_only_if_its_connection_limit_was_chan
         for _ in range(2):
             await webhook.compare(await bot.get_webhook_info())
 
-    assert telegram.webhook.max_connections == 100
+    assert telegram.world.webhook_pusher.webhook.max_connections == 100
     assert telegram.responses["setWebhook", 200] == 2
     assert (webhook.is_set, webhook.last_error) == (True, "")
 
 
 async def _is_registered(telegram: LocalTelegram) -> bool:
-    return telegram.webhook is not None
+    return telegram.world.webhook_pusher.webhook is not None

@@ -2,8 +2,8 @@
 
 An update is removed only when it is confirmed, by a later getUpdates with a higher offset or by a 2xx response. A new
 getUpdates request ends a waiting one with 409. A webhook receives each chat's updates in order, and a failed delivery
-is retried with backoff without delaying other chats. Each connection carries one update at a time, so a webhook receives
-at most ``max_connections`` updates per round trip.
+is retried with backoff without delaying other chats. Each connection carries one update at a time, so a webhook
+receives at most ``max_connections`` updates per round trip.
 
 Not simulated: a method call in a webhook's response, the expiry of updates after 24 hours, and the limit of 20 new
 webhook connections a second.
