@@ -163,6 +163,10 @@ rooms = Table(
     Column("day", String(10), unique=True),  # dailies only: the local date, YYYY-MM-DD
     # Link rooms only: the member count at which a game starts automatically; null: started manually.
     Column("awaits", Integer),
+    # Dailies only; see play/lifecycle/daily_ending.py. They have no table of their own, because a backup made by
+    # version 0.2.0 would omit it.
+    Column("ending", Text),  # JSON: the progress of the ending; null before it starts and once it is complete
+    Column("results_at", UtcDateTime),  # when the ending last made progress on the results
     UniqueConstraint("chat_id", "thread_id"),
 )
 
@@ -391,6 +395,7 @@ cards = Table(
     Column("shown_at", UtcDateTime),  # when it was last sent or edited
     UniqueConstraint("kind", "chat_id", "thread_id", "game_id"),
     Index(None, "game_id"),
+    Index(None, "game_id", "chat_id"),
     Index(None, "player_id"),
 )
 
@@ -443,6 +448,8 @@ tallies = Table(
     Column("day", String(10), primary_key=True),
     Column("guesses", Integer, primary_key=True, autoincrement=False),  # as in `days`
     Column("players", Integer, nullable=False),
+    # How many of them got their `points.unsettled_points` as they finished. Version 0.2.0 does not add those.
+    Column("credited", Integer, nullable=False, server_default=text("0")),
 )
 
 # Each player's daily puzzle reminder and time zone; see play/daily/reminders.py.
@@ -715,6 +722,8 @@ Index(
 )
 UNCOUNTED = text("NOT counted")
 _define_partial_index("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.text)
+IS_ENDING = rooms.c.ending.is_not(None)
+_define_partial_index("ix_rooms_ending", rooms.c.day, "ending IS NOT NULL")
 _define_partial_index("ix_players_banned", players.c.id, "banned_at IS NOT NULL")
 _define_partial_index("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
 _define_partial_index("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")

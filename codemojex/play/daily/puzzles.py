@@ -277,6 +277,7 @@ _SELECT_DAILY_RESULTS = _daily_results_query()
 def _upsert_tallies(dialect: str) -> Any:
     row = rows_from_json(dialect, "tallies", day=String(10), guesses=Integer(), players=Integer())
     # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    statement = upsert(dialect, tallies).from_select(list(row), select(*row.values()).where(true()))
-    changes = {"players": tallies.c.players + statement.excluded.players}
+    source = select(*row.values(), row["players"].label("credited")).where(true())
+    statement = upsert(dialect, tallies).from_select([*row, "credited"], source)
+    changes = {name: tallies.c[name] + statement.excluded[name] for name in ("players", "credited")}
     return statement.on_conflict_do_update(index_elements=["day", "guesses"], set_=changes)

@@ -1,0 +1,43 @@
+"""Add the progress of a daily's ending, and the count of finishers whose points were added."""
+
+from __future__ import annotations
+
+import sqlalchemy as sa
+
+from alembic import op
+
+revision = "0034"
+down_revision = "0033"
+branch_labels = None
+depends_on = None
+
+_IS_ENDING = sa.text("ending IS NOT NULL")
+
+
+def upgrade() -> None:
+    # Any of these additions may exist already, for the reasons given in 0032.
+    inspector = sa.inspect(op.get_bind())
+    if "ending" not in {column["name"] for column in inspector.get_columns("rooms")}:
+        op.add_column("rooms", sa.Column("ending", sa.Text()))
+        op.add_column("rooms", sa.Column("results_at", sa.DateTime(timezone=True)))
+    if "credited" not in {column["name"] for column in inspector.get_columns("tallies")}:
+        op.add_column(
+            "tallies", sa.Column("credited", sa.Integer(), nullable=False, server_default=sa.text("0"))
+        )
+    op.create_index(
+        "ix_rooms_ending",
+        "rooms",
+        ["day"],
+        sqlite_where=_IS_ENDING,
+        postgresql_where=_IS_ENDING,
+        if_not_exists=True,
+    )
+    op.create_index("ix_cards_game_id_chat_id", "cards", ["game_id", "chat_id"], if_not_exists=True)
+
+
+def downgrade() -> None:
+    op.drop_index("ix_cards_game_id_chat_id", "cards", if_exists=True)
+    op.drop_index("ix_rooms_ending", "rooms", if_exists=True)
+    op.drop_column("tallies", "credited")
+    op.drop_column("rooms", "results_at")
+    op.drop_column("rooms", "ending")
