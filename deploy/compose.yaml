@@ -17,7 +17,8 @@ x-codemojex: &codemojex
   stop_grace_period: 15s
   read_only: true
   tmpfs: [/tmp]
-  volumes: ["data:/data"] # shared, so that all bots use the same generated webhook secret
+  # The data is shared, so that all bots use the same generated webhook secret.
+  volumes: ["data:/data", "backups:/backups"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   env_file: [{path: .env, required: false}]
@@ -25,6 +26,7 @@ x-codemojex: &codemojex
     TELEGRAM_TOKEN: ${TELEGRAM_TOKEN:?ask @BotFather for one}
     DATABASE_URL: postgresql+psycopg://codemojex:${POSTGRES_PASSWORD:?choose one of letters and digits}@postgres/codemojex
     REDIS_URL: redis://valkey:6379/0
+    BACKUP_DIR: /backups
     WEBHOOK_LISTEN: ${WEBHOOK_LISTEN:-0.0.0.0:8080}
     MINIAPP_LISTEN: 0.0.0.0:8090
 
@@ -46,7 +48,6 @@ services:
     profiles: [cli]
     command: [doctor]
     restart: "no"
-    volumes: ["data:/data", "backups:/backups"]
     healthcheck:
       disable: true
     depends_on:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import asdict
@@ -147,13 +148,17 @@ def backup(
     ] = False,
     as_json: Json = False,
 ) -> None:
-    """Back up the database to a file. Safe while the bot is running."""
+    """Back up the database to a file. Safe while the bot is running.
+
+    For daily backups, set BACKUP_DIR instead.
+    """
     settings = load_admin_settings()
     from rich.filesize import decimal
 
     from codemojex.store import backups
 
-    result = backups.back_up(settings.store_url, file, replace=replace)
+    with _reporting_unattended_failure(settings):
+        result = backups.back_up(settings.store_url, file, replace=replace)
     source = _display_name(settings.store_url)
     details = f"{decimal(result.size_bytes)}, schema {result.revision}, players: {result.players:,}"
     lines = [f"Backed up {source} to {file} ({details})."]
@@ -163,6 +168,25 @@ def backup(
             "`codemojex restore` loads it into PostgreSQL."
         )
     _print_result(settings, as_json, lines, {"file": file.absolute(), **asdict(result)})
+
+
+@contextmanager
+def _reporting_unattended_failure(settings: Settings) -> Iterator[None]:
+    """Let `doctor` and the alerts report a cron job that cannot write its backup. Its output usually reaches no one."""
+    from codemojex.store.backups import Unwritable
+    from codemojex.upkeep.backups.catalog import Failure
+    from codemojex.upkeep.backups.status import set_fallback_failure
+
+    has_daily_backups = settings.backup_folder is not None  # the status then describes those
+    try:
+        yield
+    except Unwritable as error:
+        if not has_daily_backups and not sys.stderr.isatty():
+            reason = f"`codemojex backup` failed. {error}".encode(errors="replace").decode()
+            set_fallback_failure(settings, Failure(at=datetime.now(UTC), reason=reason))
+        raise
+    if not has_daily_backups:
+        set_fallback_failure(settings, None)
 
 
 def restore(

@@ -41,6 +41,9 @@ from codemojex.store import deployment
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store
 from codemojex.texts import texts_in
+from codemojex.upkeep.backups.folder import BackupFolder
+from codemojex.upkeep.backups.lease import BackupLease
+from codemojex.upkeep.backups.scheduler import BackupScheduler
 from codemojex.upkeep.outage_notices import OutageNotifier
 from codemojex.upkeep.privacy_requests import PrivacyWorker
 from emq import mint
@@ -81,7 +84,7 @@ async def open_telegram_parts(
 
         # The Mini App stops first, so that `Bursts` can still enqueue the guesses from its last requests.
         parts = [*await open_miniapp(stack, app, runner, telegram), *parts]
-    return parts, outbound
+    return [*_backup_parts(app, telegram.id), *parts], outbound
 
 
 async def check_owner(store: Store, bot: Bot) -> None:
@@ -173,6 +176,18 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
         Part("questions", coach_requests.run, coach_requests.stop),
         Part("answers", answers.run, answers.stop),
     ]
+
+
+def _backup_parts(app: App, bot_id: int) -> list[Part]:
+    """Build the part that takes daily backups, if they are on."""
+    settings, database_file = app.settings, app.store.file
+    if settings.backup_folder is None or app.overrides.simulated:
+        return []
+    may_span_machines = database_file is None and settings.redis_url is not None
+    lease = BackupLease(app.queue.command, bot_id) if may_span_machines else None
+    folder = BackupFolder(settings.backup_folder, bot_id)
+    scheduler = BackupScheduler(settings, folder, database_file, app.clock, lease)
+    return [Part("backups", scheduler.run, scheduler.stop)]
 
 
 def _build_rules(app: App) -> Rules:

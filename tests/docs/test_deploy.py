@@ -153,7 +153,8 @@ def test_backups_go_to_a_volume_that_the_image_user_can_write():
     (container,), (user,) = pod["containers"], re.findall(r"^USER (\d+):", IMAGE, re.MULTILINE)
 
     assert re.search(rf"install -d -o {user} .* /backups", IMAGE)
-    assert "backups:/backups" in SERVICES["cli"]["volumes"]
+    for service in ("bot", "cli", "console"):
+        assert f"backups:{SERVICES[service]['environment']['BACKUP_DIR']}" in SERVICES[service]["volumes"]
     assert pod["securityContext"]["runAsUser"] == pod["securityContext"]["fsGroup"] == int(user)
     assert {"name": "backups", "mountPath": "/backups"} in container["volumeMounts"]
     assert pod["volumes"][0]["persistentVolumeClaim"]["claimName"] == claim["metadata"]["name"]

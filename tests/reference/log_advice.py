@@ -10,6 +10,8 @@ _BUG = "Report it as a bug."
 
 ADVICE = {
     "admins.lookup_failed": "The sender is treated as an ordinary member this time, and can try again.",
+    "backup.delete_failed": "Delete the file, or let the bot's user delete it.",
+    "backup.failed": "`error` has the cause and the fix. Earlier backups are kept.",
     "burst.database_unavailable": _DATABASE,
     "burst.queue_unavailable": _QUEUE,
     "burst.refused": "A queue key has the wrong type, or the user lacks a permission. The guess is retried.",

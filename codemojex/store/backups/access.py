@@ -19,7 +19,7 @@ from sqlalchemy import URL, Connection, NullPool, create_engine
 from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import postgres, revision
-from codemojex.store.backups.errors import BadBackup, InUse
+from codemojex.store.backups.errors import BadBackup, InUse, Unwritable
 from codemojex.store.driver_errors import Fault, classify_error, describe_outage, driver_message
 from codemojex.store.errors import StoreDown
 from codemojex.store.urls import database_url, display_url
@@ -56,6 +56,21 @@ def require_folder(file: Path) -> None:
         raise BadBackup(f"The folder {file.parent.absolute()} does not exist.")
     if file.exists() and not file.is_file():
         raise BadBackup(f"{file} must be a file, not a folder or device.")
+
+
+def make_folder(file: Path) -> None:
+    """Create the folder of ``file`` for this user only, then call `require_folder`.
+
+    Missing parents are not created, because they suggest a typo or a disk that is not mounted.
+    """
+    try:
+        file.parent.mkdir(mode=0o700, exist_ok=True)
+    except OSError as error:
+        raise Unwritable(
+            f"Cannot create the folder {file.parent.absolute()}: {error.strerror}. "
+            "Create it, and let this user write to it."
+        ) from None
+    require_folder(file)
 
 
 @contextmanager

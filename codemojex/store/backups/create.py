@@ -7,9 +7,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
 
+from sqlalchemy import URL
+
 from codemojex.store import revision, sqlite
 from codemojex.store.backups import access, checksum, pg_archives, sqlite_files, tables
-from codemojex.store.backups.errors import BadBackup
+from codemojex.store.backups.errors import BadBackup, ClientProgramError
 from codemojex.store.backups.staging import staged_file
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.errors import SchemaAhead
@@ -27,20 +29,23 @@ class Backup:
     size_bytes: int
 
 
-def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
+def back_up(url: str, file: Path, *, replace: bool = False, require_pg_dump: bool = True) -> Backup:
     """Write a snapshot of the database to ``file`` without blocking other clients.
+
+    The file's folder is created if its parent exists.
 
     Args:
         replace: overwrite an earlier backup or an empty file, once the new backup is complete and checked.
+        require_pg_dump: if false, write PostgreSQL's data as a SQLite file when pg_dump is missing, too old or fails.
 
     Raises:
         StoreError: the file cannot be written, or the database is missing, damaged or unavailable.
     """
     source = database_url(url)
     path = access.sqlite_path(source)
-    access.require_folder(file)
     if revision.is_missing(source):
         raise BadBackup(f"There is no database to back up at {display_url(source)}.")
+    access.make_folder(file)
     if path and Path(os.path.realpath(file)) in sqlite_files.database_files(path):
         raise BadBackup(f"{file} is part of the database itself; choose another file.")
     if file.exists() and not _is_replaceable(file):
@@ -48,6 +53,16 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
     if file.exists() and not replace:
         raise BadBackup(f"{file} already exists; choose another file or add --replace.")
 
+    try:
+        return _write(source, file, use_pg_dump=not path)
+    except ClientProgramError:
+        if require_pg_dump:
+            raise
+    return _write(source, file, use_pg_dump=False)
+
+
+def _write(source: URL, file: Path, *, use_pg_dump: bool) -> Backup:
+    path = access.sqlite_path(source)
     with staged_file(file) as temp_file:
         with access.transaction(source) as tx:
             source_revision, names = read_revision(tx), tables.existing_names(tx)
@@ -59,13 +74,13 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
                     "this version would leave out. Make the backup with the version that upgraded it."
                 )
             players = tables.count_rows(tx, "players")
-            needs_pg_dump = not path and not access.is_pooled(tx)
+            use_pg_dump = use_pg_dump and not access.is_pooled(tx)
             if path:
                 sqlite.copy(str(path), str(temp_file))
-            elif not needs_pg_dump:
+            elif not use_pg_dump:
                 with access.transaction(access.sqlite_url(temp_file)) as target:
                     transfer(tx, target, source_revision)
-        if needs_pg_dump:
+        if use_pg_dump:
             pg_archives.dump(source, names, temp_file)
             pg_archives.validate(temp_file)
         elif damage := sqlite_files.find_damage(temp_file):
@@ -74,7 +89,7 @@ def back_up(url: str, file: Path, *, replace: bool = False) -> Backup:
             )
         else:
             checksum.append(temp_file)
-    return Backup("pg_dump" if needs_pg_dump else "sqlite", source_revision, players, file.stat().st_size)
+    return Backup("pg_dump" if use_pg_dump else "sqlite", source_revision, players, file.stat().st_size)
 
 
 def _is_replaceable(file: Path) -> bool:

@@ -14,6 +14,14 @@ class BadBackup(StoreError):
     """A backup, restore or copy was refused or rolled back."""
 
 
+class Unwritable(BadBackup):
+    """A file or its folder cannot be written."""
+
+
+class ClientProgramError(BadBackup):
+    """pg_dump or pg_restore is missing, is too old or has failed."""
+
+
 class DamagedBackup(BadBackup):
     """A backup file is truncated or corrupt."""
 

@@ -20,7 +20,7 @@ import psycopg
 from psycopg.conninfo import make_conninfo
 from sqlalchemy import URL
 
-from codemojex.store.backups.errors import BadBackup, DamagedBackup
+from codemojex.store.backups.errors import ClientProgramError, DamagedBackup
 from codemojex.store.version_table import Stamp
 
 _COPY_PATTERN = re.compile(rb"COPY \S+ .*FROM stdin;\n")
@@ -58,7 +58,7 @@ def dump(url: URL, names: Iterable[str], file: Path) -> None:
     if result.returncode:
         reason = _failure_reason(result.stderr, result.returncode)
         fix = " Install client programs as new as the server." if "version mismatch" in reason else ""
-        raise BadBackup(f"The backup failed ({reason}).{fix}")
+        raise ClientProgramError(f"The backup failed ({reason}).{fix}")
 
 
 def validate(file: Path) -> str | None:
@@ -101,14 +101,14 @@ def _script_lines(file: Path) -> Generator[bytes]:
             errors.seek(0)
             reason = _failure_reason(errors.read(), process.returncode)
             if "unsupported version" in reason:
-                raise BadBackup(f"{file} needs a newer pg_restore ({reason}).")
+                raise ClientProgramError(f"{file} needs a newer pg_restore ({reason}).")
             raise DamagedBackup(file, reason)
 
 
 def _find_program(name: str) -> str:
     if program := shutil.which(name):
         return program
-    raise BadBackup(
+    raise ClientProgramError(
         f"{name} was not found; install PostgreSQL client programs as new as the server (Debian: postgresql-client)."
     )
 

@@ -8,7 +8,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from codemojex.store.backups.errors import BadBackup
+from codemojex.store.backups.errors import Unwritable
 
 
 @contextmanager
@@ -23,7 +23,7 @@ def staged_file(file: Path) -> Iterator[Path]:
             _sync(temp_file)
             temp_file.replace(file)
     except OSError as error:
-        raise BadBackup(f"Cannot write {file}: {error.strerror}.") from None
+        raise Unwritable(f"Cannot write {file}: {error.strerror}.") from None
     with suppress(OSError):  # some network file systems cannot sync a folder
         _sync(file.parent)
 

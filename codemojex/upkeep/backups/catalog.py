@@ -80,6 +80,10 @@ class Catalog(JsonFile):
         """Forget the backups whose files were deleted, truncated or replaced."""
         self.backups = [entry for entry in self.backups if _size(folder / entry.name) == entry.size_bytes]
 
+    def forget_attempts(self) -> None:
+        """Clear the attempts and the failure, after a good backup."""
+        self.attempts, self.attempted_at, self.failure = 0, None, None
+
     def latest(self, now: datetime) -> Entry | None:
         """Return the backup closest to ``now``. Others may be dated in the future if the clock was once wrong."""
         return min(self.backups, key=lambda entry: abs(now - entry.at), default=None)

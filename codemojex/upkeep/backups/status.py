@@ -76,7 +76,10 @@ def _read_fallback_failure(settings: Settings, now: datetime) -> Failure | None:
 
 
 def _fallback_file(settings: Settings) -> Path:
-    return settings.home / f"backup-failure-{settings.bot_id or 0}.json"
+    # A second bot's processes move their home to bots/BOT_ID, but `codemojex backup` does not.
+    is_subfolder = settings.home.parts[-2:] == ("bots", str(settings.bot_id))
+    home = settings.home.parents[1] if is_subfolder else settings.home
+    return home / f"backup-failure-{settings.bot_id or 0}.json"
 
 
 def _read_catalog(folder: Path, bot_id: int | None) -> Catalog | None:

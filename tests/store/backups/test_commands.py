@@ -53,7 +53,6 @@ def test_commands_warn_when_they_fall_back_to_the_default_database(tmp_path):
 @pytest.mark.parametrize(
     ("line", "cause"),
     [
-        ("backup missing/a", "missing does not exist"),
         ("backup --replace .", "must be a file"),
         ("backup --replace game.sqlite3", "database itself"),
         ("backup --replace game.sqlite3-wal", "database itself"),

@@ -93,6 +93,7 @@ privacy =
 
     Download your data: /privacy export
     Delete your data: /privacy forget
+    Deleted data can remain in backups until newer ones replace them.
 privacy-ask =
     ⚠️ <b>Delete your data?</b>
     This deletes your name, settings, friends, streak and rankings, makes your past guesses anonymous, and ends any solo game in progress. It can't be undone.

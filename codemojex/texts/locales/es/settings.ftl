@@ -93,6 +93,7 @@ privacy =
 
     Descarga tus datos: /privacy export
     Elimina tus datos: /privacy forget
+    Los datos eliminados pueden seguir en las copias de seguridad hasta que otras nuevas las reemplacen.
 privacy-ask =
     ⚠️ <b>¿Eliminar tus datos?</b>
     Se eliminarán tu nombre, ajustes, amigos, racha y clasificaciones, tus intentos anteriores pasarán a ser anónimos y terminará tu partida individual en curso. No se puede deshacer.

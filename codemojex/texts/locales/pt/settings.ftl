@@ -93,6 +93,7 @@ privacy =
 
     Baixar seus dados: /privacy export
     Apagar seus dados: /privacy forget
+    Os dados apagados podem continuar nos backups até que outros mais novos os substituam.
 privacy-ask =
     ⚠️ <b>Apagar seus dados?</b>
     Isso apaga seu nome, ajustes, amigos, sequência e colocações no ranking, torna anônimos seus palpites antigos e encerra qualquer partida solo em andamento. Não dá para desfazer.

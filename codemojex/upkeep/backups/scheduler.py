@@ -1,0 +1,173 @@
+"""Take a backup every day."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from datetime import datetime, timedelta
+from pathlib import Path
+
+import structlog
+
+from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.config.settings import Settings
+from codemojex.store.clock import uptime_s
+from codemojex.telemetry.redaction import collect_secrets, redact_secrets
+from codemojex.upkeep.backups import snapshot
+from codemojex.upkeep.backups.catalog import INTERVAL, Catalog, Failure
+from codemojex.upkeep.backups.folder import BackupFolder
+from codemojex.upkeep.backups.lease import BackupLease
+from codemojex.upkeep.backups.snapshot import BackupFailed
+from codemojex.upkeep.backups.status import set_fallback_failure
+
+log = structlog.get_logger(__name__)
+
+STARTUP_DELAY_S = 30.0  # a bot that has just started first answers the updates that were waiting
+
+_CHECK_INTERVAL = timedelta(minutes=5)
+_MAX_RETRY_DELAY = timedelta(hours=1)
+# The machine that took the last backup gets this head start, so that the backups stay together in one folder.
+_TAKEOVER_DELAY = timedelta(hours=1)
+# However the clock jumps, a process lets this much real time pass between backups.
+_MIN_SPACING_S = INTERVAL.total_seconds() / 2
+
+
+class BackupScheduler:
+    """Takes a backup when the last one is a day old, then deletes those beyond BACKUPS_KEPT.
+
+    Args:
+        database_file: the SQLite file, or None for PostgreSQL.
+        lease: coordinates several machines. Processes that share a folder need only its lock.
+    """
+
+    def __init__(
+        self,
+        settings: Settings,
+        folder: BackupFolder,
+        database_file: Path | None,
+        clock: Callable[[], datetime],
+        lease: BackupLease | None = None,
+    ) -> None:
+        self._settings = settings
+        self._folder = folder
+        self._database_file = database_file
+        self._clock = clock
+        self._lease = lease
+        self._succeeded_at_s = -_MIN_SPACING_S
+        self._stop = asyncio.Event()
+
+    async def run(self) -> None:
+        """Take backups until `stop`, which abandons a running one."""
+        async with asyncio.TaskGroup() as tasks:
+            checking = tasks.create_task(self._check_regularly())
+            await self._stop.wait()
+            checking.cancel()
+
+    def stop(self) -> None:
+        """Make `run` return."""
+        self._stop.set()
+
+    async def _check_regularly(self) -> None:
+        await self.check(only_prepare=True)  # so that an unusable folder is reported at once
+        wait_s = STARTUP_DELAY_S
+        while not self._stop.is_set():
+            await sleep_unless_stopped(self._stop, wait_s)
+            wait_s = (await self.check()).total_seconds()
+
+    async def check(self, *, only_prepare: bool = False) -> timedelta:
+        """Take a backup if one is due, and return how long to wait before the next check."""
+        delay = _CHECK_INTERVAL
+        try:
+            lock = await asyncio.to_thread(self._folder.lock)
+            if lock is None:
+                return delay
+            with lock:
+                catalog = await asyncio.to_thread(self._folder.load, self._clock())
+                if only_prepare:
+                    await asyncio.to_thread(self._folder.save, catalog)
+                elif remaining := self._time_until_due(catalog):
+                    delay = min(delay, remaining)
+                else:
+                    await self._take_turn(catalog, lock.fileno())
+            failure = None
+        except OSError as error:
+            failure = self._report(error)
+        await asyncio.to_thread(set_fallback_failure, self._settings, failure)
+        return delay
+
+    def _time_until_due(self, catalog: Catalog) -> timedelta:
+        # The differences are absolute, so that a time recorded by a clock that was far ahead delays nothing.
+        now, delays = self._clock(), [timedelta(0)]
+        if latest := catalog.latest(now):
+            delays.append(INTERVAL - abs(now - latest.at))
+            delays.append(timedelta(seconds=self._succeeded_at_s + _MIN_SPACING_S - uptime_s()))
+        if catalog.elsewhere_at:
+            delays.append(INTERVAL + _TAKEOVER_DELAY - abs(now - catalog.elsewhere_at))
+        if catalog.attempted_at:
+            retry_delay = min(_CHECK_INTERVAL * 2 ** min(catalog.attempts - 1, 10), _MAX_RETRY_DELAY)
+            delays.append(retry_delay - abs(now - catalog.attempted_at))
+        return max(delays)
+
+    async def _take_turn(self, catalog: Catalog, lock_descriptor: int) -> None:
+        """Take the backup unless another machine does, and record the outcome."""
+        if self._lease is None or await self._lease.acquire():
+            try:
+                await self._back_up(catalog, lock_descriptor)
+            except (BackupFailed, OSError) as error:
+                catalog.failure = self._report(error)
+        elif at := await self._lease.published_at():
+            catalog.elsewhere_at = at
+            catalog.forget_attempts()
+        await asyncio.to_thread(self._folder.rotate, catalog, self._settings.backups_kept)
+
+    async def _back_up(self, catalog: Catalog, lock_descriptor: int) -> None:
+        folder, at, started_at_s = self._folder, self._clock(), uptime_s()
+        watched_folders = [folder.path]
+        if self._database_file:  # its write-ahead log grows for as long as the backup reads
+            watched_folders.append(self._database_file.resolve().parent)
+        try:
+            async with self._lease.held() if self._lease else contextlib.nullcontext():
+                await asyncio.to_thread(self._begin_attempt, catalog, at)
+                url = self._settings.store_url
+                await snapshot.write_snapshot(url, folder.partial_file, watched_folders, lock_descriptor)
+                entry = await asyncio.to_thread(folder.add, catalog, at)
+        finally:
+            await asyncio.to_thread(folder.remove_partial)
+        catalog.forget_attempts()
+        catalog.elsewhere_at, self._succeeded_at_s = None, started_at_s
+        if self._lease:
+            await self._lease.publish(at, at + INTERVAL - _TAKEOVER_DELAY - self._clock())
+        log.info(
+            "daily backup written",
+            event_key="backup.written",
+            file=str(folder.path / entry.name),
+            size_bytes=entry.size_bytes,
+            seconds=round(uptime_s() - started_at_s, 1),
+        )
+
+    def _begin_attempt(self, catalog: Catalog, at: datetime) -> None:
+        # Store the attempt first, so that a bot that keeps restarting does not start a backup each time. Rotating now
+        # frees space if BACKUPS_KEPT was lowered.
+        catalog.attempts, catalog.attempted_at = catalog.attempts + 1, at
+        self._folder.rotate(catalog, self._settings.backups_kept)
+        snapshot.require_space(self._folder.path, self._expected_size(catalog))
+        self._folder.prepare_partial()
+
+    def _expected_size(self, catalog: Catalog) -> int:
+        """Estimate the backup's size. PostgreSQL's own size is no guide, because an archive is far smaller."""
+        if self._database_file:
+            with contextlib.suppress(OSError):  # the child reports what is wrong with the database
+                return self._database_file.stat().st_size
+        return catalog.backups[-1].size_bytes if catalog.backups else 0
+
+    def _report(self, error: BackupFailed | OSError) -> Failure:
+        reason = str(error)
+        if isinstance(error, OSError):
+            reason = (
+                f"Cannot write a backup to {self._folder.path}: {error.strerror}. "
+                "BACKUP_DIR must be a folder with free space that the bot's user can write to."
+            )
+        reason = redact_secrets(reason, collect_secrets(self._settings))[:1_000]
+        log.error("daily backup failed; retrying later", event_key="backup.failed", error=reason)
+        return Failure(at=self._clock(), reason=reason)
