@@ -41,8 +41,8 @@ The time per job for a single call at each batch size.
 DATABASE_SIZE_SECTION = """## The game on {name}, by database size
 
 {batch} players each make one guess. The guesses are admitted, scored and answered in batches, and {ended} games
-end because their players give up. Each column heading is the number of stored guesses. The database holds one game
-per 10 guesses and one player per 100 guesses, and one player in ten has blocked the bot. The median player is ranked
+end because their players give up. Each column heading is the number of stored guesses. The database holds one player
+per four guesses, and half of the players are in today's daily. The median player is ranked
 halfway down the /top leaderboard, which computes ranks only for the first 10,000 places. The full audit has to read
 every row.
 """

@@ -14,9 +14,9 @@ from typing import Any
 from sqlalchemy import Connection, exists, select
 
 import emq
-from bench.growth.filling import fill, player_id_at
 from bench.growth.players import Players
 from bench.growth.tables import Timings, Work, measure_interleaved
+from bench.population import Population, player_id_at, populate
 from codemojex import audit
 from codemojex.outbound.claims import Outbox
 from codemojex.outbound.messages import Sent
@@ -39,6 +39,7 @@ DATABASE_SIZES = (10_000, 100_000, 1_000_000)
 BATCH_SIZES = (1, 10, 100, 400)  # guesses per batch; one per player, since guesses cost more in longer games
 DEFAULT_BATCH_SIZE = 100
 GAMES_ENDED_PER_ROUND = 10
+GUESSES_PER_PLAYER = 4  # on average, in a generated population
 
 Read = Callable[[Connection], object]
 
@@ -104,7 +105,7 @@ class Workload:
         return {"/privacy, exporting": await self._read(lambda tx: export.export(tx, player_id_at(1)))}
 
     async def forget(self) -> Timings:
-        """Time the deletion of a player with 100 guesses. Each call deletes a different player."""
+        """Time the deletion of a player. Each call deletes a different player."""
         index, now = next(self._indexes_to_forget), datetime.now(UTC)
         player = Player(player_id_at(index), f"Player {index}", None, None, "en", now, now)
         return {
@@ -169,7 +170,7 @@ async def measure_database_sizes(urls: Mapping[int, str], rounds: int) -> dict[i
             store = open_store(url)
             stack.push_async_callback(store.aclose)
             started_at = time.perf_counter()
-            await fill(store, 0, size)
+            await populate(store, Population(size // GUESSES_PER_PLAYER))
             print(f"{store.kind}: {size:,} guesses ({time.perf_counter() - started_at:.1f} s)", flush=True)
             workloads[size] = Workload(store)
             await workloads[size].open_games()

@@ -15,7 +15,7 @@ from sqlalchemy import delete, func, literal, select, text
 from sqlalchemy.util import await_only
 from telegram import Bot, User
 
-from bench.growth.filling import _insert, _job_id, _numbers, _timestamp
+from bench.population.sql import base62, insert_rows, numbers, timestamp
 from codemojex.bot.intake import Intake
 from codemojex.play.actions import friends
 from codemojex.play.actions.miniapp import games as app_games
@@ -119,22 +119,31 @@ def measured(store) -> Iterator[Cost]:
 
 def add_crowd(tx, first, end):
     """Add players who have asked the sender to compare. Each has a link, a hint, a guess and two days of results."""
-    n, now = _numbers(FIRST_CROWD_ID + first, FIRST_CROWD_ID + end), _timestamp(T0 - timedelta(minutes=1))
+    n, now = numbers(FIRST_CROWD_ID + first, FIRST_CROWD_ID + end), timestamp(T0 - timedelta(minutes=1))
     game = literal(tx.scalar(select(func.max(schema.games.c.id))))
     if tx.dialect.name == "postgresql":
         tx.execute(text("SET LOCAL session_replication_role = replica"))  # skips the slow foreign key checks
     one, symbol = literal(1), literal("🍎")
-    _insert(tx, schema.players, id=n, first_name=literal("Fan"), created_at=now, seen_at=now)
+    insert_rows(tx, schema.players, id=n, first_name=literal("Fan"), created_at=now, seen_at=now)
     request = {"player_id": n, "friend_id": literal(SENDER_ID), "agreed": literal(True)}
-    _insert(tx, schema.friendships, **request, decided_at=now)
-    _insert(tx, schema.friend_links, token=func.substr(_job_id(n), 3), player_id=n, created_at=now)
-    _insert(tx, schema.hints, game_id=game, player_id=n, number=one, symbol=symbol, asked_at=now)
-    guess = {"id": _job_id(n), "game_id": game, "player_id": n, "chat_id": n, "message_id": one, "ordinal": n}
+    insert_rows(tx, schema.friendships, **request, decided_at=now)
+    insert_rows(tx, schema.friend_links, token="link000" + base62(n, 5), player_id=n, created_at=now)
+    insert_rows(tx, schema.hints, game_id=game, player_id=n, number=one, symbol=symbol, asked_at=now)
+    guess = {
+        "id": "JOB000000" + base62(n, 5),
+        "game_id": game,
+        "player_id": n,
+        "chat_id": n,
+        "message_id": one,
+        "ordinal": n,
+    }
     score = {"points": one, "exact": literal(0), "misplaced": one}
     times = dict.fromkeys(("admitted_at", "enqueued_at", "scored_at", "told_at"), now)
-    _insert(tx, schema.guesses, **guess, **score, **times, number=one, symbols=symbol)
+    insert_rows(tx, schema.guesses, **guess, **score, **times, number=one, symbols=symbol)
     for day in (YESTERDAY, TODAY):
-        _insert(tx, schema.days, player_id=n, day=literal(day), guesses=n % 9, streak=one, finished_at=now)
+        insert_rows(
+            tx, schema.days, player_id=n, day=literal(day), guesses=n % 9, streak=one, finished_at=now
+        )
 
 
 def accept_requests(tx, count):

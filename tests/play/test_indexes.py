@@ -8,8 +8,8 @@ from datetime import timedelta
 
 import pytest
 
-from bench.growth.filling import fill
 from bench.growth.game import PENDING_WORK_CHECKS
+from bench.population import Population, populate
 from codemojex import audit
 from codemojex.monitoring.queries import backlog
 from codemojex.play.actions.miniapp import games as app_games
@@ -292,7 +292,7 @@ async def test_app_queries_use_indexes_when_planned_on_a_new_postgresql_database
 
 
 def _add_bulk_rows(tx):
-    """Add the rows that the generated history lacks: many players, their rooms, and cracks."""
+    """Add the rows that the generated history lacks: many players and their rooms."""
     many = "FROM generate_series(7000000000, 7000020000) AS n"
     tx.exec_driver_sql(
         f"INSERT INTO players (id, first_name, created_at, seen_at) SELECT n, '', now(), now() {many}"
@@ -300,7 +300,6 @@ def _add_bulk_rows(tx):
     tx.exec_driver_sql(
         f"INSERT INTO rooms (id, kind, chat_id, title, created_at) SELECT n, 'private', n, '', now() {many}"
     )
-    tx.exec_driver_sql("UPDATE guesses SET points = 600 WHERE number = 10")
     tx.exec_driver_sql("ANALYZE")
 
 
@@ -311,7 +310,7 @@ async def _full_scans(url, run, history_size=0):
         await run(table)
     assert sent
     if history_size:
-        await fill(store, 100_000, 100_000 + history_size)
+        await populate(store, Population(history_size // 4, now=T0 - timedelta(days=20)))
         await store.transact(_add_bulk_rows, long=True)
     found = await plans.full_scans(store, sent)
     await store.aclose()
