@@ -36,7 +36,7 @@ from codemojex.cli.settings import settings as show_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
 from codemojex.config.errors import CommandError
-from codemojex.config.settings import SETTING_NAMES, BadSettings, read_settings
+from codemojex.config.settings import VARIABLE_NAMES, BadSettings, read_settings
 from codemojex.config.sources import current_file, find_sources, using_file
 from codemojex.swarm import command
 
@@ -231,7 +231,7 @@ def _options(
     path = Path(os.path.expanduser(env_file))  # shells do not expand --env-file=~/file
     context.ensure_object(contextlib.ExitStack).enter_context(using_file(path))
     will_create = context.invoked_subcommand == "init" and not path.exists()
-    if not will_create and (file := current_file()) and file.is_other_format(SETTING_NAMES):
+    if not will_create and (file := current_file()) and file.is_other_format(VARIABLE_NAMES):
         raise BadSettings(f"{file.path} is not a settings file: it must consist of NAME=value lines.")
 
 

@@ -38,7 +38,12 @@ def _show_effective(current_settings: Settings, as_json: bool) -> None:
         "database_url": current_settings.store_url,
     }
     entries = {
-        name: {"value": _redact(name, values[name.lower()]), "source": source.kind, "line": source.line}
+        name: {
+            "value": _redact(name, values[name.lower()]),
+            "source": source.kind,
+            "line": source.line,
+        }
+        | ({"secret_file": source.secret_file} if source.secret_file else {})
         for name, source in find_sources(SETTING_NAMES, current_file()).items()
     }
     if current_settings.home != current_settings.codemojex_home.expanduser():
@@ -49,8 +54,8 @@ def _show_effective(current_settings: Settings, as_json: bool) -> None:
     echo(f"Settings file: {settings_file() or 'none'}\n")
     rows = []
     for name, entry in entries.items():
-        origin = f"file, line {entry['line']}" if entry["line"] else entry["source"]
-        rows.append({"setting": name, "source": origin, "value": entry["value"]})
+        origin = f"file, line {entry['line']}" if entry["line"] else entry.get("secret_file", entry["source"])
+        rows.append({"setting": name, "source": str(origin), "value": entry["value"]})
     show_table(rows)
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import re
 import shlex
-import shutil
 import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict
@@ -24,7 +23,8 @@ from codemojex.cli.redaction import redact_url
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
-from codemojex.config.settings import SETTING_NAMES, BadSettings, Settings, read_settings, settings_file
+from codemojex.config.secret_files import FILE_VARIABLES
+from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings, read_settings, settings_file
 from codemojex.config.sources import current_file, find_sources
 
 if TYPE_CHECKING:
@@ -70,8 +70,13 @@ def init(
 
     file = _open_settings_file()
     saved_values = {name: entry.value for name, entry in file.entries.items() if entry.value}
-    settings, username = _verified_settings(file, token.strip() or saved_values.get("TELEGRAM_TOKEN"))
-    changes = _changes_from_environment(file, saved_values, settings.token(), replace)
+    token_from_file = None if token.strip() else _token_from_secret_file(file)
+    settings, username = _verified_settings(
+        file, token.strip() or token_from_file or saved_values.get("TELEGRAM_TOKEN")
+    )
+    changes = _changes_from_environment(
+        file, saved_values, None if token_from_file else settings.token(), replace
+    )
     start_logs(settings)
     added_values: dict[str, str] = {}
     try:
@@ -126,8 +131,13 @@ def _open_settings_file() -> EnvFile:
         raise BadSettings(f"Cannot write the settings file {path}: its folder does not exist.")
     file = (path.exists() and current_file()) or EnvFile(path, _FILE_HEADER)
     # Check every line, even overridden ones, because a stray quote could lose settings when the file is rewritten.
-    file.check(SETTING_NAMES)
+    file.check(VARIABLE_NAMES)
     return file
+
+
+def _token_from_secret_file(file: EnvFile) -> str | None:
+    source = find_sources(["TELEGRAM_TOKEN"], file)["TELEGRAM_TOKEN"]
+    return source.value if source.secret_file else None
 
 
 def _verified_settings(file: EnvFile, token: str | None) -> tuple[Settings, str]:
@@ -140,12 +150,18 @@ def _verified_settings(file: EnvFile, token: str | None) -> tuple[Settings, str]
 
 
 def _changes_from_environment(
-    file: EnvFile, saved_values: Mapping[str, str], token: str, replace: bool
+    file: EnvFile, saved_values: Mapping[str, str], token: str | None, replace: bool
 ) -> dict[str, str]:
     """Return the token and the exported settings that the file lacks. Ask before replacing a saved value."""
-    new_values = {
-        name: value for name in SETTING_NAMES if (value := os.environ.get(name, "").strip("\r\n"))
-    } | {"TELEGRAM_TOKEN": token}
+    new_values = {name: value for name in VARIABLE_NAMES if (value := os.environ.get(name, "").strip("\r\n"))}
+    if token:
+        new_values["TELEGRAM_TOKEN"] = token
+    for name, variable in FILE_VARIABLES.items():
+        if variable in new_values:  # the secret stays in its own file
+            new_values.pop(name, None)
+        # The two forms exclude each other, so saving one clears the other.
+        if name in new_values or variable in new_values:
+            new_values = {key: "" for key in (name, variable) if key in saved_values} | new_values
     changes = {name: value for name, value in new_values.items() if saved_values.get(name) != value}
     if not replace and (conflicts := ", ".join(name for name in changes if name in saved_values)):
         conflict = f"{file.path} has a different {conflicts}"
@@ -223,9 +239,7 @@ async def _find_previous_database_url(settings: Settings, saved_values: Mapping[
 
 
 def backup_setting(file: EnvFile, settings: Settings) -> dict[str, str]:
-    """Return the setting that turns on daily backups, or nothing if BACKUP_DIR is present or pg_dump is missing."""
-    if not settings.store_url.startswith("sqlite") and shutil.which("pg_dump") is None:
-        return {}
+    """Return the setting that turns on daily backups, or nothing if BACKUP_DIR is present."""
     return _absent(file, {"BACKUP_DIR": str(settings.home.absolute() / "backups")})
 
 

@@ -19,6 +19,8 @@ from pathlib import Path
 from dotenv.parser import Binding, parse_stream
 from dotenv.variables import parse_variables
 
+from codemojex.config.text_files import detect_encoding
+
 MAX_BYTES = 2**20
 _SIZE_LIMIT_TEXT = f"{MAX_BYTES // 2**20} MiB"
 
@@ -182,7 +184,7 @@ def _value_problem(value: str) -> str | None:
 
 def _decode(path: Path, data: bytes) -> str:
     """Decode a file. Bytes of a legacy code page are kept as surrogates: they are harmless in comments."""
-    encoding = _detect_encoding(data)
+    encoding = detect_encoding(data)
     if encoding == "utf-8":
         text = data.decode(encoding, "surrogateescape")
         error_offset = text.find("\0")  # a null byte means that PowerShell's >> appended UTF-16 text
@@ -198,14 +200,6 @@ def _decode(path: Path, data: bytes) -> str:
             f"{path}, line {line}: binary data or mixed encodings; settings must be UTF-8 text."
         )
     return text
-
-
-def _detect_encoding(data: bytes) -> str:
-    """Return the widest encoding in which ``data`` starts with a byte order mark or an ASCII character."""
-    for encoding in ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be"):
-        if re.match(r"[\ufeff\t-~]", data[:4].decode(encoding, "replace")):
-            return encoding
-    return "utf-8"
 
 
 def _quote(value: str) -> str:

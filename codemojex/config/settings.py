@@ -39,6 +39,7 @@ from codemojex.config.proxy import (
     proxy_variable_for,
     standard_variables,
 )
+from codemojex.config.secret_files import FILE_VARIABLES
 from codemojex.config.sources import current_file, find_sources
 from codemojex.config.sources import settings_file as settings_file
 
@@ -240,6 +241,7 @@ class Settings(BaseSettings):
             super().__init__(**(values | overrides))
         except ValidationError as error:
             lines = {name: file.locate(name) for name, source in sources.items() if file and source.line}
+            lines |= {name: str(source.secret_file) for name, source in sources.items() if source.secret_file}
             raise BadSettings(
                 "\n".join(_describe_error(details, lines) for details in error.errors())
             ) from None
@@ -463,6 +465,7 @@ class Settings(BaseSettings):
 
 
 SETTING_NAMES = tuple(name.upper() for name in Settings.model_fields)
+VARIABLE_NAMES = (*SETTING_NAMES, *FILE_VARIABLES.values())
 
 
 def read_settings(**overrides: Any) -> Settings:
@@ -511,7 +514,7 @@ def unknown_names() -> list[UnknownName]:
     """Return the unknown names in the settings file. A name without a value is skipped: it may be a pasted secret."""
     file = current_file()
     entries = file.entries.items() if file else ()
-    known_names = {*SETTING_NAMES, *STANDARD_PROXY_VARIABLES}
+    known_names = {*VARIABLE_NAMES, *STANDARD_PROXY_VARIABLES}
     return [
         UnknownName(entry.name, _closest_setting(name))
         for name, entry in entries
@@ -521,11 +524,11 @@ def unknown_names() -> list[UnknownName]:
 
 def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownName]:
     """Return the environment variables that look like a misspelling of an unset setting."""
-    known_names = set(SETTING_NAMES)
-    unset_names = sorted(known_names - {name.upper() for name in environment})
+    set_names = {name.upper().removesuffix("_FILE") for name in environment if name.upper() in VARIABLE_NAMES}
+    unset_names = sorted(name for name in VARIABLE_NAMES if name.removesuffix("_FILE") not in set_names)
     misspellings = []
     for name in environment:
-        if name.upper() not in known_names and (
+        if name.upper() not in VARIABLE_NAMES and (
             close_matches := get_close_matches(name, unset_names, 1, _ENVIRONMENT_SIMILARITY)
         ):
             misspellings.append(UnknownName(name, close_matches[0]))
@@ -534,7 +537,7 @@ def misspelt_names(environment: Mapping[str, str] = os.environ) -> list[UnknownN
 
 def _closest_setting(name: str) -> str | None:
     """Return the setting that ``name`` resembles: TELEGRAM_TOKEN for TELEGRAM_TOKN or TOKEN, else None."""
-    close_matches = get_close_matches(name, SETTING_NAMES, 1, _FILE_SIMILARITY)
+    close_matches = get_close_matches(name, VARIABLE_NAMES, 1, _FILE_SIMILARITY)
     words = set(name.split("_"))
     superset_names = [setting_name for setting_name in SETTING_NAMES if words < set(setting_name.split("_"))]
     return next(iter([*close_matches, *superset_names]), None)

@@ -5,13 +5,14 @@ from __future__ import annotations
 import contextlib
 import os
 import re
-from collections.abc import Collection, Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
 from typing import Literal
 
-from codemojex.config.env_file import EnvFile
+from codemojex.config.env_file import EnvFile, EnvFileError
+from codemojex.config.secret_files import FILE_VARIABLES, read_secret
 
 _selected_file: Path | None = None
 _read_cached = cache(EnvFile.read)
@@ -21,9 +22,10 @@ _read_cached = cache(EnvFile.read)
 class Source:
     """The unvalidated value of a setting and its origin. An empty value selects the default."""
 
-    kind: Literal["environment", "file", "PORT", "default"]
-    value: str = ""
+    kind: Literal["environment", "file", "secret_file", "PORT", "default"]
+    value: str = field(default="", repr=False)
     line: int | None = None
+    secret_file: Path | None = None
 
 
 @contextlib.contextmanager
@@ -58,23 +60,15 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
     """Return the source of each setting. The environment overrides the file, even with an empty value.
 
     Raises:
-        EnvFileError: the file has an ambiguous line for a setting that the environment does not set.
+        EnvFileError: the file has an ambiguous line for a setting that the environment does not set, or a
+            secret's file cannot be used.
     """
     environment = {name.upper(): value for name, value in os.environ.items()}
-    if file:
-        file.check(set(names) - set(environment))
-    sources = {}
-    for name in names:
-        if name in environment:
-            sources[name] = Source("environment", environment[name])
-        elif file and (entry := file.entries.get(name)):
-            sources[name] = Source("file", entry.value, entry.line)
-        else:
-            sources[name] = Source("default")
+    sources = {name: _find_setting(name, environment, file) for name in names}
     # Hosting platforms export PORT. It is read only from the environment, because a PORT in the settings file usually
     # belongs to another program.
     port = os.environ.get("PORT", "").strip()
-    nonempty_names = {name for name, source in sources.items() if source.value.strip().strip("\"'")}
+    nonempty_names = {name for name, source in sources.items() if _unquoted(source.value)}
     # PORT is used for the webhook if one is configured. A bot that polls can use it for the Mini App instead.
     name = (
         "MINIAPP_LISTEN"
@@ -90,3 +84,34 @@ def find_sources(names: Collection[str], file: EnvFile | None) -> dict[str, Sour
     ):
         sources[name] = Source("PORT", f":{port}")
     return sources
+
+
+def _find_setting(name: str, environment: Mapping[str, str], file: EnvFile | None) -> Source:
+    """Return the source of a setting, which may be given as NAME or, if it is a secret, as NAME_FILE."""
+    variable = FILE_VARIABLES.get(name)
+    if variable is None or (name in environment and variable not in environment):
+        return _find_variable(name, environment, file)
+    reference = _find_variable(variable, environment, file)
+    if not (location := _unquoted(reference.value)):
+        return _find_variable(name, environment, file)
+    # NAME_FILE in the environment overrides NAME in the file.
+    value = _find_variable(name, environment, file if reference.line else None).value.strip()
+    path, secret = read_secret(name, location)
+    # Equal values are allowed, because a wrapper script may have exported NAME from NAME_FILE.
+    if _unquoted(value) not in ("", _unquoted(secret)):
+        place = file.path if file and reference.line else "the environment"
+        raise EnvFileError(f"{name} and {variable} are both set in {place}; remove one of them.")
+    return Source("secret_file", secret, secret_file=path)
+
+
+def _find_variable(name: str, environment: Mapping[str, str], file: EnvFile | None) -> Source:
+    if name in environment:
+        return Source("environment", environment[name])
+    if file and (entry := file.entries.get(name)):
+        file.check([name])
+        return Source("file", entry.value, entry.line)
+    return Source("default")
+
+
+def _unquoted(value: str) -> str:
+    return value.strip().strip("\"'")

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from codemojex.config.secret_files import FILE_VARIABLES
 from tests.reference.markdown import ROOT, code, page, table
 
 INTRO = """\
 Set these in the environment, in `.env`, or in a file given with `codemojex --env-file FILE`. The environment takes
 precedence. `codemojex settings --effective` shows the values in use and their sources. Restart a process to apply a
-change."""
+change. A name that ends in `_FILE` [reads the value from a file](../operating/settings.md#secrets-from-files)."""
 
 
 def render() -> str:
@@ -18,5 +19,6 @@ def render() -> str:
         if defaults:
             comment = " ".join(line.removeprefix("#") for line in lines if line.startswith("#"))
             values = ", ".join(code(value) or "unset" for value in defaults.values())
-            rows.append((code(*defaults), values, comment.replace("$", "\\$")))
+            names = [*defaults, *(FILE_VARIABLES[name] for name in defaults if name in FILE_VARIABLES)]
+            rows.append((code(*names), values, comment.replace("$", "\\$")))
     return page("Settings", ".env.example", INTRO, table(("Setting", "Default", "Description"), rows))

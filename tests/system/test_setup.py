@@ -55,6 +55,21 @@ async def test_init_needs_only_a_token(init, short_folder):
     assert token not in made.stdout + made.stderr
 
 
+async def test_init_saves_the_path_of_a_secret_instead_of_its_value(init, short_folder):
+    token, run = init
+    file = short_folder / ".env"
+    file.write_text(f"TELEGRAM_TOKEN={OTHER}\n")
+    (short_folder / "token").write_text(token)
+
+    refused = await run(TELEGRAM_TOKEN_FILE="token")
+    made = await run("--replace", TELEGRAM_TOKEN_FILE="token")
+    again = await run()
+
+    assert (refused.returncode, made.returncode, again.returncode) == (1, 0, 0), made.stderr + again.stderr
+    assert dotenv_values(file).items() >= {"TELEGRAM_TOKEN": "", "TELEGRAM_TOKEN_FILE": "token"}.items()
+    assert token not in file.read_text() + made.stdout + again.stdout
+
+
 async def test_init_keeps_existing_settings_unless_replace_is_given(init, short_folder):
     token, run = init
     file = short_folder / ".env"

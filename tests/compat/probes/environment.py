@@ -41,6 +41,11 @@ SETTINGS = {
     **dict.fromkeys(("GUESSES_PER_SECOND", "ACTS_PER_SECOND", "SWEEP_SECONDS", "SWEEP_AFTER_SECONDS"), "7.5"),
     **dict.fromkeys(("NOTICES_KEPT_DAYS", "GAMES_KEPT_DAYS", "POISON_KEPT_DAYS"), "7"),
 }
+# The settings that can also be given as NAME_FILE.
+SECRETS = (
+    *("TELEGRAM_TOKEN", "TELEGRAM_API_URL", "TELEGRAM_PROXY", "DATABASE_URL", "REDIS_URL"),
+    *("WEBHOOK_URL", "WEBHOOK_SECRET", "CONSOLE_TOKEN"),
+)
 # Variables that change the default of a setting: the situation, the variables and the setting.
 FALLBACKS = (
     ("PORT", {"PORT": "7000"}, "WEBHOOK_LISTEN"),
@@ -92,6 +97,11 @@ async def _settings(terminal):
     chosen = await effective(SETTINGS)
     for name in SETTINGS.keys() & chosen.keys():
         yield f"variable {name} set to {SETTINGS[name]} gives {chosen[name]}"
+    for name in SECRETS:
+        (terminal.folder / name).write_text(f"{SETTINGS[name]}\n")
+    from_files = await effective({f"{name}_FILE": str(terminal.folder / name) for name in SECRETS})
+    for name in SECRETS:
+        yield f"variable {name}_FILE gives {from_files[name]}"
     for situation, variables, name in FALLBACKS:
         yield f"variable {situation} sets {name}: {(await effective(variables))[name]}"
 

@@ -1,0 +1,71 @@
+"""Read a secret setting from the file that NAME_FILE names. Messages never quote the file."""
+
+from __future__ import annotations
+
+import os
+import re
+from functools import cache
+from pathlib import Path
+
+from codemojex.config.env_file import EnvFileError
+from codemojex.config.text_files import decode_text
+
+SECRET_NAMES = (
+    "TELEGRAM_TOKEN",
+    "TELEGRAM_API_URL",
+    "TELEGRAM_PROXY",
+    "DATABASE_URL",
+    "REDIS_URL",
+    "WEBHOOK_URL",
+    "WEBHOOK_SECRET",
+    "CONSOLE_TOKEN",
+    "SENTRY_DSN",
+)
+"""The settings that are secrets, or URLs that can contain one."""
+
+FILE_VARIABLES = {name: f"{name}_FILE" for name in SECRET_NAMES}
+
+_MAX_BYTES = 64 * 1024
+_PLAIN_PATH = re.compile(r"(?:~|\.\.?)?/[^:@?=+]*")
+
+
+def read_secret(name: str, location: str) -> tuple[Path, str]:
+    """Return the absolute path and the value of setting ``name``, whose file is at ``location``.
+
+    Raises:
+        EnvFileError: the file is missing, unreadable, empty, too large or not one line of text.
+    """
+    variable, path = FILE_VARIABLES[name], Path(os.path.expanduser(location)).absolute()
+    try:
+        data = _read(path) if os.path.isfile(path) else _read_pipe(path)
+    except (OSError, ValueError) as error:
+        if not os.path.lexists(path) and not _PLAIN_PATH.fullmatch(location):
+            # The location is not shown, because it may be the secret itself.
+            raise EnvFileError(
+                f"{variable} must be the path of an existing file. To give the value itself, set {name} instead."
+            ) from None
+        raise EnvFileError(f"{variable}: cannot read {path}: {getattr(error, 'strerror', error)}.") from None
+    value = (decode_text(data) or "").strip("\u200b")
+    if problem := _problem(name, data, value):
+        raise EnvFileError(f"{variable}: {path} {problem}.")
+    return path, value
+
+
+def _problem(name: str, data: bytes, value: str) -> str | None:
+    if len(data) > _MAX_BYTES:
+        return f"must be at most {_MAX_BYTES // 1024} KiB"
+    if decode_text(data) is None:
+        return "must be UTF-8 or UTF-16 text"
+    if not value.strip("\"' "):
+        return "is empty"
+    if "\n" in value or re.match(rf"(export\s+)?{name}\s*=", value):
+        return f"must contain only the value, on one line and without {name}="
+    return None
+
+
+def _read(path: Path) -> bytes:
+    with path.open("rb") as file:
+        return file.read(_MAX_BYTES + 1)
+
+
+_read_pipe = cache(_read)  # a pipe, as in TELEGRAM_TOKEN_FILE=/dev/stdin, can be read only once
