@@ -1,62 +1,102 @@
-"""Run the benchmarks and write bench/README.md from their raw results."""
+"""Run the benchmarks. A run of all default sections writes bench/README.md; any other run prints its results."""
 
 from __future__ import annotations
 
 import argparse
+import shutil
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from bench import game, page, records
+from bench.baseline import measuring
 from bench.peers import comparing
 from bench.peers.installing import NotInstalled
 from bench.records import ROOT, Raw, Record
 from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
-DEFAULT_SECTIONS = ("load", "scenarios", "miniapp", "profile", "release", "queues")
+DEFAULT_SECTIONS = ("baseline", "load", "scenarios", "miniapp", "profile", "release", "queues")
 LONG_SECTIONS = ("soak", "groups")
+
+_PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS) - {"release"}
+_PEERS_REPORT = "peers.md"
 
 
 def main() -> int:
-    """Measure the chosen sections, saving each result as its section finishes. Return 1 if any failed."""
+    """Measure the chosen sections, and write the page if they are complete. Return 1 if anything failed."""
     options = _options()
-    folder = ROOT / ("build/bench-smoke" if options.smoke else "bench")
-    results_folder = folder / "results"
-    results_folder.mkdir(parents=True, exist_ok=True)
-    has_failed = False
+    page_folder = ROOT / ("build/bench-smoke" if options.smoke else "bench")
+    run_folder = ROOT / ("build/bench-smoke/run" if options.smoke else "build/bench")
+    try:
+        if options.render:
+            _write_page(page_folder, records.load(page_folder / "results"))
+            return 0
+        results = _measure(options, run_folder)
+        if results.keys() >= _PAGE_SECTIONS:
+            publish(results, run_folder, page_folder)
+        else:
+            print(f"\n{page.render_part(results)}\n\nThe raw results are in {run_folder}.")
+    except page.MixedResults as error:
+        print(f"The page was not written: {error}.", file=sys.stderr)
+        return 1
+    return int(results.keys() != set(options.sections))
+
+
+def publish(results: Mapping[str, Record], run_folder: Path, page_folder: Path) -> None:
+    """Write the page, and replace all of its raw results with these."""
+    _write_page(page_folder, results)
+    results_folder = page_folder / "results"
+    results_folder.mkdir(exist_ok=True)
+    for name in (*DEFAULT_SECTIONS, *LONG_SECTIONS):
+        (results_folder / f"{name}.json").unlink(missing_ok=True)
+    for name, record in results.items():
+        record.save(results_folder, name)
+    shutil.copy(run_folder / _PEERS_REPORT, results_folder)
+
+
+def _write_page(folder: Path, results: Mapping[str, Record]) -> None:
+    text = page.render(results)
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "README.md").write_text(text, "utf-8")
+    print(f"Wrote {folder / 'README.md'}.")
+
+
+def _measure(options: argparse.Namespace, run_folder: Path) -> dict[str, Record]:
+    """Run each section and save its raw result at once. Return the results of those that did not fail."""
+    run_folder.mkdir(parents=True, exist_ok=True)
+    results = {}
     for name in options.sections:
         print(f"{name} ...", flush=True)
         commit, started_at = records.commit(), time.monotonic()
         try:
-            data = _section(name, options, results_folder)()
+            data = _section(name, options, run_folder)()
         except (game.RunFailed, NotInstalled, CommandError) as error:
             print(f"{name} failed: {error}", file=sys.stderr, flush=True)
-            has_failed = True
             continue
         took_s = round(time.monotonic() - started_at)
-        Record(commit, records.machine(), options.smoke, took_s, data).save(results_folder, name)
+        results[name] = Record(commit, records.machine(), options.smoke, took_s, data)
+        results[name].save(run_folder, name)
         print(f"{name} took {took_s} s", flush=True)
-    saved_records = records.load(results_folder)
-    page.write(folder, saved_records)
-    print(f"Wrote {folder / 'README.md'}. {page.describe_provenance(saved_records)}")
-    return int(has_failed)
+    return results
 
 
-def _section(name: str, options: argparse.Namespace, results_folder: Path) -> Callable[[], Raw]:
+def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callable[[], Raw]:
     plan = game.SMOKE if options.smoke else game.Plan()
+    baseline_plan = measuring.SMOKE if options.smoke else measuring.Plan()
     comparison = (
         comparing.ComparisonOptions(jobs=1_000, rounds=1) if options.smoke else comparing.ComparisonOptions()
     )
     return {
+        "baseline": lambda: runtime.run(lambda: measuring.compare(baseline_plan)),
         "load": lambda: game.load(plan),
         "scenarios": lambda: game.scenarios(plan),
         "miniapp": lambda: game.miniapp(plan),
         "profile": lambda: game.cpu_profile(plan),
         "release": lambda: game.release(plan, options.release),
         "queues": lambda: runtime.run(
-            lambda: comparing.compare(comparison, "make bench", results_folder / "peers.md")
+            lambda: comparing.compare(comparison, "make bench", run_folder / _PEERS_REPORT, is_appendix=True)
         ),
         "soak": lambda: game.soak(plan),
         "groups": lambda: game.groups(plan),

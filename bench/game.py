@@ -32,25 +32,24 @@ class RunFailed(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """The size of each run. The defaults fit `make bench` into about twenty minutes.
+    """The size of each run. The defaults fit `make bench` into about fifteen minutes.
 
     Attributes:
-        rates: the loads, in guesses per second, that the latency chart plots.
-        target_rate: the rate used for the page's summary table and for the soak test; one of ``rates``.
-        load_s: the length of each run for the latency chart. It must exceed the length of a game (about 48 s), so that
-            the run includes the cost of starting new games.
+        load_rate, soak_rate: the guesses per second in the summary's runs and in the soak test.
+        load_s: the length of the summary's runs. It must exceed the length of a game (about 48 s), so that the run
+            includes the cost of starting new games.
         capped_s: the length of a run under a bot-wide limit. It must span several backoffs to show their cost.
         steady_rate, overload_rate: the rates at which two versions' latency and peak throughput are compared.
         overload_players: the number of players in the overload runs and in the CPU profile, which uses the same rate.
         app_players, app_rate, app_s: the Mini App's connected players, their guesses per second, and the run's length.
     """
 
-    rates: tuple[int, ...] = (100, 300, 400, 500)
-    target_rate: int = 500
+    load_rate: int = 300
+    soak_rate: int = 500
     load_s: int = 60
     profile_s: int = 15
     scenario_s: int = 25
-    capped_s: int = 90
+    capped_s: int = 60
     settle_s: int = 10
     tappers: int = 200
     audience: int = 800
@@ -67,8 +66,8 @@ class Plan:
 
 
 SMOKE = Plan(
-    rates=(10, 30),
-    target_rate=30,
+    load_rate=30,
+    soak_rate=30,
     load_s=3,
     profile_s=5,
     scenario_s=8,
@@ -117,14 +116,9 @@ def swarm(options: Raw, database: str = SQLITE, python: str | None = None) -> Ra
 
 
 def load(plan: Plan) -> Raw:
-    """Measure latency at each load, with production defaults."""
-    database_kinds = available_kinds()
-    runs = [
-        swarm(_typed_guess_options(rate, plan.load_s), database)
-        for rate in plan.rates
-        for database in database_kinds
-    ]
-    return {"target": plan.target_rate, "runs": runs}
+    """Measure latency under a steady load on each database, with production defaults."""
+    options = _typed_guess_options(plan.load_rate, plan.load_s)
+    return {"target": plan.load_rate, "runs": [swarm(options, database) for database in available_kinds()]}
 
 
 def scenarios(plan: Plan) -> Raw:
@@ -137,13 +131,9 @@ def scenarios(plan: Plan) -> Raw:
     )
     capped_options["seconds"] = plan.capped_s
     tap_options = _PRIVATE_CHAT_OPTIONS | timing | {"taps": True, "players": plan.tappers}
-    variants = (
-        capped_options,
-        capped_options | {"notifiers": 3},
-        tap_options,
-        tap_options | {"broadcast": plan.audience},
-    )
-    return {"runs": [swarm(options) for options in variants]}
+    with ThreadPoolExecutor() as pool:  # these two use little CPU, so they run concurrently
+        capped_runs = list(pool.map(swarm, (capped_options, capped_options | {"notifiers": 3})))
+    return {"runs": [*capped_runs, swarm(tap_options), swarm(tap_options | {"broadcast": plan.audience})]}
 
 
 def miniapp(plan: Plan) -> Raw:
@@ -156,8 +146,8 @@ def miniapp(plan: Plan) -> Raw:
 
 
 def soak(plan: Plan) -> Raw:
-    """Run a soak test at the target rate for ten minutes."""
-    return {"runs": [swarm(_typed_guess_options(plan.target_rate, plan.soak_s))]}
+    """Run a soak test near the peak rate for ten minutes."""
+    return {"runs": [swarm(_typed_guess_options(plan.soak_rate, plan.soak_s))]}
 
 
 def groups(plan: Plan) -> Raw:

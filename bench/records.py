@@ -15,7 +15,14 @@ ROOT = Path(__file__).parents[1]
 # The paths whose changes invalidate results. Each game run records its own options, so the code that chooses the
 # options is not listed. Neither is the code that renders the page.
 _PRODUCT_PATHS = ("codemojex", "emq", "lua", "native", "alembic", "requirements.txt")
-_MEASURED_PATHS = (*_PRODUCT_PATHS, "bench/peers", "bench/floor.py", "bench/profile.py", "bench/rig.py")
+_MEASURED_PATHS = (
+    *_PRODUCT_PATHS,
+    "bench/baseline",
+    "bench/peers",
+    "bench/floor.py",
+    "bench/profile.py",
+    "bench/rig.py",
+)
 
 Raw = dict[str, Any]
 

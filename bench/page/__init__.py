@@ -1,13 +1,15 @@
-"""Writes bench/README.md and its chart from the raw results. Every measured number on the page comes from them."""
+"""Writes bench/README.md from the raw results. Every measured number on the page comes from them."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
-from bench.page import cpu, miniapp, production, queues, release
+from bench.page import baseline, chat, cpu, miniapp, queues, release, summary
 from bench.page.markdown import blocks
-from bench.records import Record
+from bench.page.summary import Headline
+from bench.records import Raw, Record
 
 _INTRO = """# Benchmarks
 
@@ -17,39 +19,69 @@ How fast the game answers its players, and how the emq job queue compares with o
 _METHOD = Path(__file__).with_name("method.md.in").read_text("utf-8")
 
 
+class MixedResults(Exception):
+    """The results come from several commits or machines, so they cannot share a page."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Section:
+    """How one benchmark's results are shown.
+
+    Attributes:
+        title: the heading of a section that every page has, which other pages may link to. Empty for the others.
+    """
+
+    render: Callable[[Raw], str]
+    title: str = ""
+    headlines: Callable[[Raw], list[Headline]] = lambda _: []
+
+
+_SECTIONS = {
+    "load": _Section(chat.load, chat.LOAD_TITLE, chat.headlines),
+    "baseline": _Section(baseline.section, baseline.TITLE, baseline.headlines),
+    "scenarios": _Section(chat.scenarios, chat.SCENARIOS_TITLE),
+    "soak": _Section(chat.soak),
+    "groups": _Section(chat.groups),
+    "miniapp": _Section(miniapp.section, miniapp.TITLE, miniapp.headlines),
+    "release": _Section(release.section),
+    "profile": _Section(cpu.section, cpu.TITLE),
+    "queues": _Section(queues.section, queues.TITLE, queues.headlines),
+}
+
+
 def render(records: Mapping[str, Record]) -> str:
-    """Return the Markdown of bench/README.md. A section that has no results shows a placeholder."""
-    data = {name: record.data for name, record in records.items()}
+    """Return the Markdown of bench/README.md.
+
+    Raises:
+        MixedResults: the results do not all come from one commit and machine.
+    """
+    sources = {f"commit {record.commit} on {record.machine}" for record in records.values()}
+    if len(sources) > 1:
+        raise MixedResults(f"the results must come from one commit, not from {' and '.join(sorted(sources))}")
+    provenance = "".join(f"Measured at {source}." for source in sources)
+    if any(record.smoke for record in records.values()):
+        provenance += " **This was a smoke run; its numbers mean nothing.**"
     sections = (
-        production.section(data),
-        miniapp.section(data.get("miniapp")),
-        release.section(data.get("release"), records["release"].commit if "release" in records else ""),
-        cpu.section(data.get("profile")),
-        queues.section(data.get("queues")),
+        section.render(records[name].data)
+        if name in records
+        else section.title and blocks(section.title, "Not measured yet. Run `make bench`.")
+        for name, section in _SECTIONS.items()
     )
-    return blocks(_INTRO, describe_provenance(records), *sections, _METHOD) + "\n"
+    return blocks(_INTRO, provenance, _summary(records), *sections, _METHOD) + "\n"
 
 
-def write(folder: Path, records: Mapping[str, Record]) -> None:
-    """Write the page and its chart into ``folder``."""
-    (folder / "README.md").write_text(render(records), "utf-8")
-    if "load" in records:
-        (folder / production.CHART_PATH).write_text(production.chart(records["load"].data), "utf-8")
+def render_part(records: Mapping[str, Record]) -> str:
+    """Return only the summary and the sections of these results."""
+    sections = (section.render(records[name].data) for name, section in _SECTIONS.items() if name in records)
+    return blocks(_summary(records), *sections)
 
 
-def describe_provenance(records: Mapping[str, Record]) -> str:
-    """Describe where the results come from, with a warning unless they all come from one commit and machine."""
-    sources: dict[str, list[str]] = {}
-    for name, record in records.items():
-        sources.setdefault(f"commit {record.commit} on {record.machine}", []).append(name)
-    smoke_warning = (
-        "**This was a smoke run; its numbers mean nothing.** "
-        if any(record.smoke for record in records.values())
-        else ""
-    )
-    if len(sources) <= 1:
-        return smoke_warning + "".join(f"Measured at {source}." for source in sources)
-    source_list = "; ".join(f"{', '.join(names)} at {source}" for source, names in sources.items())
-    return (
-        f"{smoke_warning}**Warning: these results come from different commits or machines:** {source_list}."
+def _summary(records: Mapping[str, Record]) -> str:
+    return summary.section(
+        [
+            headline
+            for name, section in _SECTIONS.items()
+            if name in records
+            for headline in section.headlines(records[name].data)
+        ]
     )

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections import Counter
 
-from bench.page.markdown import blocks, not_measured_note, table
+from bench.page.markdown import blocks, table
 from bench.records import Raw
 
-_TITLE = "## CPU profile"
+TITLE = "## CPU profile"
 _OTHER_STEP = "Everything else"
 # Pairs of (path prefix, step name). A function belongs to the step of the first prefix that matches it.
 _STEPS = (
@@ -26,10 +26,8 @@ _STEPS = (
 )
 
 
-def section(data: Raw | None) -> str:
+def section(data: Raw) -> str:
     """Render this section from the "profile" benchmark's results."""
-    if data is None:
-        return blocks(_TITLE, not_measured_note("This", "profile"))
     by_role = {role: _sum_by_step(costs) for role, costs in data["us_by_function"].items()}
     total = sum(by_role.values(), Counter[str]())
     steps = sorted(total, key=lambda step: (step == _OTHER_STEP, -total[step]))
@@ -43,7 +41,7 @@ def section(data: Raw | None) -> str:
         f"{role} {share:.0%}" for role, share in sorted(cores.items(), key=lambda item: -item[1])
     )
     return blocks(
-        _TITLE,
+        TITLE,
         "CPU time per guess at the peak rate, sampled on SQLite with rate limits off.",
         table(["Step", *(f"{role.capitalize()}, µs" for role in by_role)], rows),
         f"By package, the bot's largest costs are {_packages(data['us_by_package']['bot'])}.",

@@ -23,11 +23,6 @@ def format_rate(rate: float) -> str:
     return f"{float(f'{rate:.3g}'):,.0f}"
 
 
-def not_measured_note(subject: str, arguments: str) -> str:
-    """Return the note for a section without a result."""
-    return f'{subject} has not been measured. Run `make bench ARGS="{arguments}"`.'
-
-
 def format_failure_warning(runs: Iterable[Raw]) -> str:
     """Return a warning that lists what went wrong in these runs, or an empty string."""
     failures = [sentence.rstrip(".") for run in runs for sentence in run["report"]["broken"]]

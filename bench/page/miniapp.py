@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from bench.page.markdown import blocks, format_failure_warning, not_measured_note, table
+from bench.page import summary
+from bench.page.markdown import blocks, format_failure_warning, table
+from bench.page.summary import Headline
 from bench.records import Raw
 
-_TITLE = "## The Mini App"
+TITLE = "## The Mini App"
 _COLUMNS = (
     "Database",
     "Connected",
-    "Answered/s",
-    "p50, ms",
-    "p99, ms",
     "Re-sent",
     "Lost",
     "Doubled",
@@ -20,10 +19,21 @@ _COLUMNS = (
 )
 
 
-def section(data: Raw | None) -> str:
+def headlines(data: Raw) -> list[Headline]:
+    """Return the rate and latency on each database."""
+    return [
+        Headline(
+            f"Mini App: {run['options']['players']:,} players make "
+            f"{run['options']['rate']:,} guesses/s, {run['database']}",
+            run["report"]["rate_in_window"],
+            run["report"]["latencies"]["answer"],
+        )
+        for run in data["runs"]
+    ]
+
+
+def section(data: Raw) -> str:
     """Render this section from the "miniapp" benchmark's results."""
-    if data is None:
-        return blocks(_TITLE, not_measured_note("The Mini App", "miniapp"))
     runs, first_load = data["runs"], data["first_load"]
     options = runs[0]["options"]
     apps = [run["report"]["miniapp"] for run in runs]
@@ -31,8 +41,8 @@ def section(data: Raw | None) -> str:
         run["report"]["seconds"] for run in runs
     )
     return blocks(
-        _TITLE,
-        f"{options['players']:,} players each hold an event stream, and together offer {options['rate']:,} guesses/s "
+        TITLE,
+        f"In the runs of the {summary.LINK}, each player holds an event stream and guesses "
         f"for {options['seconds']} s, after a ramp-up. The bot has its production defaults.\n"
         f"About {endings:.0f} games end each second; the player then loads the stats and session, "
         "and starts the next game on a new stream. Players take no notes and ask for no reviews.",
@@ -43,21 +53,14 @@ def section(data: Raw | None) -> str:
         "so it includes any wait for a free player.\n"
         "Players connect over loopback, without a TLS proxy. Bot CPU is the share of one core.",
         f"**First load.** The page, all its assets and one language are {first_load['bytes'] / 1000:,.1f} kB "
-        f"compressed, in {first_load['files']} files, not counting Telegram's script.",
+        f"compressed, in {first_load['files']} files.",
     )
 
 
 def _row(run: Raw) -> list[str]:
     report = run["report"]
-    app, latency = report["miniapp"], report["latencies"]["answer"]
-    counts = (
-        report["rate_in_window"],
-        latency["p50"],
-        latency["p99"],
-        app["resends"],
-        report["lost"],
-        app["doubled"],
-    )
+    app = report["miniapp"]
+    counts = (app["resends"], report["lost"], app["doubled"])
     has_process_metrics = app["bot_peak_mib"] is not None  # only on Linux
     return [
         run["database"],

@@ -5,30 +5,42 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from statistics import median
 
-from bench.page.markdown import blocks, format_rate, not_measured_note, table
-from bench.peers.measuring import BASELINE, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
+from bench.page import summary
+from bench.page.markdown import blocks, format_rate, table
+from bench.page.summary import Headline
+from bench.peers.measuring import BASELINE, BATCH, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
 from bench.peers.roster import PEERS
 from bench.records import Raw
 
-_TITLE = "## emq compared with other job queues"
-_REPORT = (
-    "The [full report](results/peers.md) has the spread between runs, batch handlers, flows, and each "
-    "library's settings and guarantees."
-)
+TITLE = "## emq compared with other job queues"
+_REPORT = "The [appendix](results/peers.md) has flows, and each library's settings and guarantees."
 _TASK_FRAMEWORKS = frozenset({TASKS, *(peer.name for peer in PEERS if peer.tasks)})
 
 
-def section(data: Raw | None) -> str:
+def headlines(data: Raw) -> list[Headline]:
+    """Return emq's rates with raw payloads, each compared with the fastest peer of any kind."""
+    lines = []
+    for operation in ("enqueue", "drain"):
+        rates = _rates(data, operation)
+        peers = [peer.name for peer in PEERS if peer.name in rates]
+        if RAW in rates:
+            comparison = _speedup(RAW, peers, rates) if peers else ""
+            lines.append(Headline(f"emq: {operation} jobs in one process", rates[RAW], comparison=comparison))
+    return lines
+
+
+def section(data: Raw) -> str:
     """Render this section from the "queues" benchmark's results."""
-    if data is None:
-        return blocks(_TITLE, not_measured_note("This", "queues"), _REPORT)
-    results = {
-        operation: {name: runs for name, runs in runs_by_library.items() if "times_s" in runs}
-        for operation, runs_by_library in data["operations"].items()
-    }
-    enqueue_rates, drain_rates = (
-        {name: runs["jobs"] / median(runs["times_s"]) for name, runs in results[operation].items()}
-        for operation in ("enqueue", "drain")
+    results = {operation: _measured(data, operation) for operation in ("enqueue", "drain", "extend")}
+    enqueue_rates, drain_rates = _rates(data, "enqueue"), _rates(data, "drain")
+    deviation = max(
+        (
+            abs(median(runs["times_s"]) / time_s - 1)
+            for operation in ("enqueue", "drain")
+            for runs in results[operation].values()
+            for time_s in runs["times_s"]
+        ),
+        default=0.0,
     )
     extend_ms = {name: 1_000 * median(runs["times_s"]) for name, runs in results["extend"].items()}
     names = sorted(
@@ -39,8 +51,10 @@ def section(data: Raw | None) -> str:
         [
             name,
             "tasks" if name in _TASK_FRAMEWORKS else "payloads",
-            format_rate(enqueue_rates[name]),
-            format_rate(drain_rates[name]),
+            *(
+                summary.LINK if name == RAW else format_rate(rates[name])
+                for rates in (enqueue_rates, drain_rates)
+            ),
             f"{max(0, median(results['drain'][name]['bytes_left'])) / results['drain'][name]['jobs']:.0f}",
             f"{extend_ms[lease]:.1f}" if (lease := SCRIPT if name == RAW else name) in extend_ms else "",
         ]
@@ -48,12 +62,13 @@ def section(data: Raw | None) -> str:
     ]
     columns = ("", "Jobs are", "Enqueue, jobs/s", "Drain, jobs/s", "Bytes left per job", "Extend leases, ms")
     return blocks(
-        _TITLE,
+        TITLE,
         f"One process enqueues jobs of {data['payload_bytes']} bytes, using the library's bulk call if it has one. "
         "One worker then drains them, with one handler call per job.\n"
         "The handler does nothing, so real handlers narrow the differences. Each result is the median of "
         f"{data['rounds']} runs "
-        f"with {data['setup']}, without persistence.",
+        f"with {data['setup']}, without persistence.\n"
+        f"A single run differed from its median by up to {deviation:.0%}.",
         table(columns, rows, labels=2),
         _ratios(names, enqueue_rates, drain_rates),
         "**Bytes left** is server memory still in use after the drain. emq keeps a marker for each "
@@ -66,28 +81,32 @@ def section(data: Raw | None) -> str:
     )
 
 
+def _measured(data: Raw, operation: str) -> Raw:
+    return {name: runs for name, runs in data["operations"][operation].items() if "times_s" in runs}
+
+
+def _rates(data: Raw, operation: str) -> dict[str, float]:
+    return {name: runs["jobs"] / median(runs["times_s"]) for name, runs in _measured(data, operation).items()}
+
+
+def _speedup(emq_variant: str, others: Sequence[str], rates: Mapping[str, float]) -> str:
+    fastest_peer = max(others, key=rates.__getitem__)
+    return f"{rates[emq_variant] / rates[fastest_peer]:.2f}× as fast as {fastest_peer}"
+
+
 def _ratios(
     names: Sequence[str], enqueue_rates: Mapping[str, float], drain_rates: Mapping[str, float]
 ) -> str:
-    peers = [name for name in names if name not in (BASELINE, RAW, TASKS)]
-    frameworks = [name for name in peers if name in _TASK_FRAMEWORKS]
-
-    def speedup(emq_variant: str, others: Sequence[str], rates: Mapping[str, float]) -> str:
-        fastest_peer = max(others, key=rates.__getitem__)
-        return f"{rates[emq_variant] / rates[fastest_peer]:.2f}× as fast as {fastest_peer}"
-
-    lines = []
-    if RAW in names and peers:
-        lines.append(
-            f"- Against the fastest peer of any kind, emq with raw payloads "
-            f"enqueues {speedup(RAW, peers, enqueue_rates)} "
-            f"and drains {speedup(RAW, peers, drain_rates)}."
-        )
+    frameworks = [name for name in names if name in _TASK_FRAMEWORKS and name != TASKS]
+    lines = [f"- The {summary.LINK} compares emq with raw payloads with the fastest peer of any kind."]
+    if BATCH in drain_rates:
+        lines.append(f"- With a batch handler, emq drains {format_rate(drain_rates[BATCH])} jobs/s.")
     if TASKS in names and frameworks:
         lines.append(
             "- Task frameworks also encode arguments and dispatch by name. Against the fastest of them, "
             "emq's typed tasks "
-            f"enqueue {speedup(TASKS, frameworks, enqueue_rates)} and drain {speedup(TASKS, frameworks, drain_rates)}."
+            f"enqueue {_speedup(TASKS, frameworks, enqueue_rates)} "
+            f"and drain {_speedup(TASKS, frameworks, drain_rates)}."
         )
     if RAW in names:
         lines.append(

@@ -5,16 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from statistics import median
 
-from bench.page.markdown import blocks, format_failure_warning, not_measured_note, table
+from bench.page.markdown import blocks, format_failure_warning, table
 from bench.records import Raw
 
 _TITLE = "## Compared with the previous release"
 
 
-def section(data: Raw | None, commit: str = "Current") -> str:
-    """Render this section from the "release" benchmark's results and the commit at which they were measured."""
-    if data is None:
-        return blocks(_TITLE, not_measured_note("This", "release --release PYTHON"))
+def section(data: Raw) -> str:
+    """Render this section from the "release" benchmark's results."""
     peak_pairs = [pair for pair in data["pairs"] if pair["case"] == "peak"]
     steady_pairs: dict[str, list[Raw]] = {}
     for pair in data["pairs"]:
@@ -43,7 +41,7 @@ def section(data: Raw | None, commit: str = "Current") -> str:
         f"The versions alternate in {len(peak_pairs)} pairs "
         f"of {peak_pairs[0]['current']['options']['seconds']} s runs, "
         "and each ratio is computed within a pair.",
-        table(["", data["release"], commit, "Ratio", "Range of ratios"], rows),
+        table(["", data["release"], "Current", "Ratio", "Range of ratios"], rows),
         format_failure_warning(pair[version] for pair in data["pairs"] for version in ("release", "current")),
     )
 

@@ -25,6 +25,7 @@ from tests.servers import Kind, ServerProcess
 _LEASE_ROUNDS_FACTOR = (
     3  # lease extensions are measured in this many times more rounds, because each takes only milliseconds
 )
+_MAIN_PAGE_OPERATIONS = ("enqueue", "drain", "extend")
 _RATE_SECTIONS = (
     ("enqueue", "Enqueue", page.ENQUEUE),
     ("drain", "Drain", page.DRAIN),
@@ -49,30 +50,36 @@ class ComparisonOptions:
     leases_only: bool = False
 
 
-async def compare(options: ComparisonOptions, command: str, report: Path | None) -> Raw:
+async def compare(
+    options: ComparisonOptions, command: str, report: Path | None, *, is_appendix: bool = False
+) -> Raw:
     """Install and measure the peers, print the tables, and return every run's time.
 
     Args:
         command: the command to name in the report.
         report: where to write the tables, with each library's settings and guarantees.
+        is_appendix: leave out of the report the tables that bench/README.md has.
     """
-    operations, parts = {}, []
+    operations, tables = {}, {}
     with _server(options.server) as url:
         setup = f"Python {interpreter().version} and {await server_name(url)} on loopback TCP"
         async with emq.connect(url) as conn, start_lineup(conn, options.peers) as lineup:
             for operation, title, text in () if options.leases_only else _RATE_SECTIONS:
                 operations[operation] = await lineup.compare(operation, options.jobs, options.rounds)
-                parts.append(
-                    page.render_rates(title, text, operations[operation], memory=operation == "drain")
+                tables[operation] = page.render_rates(
+                    title, text, operations[operation], memory=operation == "drain"
                 )
-                print(parts[-1], "\n", flush=True)
+                print(tables[operation], "\n", flush=True)
             rounds = options.rounds * _LEASE_ROUNDS_FACTOR
             operations["extend"] = await lineup.compare("extend", LEASES, rounds)
-            parts.append(page.render_leases(operations["extend"], rounds))
-            print(parts[-1], "\n", flush=True)
+            tables["extend"] = page.render_leases(operations["extend"], rounds)
+            print(tables["extend"], "\n", flush=True)
     if report is not None:
         head = page.head(f"{setup}, at commit {records.commit()}", command, options.rounds)
-        parts = [head, *parts, page.settings(options.peers, lineup.absent), page.guarantees()]
+        if is_appendix:
+            head = blocks(head, page.MAIN_PAGE)
+            tables = {name: text for name, text in tables.items() if name not in _MAIN_PAGE_OPERATIONS}
+        parts = [head, *tables.values(), page.settings(options.peers, lineup.absent), page.guarantees()]
         await asyncio.to_thread(report.write_text, blocks(*parts) + "\n", "utf-8")
     return {
         "setup": setup,

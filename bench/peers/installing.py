@@ -81,12 +81,35 @@ def install(peer: Peer) -> Program:
     folder = INSTALL_ROOT / peer.pins
     if "npm" in pins:
         return _install_node_peer(peer, folder, pins["npm"])
-    return _install_python_peer(peer, folder, pins["pypi"], tuple(pins.get("python", (3, 11))))
+    python, min_version = interpreter(), tuple(pins.get("python", (3, 11)))
+    if python.release < min_version:
+        raise NotInstalled(
+            f"it needs Python {min_version[0]}.{min_version[1]} or later; set {PYTHON_ENV_VAR} to one"
+        )
+    # emq itself is imported from this checkout.
+    env = {"PYTHONPATH": str(ROOT)} if peer is EMQ else {}
+    return Program((install_environment(peer.pins, python), str(DRIVERS / peer.driver)), env)
 
 
-def version(peer: Peer) -> str:
-    """Return the pinned version of a peer's own package."""
-    pins = _pins()[peer.pins]
+def install_environment(name: str, python: Interpreter) -> str:
+    """Create the virtual environment for a table of pins.toml, unless it exists, and return its interpreter.
+
+    Raises:
+        NotInstalled: a package could not be installed.
+    """
+    folder, packages = INSTALL_ROOT / name, _pins()[name]["pypi"]
+    program, contents = str(folder / "bin" / "python"), [python.version, *packages]
+    if not _is_installed(folder, contents):
+        shutil.rmtree(folder, ignore_errors=True)
+        _run(python.program, "-m", "venv", str(folder))
+        _run(program, "-m", "pip", "install", "-q", "--no-deps", *packages)
+        _mark_installed(folder, contents)
+    return program
+
+
+def version(name: str) -> str:
+    """Return the pinned version of the first package in a table of pins.toml."""
+    pins = _pins()[name]
     first_pin: str = pins.get("npm", pins.get("pypi"))[0]
     return first_pin.replace("==", "@").rpartition("@")[2]
 
@@ -94,26 +117,6 @@ def version(peer: Peer) -> str:
 @cache
 def _pins() -> dict[str, Any]:
     return tomllib.loads(Path(__file__).with_name("pins.toml").read_text(encoding="utf-8"))
-
-
-def _install_python_peer(
-    peer: Peer, folder: Path, packages: list[str], min_version: tuple[int, ...]
-) -> Program:
-    python = interpreter()
-    if python.release < min_version:
-        raise NotInstalled(
-            f"it needs Python {min_version[0]}.{min_version[1]} or later; set {PYTHON_ENV_VAR} to one"
-        )
-    program, contents = folder / "bin" / "python", [python.version, *packages]
-    if not _is_installed(folder, contents):
-        shutil.rmtree(folder, ignore_errors=True)
-        _run(python.program, "-m", "venv", str(folder))
-        _run(str(program), "-m", "pip", "install", "-q", "--no-deps", *packages)
-        _mark_installed(folder, contents)
-    # emq itself is imported from this checkout.
-    return Program(
-        (str(program), str(DRIVERS / peer.driver)), {"PYTHONPATH": str(ROOT)} if peer is EMQ else {}
-    )
 
 
 def _install_node_peer(peer: Peer, folder: Path, packages: list[str]) -> Program:

@@ -27,13 +27,14 @@ WARM_UP_JOBS = 1_000
 """The number of jobs in the warm-up run. Later runs use a multiple of it, because drivers enqueue 1,000 at a time."""
 
 BASELINE, RAW, TASKS = "Baseline", "emq, raw payloads", "emq, typed tasks"
+BATCH = "emq, batch handler"
 SCRIPT = "emq, Lua script"
 NATIVE_FIRST, NATIVE_LATER = "emq, native, first extension", "emq, native, later extensions"
 
 # For each operation, the label of each emq variant and the function in drivers/drive_emq.py that runs it.
 _VARIANTS = {
     "enqueue": {RAW: "enqueue", TASKS: "enqueue_tasks"},
-    "drain": {RAW: "drain", TASKS: "drain_tasks", "emq, batch handler": "drain_batches"},
+    "drain": {RAW: "drain", TASKS: "drain_tasks", BATCH: "drain_batches"},
     "flows": {RAW: "flows"},
     "drain_flows": {RAW: "drain_flows"},
     "extend": {SCRIPT: "extend", NATIVE_FIRST: "extend_native", NATIVE_LATER: "extend_native_again"},

@@ -33,6 +33,10 @@ Measured with {machine}. This command wrote the page:
 - A slow library gets only as many jobs as it handles in about {run_s} s.
 """
 
+MAIN_PAGE = (
+    "The [main page](../README.md#emq-compared-with-other-job-queues) has the results for enqueueing, draining and "
+    "extending leases."
+)
 ENQUEUE = (
     "Each library uses its bulk call if it has one. The time includes creating ids and encoding payloads."
 )
@@ -112,7 +116,7 @@ def guarantees() -> str:
     text = "The libraries do different amounts of work for a job. This table follows the source of the pinned versions."
     columns = ["Result per item of a bulk call", "Duplicate id", "Recovery after a worker dies", "Fencing"]
     rows = [
-        [peer.name if peer is EMQ else f"{peer.name} {version(peer)}", *peer.guarantees]
+        [peer.name if peer is EMQ else f"{peer.name} {version(peer.pins)}", *peer.guarantees]
         for peer in (EMQ, *PEERS)
     ]
     return _section("Guarantees", text, _table(columns, rows, labels=5))

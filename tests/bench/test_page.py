@@ -3,27 +3,54 @@
 from __future__ import annotations
 
 import dataclasses
-from xml.etree import ElementTree
+import sys
 
+import pytest
+
+from bench import __main__ as command
 from bench import page, records
-from bench.page import queues, release
-from bench.page.chart import Point, render_svg
+from bench.page import release
 from bench.peers.measuring import BASELINE, RAW, TASKS
 from bench.records import ROOT, Raw, Record
 
-RECORD = Record("abc1234", "a laptop", smoke=False, took_s=1, data={})
+RESULTS = records.load(ROOT / "bench/results")
 
 
 def test_the_committed_page_matches_the_committed_results():
-    rendered = page.render(records.load(ROOT / "bench/results"))
+    rendered = page.render(RESULTS)
     assert (ROOT / "bench/README.md").read_text("utf-8") == rendered, "run `make bench ARGS=--render`"
 
 
-def test_mixed_commits_and_smoke_runs_are_flagged():
-    assert "**" not in page.describe_provenance({"load": RECORD, "soak": RECORD})
-    mixed = page.describe_provenance({"load": RECORD, "soak": dataclasses.replace(RECORD, commit="def5678")})
-    assert all(word in mixed for word in ("**Warning", "load at commit abc1234", "soak at commit def5678"))
-    assert "smoke" in page.describe_provenance({"load": dataclasses.replace(RECORD, smoke=True)})
+def test_results_of_different_commits_cannot_share_a_page():
+    with pytest.raises(page.MixedResults, match="def5678"):
+        page.render(RESULTS | {"load": dataclasses.replace(RESULTS["load"], commit="def5678")})
+
+
+def test_a_smoke_run_is_flagged():
+    assert "was a smoke run" not in page.render(RESULTS)
+    assert "was a smoke run" in page.render({"load": dataclasses.replace(RESULTS["load"], smoke=True)})
+
+
+def test_a_partial_run_prints_its_section_and_leaves_the_page_alone(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(command, "ROOT", tmp_path)
+    monkeypatch.setattr(records, "commit", lambda: "abc1234")
+    monkeypatch.setattr(command.game, "load", lambda _: RESULTS["load"].data)
+    monkeypatch.setattr(sys, "argv", ["bench", "load"])
+
+    assert command.main() == 0
+
+    assert page.render_part({"load": RESULTS["load"]}) in capsys.readouterr().out
+    assert not (tmp_path / "bench").exists()
+
+
+def test_publishing_removes_the_results_of_earlier_runs(tmp_path):
+    (tmp_path / "results").mkdir()
+    (tmp_path / "peers.md").touch()
+    dataclasses.replace(RESULTS["load"], commit="def5678").save(tmp_path / "results", "soak")
+
+    command.publish(RESULTS, tmp_path, tmp_path)
+
+    assert records.load(tmp_path / "results") == RESULTS
 
 
 def _run(rate: float, *broken: str) -> Raw:
@@ -47,7 +74,9 @@ def test_typed_tasks_are_compared_with_task_frameworks_and_failures_are_shown():
     runs["Celery"] = {"error": "the driver exited"}
     data = {"setup": "", "rounds": 1, "payload_bytes": 100, "leases": 10, "absent": {"ArdiQ": "needs 3.12"}}
 
-    section = queues.section(data | {"operations": {"enqueue": runs, "drain": runs, "extend": {}}})
+    data["operations"] = {"enqueue": runs, "drain": runs, "extend": {}}
+
+    section = page.render_part({"queues": Record("abc1234", "a laptop", smoke=False, took_s=1, data=data)})
 
     expected = (
         "2.00× as fast as bee-queue",
@@ -57,15 +86,4 @@ def test_typed_tasks_are_compared_with_task_frameworks_and_failures_are_shown():
         "needs 3.12",
     )
     assert [words for words in expected if words not in section] == []
-
-
-def test_the_chart_has_a_logarithmic_latency_axis():
-    chart = ElementTree.fromstring(render_svg({"SQLite": [Point(100, 10, 100), Point(200, 10, 1_000)]}))  # noqa: S314
-
-    p99, p50 = (
-        [float(point.split(",")[1]) for point in line.attrib["points"].split()]
-        for line in chart.findall("{*}polyline")
-    )
-
-    assert p50[0] == p50[1] > p99[0]
-    assert abs((p50[0] - p99[0]) - (p99[0] - p99[1])) < 0.2
+    assert section.count("| 800 |") == 2, "each of emq's two rates appears once"

@@ -49,7 +49,7 @@ serve(enqueue, drain, extend)
 @pytest.mark.parametrize("peer", PEERS, ids=lambda peer: peer.pins)
 def test_every_peer_has_a_driver_and_pinned_requirements(peer):
     assert (DRIVERS / peer.driver).is_file()
-    assert installing.version(peer)[0].isdigit()
+    assert installing.version(peer.pins)[0].isdigit()
 
 
 @pytest.mark.parametrize("driver", sorted(DRIVERS.glob("drive_*.py")), ids=lambda path: path.stem)

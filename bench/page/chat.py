@@ -1,0 +1,147 @@
+"""Render the sections of bench/README.md on play in chats, with production defaults."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bench.page import summary
+from bench.page.markdown import blocks, format_failure_warning, table
+from bench.page.summary import Headline
+from bench.records import Raw
+
+LOAD_TITLE = "## The game with production defaults"
+SCENARIOS_TITLE = "## Rate limits and buttons"
+
+_COLUMNS = ("Scenario", "Seconds", "Answered/s", "p50, ms", "p99, ms", "429 responses", "Lost")
+
+
+def headlines(data: Raw) -> list[Headline]:
+    """Return the rate and latency on each database, from the "load" benchmark's results."""
+    return [
+        Headline(
+            f"Chat: {_label(run)}, {run['database']}",
+            run["report"]["rate_in_window"],
+            run["report"]["latencies"]["answer"],
+        )
+        for run in _load_runs(data)
+    ]
+
+
+def load(data: Raw) -> str:
+    """Render the section for the "load" benchmark."""
+    runs = _load_runs(data)
+    options = runs[0]["options"]
+    return blocks(
+        LOAD_TITLE,
+        f"The first rows of the {summary.LINK} are {options['seconds']} s of play in private chats, with a bot "
+        f"process and a worker process.\nEvery Bot API request takes {options['latency-ms']} ms, "
+        f"the bot's rate limits are on, and Telegram enforces its per-chat limits.\n{_checks(runs)}",
+        "Where the median guess spends its time:",
+        table(
+            ("", "Until admitted, ms", "Until scored, ms", "Until confirmed as sent, ms"), map(_stages, runs)
+        ),
+    )
+
+
+def scenarios(data: Raw) -> str:
+    """Render the section for the "scenarios" benchmark."""
+    runs = data["runs"]
+    return blocks(SCENARIOS_TITLE, table(_COLUMNS, map(_row, runs)), _checks(runs), _scenario_notes(runs))
+
+
+def soak(data: Raw) -> str:
+    """Render the section for the "soak" benchmark."""
+    runs = data["runs"]
+    return blocks(
+        "## Sustained load", table(_COLUMNS, map(_row, runs)), _checks(runs), _memory(runs[0]["report"])
+    )
+
+
+def groups(data: Raw) -> str:
+    """Render the section for the "groups" benchmark."""
+    return blocks("## A lively group", _group_activity(data["runs"]), _checks(data["runs"]))
+
+
+def _load_runs(data: Raw) -> list[Raw]:
+    return [run for run in data["runs"] if run["options"]["rate"] == data["target"]]
+
+
+def _label(run: Raw) -> str:
+    options = run["options"]
+    if "global-limit" in options:
+        senders = options.get("notifiers", 1)
+        return f"Telegram accepts {options['global-limit']} messages/s, {senders} sender{'s' * (senders > 1)}"
+    if "taps" in options:
+        return f"{options['players']:,} players tap once a second" + ", during a broadcast" * (
+            "broadcast" in options
+        )
+    return f"{options['players']:,} players type {options['rate']:,} guesses/s"
+
+
+def _row(run: Raw) -> list[str]:
+    report = run["report"]
+    latency, calls = report["latencies"]["answer"], report["telegram"]["overall"]
+    numbers = (report["seconds"], report["rate_in_window"], latency["p50"], latency["p99"])
+    return [
+        _label(run),
+        *(f"{number:,.0f}" for number in numbers),
+        f"{calls['refused_share']:.1%}",
+        f"{report['lost']:,}",
+    ]
+
+
+def _checks(runs: Sequence[Raw]) -> str:
+    violations = sum(run["report"]["telegram"]["chat_violations"] for run in runs)
+    count = f"**{violations:,}** requests" if violations else "No request"
+    limits = f"{count} exceeded a per-chat limit."
+    return (
+        f"{limits} {format_failure_warning(runs) or 'Every guess was answered, and every audit was clean.'}"
+    )
+
+
+def _scenario_notes(runs: Sequence[Raw]) -> str:
+    capped_runs = [run for run in runs if "global-limit" in run["options"]]
+    settled_calls = [run["report"]["telegram"]["settled"] for run in capped_runs]
+    accepted_rates = " and ".join(f"{calls['accepted_per_second']:.1f}" for calls in settled_calls)
+    refused_shares = " and ".join(f"{calls['refused_share']:.1%}" for calls in settled_calls)
+    broadcast = next(run["report"] for run in runs if "broadcast" in run["options"])
+    options = capped_runs[0]["options"]
+    return blocks(
+        f"**A bot-wide limit.** The bot is not told the limit, and players offer {options['rate']} "
+        "guesses/s, so results "
+        f"queue up.\nAfter the first {options['settle']} s, Telegram accepted {accepted_rates} messages/s in "
+        "those two rows, "
+        f"and refused {refused_shares} of the requests.",
+        "**Buttons.** A guess takes one tap per symbol and one to submit; latency runs from that last tap.\n"
+        f"The broadcast reached {broadcast['broadcast_delivered']:,} people during its run.",
+    )
+
+
+def _stages(run: Raw) -> list[str]:
+    stages = ("sent to admitted", "admitted to scored", "scored to told")
+    return [run["database"], *(f"{run['report']['latencies'][stage]['p50']:,.0f}" for stage in stages)]
+
+
+def _memory(report: Raw) -> str:
+    samples = report["memory"]
+    if not samples:
+        return ""
+    moments = [samples[len(samples) // 5], samples[len(samples) // 2], samples[-1]]
+    times = ", ".join(f"{sample['second']:.0f}" for sample in moments)
+    roles = "; ".join(
+        f"{role} " + ", ".join(f"{sample['mib'][role]:.0f}" for sample in moments)
+        for role in ("bot", "worker", "Valkey")
+    )
+    return f"**Memory.** Resident memory in MiB after {times} s: {roles}."
+
+
+def _group_activity(runs: Sequence[Raw]) -> str:
+    options, reports = runs[0]["options"], [run["report"]["groups"] for run in runs]
+    sent, lost = (sum(run["report"][key] for run in runs) for key in ("sent", "lost"))
+    return (
+        f"{options['members']} members chat and guess for {options['seconds']} s, "
+        f"in {len(runs)} runs that cover privacy mode on and off. Of {sent:,} guesses, {lost} were lost.\n"
+        f"At most {max(report['distance_max'] or 0 for report in reports)} messages separated a guess from its result, "
+        f"and the bot sent, edited or pinned at most {max(report['most_per_minute'] for report in reports)} "
+        "messages in any minute."
+    )
