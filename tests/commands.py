@@ -21,13 +21,13 @@ from codemojex.cli.main import main
 
 
 def run_codemojex(
-    *words: str, home: Path, stdin: str | None = None, **settings: str
+    *words: str, home: Path, stdin: str | bytes | None = None, **settings: str
 ) -> subprocess.CompletedProcess[str]:
     """Run ``codemojex *words`` with only these settings. It cannot be called from an async test."""
     keep = {name: os.environ[name] for name in ("PATH", "HOME", "LANG") if name in os.environ}
     with ExitStack() as stack:
         stdin_file, stdout, stderr = (stack.enter_context(_file()) for _ in range(3))
-        stdin_file.write(stdin or "")
+        stdin_file.buffer.write(stdin if isinstance(stdin, bytes) else (stdin or "").encode())
         stdin_file.seek(0)
         stack.enter_context(_restoring_process_state())
         stack.enter_context(

@@ -106,8 +106,8 @@ class WebhookAddress:
         return urlsplit(self.url).path or "/"
 
 
-async def register(bot: Bot, address: WebhookAddress) -> None:
-    """Register the webhook with Telegram. Pending updates are kept.
+async def register(bot: Bot, address: WebhookAddress, *, drop_pending: bool = False) -> None:
+    """Register the webhook with Telegram. Pending updates are kept unless ``drop_pending`` is set.
 
     Raises:
         TelegramError: the call failed.
@@ -117,7 +117,7 @@ async def register(bot: Bot, address: WebhookAddress) -> None:
         max_connections=_max_connections(),
         allowed_updates=ALLOWED_UPDATES,
         secret_token=address.secret,
-        drop_pending_updates=False,
+        drop_pending_updates=drop_pending,
     )
 
 

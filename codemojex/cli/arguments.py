@@ -10,9 +10,6 @@ import typer
 MAX_INTEGER = 2**63 - 1
 """The largest integer that the databases accept."""
 
-# Telegram's ids have at most 52 significant bits; the ids of forgotten players are negative.
-MAX_PLAYER_ID = 2**61
-
 
 def integer_between(lowest: int, highest: int) -> Callable[[int | list[int] | None], object]:
     """Return a Typer callback that checks that an integer is within a range.
@@ -29,16 +26,6 @@ def integer_between(lowest: int, highest: int) -> Callable[[int | list[int] | No
     return check
 
 
-def telegram_id(value: str) -> int:
-    """Parse a player's numeric ID. If the value is a name, the error explains how to look up the ID."""
-    try:
-        return int(value)
-    except ValueError:
-        raise typer.BadParameter(
-            f"must be a numeric Telegram ID, got {value!r}. Look it up with `codemojex player find NAME`"
-        ) from None
-
-
 def require_utf8(value: str | None) -> str | None:
     """Reject an argument with bytes that are not UTF-8, which the databases cannot store."""
     try:
@@ -53,11 +40,3 @@ valid_id = integer_between(-MAX_INTEGER, MAX_INTEGER)
 JsonLines = Annotated[bool, typer.Option("--json", help="Print one JSON object per line.")]
 Limit = Annotated[int, typer.Option(callback=integer_between(1, MAX_INTEGER), help="Maximum number of rows.")]
 Yes = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask for confirmation.")]
-PlayerId = Annotated[
-    int,
-    typer.Argument(
-        parser=telegram_id,
-        callback=integer_between(-MAX_PLAYER_ID, MAX_PLAYER_ID),
-        help="Telegram ID, from `player find`.",
-    ),
-]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import shlex
 import sys
 from collections.abc import Mapping, Sequence
 from typing import Annotated
@@ -15,8 +17,12 @@ from codemojex.cli.output import format_minute, show_result
 from codemojex.cli.transaction import read, transact
 from codemojex.config.errors import CommandError
 from codemojex.config.locales import LANGUAGES
+from codemojex.config.text_files import decode_text
 
 MAX_LENGTH = 4_000
+
+_STDIN = "-"
+_MAX_INPUT_BYTES = 16 * MAX_LENGTH
 
 # Words that an operator might type as if they were subcommands (as in `broadcast stop`) and so broadcast by accident.
 # Each key is the command that the operator probably meant.
@@ -32,7 +38,8 @@ def broadcast(
     text: Annotated[
         str | None,
         typer.Argument(
-            callback=require_utf8, help="The message. Omit to show the last broadcast's progress."
+            callback=require_utf8,
+            help="The message, or - for standard input. Omit to show the last broadcast's progress.",
         ),
     ] = None,
     translation: Annotated[
@@ -48,7 +55,7 @@ def broadcast(
     """Send a message to every reachable player who has not turned news off.
 
     In a terminal, the command shows a preview and asks for confirmation. A message that looks like a subcommand, such
-    as "stop", requires --yes.
+    as "stop", requires --yes. So does a message from standard input, if there is no terminal to confirm it on.
     """
     if stop:
         _stop(as_json)
@@ -58,9 +65,31 @@ def broadcast(
         raise CommandError("The message must not be empty. Usage: codemojex broadcast TEXT")
     else:
         if not yes and not dry_run:
-            _reject_subcommand_like_text(text)
+            _reject_likely_mistake(text)
         translations = _parse_translations([*(translation or ()), *([f"ru={ru}"] if ru.strip() else ())])
-        _send(_render(text, translations), dry_run=dry_run, yes=yes, as_json=as_json)
+        uses_stdin = [text, *translations.values()].count(_STDIN)
+        if uses_stdin > 1:
+            raise CommandError("Standard input (-) can supply only one text; give the others as arguments.")
+        translations = {code: _resolve(each) for code, each in translations.items()}
+        messages = _render(_resolve(text), translations)
+        _send(messages, dry_run=dry_run, yes=yes, as_json=as_json, uses_stdin=bool(uses_stdin))
+
+
+def _resolve(text: str) -> str:
+    """Return the text that an argument stands for."""
+    if text != _STDIN:
+        return text
+    if sys.stdin.isatty():
+        echo("Type the message, then press Ctrl-D on an empty line.", err=True)
+    data = sys.stdin.buffer.read(_MAX_INPUT_BYTES + 1)
+    if len(data) > _MAX_INPUT_BYTES:
+        raise CommandError(f"The message must be at most {MAX_LENGTH:,} characters with its footer.")
+    message = decode_text(data)
+    if message is None:
+        raise CommandError("Standard input must be UTF-8 or UTF-16 text; save the file as UTF-8.")
+    if not message:
+        raise CommandError("Standard input is empty, so nothing was sent.")
+    return message
 
 
 def _stop(as_json: bool) -> None:
@@ -110,7 +139,12 @@ def _show_progress(as_json: bool) -> None:
     )
 
 
-def _reject_subcommand_like_text(text: str) -> None:
+def _reject_likely_mistake(text: str) -> None:
+    if text != _STDIN and os.path.isfile(text):
+        raise CommandError(
+            f"{text!r} is a file, so nothing was sent: run `codemojex broadcast - < {shlex.quote(text)}`, "
+            "or add --yes to send its name to every player."
+        )
     word = text.strip().lstrip("/-\N{EN DASH}\N{EM DASH}").casefold()
     for command, words in _SUBCOMMAND_LIKE_WORDS.items():
         if word in words.split():
@@ -148,7 +182,7 @@ def _render(text: str, translations: Mapping[str, str]) -> dict[str, str]:
     return messages
 
 
-def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: bool) -> None:
+def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: bool, uses_stdin: bool) -> None:
     from codemojex.texts.markup import to_plain_text
     from codemojex.upkeep.queries import broadcasts
     from emq.display import format_count
@@ -163,13 +197,26 @@ def _send(messages: Mapping[str, str], *, dry_run: bool, yes: bool, as_json: boo
     if dry_run:
         message = f"{preview}Nothing was sent."
     else:
-        if not yes and sys.stdin.isatty() and sys.stdout.isatty():
-            echo(preview.removesuffix("\n"))
-            if not typer.confirm(f"Send to {audience}?"):
-                raise CommandError("Nothing was sent.")
+        if not yes and (uses_stdin or (sys.stdin.isatty() and sys.stdout.isatty())):
+            _confirm(preview, audience)
         if not transact(lambda tx, now: broadcasts.begin(tx, messages, now)):
             raise CommandError("Another broadcast is running; cancel it with `codemojex broadcast --stop`.")
         message = (
             f"Started a broadcast to {audience}. `codemojex broadcast` shows its progress; --stop cancels it."
         )
     show_result(as_json, message, started=not dry_run, recipients=recipients, texts=texts)
+
+
+def _confirm(preview: str, audience: str) -> None:
+    """Ask on the terminal that shows the output, because standard input may be the message itself."""
+    if not sys.stdout.isatty():
+        raise CommandError("Nothing was sent: there is no terminal to confirm on. Use --dry-run, then --yes.")
+    echo(preview.removesuffix("\n"))
+    typer.echo(f"Send to {audience}? [y/N]: ", nl=False)
+    # A terminal is normally open for both reading and writing, and this works even if it belongs to another user.
+    try:
+        answer = os.read((sys.stdin if sys.stdin.isatty() else sys.stdout).fileno(), 1_024)
+    except OSError:
+        answer = b""
+    if answer.strip().lower() not in (b"y", b"yes"):
+        raise CommandError("Nothing was sent.")

@@ -63,7 +63,20 @@ def run(app: typer.Typer) -> None:
 
 
 # Cached because `get_command` inspects every signature, which is slow if one process runs many commands.
-_cached_command = cache(get_command)
+@cache
+def _cached_command(app: typer.Typer) -> Any:
+    command = get_command(app)
+    _hide_flag_types(typer.Context(command, **command.context_settings))
+    return command
+
+
+def _hide_flag_types(context: typer.Context) -> None:
+    """Remove the "<bool>" that Typer's help shows beside each flag, as if it took a value."""
+    for parameter in context.command.get_params(context):
+        if getattr(parameter, "is_flag", False):
+            parameter.metavar = ""
+    for subcommand in getattr(context.command, "commands", {}).values():
+        _hide_flag_types(typer.Context(subcommand, context, **subcommand.context_settings))
 
 
 def _report_usage_error(error: TyperException) -> NoReturn:
@@ -351,13 +364,13 @@ def queue(
 
     words = words or []
     if {"-h", "--help", "--version"} & set(words) or not words:
-        raise SystemExit(app(words, prog_name=context.command_path, standalone_mode=False))
+        raise SystemExit(_cached_command(app)(words, prog_name=context.command_path, standalone_mode=False))
     settings = runtime.run(lambda: with_own_folder(read_settings()))
     with queue_address(settings) as url:
         if names := queues_modified_by_command(words):
             runtime.run(lambda: require_own_queues(settings, names))
         os.environ["REDIS_URL"] = url  # emq reads its URL from here
-        code = app(words, prog_name=context.command_path, standalone_mode=False)
+        code = _cached_command(app)(words, prog_name=context.command_path, standalone_mode=False)
     raise SystemExit(code)
 
 

@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING, Annotated, TypeVar
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.arguments import JsonLines, Limit, PlayerId, Yes, require_utf8
+from codemojex.cli.arguments import JsonLines, Limit, Yes
 from codemojex.cli.common import Json, read_admin_settings
 from codemojex.cli.output import show_list, show_result
+from codemojex.cli.player_names import Name, find_one, player_id
 from codemojex.cli.transaction import read, transact
 from codemojex.config.errors import CommandError
 
@@ -26,10 +27,6 @@ T = TypeVar("T")
 app = typer.Typer(
     help="Find, trace, pause or ban players; export or delete their data.", no_args_is_help=True
 )
-
-Name = Annotated[
-    str, typer.Argument(callback=require_utf8, help="Part of a name, an exact @username, or a Telegram ID.")
-]
 
 
 @app.command()
@@ -49,8 +46,10 @@ def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
     Emojis and scores are left out, because they could reveal the code of an open game.
     """
     from codemojex.monitoring.queries.reports import player_guesses
+    from codemojex.play.people.players import is_known
 
-    player = read(lambda tx, _: _resolve_player_id(tx, name))
+    is_id = re.fullmatch(r"[0-9]{1,18}", name) and read(lambda tx, _: is_known(tx, int(name)))
+    player = int(name) if is_id else find_one(name).id
     show_list(
         lambda rows: read(lambda tx, _: player_guesses(tx, player, rows)),
         limit,
@@ -59,28 +58,15 @@ def trace(name: Name, limit: Limit = 20, as_json: JsonLines = False) -> None:
     )
 
 
-def _resolve_player_id(tx: Connection, name: str) -> int:
-    from codemojex.monitoring.queries.player_lookup import find_players
-    from codemojex.play.people.players import is_known
-
-    if re.fullmatch(r"[0-9]{1,18}", name) and is_known(tx, int(name)):
-        return int(name)
-    matches = find_players(tx, name, 2)
-    candidates = [player for player in matches if player.is_named(name)] or matches
-    if not candidates:
-        raise CommandError(f"No player matches {name!r}.")
-    if len(candidates) > 1:
-        raise CommandError(f"Several players match {name!r}; use an ID from `codemojex player find`.")
-    return candidates[0].id
-
-
 @app.command()
-def pause(player: PlayerId, as_json: Json = False) -> None:
+def pause(name: Name, as_json: Json = False) -> None:
     """Stop scoring a player's guesses. New guesses wait, but guesses in flight are still scored.
 
     The pause lasts until `resume`, or until the queue server loses its data.
     """
     from codemojex.scoring.guess_lanes import GuessLanes
+
+    player = player_id(name)
 
     async def change(lanes: GuessLanes) -> int:
         await lanes.pause(player)
@@ -101,9 +87,11 @@ def _warn_unknown_player(player: int, undo_command: str) -> None:
 
 
 @app.command()
-def resume(player: PlayerId, as_json: Json = False) -> None:
+def resume(name: Name, as_json: Json = False) -> None:
     """Resume scoring a player's guesses, oldest first."""
     from codemojex.scoring.guess_lanes import GuessLanes
+
+    player = player_id(name)
 
     async def change(lanes: GuessLanes) -> int:
         await lanes.resume(player)
@@ -129,13 +117,14 @@ def paused(as_json: JsonLines = False) -> None:
 
 @app.command()
 def export(
-    player: PlayerId,
+    name: Name,
     as_json: Annotated[bool, typer.Option("--json", help="Print the JSON on one line.")] = False,
 ) -> None:
     """Print a player's stored data as JSON, as `/privacy export` does."""
     from codemojex.play.people.pseudonyms import mark_of
     from codemojex.play.privacy import export as stored
 
+    player = player_id(name)
     settings = read_admin_settings()
     mark = mark_of(player, settings.token().encode()) if settings.telegram_token else ""
 
@@ -153,11 +142,13 @@ def export(
 
 
 @app.command()
-def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
+def forget(name: Name, yes: Yes = False, as_json: Json = False) -> None:
     """Ask the bot to delete a player's data and notify them, as `/privacy forget` does."""
     from codemojex.play.people.players import known_player
     from codemojex.play.privacy.requests import Request, RequestKind, ask
     from codemojex.texts import texts_in
+
+    player = player_id(name, whole_name=yes)
 
     def record_request(tx: Connection, now: datetime) -> bool:
         stored_player = known_player(tx, player)
@@ -176,11 +167,12 @@ def forget(player: PlayerId, yes: Yes = False, as_json: Json = False) -> None:
 
 
 @app.command()
-def ban(player: PlayerId, as_json: Json = False) -> None:
+def ban(name: Name, as_json: Json = False) -> None:
     """Ban a player and hide them from leaderboards. They are notified once."""
     from codemojex.play.people import access, players
     from codemojex.play.people.pseudonyms import mark_of
 
+    player = player_id(name)
     mark = mark_of(player, read_admin_settings().token().encode())
     is_new_ban, is_known_player = transact(
         lambda tx, now: (access.ban(tx, player, mark, now), players.is_known(tx, player))
@@ -192,11 +184,12 @@ def ban(player: PlayerId, as_json: Json = False) -> None:
 
 
 @app.command()
-def unban(player: PlayerId, as_json: Json = False) -> None:
+def unban(name: Name, as_json: Json = False) -> None:
     """Lift a ban and restore the player to leaderboards."""
     from codemojex.play.people import access
     from codemojex.play.people.pseudonyms import mark_of
 
+    player = player_id(name)
     mark = mark_of(player, read_admin_settings().token().encode())
     if not transact(lambda tx, _: access.unban(tx, player, mark)):
         raise CommandError(f"Player {player} is not banned.")

@@ -18,6 +18,10 @@ if TYPE_CHECKING:
 
 app = typer.Typer(help="Show, set or delete the Telegram webhook.", no_args_is_help=True)
 
+DropWaiting = Annotated[
+    bool, typer.Option("--drop-waiting", help="Also discard pending updates permanently.")
+]
+
 
 @app.command("info")
 def webhook_info(as_json: Json = False) -> None:
@@ -52,8 +56,8 @@ def webhook_info(as_json: Json = False) -> None:
 
 
 @app.command("set")
-def set_webhook(as_json: Json = False) -> None:
-    """Register WEBHOOK_URL with Telegram, as the bot does at startup. Pending updates are kept."""
+def set_webhook(drop_waiting: DropWaiting = False, as_json: Json = False) -> None:
+    """Register WEBHOOK_URL with Telegram, as the bot does at startup."""
     from codemojex.bot.webhook import SECRET_FILE, WebhookAddress, register
     from codemojex.process.connections import with_own_folder
 
@@ -67,18 +71,13 @@ def set_webhook(as_json: Json = False) -> None:
             "or start a bot, which registers the webhook."
         )
     address = WebhookAddress.of(settings)
-    call_telegram(settings, lambda bot: register(bot, address))
-    show_result(as_json, f"Webhook set to {address.url}", url=address.url)
+    call_telegram(settings, lambda bot: register(bot, address, drop_pending=drop_waiting))
+    suffix = "\nPending updates were discarded." if drop_waiting else ""
+    show_result(as_json, f"Webhook set to {address.url}{suffix}", url=address.url)
 
 
 @app.command("delete")
-def delete_webhook(
-    drop_waiting: Annotated[
-        bool,
-        typer.Option("--drop-waiting", help="Also discard pending updates permanently."),
-    ] = False,
-    as_json: Json = False,
-) -> None:
+def delete_webhook(drop_waiting: DropWaiting = False, as_json: Json = False) -> None:
     """Delete the webhook. Telegram keeps pending updates for a day."""
 
     async def delete(bot: Bot) -> int:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import cache
-from typing import Annotated, NoReturn
+from typing import Annotated, Any, NoReturn
 
 import typer
 from typer.main import get_command
@@ -63,7 +63,20 @@ def emq(
     """Run, inspect and manage job queues on Valkey or Redis."""
 
 
-_command = cache(get_command)  # building a command inspects every signature, so do it once per process
+@cache  # building a command inspects every signature, so do it once per process
+def _command(app: typer.Typer) -> Any:
+    command = get_command(app)
+    _hide_flag_types(typer.Context(command, **command.context_settings))
+    return command
+
+
+def _hide_flag_types(context: typer.Context) -> None:
+    """Remove the "<bool>" that Typer's help shows beside each flag, as if it took a value."""
+    for parameter in context.command.get_params(context):
+        if getattr(parameter, "is_flag", False):
+            parameter.metavar = ""
+    for subcommand in getattr(context.command, "commands", {}).values():
+        _hide_flag_types(typer.Context(subcommand, context))
 
 
 def main() -> None:

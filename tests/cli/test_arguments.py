@@ -46,7 +46,12 @@ def test_every_command_that_prints_a_result_has_a_json_option():
     "line",
     [
         *_bad_numbers(),
-        *(f"{name} \udcff" for name in ("trace", "broadcast", "player find", "player trace")),
+        *(f"{name} \udcff" for name in ("trace", "broadcast", "player find", "player trace", "player ban")),
+        *(
+            f"player {name} -- {value}"
+            for name in ("ban", "unban", "pause", "resume", "export", "forget")
+            for value in (HUGE, f"-{HUGE}", "nan")
+        ),
         *(f"{name} {HUGE}" for name in ("trace", "player trace", "notices retry")),
         *(f"--env-file {file} stats" for file in ("missing", ".", "/dev/zero", "notes.txt", "notes.txt/x")),
         "--env-file missing/.env init",
@@ -94,6 +99,11 @@ async def test_commands_that_change_data_report_the_result_as_json(cli, store):
         f"player forget {ADA.id} --yes": {"player": ADA.id, "requested": True},
     }.items():
         assert json.loads((await cli(*line.split(), "--json")).stdout).items() >= expected.items()
+
+
+@pytest.mark.parametrize("command", ["", "doctor", "player", "player ban", "queue", "queue native build"])
+async def test_help_shows_no_type_beside_a_flag(cli, command):
+    assert "<bool>" not in (await cli(*command.split(), "--help")).stdout
 
 
 @pytest.mark.parametrize("command", [(), ("player", "ban"), ("queue",), ("queue", "stats")])

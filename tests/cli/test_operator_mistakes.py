@@ -44,8 +44,8 @@ def test_existing_folder_with_a_windows_name_still_works(tmp_path):
 
 
 @pytest.mark.parametrize("command", ["ban", "pause", "forget"])
-def test_player_name_given_instead_of_an_id_suggests_player_find(tmp_path, command):
-    done = run_codemojex("player", command, "@ada", home=tmp_path)
+def test_unknown_player_name_suggests_player_find(tmp_path, sqlite_url, command):
+    done = run_codemojex("player", command, "@ada", home=tmp_path, DATABASE_URL=sqlite_url)
     assert done.returncode == 2
     assert "player find" in done.stderr
 

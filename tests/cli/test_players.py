@@ -70,6 +70,26 @@ async def test_trace_prefers_a_unique_exact_name_match(cli, store):
     assert [row["id"] for row in _rows(await cli("player", "trace", "ada lovelace", "--json"))] == [guess.id]
 
 
+async def test_commands_accept_a_name_or_username_and_say_whom_they_chose(cli, store):
+    await _add(store, Person(1, "Adam\nforged", username="ada"), Person(2, "Fjodor"), Person(3, "Fjola"))
+
+    for command in ("ban @ada", "unban ADAM", "export @ada", "forget --yes @Ada"):
+        done = await cli("player", *command.split(), "--json")
+        (result,) = _rows(done)
+        assert "player 1 (Adam forged, @ada)" in done.stderr
+        assert (result["player"][0]["id"] if "export" in command else result["player"]) == 1
+    for name in ("fjo", "@fjodor", "", " "):
+        await cli("player", "ban", name, code=2)
+    assert _rows(await cli("player", "bans", "--json")) == []
+
+
+async def test_part_of_a_name_cannot_delete_a_player_without_confirmation(cli, store):
+    await _add(store, Person(1, "Adam"))
+
+    await cli("player", "forget", "--yes", "ada", code=2)
+    assert _rows(await cli("player", "forget", "ada", "--json", stdin="y\n"))[0]["player"] == 1
+
+
 async def test_bans_lists_each_ban_once_regardless_of_the_bot_token(cli, store):
     await _add(store, ADA)
     for person in (ADA, BO):

@@ -265,3 +265,7 @@ async def test_webhook_can_be_set_inspected_and_deleted(short_folder):
         assert ("kept: 1" in kept, "discarded: 1" in lost) == (True, True)
         assert json.loads(await run_command("info", "--json"))["waiting"] == 0
         assert json.loads(await run_command("delete", "--json")) == {"waiting": 0, "dropped": False}
+
+        await telegram.person("Bert").start()
+        await run_command("set", "--drop-waiting", WEBHOOK_URL=HOOK, WEBHOOK_SECRET=SECRET)
+        assert json.loads(await run_command("info", "--json")).items() >= {"url": HOOK, "waiting": 0}.items()
