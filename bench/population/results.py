@@ -118,7 +118,7 @@ def _insert_streaks(tx: Connection, population: Population) -> None:
         insert_rows(tx, schema.days, has_finished, is_yesterday, has_long_streak, **finish, **earlier_day)
     keys = {"day": schema.days.c.day, "guesses": schema.days.c.guesses}
     is_generated = schema.days.c.player_id.between(FIRST_PLAYER_ID, FIRST_PLAYER_ID + population.players)
-    _insert_sums(tx, schema.tallies, is_generated, keys=keys, players=func.count())
+    _insert_sums(tx, schema.tallies, is_generated, keys=keys, players=func.count(), credited=func.count())
 
 
 def _days_by_period(population: Population) -> dict[str, list[str]]:
