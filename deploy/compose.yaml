@@ -4,7 +4,7 @@
 #   docker compose up -d --build
 #   docker compose up -d --scale worker=4
 #   docker compose run --rm cli doctor
-#   docker compose run --rm cli backup /backups/$(date +%F).backup
+#   docker compose cp bot:/backups .   # the daily backups
 #   docker compose logs console      # the console's address, with a token if CONSOLE_TOKEN is unset
 name: codemojex
 
