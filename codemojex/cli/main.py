@@ -32,6 +32,7 @@ from codemojex.cli import (
     webhook,
 )
 from codemojex.cli.common import Json, load_admin_settings, load_settings
+from codemojex.cli.deploy.command import deploy
 from codemojex.cli.settings import settings as show_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
@@ -156,7 +157,7 @@ def make_streams_usable() -> None:
 
 # The sections of `--help` and the order of their commands.
 _SECTIONS = {
-    "Get started": ("play", "init", "up"),
+    "Get started": ("play", "init", "up", "deploy"),
     "Run one role": ("bot", "worker", "notifier"),
     "Monitor and diagnose": ("doctor", "console", "stats", "trace", "audit", "repair", "settings"),
     "Administer": ("player", "game", "broadcast", "maintenance", "notices", "updates", "webhook", "queue"),
@@ -204,6 +205,7 @@ app.command("stats")(stats.stats)
 app.command("broadcast")(broadcast.broadcast)
 app.command("maintenance")(maintenance.maintenance)
 app.command("init")(setup.init)
+app.command("deploy")(deploy)
 app.command("settings")(show_settings)
 app.command("swarm")(command.swarm)
 

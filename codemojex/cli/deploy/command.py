@@ -1,0 +1,119 @@
+"""The `deploy` command: check, ask, install and test."""
+
+from __future__ import annotations
+
+import signal
+import sys
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from codemojex.cli import echo
+from codemojex.cli.arguments import Yes
+from codemojex.cli.common import load_settings
+from codemojex.concurrency import runtime
+from codemojex.config.env_file import EnvFileError
+from codemojex.config.errors import CommandError
+
+if TYPE_CHECKING:
+    from codemojex.cli.deploy.machine import Machine
+    from codemojex.cli.deploy.plan import Plan
+    from codemojex.cli.doctor.findings import Finding
+
+
+def deploy(
+    domain: Annotated[
+        str | None,
+        typer.Option(metavar="HOST", help="Serve the Mini App at https://HOST/, through Caddy."),
+    ] = None,
+    root: Annotated[
+        Path | None, typer.Option(metavar="DIR", help="Write the files under DIR, and start nothing.")
+    ] = None,
+    yes: Yes = False,
+) -> None:
+    """Install the bot in this folder as a systemd service, with HTTPS if a domain is given.
+
+    The settings and data stay where they are. Run it without sudo; it calls sudo itself.
+    It shows its plan first, and undoes its changes if a step fails.
+    Run it again after an upgrade or a change of settings.
+    """
+    from codemojex.cli.deploy import bot, report
+    from codemojex.cli.deploy.domain import parse_domain
+    from codemojex.cli.deploy.install import handling_stop_signals
+    from codemojex.cli.deploy.machine import Machine
+    from codemojex.cli.deploy.plan import make_plan
+    from codemojex.cli.doctor.checks import print_findings
+
+    domain = None if domain is None else parse_domain(domain)
+    machine = Machine(root and root.expanduser().absolute())
+    with handling_stop_signals(signal.default_int_handler):
+        try:
+            file = bot.open_settings_file()
+            load_settings()
+            if root is None:
+                machine.require_systemd()
+                echo("Checking the bot and this machine …")
+                machine.require_root_access()
+            plan = make_plan(machine, file, domain)
+            if root is None:
+                echo("\n".join(["", *report.describe_plan(plan), ""]))
+                _confirm(yes)
+        except (KeyboardInterrupt, typer.Abort):
+            echo("\ncodemojex: Interrupted. Nothing was changed.", err=True)
+            raise typer.Abort from None
+        findings = _apply(machine, plan)
+    if root is not None:
+        echo("\n".join(report.describe_written_files(machine, plan)))
+        return
+    echo("")
+    is_healthy = print_findings(findings)
+    outcome = (
+        "is running"
+        if is_healthy
+        else "is installed, but a check failed. Fix it, then run `codemojex doctor`"
+    )
+    echo("\n".join(["", f"The service {outcome}.", *report.describe_next_steps(plan)]))
+    if not is_healthy:
+        raise SystemExit(1)
+
+
+def _confirm(yes: bool) -> None:
+    if yes:
+        return
+    if not sys.stdin.isatty():
+        raise CommandError("Nothing was changed. To apply this plan without a terminal, add --yes.")
+    if not typer.confirm("Continue?"):
+        raise CommandError("Nothing was changed.")
+
+
+def _apply(machine: Machine, plan: Plan) -> list[Finding]:
+    """Apply the plan and return the doctor's findings. Roll back after an error or an interruption."""
+    from codemojex.cli.deploy.install import Installation
+    from codemojex.cli.doctor.checks import run_checks
+    from codemojex.cli.doctor.roles import check_roles
+
+    installation = Installation(machine, plan)
+    try:
+        if machine.root is not None:
+            installation.write_files()
+            return []
+        installation.install()
+        return (
+            runtime.run(lambda: run_checks(plan.settings))
+            + runtime.run(lambda: check_roles(plan.settings))[0]
+        )
+    except BaseException as error:
+        errors = installation.roll_back()
+        outcome = (
+            "\n".join(["Some changes could not be undone:", *errors])
+            if errors
+            else "All changes were undone."
+        )
+        if isinstance(error, KeyboardInterrupt):
+            echo(f"\ncodemojex: Interrupted. {outcome}", err=True)
+            raise typer.Abort from None
+        if isinstance(error, CommandError | EnvFileError | OSError):
+            raise CommandError(f"{error}\n{outcome}") from None
+        echo(f"codemojex: {outcome}", err=True)
+        raise

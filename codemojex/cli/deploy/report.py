@@ -1,0 +1,48 @@
+"""Describe a plan before it is applied, and what to do afterwards."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from codemojex.cli.deploy.caddy import CADDYFILE
+from codemojex.cli.deploy.machine import Machine
+from codemojex.cli.deploy.plan import Plan
+
+
+def describe_plan(plan: Plan) -> Iterator[str]:
+    """Yield the lines that the operator is asked to confirm."""
+    sandbox = plan.sandbox
+    yield "Plan:"
+    if plan.site:
+        yield f"- Serve https://{plan.site.domain}/ with Caddy, from a block of its own in {CADDYFILE}."
+    if plan.new_values:
+        yield f"- Set in {plan.file.path}:"
+        yield from (f"    {name}={value}" for name, value in plan.new_values.items())
+    action = "restart it" if plan.state.is_started else "start it"
+    yield f"- Write {plan.unit_file}, and {action} now and at every boot."
+    yield f"- Run it as {sandbox.account}, in a sandbox. The data stays where it is, and the service can change only:"
+    yield from (f"    {folder}" for folder in sandbox.writable)
+    if sandbox.takes_ownership:
+        yield "- Create that account if needed, and make it the owner of those folders and of:"
+        yield from (f"    {file}" for file in sandbox.private_files)
+    yield from (f"Note: {note}" for note in plan.notes)
+
+
+def describe_written_files(machine: Machine, plan: Plan) -> Iterator[str]:
+    """Yield the result of `--root`."""
+    for path in (plan.unit_file, *([CADDYFILE] if plan.site else []), plan.file.path):
+        yield f"Wrote {machine.locate(path)}"
+    yield from (f"Note: {note}" for note in plan.notes)
+    yield f"Nothing was started. The account {plan.sandbox.account} must own:"
+    yield from (f"    {path}" for path in (*plan.sandbox.private_files, *plan.sandbox.writable))
+
+
+def describe_next_steps(plan: Plan) -> Iterator[str]:
+    """Yield how to operate and remove the service."""
+    yield f"Log:      sudo journalctl -fu {plan.service}"
+    yield "Update:   codemojex deploy, after an upgrade or a change of settings"
+    if plan.settings.operator_chat_id is None:
+        yield "Alerts:   codemojex alerts, to be told in Telegram when something breaks"
+    yield f"Undo:     sudo systemctl disable --now {plan.service} && sudo rm {plan.unit_file}"
+    if plan.site:
+        yield f"          Then clear MINIAPP_URL, delete the marked block in {CADDYFILE} and reload Caddy."

@@ -1,0 +1,96 @@
+"""Write the service's unit. It is `units/codemojex.service`, with this bot's account and paths."""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Iterable
+from importlib.resources import files
+from pathlib import Path
+
+from codemojex.cli.deploy.sandbox import Sandbox
+from codemojex.config.errors import CommandError
+
+UNIT_FOLDER = Path("/etc/systemd/system")
+
+# The template's own account and folders. Its UMask= goes too: before version 250, systemd applied it to the mount
+# points of BindPaths=, which made them unreadable. The program sets the same mask itself.
+_REPLACED_LINES = re.compile(
+    r"^(User|WorkingDirectory|Environment|ExecStart|StateDirectory\w*|ProtectHome|UMask)=.*\n", re.MULTILINE
+)
+_OWNER_LINE = re.compile(r"^# Written by `codemojex deploy` for bot ([0-9]+)\.", re.MULTILINE)
+_SETTINGS_FILE_LINE = re.compile(r"^# Settings: (.+)$", re.MULTILINE)
+# An operator's account can often become root through these.
+_CONTROL_SOCKETS = ("/run/dbus", "/run/docker.sock", "/var/snap/lxd", "/var/lib/incus")
+
+
+def render_unit(bot_id: int, settings_file: Path, sandbox: Sandbox) -> str:
+    """Return the text of the unit.
+
+    Raises:
+        CommandError: a path has characters that a unit cannot express.
+    """
+    if re.search(r"""["'\\$]""", sys.executable):
+        raise CommandError(
+            f"systemd cannot run {sys.executable}. Install codemojex in a path without quotes, \\ or $."
+        )
+    command = [sys.executable, "-P", "-m", "codemojex", "--env-file", str(settings_file), "up"]
+    lines = [
+        f"User={sandbox.account}",
+        # This value takes no quotes. The final slash protects a trailing space or backslash.
+        f"WorkingDirectory={_escape(settings_file.parent).removesuffix('/')}/",
+        f"Environment={_quote(f'HOME={Path.home()}')}",
+    ]
+    if sandbox.takes_ownership:
+        folders = sorted({folder.resolve() for folder in sandbox.writable})
+        lines += [
+            "# Commands that root runs, such as `codemojex restore`, leave files that belong to root.",
+            f"ExecStartPre=-+/bin/chown -hR {sandbox.account}: {_command_line(folders)}",
+        ]
+    lines += [
+        f"ExecStart={_command_line(command)}",
+        "# Home folders appear empty, except for these paths.",
+        "ProtectHome=tmpfs",
+        *(f"BindReadOnlyPaths={_quote(path)}" for path in sandbox.readable),
+        *(f"BindPaths={_quote(path)}" for path in sandbox.writable),
+        "# Otherwise the account's other processes would offer a way out of the sandbox, through /proc.",
+        "PrivateUsers=yes",
+        f"InaccessiblePaths={' '.join(f'-{path}' for path in _CONTROL_SOCKETS)}",
+    ]
+    template = files(__package__).joinpath("units/codemojex.service").read_text("utf-8")
+    body = _REPLACED_LINES.sub("", template[template.index("[Unit]") :])
+    return (
+        f"# Written by `codemojex deploy` for bot {bot_id}. Make your own changes with `systemctl edit`.\n"
+        f"# Settings: {_escape(settings_file)}\n\n"
+        + body.replace("[Service]\n", "\n".join(["[Service]", *lines, "", ""]))
+    )
+
+
+def is_unit_of(text: str, bot_id: int, settings_file: Path) -> bool:
+    """Return whether `deploy` wrote a unit for this bot or this settings file. Either may have changed since."""
+    owner, location = _OWNER_LINE.search(text), _SETTINGS_FILE_LINE.search(text)
+    return bool(owner and location and (int(owner[1]) == bot_id or location[1] == _escape(settings_file)))
+
+
+def is_written_by_deploy(text: str) -> bool:
+    """Return whether `deploy` wrote a unit, for any bot."""
+    return _OWNER_LINE.search(text) is not None
+
+
+def _escape(value: str | Path) -> str:
+    if not str(value).isprintable():
+        raise CommandError(
+            f"A service's paths must be printable text, not {str(value)!r}. Rename the folder."
+        )
+    return str(value).replace("%", "%%")
+
+
+def _quote(value: str | Path) -> str:
+    text = _escape(value)
+    if re.fullmatch(r"[\w/.=-]+", text, re.ASCII):
+        return text
+    return '"{}"'.format(text.replace("\\", "\\\\").replace('"', '\\"'))
+
+
+def _command_line(words: Iterable[str | Path]) -> str:
+    return " ".join(map(_quote, words)).replace("$", "$$")

@@ -1,0 +1,196 @@
+"""`codemojex deploy` changes what its plan says, or nothing."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import signal
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from dotenv import dotenv_values
+
+from codemojex.cli.deploy import bot, install, machine, plan
+from codemojex.cli.deploy.caddy import CADDYFILE, Served
+from codemojex.cli.deploy.machine import CommandFailed, Machine, UnitState
+from tests.cli.deploy.conftest import DOMAIN, OTHER_SITES, RUNNING
+
+UNIT = Path("/etc/systemd/system/codemojex.service")
+PUBLIC = ("--yes", "--domain", DOMAIN)
+MANUAL_UNIT = (Path(__file__).parents[3] / "deploy/systemd/codemojex.service").read_text()
+
+pytestmark = pytest.mark.usefixtures("needs_caddy")
+
+
+def test_deploy_keeps_other_sites_and_is_safe_to_repeat(server):
+    server.deploy(*PUBLIC)
+    server.machine.ports.update({443, 8090})
+    deployed = server.snapshot()
+    server.deploy("--yes")
+
+    assert server.snapshot() == deployed
+    assert server.text(CADDYFILE).startswith(f"{OTHER_SITES}\n")
+    assert server.machine.units["codemojex"] == replace(RUNNING, exists=False)
+    settings = dotenv_values(server.folder / ".env")
+    assert settings["MINIAPP_URL"] == f"https://{DOMAIN}/"
+    assert settings["BACKUP_DIR"] == str(server.folder / "data/backups")
+    assert "WEBHOOK_URL" not in settings
+
+
+def test_deploying_again_routes_a_new_webhook_and_does_not_strand_it_on_an_old_domain(server):
+    server.deploy(*PUBLIC)
+    server.configure(WEBHOOK_URL=f"https://{DOMAIN.upper()}/", WEBHOOK_LISTEN=":8181")
+    server.deploy("--yes")
+
+    assert "\treverse_proxy @webhook 127.0.0.1:8181\n" in server.text(CADDYFILE)
+    assert "WEBHOOK_URL" in server.deploy("--yes", "--domain", "new.example.test", code=1)
+
+
+def test_a_second_bot_gets_its_own_service_site_and_port(server):
+    server.deploy(*PUBLIC)
+    first_unit, first_sites = server.text(UNIT), server.text(CADDYFILE)
+    second = replace(server, folder=server.folder.with_name("test bot"))
+    second.folder.mkdir()
+    second.configure(TELEGRAM_TOKEN="8:token", CODEMOJEX_HOME=str(second.folder / "data"))
+
+    assert "already has a site" in second.deploy(*PUBLIC, code=1)
+    second.deploy("--yes", "--domain", "second.example.test")
+
+    assert (server.text(UNIT), server.text(CADDYFILE)[: len(first_sites)]) == (first_unit, first_sites)
+    assert server.machine.units["codemojex-8"].is_ready
+    assert dotenv_values(second.folder / ".env")["MINIAPP_LISTEN"] == "127.0.0.1:8091"
+
+
+def test_a_unit_installed_by_hand_is_never_overwritten(server):
+    server.machine.units["codemojex"] = RUNNING
+    server.machine.write(UNIT, MANUAL_UNIT.replace("/etc/codemojex", str(server.folder)))
+    assert "installed by hand" in server.deploy("--yes", code=1)
+
+    server.machine.write(UNIT, MANUAL_UNIT)
+    assert "installed by hand" in server.deploy("--yes")
+    assert server.text(UNIT) == MANUAL_UNIT
+    assert server.machine.units["codemojex-7"].is_ready
+
+
+def test_the_service_finds_data_that_only_the_shell_located(server):
+    (server.folder / ".env").write_text("TELEGRAM_TOKEN=7:token\n")
+
+    server.deploy("--yes", CODEMOJEX_HOME="", XDG_DATA_HOME=str(server.folder))
+
+    assert dotenv_values(server.folder / ".env")["CODEMOJEX_HOME"] == str(server.folder / "codemojex")
+
+
+def test_root_option_writes_only_under_its_folder(server, tmp_path):
+    before = server.snapshot()
+
+    server.deploy("--root", str(tmp_path), "--domain", "unresolved.test")
+
+    assert server.snapshot() == before
+    written = Machine(tmp_path)
+    assert "ExecStart=" in written.read(UNIT)
+    assert "unresolved.test {" in written.read(CADDYFILE)
+    assert "MINIAPP_URL=https://unresolved.test/" in written.read(server.folder / ".env")
+    assert written.locate(server.folder / ".env").stat().st_mode & 0o777 == 0o600
+
+
+def _refuse_sudo(words):
+    raise CommandFailed("true", "ada is not in the sudoers file.")
+
+
+def _use_home_for_data(server, _):
+    server.configure(DATABASE_URL=f"sqlite:///{server.folder.parent}/game.db")
+
+
+def _take_miniapp_port(server, _):
+    server.configure(MINIAPP_LISTEN="127.0.0.1:9000")
+    server.machine.ports.add(9000)
+
+
+OBSTACLES = {
+    "port 443": lambda server, _: server.machine.ports.add(443),
+    "port 80": lambda server, _: server.machine.units.update(
+        caddy=replace(server.machine.units["caddy"], is_ready=False)
+    ),
+    "port 9000": _take_miniapp_port,
+    "apt install caddy": lambda server, _: server.machine.units.pop("caddy"),
+    "does not read": lambda server, _: server.machine.units.update(caddy=RUNNING),
+    "Caddy rejects it": lambda server, _: server.machine.write(CADDYFILE, ":80 {\n\tnonsense\n}\n"),
+    "lacks its braces": lambda server, _: server.machine.write(CADDYFILE, ":80\nfile_server\n"),
+    "already has a site": lambda server, _: server.machine.write(CADDYFILE, f"http://{DOMAIN}/x {{\n}}\n"),
+    "has lost the line": lambda server, _: server.machine.write(CADDYFILE, "# END codemojex.service\n"),
+    "sudoers": lambda server, _: server.machine.hooks.append(_refuse_sudo),
+    "without sudo": lambda _, patch: patch.setattr(os, "geteuid", lambda: os.getuid() + 1),
+    "codemojex init": lambda server, _: (server.folder / ".env").unlink(),
+    "folder of its own": _use_home_for_data,
+    "process 99": lambda _, patch: patch.setattr(bot, "local_bots", lambda _: [SimpleNamespace(pid=99)]),
+    "no trusted certificate": lambda _, patch: (
+        patch.setattr(install, "has_certificate", lambda _: False),
+        patch.setattr(install, "CERTIFICATE_TIMEOUT_S", 0),
+    ),
+    "did not start": lambda _, patch: (
+        patch.setattr(install, "local_bots", lambda _: []),
+        patch.setattr(install, "START_TIMEOUT_S", 0),
+    ),
+}
+
+
+@pytest.mark.parametrize("cause", OBSTACLES)
+def test_an_obstacle_is_named_and_changes_nothing(server, monkeypatch, cause):
+    OBSTACLES[cause](server, monkeypatch)
+    before = server.snapshot()
+
+    assert cause in server.deploy(*PUBLIC, code=1)
+    assert server.snapshot() == before
+
+
+def test_bad_arguments_and_variables_change_nothing(server):
+    before = server.snapshot()
+
+    assert "does not resolve" in server.deploy("--yes", "--domain", "play.exmaple.test", code=1)
+    assert "--domain must be" in server.deploy("--yes", "--domain", "", code=1)
+    assert "--yes" in server.deploy(code=1)
+    assert "REDIS_URL" in server.deploy("--yes", code=1, REDIS_URL="redis://queue")
+    assert "TELEGRAM_PROXY" in server.deploy("--yes", code=1, HTTPS_PROXY="http://proxy:3128")
+    assert server.snapshot() == before
+
+
+def test_without_systemd_the_error_points_to_compose(server, monkeypatch):
+    monkeypatch.setattr(machine, "Machine", Machine)
+    monkeypatch.setattr(machine, "find_program", lambda _: None)
+
+    assert "compose.yaml" in server.deploy("--yes", code=1)
+
+
+@pytest.mark.parametrize(
+    ("stop_signal", "is_first_time"), [(signal.SIGINT, True), (signal.SIGTERM, False), (None, True)]
+)
+def test_an_interruption_or_failure_at_any_step_restores_everything(
+    server, monkeypatch, stop_signal, is_first_time
+):
+    monkeypatch.setattr(plan.caddy, "validate", lambda *_: Served(ports=frozenset({80})))  # it takes longest
+    if is_first_time:
+        server.machine.ports.clear()
+        server.machine.units["caddy"] = UnitState(exists=True, command=f"{CADDYFILE} ;")
+    else:
+        server.deploy("--yes", "--domain", "old.example.test")
+        server.machine.write(UNIT, f"{server.text(UNIT)}# From an earlier version\n")
+    before, commands = server.snapshot(), []
+
+    def stop(words):
+        commands.append(words)
+        if stop_signal and len(commands) > step:  # an impatient operator also interrupts the rollback
+            signal.raise_signal(stop_signal)
+        elif len(commands) == step + 1:
+            raise CommandFailed(words[0], "No space left on device")
+
+    server.machine.hooks.append(stop)
+    for step in itertools.count():
+        commands.clear()
+        output = server.deploy(*PUBLIC, code=130 if stop_signal else 1)
+
+        assert len(output.strip().splitlines()) <= 2, output
+        assert server.snapshot() == before, step
+        if commands[step][:2] == ["systemctl", "start"]:
+            break
