@@ -1,0 +1,39 @@
+"""A new operator's way from the wheel to a public bot, on a private server."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+
+import pytest
+
+from tests.install import server
+from tests.install.machine import ROOT
+
+_ONLY_WITH_FAULTS = pytest.mark.skipif(not os.environ.get("FAULTS"), reason="set FAULTS=1 to run it")
+
+
+@pytest.fixture
+def can_create_a_server(starts_processes):
+    missing = [program for program in server.PROGRAMS if shutil.which(program) is None]
+    if not missing and subprocess.run([*server.UNSHARE, "true"], check=False).returncode:
+        missing.append("the right to create namespaces")
+    if missing:
+        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(f"this machine lacks {missing}")
+
+
+@pytest.mark.usefixtures("can_create_a_server")
+@pytest.mark.parametrize("user", [server.USER, pytest.param("root", marks=_ONLY_WITH_FAULTS)])
+def test_a_game_started_before_deploying_is_won_in_the_mini_app_over_https(game_wheel, user):
+    done = subprocess.run(
+        [*server.UNSHARE, sys.executable, "-m", "tests.install.first_deployment", user, game_wheel],
+        cwd=ROOT,
+        capture_output=True,
+        text=True,
+        timeout=280,
+        check=False,
+    )
+
+    assert done.returncode == 0, done.stdout[-1_000:] + done.stderr
