@@ -13,270 +13,33 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from sqlalchemy import Connection, bindparam, delete, func, select, union, update
+from sqlalchemy import Connection, select
 
 from codemojex.game.calendar import day_end, local_day
 from codemojex.play.daily import puzzles
 from codemojex.play.daily.daily import GRACE_PERIOD
-from codemojex.play.lifecycle import duels, progress, schedules
+from codemojex.play.lifecycle import closing, duels, ending_notices, progress, schedules
 from codemojex.play.lifecycle.scores import (
-    SELECT_RESULTS,
-    result_data,
     result_notices,
     score_remaining,
-    stored_result,
 )
-from codemojex.play.outbox import cards, kinds, outbox, payloads
+from codemojex.play.outbox import cards, kinds, outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.results import seasons
 from codemojex.play.results.result import Result
 from codemojex.play.results.seasons import EndedGame
-from codemojex.play.results.standings import PlayerStanding, Standings, standings
-from codemojex.play.rooms.games import EndReason, GameState
+from codemojex.play.results.standings import Standings, standings
+from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
 from codemojex.store.locks import lock_players_for_scoring
-from codemojex.store.predicates import IS_OPEN, is_crack
 from codemojex.store.schema import (
     AnyRow,
-    chats,
     games,
     guesses,
-    members,
-    notices,
-    pseudonyms,
-    rooms,
 )
 from codemojex.store.statements import in_list
-
-
-def lock(tx: Connection, game_ids: Collection[int]) -> list[AnyRow]:
-    """Lock those of the given games that are still open, in id order, and return their rows.
-
-    The rows include the secrets, because the game-over notices reveal them.
-    """
-    return list(tx.execute(_LOCK_OPEN_GAMES, {"games": game_ids}))
-
-
-def earliest_cracks(tx: Connection, game_ids: Collection[int]) -> dict[int, AnyRow]:
-    """Return each game's earliest admitted correct guess, by game id. Only scored guesses are considered."""
-    crack_by_game: dict[int, AnyRow] = {}
-    for row in tx.execute(_SELECT_CRACKS, {"games": game_ids}) if game_ids else ():
-        crack_by_game.setdefault(row.game_id, row)
-    return crack_by_game
-
-
-def guess_counts(tx: Connection, game_ids: Collection[int]) -> dict[int, int]:
-    """Return the number of admitted guesses by game id. Games without guesses are omitted."""
-    rows = tx.execute(_SELECT_GUESS_COUNTS, {"games": game_ids}) if game_ids else ()
-    return {row.game_id: row.guesses for row in rows}
-
-
-def lock_game_guesses(tx: Connection, game_ids: Collection[int]) -> None:
-    """Lock every guess of these games; see `store.locks`. On SQLite, the transaction already locks the whole file."""
-    if tx.dialect.name == "postgresql":
-        tx.execute(_LOCK_GUESSES, {"games": game_ids})
-
-
-def mark_late(tx: Connection, cracks: Mapping[int, AnyRow]) -> None:
-    """Mark the guesses that were admitted after their game's crack as late."""
-    if cracks:
-        params = [{"game": id, "crack": crack.ordinal} for id, crack in cracks.items()]
-        tx.execute(_MARK_LATE, params)
-
-
-def close(
-    tx: Connection, causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow], now: datetime
-) -> dict[int, datetime]:
-    """Close the games for the given reasons, and return the time of each game's last guess, if any."""
-    last_guess_at = {
-        row.game_id: row.at for row in tx.execute(_SELECT_LAST_GUESS_TIMES, {"games": causes.keys()})
-    }
-    rows = []
-    for game_id, cause in causes.items():
-        crack = cracks.get(game_id)
-        # ``now`` may have been read before another transaction took the lock and admitted a guess.
-        at = max(now, last_guess_at.get(game_id, now))
-        params = {"game": game_id, "now": at, "cause": cause}
-        winner = {"winner": crack and crack.player_id, "guess": crack and crack.id}
-        rows.append(params | winner)
-    tx.execute(_CLOSE_GAME, rows)
-    tx.execute(_DELETE_PSEUDONYM_LINKS, {"games": causes.keys()})
-    return last_guess_at
-
-
-def results_without_notice(tx: Connection, game_ids: Collection[int]) -> list[Result]:
-    """Return the results that have no notice yet, ordered by game and admission."""
-    return [stored_result(row) for row in tx.execute(_SELECT_RESULTS_WITHOUT_NOTICE, {"games": game_ids})]
-
-
-def mark_notices_late(
-    tx: Connection, game_ids: Collection[int], standings_by_game: Mapping[int, Standings]
-) -> None:
-    """Turn the result notices of late guesses into ``late`` notices, unless they were already passed to Telegram."""
-    params = []
-    for row in tx.execute(_SELECT_LATE_NOTICES, {"games": game_ids}) if game_ids else ():
-        data = result_data(stored_result(row), standings_by_game[row.game_id])
-        params.append({"notice": row.notice_id, "payload": outbox.dump_data(data)})
-    if params:
-        tx.execute(_MARK_NOTICE_LATE, params)
-
-
-_IN_GAMES = in_list(guesses.c.game_id, "games")
-
-_LOCK_OPEN_GAMES = (
-    select(games, rooms.c.kind, rooms.c.chat_id, rooms.c.thread_id, rooms.c.day, chats.c.settings)
-    .join(rooms, rooms.c.id == games.c.room_id)
-    .outerjoin(chats, chats.c.id == rooms.c.chat_id)
-    .where(in_list(games.c.id, "games"), games.c.state == IS_OPEN)
-    .order_by(games.c.id)
-    .with_for_update(of=games, key_share=True)
-)
-_SELECT_CRACKS = (
-    select(guesses.c.game_id, guesses.c.id, guesses.c.player_id, guesses.c.ordinal, guesses.c.in_app)
-    .where(_IN_GAMES, is_crack())
-    .order_by(guesses.c.game_id, guesses.c.ordinal)
-)
-_SELECT_GUESS_COUNTS = (
-    select(guesses.c.game_id, func.count().label("guesses")).where(_IN_GAMES).group_by(guesses.c.game_id)
-)
-_LOCK_GUESSES = select(guesses.c.id).where(_IN_GAMES).order_by(guesses.c.id).with_for_update(key_share=True)
-_MARK_LATE = (
-    update(guesses)
-    .where(guesses.c.game_id == bindparam("game"), guesses.c.ordinal > bindparam("crack"))
-    .values(late=True)
-)
-_SELECT_LAST_GUESS_TIMES = (
-    select(guesses.c.game_id, func.max(guesses.c.admitted_at).label("at"))
-    .where(_IN_GAMES)
-    .group_by(guesses.c.game_id)
-)
-_CLOSE_GAME = (
-    update(games)
-    .where(games.c.id == bindparam("game"))
-    .values(
-        state=GameState.CLOSED,
-        closed_at=bindparam("now"),
-        closed_reason=bindparam("cause"),
-        winner_id=bindparam("winner"),
-        winning_guess_id=bindparam("guess"),
-    )
-)
-# A forgotten player cannot return to a closed game, so the link to their pseudonym is deleted.
-_DELETE_PSEUDONYM_LINKS = delete(pseudonyms).where(in_list(pseudonyms.c.game_id, "games"))
-_SELECT_RESULTS_WITHOUT_NOTICE = (
-    SELECT_RESULTS.outerjoin(notices, notices.c.guess_id == guesses.c.id)
-    .where(_IN_GAMES, notices.c.id.is_(None))
-    .order_by(guesses.c.game_id, guesses.c.ordinal)
-)
-_SELECT_LATE_NOTICES = (
-    SELECT_RESULTS.add_columns(notices.c.id.label("notice_id"))
-    .join(notices, notices.c.guess_id == guesses.c.id)
-    .where(_IN_GAMES, guesses.c.late, notices.c.sends == 0)
-)
-_MARK_NOTICE_LATE = (
-    update(notices)
-    .where(notices.c.id == bindparam("notice"), notices.c.sends == 0)
-    .values(kind=kinds.LATE.name, data=bindparam("payload"))
-)
-
-
-def ending_notices(
-    tx: Connection,
-    game: AnyRow,
-    reason: EndReason,
-    winner: PlayerStanding | None,
-    final_standings: Standings,
-    *,
-    has_next_round: bool = False,
-) -> list[NewNotice]:
-    """Return a game's game-over notices: one for the room's chat or, if it has no chat, one for each player.
-
-    Args:
-        game: the game's row with its room's ``kind``, ``chat_id``, ``thread_id`` and ``day``.
-        final_standings: the standings with every guess scored.
-        has_next_round: another round starts automatically.
-    """
-    if reason is EndReason.REPLACED:
-        return []
-    outcome: payloads.GameOutcome = {
-        "game": game.id,
-        "reason": str(reason),
-        "winner": None if winner is None else winner.name,
-        "winner_id": None if winner is None else winner.player_id,
-        "secret": list(game.secret),
-        "nonce": game.nonce,
-        "commitment": game.commitment,
-        "mode": game.mode,
-        "level": game.level,
-        "room": game.kind,
-        "day": game.day,
-        "next": has_next_round,
-    }
-    topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics_by_chat(tx, game)
-    # Telegram gives a private chat the id of the person in it.
-    standing_by_player = {standing.player_id: standing for standing in final_standings.players}
-    return [
-        kinds.ENDED.to(
-            chat_id,
-            {**outcome, **_own_result(standing_by_player.get(chat_id), winner, final_standings)},
-            thread_id=topics.get(chat_id, game.thread_id),
-            game_id=game.id,
-        )
-        for chat_id in _ending_recipients(tx, game, final_standings)
-    ]
-
-
-def _own_result(
-    standing: PlayerStanding | None, winner: PlayerStanding | None, final_standings: Standings
-) -> payloads.OwnResult:
-    """Return the recipient's own result for an ending. In a group, ``standing`` is None and the values are empty."""
-    return {
-        "you_won": winner is not None and winner is standing,
-        "guesses": standing.guesses if standing else 0,
-        "best": standing.best if standing else None,
-        "exact": standing.exact if standing else None,
-        "misplaced": standing.misplaced if standing else None,
-        "hints": standing.hints if standing else 0,
-        "rank": standing.rank if standing else None,
-        "of": final_standings.ranked_count,
-    }
-
-
-def _ending_recipients(tx: Connection, game: AnyRow, final_standings: Standings) -> list[int]:
-    """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat.
-
-    For a daily, these are the players who did not finish. The others have already seen the code, so they do not need a
-    message at midnight.
-    """
-    if game.chat_id is not None:
-        return [game.chat_id]
-    if game.kind == RoomKind.DAILY:
-        recipients = (standing for standing in final_standings.players if not _has_finished(standing, game))
-        return sorted(standing.player_id for standing in recipients if standing.player_id > 0)
-    members_query = select(members.c.player_id).where(
-        members.c.room_id == game.room_id, members.c.left_at.is_(None)
-    )
-    guessers_query = select(guesses.c.player_id).where(guesses.c.game_id == game.id)
-    player_ids = tx.execute(union(members_query, guessers_query)).scalars()
-    return sorted(player_id for player_id in player_ids if player_id > 0)
-
-
-def _has_finished(standing: PlayerStanding, game: AnyRow) -> bool:
-    return standing.cracked or standing.guesses >= game.guess_limit
-
-
-def _topics_by_chat(tx: Connection, game: AnyRow) -> dict[int, int]:
-    """Return the topic in which each chat last guessed, by chat id. Chats without topics are omitted."""
-    return {row.chat_id: row.thread_id for row in tx.execute(_SELECT_TOPICS, {"game": game.id})}
-
-
-_SELECT_TOPICS = (
-    select(guesses.c.chat_id, guesses.c.thread_id)
-    .where(guesses.c.game_id == bindparam("game"), guesses.c.thread_id != 0)
-    .order_by(guesses.c.ordinal)
-)
 
 
 @dataclass(frozen=True, slots=True)
@@ -336,7 +99,7 @@ def settle_all(
     app_user: int | None = None,
 ) -> SettledGames:
     """Settle the given games that are due to end; see `settle`."""
-    games = lock(tx, game_ids)
+    games = closing.lock(tx, game_ids)
     causes = {game.id: cause for game in games} if cause else _end_reasons(tx, games, now, tz)
     games = [game for game in games if game.id in causes]
     if not games:
@@ -388,11 +151,13 @@ def _close_games(
     """
     scored_results, cracks = _finish_scoring(tx, games, now)
     causes = {**causes, **dict.fromkeys(cracks, EndReason.CRACKED)}
-    last_guess_at = close(tx, causes, cracks, now)
+    last_guess_at = closing.close(tx, causes, cracks, now)
     changes.note(tx, *map(changes.game, causes), *(changes.room(game.room_id) for game in games))
-    unreported_results = results_without_notice(tx, causes)
+    unreported_results = closing.results_without_notice(tx, causes)
     standings_by_game = standings(tx, causes, [result.id for result in unreported_results])
-    mark_notices_late(tx, [game.id for game in games if _ended_by_crack(game, cracks)], standings_by_game)
+    closing.mark_notices_late(
+        tx, [game.id for game in games if _ended_by_crack(game, cracks)], standings_by_game
+    )
     winners = {id: crack.player_id for id, crack in cracks.items()}
     return _ClosedBatch(
         games, causes, cracks, last_guess_at, standings_by_game, scored_results, unreported_results, winners
@@ -432,7 +197,7 @@ def _final_notices(
             [result for result in batch.unreported_results if result.game_id == game.id], batch.standings
         ),
         *(draft for draft in daily_results if draft.game_id == game.id),
-        *ending_notices(
+        *ending_notices.for_game(
             tx,
             game,
             batch.causes[game.id],
@@ -494,7 +259,7 @@ def _ended_in_app(
 
 _GUESS_LIMIT = select(games.c.guess_limit).where(games.c.id == guesses.c.game_id).scalar_subquery()
 _SELECT_LAST_ALLOWED_GUESSES = select(guesses.c.game_id, guesses.c.player_id, guesses.c.in_app).where(
-    _IN_GAMES, guesses.c.number == _GUESS_LIMIT
+    in_list(guesses.c.game_id, "games"), guesses.c.number == _GUESS_LIMIT
 )
 
 
@@ -562,8 +327,8 @@ def _ended_at(game: AnyRow, cause: EndReason, last_guess_at: datetime, closed_at
 def _end_reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str) -> dict[int, EndReason]:
     """Return the reason for each game that ends automatically. Games that continue are left out."""
     ids = [game.id for game in games if game.kind != RoomKind.DAILY]
-    cracks = earliest_cracks(tx, ids)
-    admitted_counts = guess_counts(tx, [game.id for game in games if game.kind == RoomKind.PRIVATE])
+    cracks = closing.earliest_cracks(tx, ids)
+    admitted_counts = closing.guess_counts(tx, [game.id for game in games if game.kind == RoomKind.PRIVATE])
     reasons = {}
     for game in games:
         if game.kind == RoomKind.DAILY:
@@ -583,10 +348,10 @@ def _finish_scoring(
 ) -> tuple[list[Result], dict[int, AnyRow]]:
     """Score the remaining guesses and mark the late ones. Return the new results, and the winning guess by game."""
     non_daily_ids = [game.id for game in games if game.kind != RoomKind.DAILY]
-    lock_game_guesses(tx, non_daily_ids)
+    closing.lock_game_guesses(tx, non_daily_ids)
     scored_results = score_remaining(tx, [game.id for game in games], now)
-    cracks = earliest_cracks(tx, [game.id for game in games])
-    mark_late(tx, {id: cracks[id] for id in non_daily_ids if id in cracks})
+    cracks = closing.earliest_cracks(tx, [game.id for game in games])
+    closing.mark_late(tx, {id: cracks[id] for id in non_daily_ids if id in cracks})
     return scored_results, cracks
 
 

@@ -1,0 +1,113 @@
+"""Build the notices that announce the end of a game."""
+
+from __future__ import annotations
+
+from sqlalchemy import Connection, bindparam, select, union
+
+from codemojex.play.outbox import kinds, payloads
+from codemojex.play.outbox.new_notice import NewNotice
+from codemojex.play.results.standings import PlayerStanding, Standings
+from codemojex.play.rooms.games import EndReason
+from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store.schema import (
+    AnyRow,
+    guesses,
+    members,
+)
+
+
+def for_game(
+    tx: Connection,
+    game: AnyRow,
+    reason: EndReason,
+    winner: PlayerStanding | None,
+    final_standings: Standings,
+    *,
+    has_next_round: bool = False,
+) -> list[NewNotice]:
+    """Return a game's game-over notices: one for the room's chat or, if it has no chat, one for each player.
+
+    Args:
+        game: the game's row with its room's ``kind``, ``chat_id``, ``thread_id`` and ``day``.
+        final_standings: the standings with every guess scored.
+        has_next_round: another round starts automatically.
+    """
+    if reason is EndReason.REPLACED:
+        return []
+    outcome: payloads.GameOutcome = {
+        "game": game.id,
+        "reason": str(reason),
+        "winner": None if winner is None else winner.name,
+        "winner_id": None if winner is None else winner.player_id,
+        "secret": list(game.secret),
+        "nonce": game.nonce,
+        "commitment": game.commitment,
+        "mode": game.mode,
+        "level": game.level,
+        "room": game.kind,
+        "day": game.day,
+        "next": has_next_round,
+    }
+    topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics_by_chat(tx, game)
+    # Telegram gives a private chat the id of the person in it.
+    standing_by_player = {standing.player_id: standing for standing in final_standings.players}
+    return [
+        kinds.ENDED.to(
+            chat_id,
+            {**outcome, **_own_result(standing_by_player.get(chat_id), winner, final_standings)},
+            thread_id=topics.get(chat_id, game.thread_id),
+            game_id=game.id,
+        )
+        for chat_id in _ending_recipients(tx, game, final_standings)
+    ]
+
+
+def _own_result(
+    standing: PlayerStanding | None, winner: PlayerStanding | None, final_standings: Standings
+) -> payloads.OwnResult:
+    """Return the recipient's own result for an ending. In a group, ``standing`` is None and the values are empty."""
+    return {
+        "you_won": winner is not None and winner is standing,
+        "guesses": standing.guesses if standing else 0,
+        "best": standing.best if standing else None,
+        "exact": standing.exact if standing else None,
+        "misplaced": standing.misplaced if standing else None,
+        "hints": standing.hints if standing else 0,
+        "rank": standing.rank if standing else None,
+        "of": final_standings.ranked_count,
+    }
+
+
+def _ending_recipients(tx: Connection, game: AnyRow, final_standings: Standings) -> list[int]:
+    """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat.
+
+    For a daily, these are the players who did not finish. The others have already seen the code, so they do not need a
+    message at midnight.
+    """
+    if game.chat_id is not None:
+        return [game.chat_id]
+    if game.kind == RoomKind.DAILY:
+        recipients = (standing for standing in final_standings.players if not _has_finished(standing, game))
+        return sorted(standing.player_id for standing in recipients if standing.player_id > 0)
+    members_query = select(members.c.player_id).where(
+        members.c.room_id == game.room_id, members.c.left_at.is_(None)
+    )
+    guessers_query = select(guesses.c.player_id).where(guesses.c.game_id == game.id)
+    player_ids = tx.execute(union(members_query, guessers_query)).scalars()
+    return sorted(player_id for player_id in player_ids if player_id > 0)
+
+
+def _has_finished(standing: PlayerStanding, game: AnyRow) -> bool:
+    return standing.cracked or standing.guesses >= game.guess_limit
+
+
+def _topics_by_chat(tx: Connection, game: AnyRow) -> dict[int, int]:
+    """Return the topic in which each chat last guessed, by chat id. Chats without topics are omitted."""
+    return {row.chat_id: row.thread_id for row in tx.execute(_SELECT_TOPICS, {"game": game.id})}
+
+
+_SELECT_TOPICS = (
+    select(guesses.c.chat_id, guesses.c.thread_id)
+    .where(guesses.c.game_id == bindparam("game"), guesses.c.thread_id != 0)
+    .order_by(guesses.c.ordinal)
+)
