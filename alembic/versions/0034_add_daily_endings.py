@@ -1,4 +1,4 @@
-"""Add the progress of a daily's ending, and the count of finishers whose points were added."""
+"""Add the progress of a daily's ending, the count of finishers whose points were added, and indexes for midnight."""
 
 from __future__ import annotations
 
@@ -33,9 +33,11 @@ def upgrade() -> None:
         if_not_exists=True,
     )
     op.create_index("ix_cards_game_id_chat_id", "cards", ["game_id", "chat_id"], if_not_exists=True)
+    op.create_index("ix_schedules_kind_due_at", "schedules", ["kind", "due_at"], if_not_exists=True)
 
 
 def downgrade() -> None:
+    op.drop_index("ix_schedules_kind_due_at", "schedules", if_exists=True)
     op.drop_index("ix_cards_game_id_chat_id", "cards", if_exists=True)
     op.drop_index("ix_rooms_ending", "rooms", if_exists=True)
     op.drop_column("tallies", "credited")

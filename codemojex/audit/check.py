@@ -29,6 +29,7 @@ from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import (
+    IS_ENDING,
     AnySelect,
     deployment,
     finishes,
@@ -218,6 +219,9 @@ _SELECT_CHANGED_GAMES = union(
     select(games.c.id).where(
         or_(games.c.state == IS_OPEN, games.c.closed_at.is_(None), games.c.closed_at >= _SINCE)
     ),
+    select(games.c.id)
+    .join(rooms, rooms.c.id == games.c.room_id)
+    .where(rooms.c.day > "", IS_ENDING | (rooms.c.results_at >= _SINCE)),
     select(guesses.c.game_id).where(guesses.c.id > SINCE_GUESS),
     select(guesses.c.game_id).where(is_waiting()),
     # Forgetting a player creates a new pseudonym row in `players`.

@@ -13,6 +13,7 @@ from sqlalchemy import ColumnElement, case, exists, func, or_, select
 from codemojex.audit.check import (
     Check,
     games_where,
+    is_overdue,
 )
 from codemojex.game.rating import INITIAL_RATING
 from codemojex.game.scoring import HINT_COST
@@ -22,6 +23,7 @@ from codemojex.play.results.standings import GUESS_VALUE
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.predicates import IS_CLOSED, is_crack
 from codemojex.store.schema import (
+    IS_ENDING,
     AnySelect,
     finishes,
     games,
@@ -43,7 +45,7 @@ _is_counted_guess = (
 def standings_checks() -> Iterator[Check]:
     """Yield the checks on results and leaderboards.
 
-    They need no grace period, because settling a game updates both in one transaction.
+    A result and its leaderboards are updated in one transaction. Only a daily gets its results after it has closed.
     """
     yield Check(
         "finish_missing",
@@ -89,7 +91,11 @@ def _games_missing_results() -> AnySelect:
     has_unrecorded_player = exists().where(
         guesses.c.game_id == games.c.id, guesses.c.player_id > 0, guesses.c.late.is_(False), ~has_result
     )
-    return games_where(games.c.state == IS_CLOSED, has_unrecorded_player)
+    # Dailies are ended one after another, so progress in any of them counts.
+    any_daily = rooms.alias("any_daily")
+    is_progressing = exists().where(any_daily.c.day > "", ~is_overdue(any_daily.c.results_at))
+    is_being_recorded = games.c.room_id.in_(select(rooms.c.id).where(IS_ENDING, is_progressing))
+    return games_where(games.c.state == IS_CLOSED, ~is_being_recorded, has_unrecorded_player)
 
 
 def _finish_differs() -> ColumnElement[bool]:

@@ -38,10 +38,13 @@ _CHECKS_BY_FIX = {
     "After a rolling upgrade, wait ten minutes for the sweep. Otherwise, report a bug.": (
         "totals_wrong", "points_wrong", "points_missing", "points_months_wrong",
     ),
+    f"If the game is a daily puzzle, its ending was interrupted. {_RUN_REPAIR_ADVICE} Otherwise, report a bug.": (
+        "finish_missing",
+    ),
     _MANUAL_EDIT_ADVICE: (
         "crack_without_a_winner", "winner_without_a_crack", "won_by_a_later_crack", "late_flag_wrong", "half_closed",
         "room_misshapen", "in_two_rooms", "member_of_no_link_room", "left_behind",
-        "finished_day_missing", "day_not_finished", "tally_wrong", "streak_wrong", "finish_missing", "finish_wrong",
+        "finished_day_missing", "day_not_finished", "tally_wrong", "streak_wrong", "finish_wrong",
         "season_not_the_sum", "season_missing", "season_not_its_parts",
         "secret_does_not_match", "malformed_guess", "scored_wrongly",
     ),

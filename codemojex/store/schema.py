@@ -178,6 +178,7 @@ schedules = Table(
     Column("kind", String(16), primary_key=True),  # round, daily
     Column("due_at", UtcDateTime, nullable=False),
     Index(None, "due_at"),
+    Index(None, "kind", "due_at"),
 )
 
 # The members of link rooms. A player is in at most one at a time.

@@ -9,6 +9,7 @@ import emq
 from codemojex.audit import NOT_QUEUED, violating_ids
 from codemojex.config.settings import Settings
 from codemojex.outbound.wakeups import announce
+from codemojex.play.lifecycle import daily_ending
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store.engine import Store
@@ -26,6 +27,9 @@ _DATABASE_REPAIRS = {
     "sending_since_the_future": "send the message again",
     "not_told_in_time": "wake the notifier",
 }
+# An ending in progress is no violation, but `--apply` completes it, for example before a rollback.
+_UNRECORDED_RESULTS = "finish_missing"
+_ENDING_REPAIRS = {_UNRECORDED_RESULTS: "record the daily puzzle's remaining results"}
 _QUEUE_REPAIRS = {
     queue_audit.LOST: "enqueue the guess again",
     queue_audit.ORPHANED: "enqueue the guess again",
@@ -86,10 +90,11 @@ async def _find_repairs(store: Store, lanes: GuessLanes, wakeups: emq.Queue, now
     ids_by_check = await store.read(
         lambda tx: {check: violating_ids(tx, check, now) for check in _DATABASE_REPAIRS}, long=True
     )
+    ids_by_check[_UNRECORDED_RESULTS] = list(await store.read(daily_ending.incomplete_results))
     differences = await queue_audit.compare(store, lanes, wakeups, now, await lanes.paused())
     ids_by_check |= differences.failed | {NOT_QUEUED: differences.unmarked}
     return [
         Repair(check, action, [str(id) for id in sorted(ids_by_check[check])])
-        for check, action in (_DATABASE_REPAIRS | _QUEUE_REPAIRS).items()
+        for check, action in (_DATABASE_REPAIRS | _ENDING_REPAIRS | _QUEUE_REPAIRS).items()
         if ids_by_check.get(check)
     ]

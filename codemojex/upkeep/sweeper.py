@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import time
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass, field
@@ -31,6 +32,7 @@ from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
 from codemojex.upkeep import unreadable_notices
+from codemojex.upkeep.daily_endings import DailyEndings
 from codemojex.upkeep.queries import broadcasts, future_times, sweep, unsettled_points
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import Retention, RetentionTimes
@@ -111,6 +113,9 @@ class Sweeper:
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
         self._sweep_lock = asyncio.Lock()
+        self._daily_endings = DailyEndings(store, announce, intervals.tz, clock, self._stop)
+        self._has_ending_work = False
+        self._credited_dailies: list[unsettled_points.OpenDaily] = []
         # Steps that need the queue come late, so that games still end and players are still notified during a queue
         # outage.
         self._steps: list[tuple[SweepStep, timedelta | None]] = [
@@ -130,6 +135,7 @@ class Sweeper:
             (self._requeue, None),
             (reconciler.repair_jobs, _INFREQUENT_STEP_INTERVAL),
             (self._retention.delete_expired, None),
+            (self._end_dailies, None),
         ]
         self._last_run_at: dict[SweepStep, datetime] = {}
 
@@ -142,9 +148,11 @@ class Sweeper:
             errors=_TRANSIENT_ERRORS,
         )
         while not self._stop.is_set():
+            self._has_ending_work = False
             with outages:
                 await self.once()
-            await sleep_unless_stopped(self._stop, self._intervals.every_s)
+            if not self._has_ending_work:  # otherwise the last step has already used the interval
+                await sleep_unless_stopped(self._stop, self._intervals.every_s)
         # Restore unreadable notices once more before exiting. During a rollback to an older release, this may be the
         # last process that can render the notices that this release wrote.
         with contextlib.suppress(StoreDown, TimeoutError):
@@ -180,6 +188,7 @@ class Sweeper:
             reconciler.repair_jobs,
         ):
             await step(now)
+        await self._daily_endings.work(math.inf)
 
     def _is_due(self, step: SweepStep, interval: timedelta | None, now: datetime) -> bool:
         last_run_at = self._last_run_at.get(step)
@@ -267,13 +276,12 @@ class Sweeper:
     async def _add_omitted_finishers(self, now: datetime) -> None:
         """Add the points of the players who finished an open daily under version 0.2.0.
 
-        This reads every player of the daily, so it runs only in the first sweep and during a rolling upgrade.
+        This reads every player of the daily, so it runs only if that version has added finishers since the last run.
         """
-        if self._add_omitted_finishers in self._last_run_at and not await self._store.read(
-            partial(unsettled_points.has_older_release_run, now=now)
-        ):
-            return
-        for daily in await self._store.read(unsettled_points.open_dailies):
+        dailies = await self._store.read(unsettled_points.open_dailies)
+        for daily in dailies:
+            if not daily.uncredited or daily in self._credited_dailies:
+                continue
             find = partial(unsettled_points.find_omitted_finishers, daily=daily, limit=_POINTS_BATCH_SIZE)
             add = partial(unsettled_points.add_finishers, daily=daily, now=now)
             after: int | None = 0
@@ -281,6 +289,11 @@ class Sweeper:
                 player_ids, after = await self._store.read(partial(find, after=after))
                 if player_ids:
                     await self._store.transact(partial(add, player_ids=player_ids))
+        self._credited_dailies = dailies
+
+    async def _end_dailies(self, now: datetime) -> None:
+        """Continue the endings of large dailies, until the next sweep is due."""
+        self._has_ending_work = await self._daily_endings.work(self._intervals.every_s)
 
     async def _move_stranded_points(self, now: datetime) -> None:
         await self._store.transact(migration.move_stranded_points)

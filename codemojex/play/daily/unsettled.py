@@ -1,6 +1,6 @@
-"""Dailies that a player has finished but that are still open for others.
+"""Dailies that a player has finished, but for which they have no recorded result yet.
 
-Results are written when the day ends. A player's own statistics include these games before then.
+Results are recorded after the day ends. A player's own statistics include these games before then.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from sqlalchemy import Connection, bindparam, select
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.play.results.standings import PlayerStanding, standings_among
-from codemojex.store.predicates import IS_OPEN
-from codemojex.store.schema import days, games, rooms
+from codemojex.store.predicates import IS_OPEN, any_row
+from codemojex.store.schema import IS_ENDING, days, finishes, games, rooms
 
 _MAX_DAILIES = 7  # more than two dailies are open only while the sweeper is down
 
@@ -50,11 +50,14 @@ _RECENT_DAYS = (
     .limit(_MAX_DAILIES)
     .subquery()
 )
+_HAS_RESULT = any_row(
+    finishes.c.game_id, finishes.c.game_id == games.c.id, finishes.c.player_id == bindparam("player")
+)
 _SELECT_UNSETTLED_DAILIES = (
     select(games.c.id, games.c.level, games.c.mode, games.c.guess_limit)
     .add_columns(_RECENT_DAYS.c.day, _RECENT_DAYS.c.finished_at.label("at"))
     .join_from(_RECENT_DAYS, rooms, rooms.c.day == _RECENT_DAYS.c.day)
     .join(games, games.c.room_id == rooms.c.id)
-    .where(games.c.state == IS_OPEN)
+    .where((games.c.state == IS_OPEN) | (IS_ENDING & ~_HAS_RESULT))
     .order_by(_RECENT_DAYS.c.day)
 )

@@ -64,13 +64,19 @@ def mark_late(tx: Connection, cracks: Mapping[int, AnyRow]) -> None:
         tx.execute(_MARK_LATE, params)
 
 
+def last_guess_times(tx: Connection, game_ids: Collection[int]) -> dict[int, datetime]:
+    """Return when each game's last guess was admitted. Games without guesses are omitted."""
+    return {row.game_id: row.at for row in tx.execute(_SELECT_LAST_GUESS_TIMES, {"games": game_ids})}
+
+
 def close(
-    tx: Connection, causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow], now: datetime
-) -> dict[int, datetime]:
-    """Close the games for the given reasons, and return the time of each game's last guess, if any."""
-    last_guess_at = {
-        row.game_id: row.at for row in tx.execute(_SELECT_LAST_GUESS_TIMES, {"games": causes.keys()})
-    }
+    tx: Connection,
+    causes: Mapping[int, EndReason],
+    cracks: Mapping[int, AnyRow],
+    now: datetime,
+    last_guess_at: Mapping[int, datetime],
+) -> None:
+    """Close the games for the given reasons. The mappings are by game id."""
     rows = []
     for game_id, cause in causes.items():
         crack = cracks.get(game_id)
@@ -81,7 +87,6 @@ def close(
         rows.append(params | winner)
     tx.execute(_CLOSE_GAME, rows)
     tx.execute(_DELETE_PSEUDONYM_LINKS, {"games": causes.keys()})
-    return last_guess_at
 
 
 def results_without_notice(tx: Connection, game_ids: Collection[int]) -> list[Result]:

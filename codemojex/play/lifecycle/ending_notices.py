@@ -34,7 +34,28 @@ def for_game(
     """
     if reason is EndReason.REPLACED:
         return []
-    outcome: payloads.GameOutcome = {
+    shared_fields = outcome(game, reason, winner, has_next_round=has_next_round)
+    topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics_by_chat(tx, game)
+    # Telegram gives a private chat the id of the person in it.
+    return [
+        kinds.ENDED.to(
+            chat_id,
+            {
+                **shared_fields,
+                **own_result(final_standings.of(chat_id), final_standings.ranked_count, winner),
+            },
+            thread_id=topics.get(chat_id, game.thread_id),
+            game_id=game.id,
+        )
+        for chat_id in _recipients(tx, game)
+    ]
+
+
+def outcome(
+    game: AnyRow, reason: EndReason, winner: PlayerStanding | None = None, *, has_next_round: bool = False
+) -> payloads.GameOutcome:
+    """Return the fields of an ending that all its recipients share."""
+    return {
         "game": game.id,
         "reason": str(reason),
         "winner": None if winner is None else winner.name,
@@ -48,22 +69,10 @@ def for_game(
         "day": game.day,
         "next": has_next_round,
     }
-    topics = {} if game.kind in (RoomKind.GROUP, RoomKind.TOPIC) else _topics_by_chat(tx, game)
-    # Telegram gives a private chat the id of the person in it.
-    standing_by_player = {standing.player_id: standing for standing in final_standings.players}
-    return [
-        kinds.ENDED.to(
-            chat_id,
-            {**outcome, **_own_result(standing_by_player.get(chat_id), winner, final_standings)},
-            thread_id=topics.get(chat_id, game.thread_id),
-            game_id=game.id,
-        )
-        for chat_id in _ending_recipients(tx, game, final_standings)
-    ]
 
 
-def _own_result(
-    standing: PlayerStanding | None, winner: PlayerStanding | None, final_standings: Standings
+def own_result(
+    standing: PlayerStanding | None, ranked_count: int, winner: PlayerStanding | None = None
 ) -> payloads.OwnResult:
     """Return the recipient's own result for an ending. In a group, ``standing`` is None and the values are empty."""
     return {
@@ -74,31 +83,20 @@ def _own_result(
         "misplaced": standing.misplaced if standing else None,
         "hints": standing.hints if standing else 0,
         "rank": standing.rank if standing else None,
-        "of": final_standings.ranked_count,
+        "of": ranked_count,
     }
 
 
-def _ending_recipients(tx: Connection, game: AnyRow, final_standings: Standings) -> list[int]:
-    """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat.
-
-    For a daily, these are the players who did not finish. The others have already seen the code, so they do not need a
-    message at midnight.
-    """
+def _recipients(tx: Connection, game: AnyRow) -> list[int]:
+    """Return the chats that receive a game's ending. Forgotten players have negative ids and no chat."""
     if game.chat_id is not None:
         return [game.chat_id]
-    if game.kind == RoomKind.DAILY:
-        recipients = (standing for standing in final_standings.players if not _has_finished(standing, game))
-        return sorted(standing.player_id for standing in recipients if standing.player_id > 0)
     members_query = select(members.c.player_id).where(
         members.c.room_id == game.room_id, members.c.left_at.is_(None)
     )
     guessers_query = select(guesses.c.player_id).where(guesses.c.game_id == game.id)
     player_ids = tx.execute(union(members_query, guessers_query)).scalars()
     return sorted(player_id for player_id in player_ids if player_id > 0)
-
-
-def _has_finished(standing: PlayerStanding, game: AnyRow) -> bool:
-    return standing.cracked or standing.guesses >= game.guess_limit
 
 
 def _topics_by_chat(tx: Connection, game: AnyRow) -> dict[int, int]:

@@ -20,7 +20,7 @@ from sqlalchemy import Connection, bindparam, delete, select
 from codemojex.game.calendar import local_day, next_at, read_clock
 from codemojex.game.refusals import GameRunning
 from codemojex.play.daily import posts
-from codemojex.play.outbox import cards
+from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.people import pseudonyms
 from codemojex.play.people.players import Player
@@ -33,6 +33,7 @@ from codemojex.store.statements import upsert
 
 ROUND_PAUSE = timedelta(minutes=1)
 _MAX_DELAY = timedelta(minutes=30)  # a round that is overdue by more than this is dropped
+_MAX_ROUNDS_PER_BATCH = 200
 
 
 class ScheduleKind(StrEnum):
@@ -85,10 +86,17 @@ def schedule_next_rounds(tx: Connection, ended_games: Sequence[AnyRow], now: dat
 
 
 def find_due_starts(tx: Connection, now: datetime) -> list[ScheduledStart]:
-    """Return the starts that are due, oldest first."""
+    """Return the next batch of starts that are due: rounds, then posts, each oldest first.
+
+    Thousands of groups may choose the same hour, so posts are returned only as the outbox has room for them.
+    """
+    if tx.execute(_SELECT_ANY_DUE, {"now": now}).first() is None:
+        return []
+    limits = {ScheduleKind.ROUND: _MAX_ROUNDS_PER_BATCH, ScheduleKind.DAILY: outbox.bulk_capacity(tx)}
     return [
-        ScheduledStart(row.room_id, ScheduleKind(row.kind), row.due_at)
-        for row in tx.execute(_SELECT_DUE_SCHEDULES, {"now": now})
+        ScheduledStart(row.room_id, kind, row.due_at)
+        for kind, limit in limits.items()
+        for row in tx.execute(_SELECT_DUE_SCHEDULES, {"now": now, "kind": kind, "limit": limit})
     ]
 
 
@@ -163,11 +171,14 @@ def _schedule(tx: Connection, room_id: int, kind: ScheduleKind, at: datetime) ->
     tx.execute(_upsert_schedule(tx.dialect.name), {"room_id": room_id, "kind": kind, "due_at": at})
 
 
-# Unknown kinds, which a newer version may have scheduled, are ignored.
+_IS_DUE = schedules.c.due_at <= bindparam("now")
+_SELECT_ANY_DUE = select(schedules.c.room_id).where(_IS_DUE).limit(1)
+# Unknown kinds, which a newer version may have scheduled, are never requested.
 _SELECT_DUE_SCHEDULES = (
     select(schedules)
-    .where(schedules.c.due_at <= bindparam("now"), schedules.c.kind.in_(list(ScheduleKind)))
+    .where(schedules.c.kind == bindparam("kind"), _IS_DUE)
     .order_by(schedules.c.due_at)
+    .limit(bindparam("limit"))
 )
 _DELETE_SCHEDULE = delete(schedules).where(
     schedules.c.room_id == bindparam("room"), schedules.c.kind == bindparam("kind")

@@ -3,8 +3,8 @@
 Settlement and admission take the same row lock, so no guess is admitted after a game closes. Unscored guesses are
 scored here, so an earlier crack beats a later one that was scored first.
 
-Games that end together are settled together, with one statement per step. A daily is settled when its day ends. A crack
-ends it only for that player, so none of its guesses is late. In a duel, each player is sent the other's result.
+Games that end together are settled together, with one statement per step. In a duel, each player is sent the other's
+result. A daily can have any number of players, so `daily_ending` ends it instead.
 """
 
 from __future__ import annotations
@@ -16,9 +16,8 @@ from datetime import datetime
 from sqlalchemy import Connection, select
 
 from codemojex.game.calendar import day_end, local_day
-from codemojex.play.daily import puzzles
 from codemojex.play.daily.daily import GRACE_PERIOD
-from codemojex.play.lifecycle import closing, duels, ending_notices, progress, schedules
+from codemojex.play.lifecycle import closing, daily_ending, duels, ending_notices, progress, schedules
 from codemojex.play.lifecycle.scores import (
     result_notices,
     score_remaining,
@@ -33,7 +32,6 @@ from codemojex.play.results.standings import Standings, standings
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
-from codemojex.store.locks import lock_players_for_scoring
 from codemojex.store.schema import (
     AnyRow,
     games,
@@ -56,9 +54,9 @@ class SettledGame:
 class SettledGames:
     """The games that have just ended, by id, and the notices written for them."""
 
-    causes: Mapping[int, EndReason]
-    winners: Mapping[int, int]
-    notices: Sequence[NoticeRef]
+    causes: dict[int, EndReason]
+    winners: dict[int, int]
+    notices: list[NoticeRef]
 
 
 def settle(
@@ -74,13 +72,14 @@ def settle(
     """End a game for the reason ``cause``, or without one if the game is due to end.
 
     A game is due to end when it is cracked, its time limit or day is over, or its solo player has no guesses left.
+    A large daily is only closed here; `daily_ending.advance` records its results.
 
     Args:
         tz: DAILY_TZ, which determines the end of a day and the season.
         app_user: the id of the player who ends the game from the Mini App. They are sent no chat message about it.
 
     Returns:
-        None, with nothing changed, if the game has no reason to end or has already ended.
+        None if the game has no reason to end, cannot be closed yet or has already ended.
     """
     result = settle_all(tx, [game_id], now, mint, cause, tz=tz, app_user=app_user)
     if game_id not in result.causes:
@@ -101,17 +100,36 @@ def settle_all(
     """Settle the given games that are due to end; see `settle`."""
     games = closing.lock(tx, game_ids)
     causes = {game.id: cause for game in games} if cause else _end_reasons(tx, games, now, tz)
-    games = [game for game in games if game.id in causes]
+    due_games = [game for game in games if game.id in causes]
+    settled = _settle_games(
+        tx, [game for game in due_games if game.day is None], causes, now, mint, tz, app_user
+    )
+    for game in due_games:
+        if game.day is not None:
+            reason, winner_id, refs = daily_ending.close(tx, game, now, mint, tz)
+            settled.notices.extend(refs)
+            if reason is not None:
+                settled.causes[game.id] = reason
+            if winner_id is not None:
+                settled.winners[game.id] = winner_id
+    return settled
+
+
+def _settle_games(
+    tx: Connection,
+    games: Sequence[AnyRow],
+    causes: Mapping[int, EndReason],
+    now: datetime,
+    mint: Mint,
+    tz: str,
+    app_user: int | None,
+) -> SettledGames:
+    """Settle locked games, none of which is a daily."""
     if not games:
-        return SettledGames({}, {}, ())
+        return SettledGames({}, {}, [])
     batch = _close_games(tx, games, causes, now)
     continued_game_ids = _schedule_next_rounds(tx, batch, now)
-    daily_results = _finish_dailies(tx, batch, now, tz)
-    drafts = [
-        draft
-        for game in games
-        for draft in _final_notices(tx, batch, game, daily_results, continued_game_ids)
-    ]
+    drafts = [draft for game in games for draft in _final_notices(tx, batch, game, continued_game_ids)]
     recorded_results = _record_results(tx, batch, now, tz)
     duel_notices = [
         draft for game in games for draft in duels.ending_notices(tx, game, batch.standings[game.id])
@@ -119,7 +137,7 @@ def settle_all(
     drafts = _complete_endings(tx, batch, drafts, recorded_results, duel_notices, local_day(now, tz))
     drafts += recorded_results.questions + duel_notices
     refs = _announce(tx, batch, drafts, now, mint, app_user)
-    return SettledGames(batch.causes, batch.winners, refs)
+    return SettledGames(dict(batch.causes), dict(batch.winners), refs)
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,7 +146,6 @@ class _ClosedBatch:
 
     Attributes:
         cracks: the winning guesses.
-        scored_results: the results that this settlement scored.
         unreported_results: the results that have no notice yet.
     """
 
@@ -137,7 +154,6 @@ class _ClosedBatch:
     cracks: Mapping[int, AnyRow]
     last_guess_at: Mapping[int, datetime]
     standings: Mapping[int, Standings]
-    scored_results: Sequence[Result]
     unreported_results: Sequence[Result]
     winners: Mapping[int, int]
 
@@ -149,19 +165,16 @@ def _close_games(
 
     A game with a correct guess ends as cracked, whatever reason ``causes`` gives for it.
     """
-    scored_results, cracks = _finish_scoring(tx, games, now)
-    causes = {**causes, **dict.fromkeys(cracks, EndReason.CRACKED)}
-    last_guess_at = closing.close(tx, causes, cracks, now)
+    cracks = _finish_scoring(tx, [game.id for game in games], now)
+    causes = {game.id: EndReason.CRACKED if game.id in cracks else causes[game.id] for game in games}
+    last_guess_at = closing.last_guess_times(tx, causes)
+    closing.close(tx, causes, cracks, now, last_guess_at)
     changes.note(tx, *map(changes.game, causes), *(changes.room(game.room_id) for game in games))
     unreported_results = closing.results_without_notice(tx, causes)
     standings_by_game = standings(tx, causes, [result.id for result in unreported_results])
-    closing.mark_notices_late(
-        tx, [game.id for game in games if _ended_by_crack(game, cracks)], standings_by_game
-    )
+    closing.mark_notices_late(tx, cracks, standings_by_game)
     winners = {id: crack.player_id for id, crack in cracks.items()}
-    return _ClosedBatch(
-        games, causes, cracks, last_guess_at, standings_by_game, scored_results, unreported_results, winners
-    )
+    return _ClosedBatch(games, causes, cracks, last_guess_at, standings_by_game, unreported_results, winners)
 
 
 def _schedule_next_rounds(tx: Connection, batch: _ClosedBatch, now: datetime) -> Collection[int]:
@@ -174,29 +187,16 @@ def _schedule_next_rounds(tx: Connection, batch: _ClosedBatch, now: datetime) ->
     return schedules.schedule_next_rounds(tx, games, now)
 
 
-def _finish_dailies(tx: Connection, batch: _ClosedBatch, now: datetime, tz: str) -> list[NewNotice]:
-    """Finish the daily of each player whose last guess was only scored now, and return their notices."""
-    results = [result for result in batch.scored_results if result.day is not None]
-    if results:
-        lock_players_for_scoring(tx, {result.player_id for result in results})
-    return puzzles.finish_puzzles(tx, results, batch.standings, now, tz)
-
-
 def _final_notices(
-    tx: Connection,
-    batch: _ClosedBatch,
-    game: AnyRow,
-    daily_results: Sequence[NewNotice],
-    continued_game_ids: Collection[int],
+    tx: Connection, batch: _ClosedBatch, game: AnyRow, continued_game_ids: Collection[int]
 ) -> list[NewNotice]:
-    """Return a game's last notices in order: unreported results, finished dailies, then the endings."""
+    """Return a game's last notices in order: unreported results, then the endings."""
     final_standings, winner_id = batch.standings[game.id], batch.winners.get(game.id)
     winner = None if winner_id is None else final_standings.of(winner_id)
     return [
         *result_notices(
             [result for result in batch.unreported_results if result.game_id == game.id], batch.standings
         ),
-        *(draft for draft in daily_results if draft.game_id == game.id),
         *ending_notices.for_game(
             tx,
             game,
@@ -239,19 +239,17 @@ def _announce(
 
     A player who ended a game from the Mini App sees the ending there, so it is not sent to their chat.
     """
-    app_endings = _ended_in_app(tx, batch.games, batch.causes, batch.cracks) | {
-        (id, app_user) for id in batch.causes
-    }
+    app_endings = _ended_in_app(tx, batch.causes, batch.cracks) | {(id, app_user) for id in batch.causes}
     drafts = [replace(each, in_app=True) if _is_shown_in_app(each, app_endings) else each for each in drafts]
     refs = cards.retire(tx, mint, now, batch.causes)  # first, so that the endings appear below the cards
     return refs + outbox.write_many(tx, mint, now, drafts)
 
 
 def _ended_in_app(
-    tx: Connection, games: Sequence[AnyRow], causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow]
+    tx: Connection, causes: Mapping[int, EndReason], cracks: Mapping[int, AnyRow]
 ) -> set[tuple[int | None, int | None]]:
     """Return (game id, player id) for each game ended by a Mini App guess that was correct or the last allowed."""
-    last_guesses = [cracks[game.id] for game in games if _ended_by_crack(game, cracks)]
+    last_guesses = list(cracks.values())
     if exhausted_ids := [id for id, cause in causes.items() if cause is EndReason.OUT_OF_GUESSES]:
         last_guesses += tx.execute(_SELECT_LAST_ALLOWED_GUESSES, {"games": exhausted_ids})
     return {(guess.game_id, guess.player_id) for guess in last_guesses if guess.in_app}
@@ -279,10 +277,7 @@ def _complete_endings(
     duel_notices: Sequence[NewNotice],
     today: str,
 ) -> list[NewNotice]:
-    """Add the recipient's rating change, streak, next level and duel outcome to each ending in a private chat.
-
-    The notices that close a daily at midnight are left as they are: a player's daily ends when they finish it.
-    """
+    """Add the recipient's rating change, streak, next level and duel outcome to each ending in a private chat."""
     game_ids = {game.id for game in batch.games if game.kind in (RoomKind.PRIVATE, RoomKind.LINK)}
 
     def is_personal_ending(draft: NewNotice) -> bool:
@@ -343,18 +338,10 @@ def _end_reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str
     return reasons
 
 
-def _finish_scoring(
-    tx: Connection, games: Sequence[AnyRow], now: datetime
-) -> tuple[list[Result], dict[int, AnyRow]]:
-    """Score the remaining guesses and mark the late ones. Return the new results, and the winning guess by game."""
-    non_daily_ids = [game.id for game in games if game.kind != RoomKind.DAILY]
-    closing.lock_game_guesses(tx, non_daily_ids)
-    scored_results = score_remaining(tx, [game.id for game in games], now)
-    cracks = closing.earliest_cracks(tx, [game.id for game in games])
-    closing.mark_late(tx, {id: cracks[id] for id in non_daily_ids if id in cracks})
-    return scored_results, cracks
-
-
-def _ended_by_crack(game: AnyRow, cracks: Mapping[int, AnyRow]) -> bool:
-    """Return whether a crack ended the game for all players, so that some guesses may be late."""
-    return game.kind != RoomKind.DAILY and game.id in cracks
+def _finish_scoring(tx: Connection, game_ids: Collection[int], now: datetime) -> dict[int, AnyRow]:
+    """Score the remaining guesses, mark the late ones, and return the winning guess by game."""
+    closing.lock_game_guesses(tx, game_ids)
+    score_remaining(tx, game_ids, now)
+    cracks = closing.earliest_cracks(tx, game_ids)
+    closing.mark_late(tx, cracks)
+    return cracks

@@ -225,9 +225,21 @@ def retire(tx: Connection, mint: Mint, now: datetime, game_ids: Collection[int])
     A card that was never shown is still sent, because it has the commitment that players check the secret against. An
     ordinary refresh also removes the buttons of a player who has no guesses left.
     """
-    targets = [_with_current_topic(card) for card in _cards_for_games(tx, game_ids)]
+    return _retire(tx, mint, now, _cards_for_games(tx, game_ids), Priority.REPLY)
+
+
+def retire_in_bulk(tx: Connection, mint: Mint, now: datetime, card_ids: Collection[int]) -> list[NoticeRef]:
+    """Like `retire`, but for these cards only, and at the lowest priority."""
+    rows = fetch(tx, _HOLD_SHOWN_BY_IDS, {"ids": card_ids}) if card_ids else ()
+    return _retire(tx, mint, now, [as_card(row) for row in rows], Priority.BULK)
+
+
+def _retire(
+    tx: Connection, mint: Mint, now: datetime, targets: Sequence[Card], priority: Priority
+) -> list[NoticeRef]:
+    targets = [_with_current_topic(card) for card in targets]
     _delete_unsent_notices(tx, [card for card in targets if card.shown_at is not None])
-    return _write_notices(tx, mint, now, targets, FINAL)
+    return _write_notices(tx, mint, now, targets, FINAL, priority)
 
 
 def _with_current_topic(card: Card) -> Card:
@@ -354,6 +366,8 @@ _SELECT_BY_PLAYER_AND_GAME = (
     .order_by(cards.c.chat_id, cards.c.id)
 )
 _SELECT_BY_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)
+# The weakest lock is enough: it only keeps a card from being deleted with its player.
+_HOLD_SHOWN_BY_IDS = _SELECT_BY_IDS.where(~_IS_RESERVED).with_for_update(of=cards, read=True, key_share=True)
 _DELETE_UNSENT_NOTICES = delete(notices).where(in_list(notices.c.card_id, "cards"), text(_NEVER_SENT_SQL))
 
 

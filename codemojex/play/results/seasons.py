@@ -27,18 +27,18 @@ from codemojex.play.results.standings import PlayerStanding, Standings
 from codemojex.play.results.unrated import is_unrated
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.schema import AnyRow, coachings, finishes, players, seasons
-from codemojex.store.statements import in_list, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 
 @dataclass(frozen=True, slots=True)
 class EndedGame:
-    """A game that this transaction has closed.
+    """A closed game whose results are to be recorded.
 
     Attributes:
         game: its row, with the ``kind``, ``chat_id`` and ``day`` of its room.
         winner_id: the first player to crack it.
         over_at: when it actually ended; it may have been closed hours later.
-        standings: the final standings.
+        standings: the final standings or, in a daily, one batch of them.
     """
 
     game: AnyRow
@@ -124,7 +124,7 @@ def record(tx: Connection, ended_games: Sequence[EndedGame], tz: str) -> Recorde
                         kinds.RANKED.to(standing.player_id, {"rating": player_rating.rating})
                     )
     if finish_rows:
-        tx.execute(_INSERT_FINISH, finish_rows)
+        tx.execute(_insert_finishes(tx.dialect.name), {"rows": finish_rows})
     if sums:
         # Sorted, so that concurrent transactions lock rows in the same order.
         tx.execute(_upsert_seasons(tx.dialect.name), [sums[key] for key in sorted(sums)])
@@ -240,7 +240,12 @@ _SELECT_RATINGS = (
     )
     .where(in_list(players.c.id, "players"))
 )
-_INSERT_FINISH = finishes.insert()
+
+
+@cache
+def _insert_finishes(dialect: str) -> Any:
+    row = rows_from_json(dialect, "rows", **{column.name: column.type for column in finishes.c})
+    return finishes.insert().from_select(list(row), select(*row.values()))
 
 
 @cache

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from functools import cache, reduce
+from functools import cache, cached_property, reduce
 from itertools import groupby
 from operator import add
 from typing import Any, NamedTuple
@@ -64,7 +64,7 @@ class PlayerStanding(NamedTuple):
         return net_points(self.best, self.hints)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Standings:
     """The players of one game, best first, followed by those without points.
 
@@ -77,14 +77,18 @@ class Standings:
     players: tuple[PlayerStanding, ...] = ()
     previous_best: Mapping[str, int] = field(default_factory=dict)
 
-    @property
+    @cached_property
     def ranked_count(self) -> int:
         """The number of players who have a rank."""
         return sum(standing.rank is not None for standing in self.players)
 
     def of(self, player_id: int) -> PlayerStanding | None:
         """Return a player's standing; None before their first guess."""
-        return next((standing for standing in self.players if standing.player_id == player_id), None)
+        return self._by_player.get(player_id)
+
+    @cached_property
+    def _by_player(self) -> dict[int, PlayerStanding]:
+        return {standing.player_id: standing for standing in self.players}
 
 
 def standings(
@@ -136,16 +140,15 @@ def _read_standings(
 _ORDINAL_RANGE = 2**32
 
 
-def _guess_value(spec: ModeSpec) -> ColumnElement[int]:
-    terms = (
-        guesses.c[name] if weight == 1 else guesses.c[name] * weight for name, weight in spec.rank.items()
-    )
+def guess_value(spec: ModeSpec, guess: FromClause = guesses) -> ColumnElement[int]:
+    """Return SQL for the value by which a mode ranks a guess."""
+    terms = (guess.c[name] if weight == 1 else guess.c[name] * weight for name, weight in spec.rank.items())
     return reduce(add, terms)
 
 
 # The value of a guess for ranking. The query must join the guess to its game.
 GUESS_VALUE: ColumnElement[int] = case(
-    *((games.c.mode == mode, _guess_value(spec)) for mode, spec in MODES.items())
+    *((games.c.mode == mode, guess_value(spec)) for mode, spec in MODES.items())
 )
 
 

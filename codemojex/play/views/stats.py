@@ -244,10 +244,10 @@ def replay(
     """Return a game that the player has finished, with its code and their guesses; None for any other game.
 
     Args:
-        private: whether only the player sees the replay. If so, a daily that is still open for others is allowed.
+        private: whether only the player sees the replay. If so, an unsettled daily is allowed.
     """
     game = games_.game(tx, game_id)
-    if game is not None and game.open and private:
+    if game is not None and private:
         day = next((each.day for each in unsettled.of(tx, player_id) if each.game_id == game_id), None)
         if day is not None and (finished_daily := daily.result_of(tx, player_id, day)) is not None:
             return replace(game, secret=tuple(finished_daily.code)), delivered_guesses(tx, game, player_id)

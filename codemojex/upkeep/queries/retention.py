@@ -40,6 +40,7 @@ from codemojex.play.results.unrated import IS_UNRATED_RESULT, UNRATED_SCOPE
 from codemojex.store.deployment import record_deletions
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN
 from codemojex.store.schema import (
+    IS_ENDING,
     UNCOUNTED,
     cards,
     challenges,
@@ -211,7 +212,10 @@ def _can_fold() -> ColumnElement[bool]:
     return and_(
         games.c.state == IS_CLOSED,
         games.c.closed_at < bindparam("before"),
-        or_(has_later_game, exists().where(rooms.c.id == games.c.room_id, rooms.c.day.is_not(None))),
+        or_(
+            has_later_game,
+            exists().where(rooms.c.id == games.c.room_id, rooms.c.day.is_not(None), ~IS_ENDING),
+        ),
         games.c.challenge_id.is_(None),
         ~exists().where(challenges.c.game_id == games.c.id),
         ~exists().where(notices.c.game_id == games.c.id, PENDING),

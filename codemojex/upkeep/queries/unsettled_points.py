@@ -16,12 +16,12 @@ from codemojex.play.results import points as points_
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, is_day, is_week, periods_of
 from codemojex.play.results.points import BoardChanges
 from codemojex.play.results.standings import standings_among
-from codemojex.store import heartbeats
 from codemojex.store.locks import lock_games
 from codemojex.store.predicates import IS_OPEN
 from codemojex.store.schema import (
     CURRENT_POINTS,
     HAS_UNSETTLED_POINTS,
+    IS_ENDING,
     AnySelect,
     days,
     finishes,
@@ -29,18 +29,23 @@ from codemojex.store.schema import (
     guesses,
     points,
     rooms,
+    tallies,
 )
 from codemojex.store.statements import in_list
 
-_FIRST_RELEASE_WITH_UNSETTLED_POINTS = heartbeats.release_number("0.3.0")
 _MAX_OPEN_DAILIES = 7  # more than two are open only while the sweeper is down
 
 
 class OpenDaily(NamedTuple):
-    """A daily that has not been settled."""
+    """A daily that has not been closed.
+
+    Attributes:
+        uncredited: the number of players who finished it under version 0.2.0, whether or not they have points by now.
+    """
 
     game_id: int
     day: str
+    uncredited: int
 
 
 class FinisherPage(NamedTuple):
@@ -52,15 +57,6 @@ class FinisherPage(NamedTuple):
 
     player_ids: list[int]
     last_id: int | None
-
-
-def has_older_release_run(tx: Connection, now: datetime) -> bool:
-    """Return whether a process that does not write unsettled points has run in the last few minutes."""
-    return any(
-        heartbeats.release_number(heartbeat.version) < _FIRST_RELEASE_WITH_UNSETTLED_POINTS
-        and heartbeat.seen_at > now - heartbeats.HEARTBEAT_RETENTION
-        for heartbeat in heartbeats.read(tx)
-    )
 
 
 def open_dailies(tx: Connection) -> list[OpenDaily]:
@@ -87,7 +83,7 @@ def add_finishers(tx: Connection, daily: OpenDaily, player_ids: Collection[int],
 
 
 def find_stale_periods(tx: Connection) -> list[str]:
-    """Return the periods whose unsettled points belong to no open daily. Pass each to `clear`.
+    """Return the periods whose unsettled points belong to no open or ending daily. Pass each to `clear`.
 
     These are the days of settled dailies. A week or month is returned only if retention has deleted the rows of its
     days, which happens if version 0.2.0 runs alone for longer than the retention period.
@@ -132,13 +128,17 @@ _RECENT_ROOMS = (
     .limit(_MAX_OPEN_DAILIES)
     .subquery()
 )
+_UNCREDITED_COUNT = select(func.coalesce(func.sum(tallies.c.players - tallies.c.credited), 0)).where(
+    tallies.c.day == _RECENT_ROOMS.c.day
+)
 _SELECT_OPEN_DAILIES = (
-    select(games.c.id, _RECENT_ROOMS.c.day)
+    select(games.c.id, _RECENT_ROOMS.c.day, _UNCREDITED_COUNT.scalar_subquery())
     .join_from(_RECENT_ROOMS, games, games.c.room_id == _RECENT_ROOMS.c.id)
     .where(games.c.state == IS_OPEN)
 )
 _SELECT_OPEN_DAYS = select(rooms.c.day).where(
-    in_list(rooms.c.day, "days"), exists().where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)
+    in_list(rooms.c.day, "days"),
+    exists().where(games.c.room_id == rooms.c.id, (games.c.state == IS_OPEN) | IS_ENDING),
 )
 _SELECT_PLAYERS = (
     select(guesses.c.player_id)

@@ -10,12 +10,14 @@ import sys
 from contextlib import aclosing
 from datetime import datetime
 
+from codemojex.play.upkeep import sweep
 from codemojex.play.upkeep.audit import audit
 
 import emq
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people import players
 from codemojex.play.privacy import forget
+from codemojex.play.results import points
 from codemojex.store.engine import open_store
 
 _ids = itertools.count(9 * 10**10)
@@ -28,6 +30,7 @@ def mint(namespace):
 CALLS = {
     "score": lambda tx, now, *ids: scores.score(tx, ids, now, mint).scored,
     "settle": lambda tx, now, game_id: settlement.settle(tx, game_id, now, mint).game_id,
+    "sweep": lambda tx, now: len(sweep.unsettled(tx, now, "UTC")) + points.catch_up(tx, "UTC", 9),
     "forget": lambda tx, now, id: len(
         forget.forget(tx, players.known_player(tx, id), "mark", now, mint).notices
     ),

@@ -4,7 +4,6 @@ import json
 import os
 import subprocess
 import sys
-from dataclasses import replace
 from datetime import timedelta
 from pathlib import Path
 
@@ -12,11 +11,11 @@ import pytest
 from sqlalchemy import insert
 
 from codemojex.play.views.leaderboards import Period
-from codemojex.store import heartbeats, schema
+from codemojex.store import schema
 from codemojex.upkeep import sweeper as sweeper_module
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.compat.rolling import releases
-from tests.monitoring.makers import heartbeat
+from tests.play.lifecycle.test_daily_ending import advance_until_recorded, in_batches, make_sweeper  # noqa: F401
 from tests.play.makers import ADA, BO, CY, SECRET, T0, puzzle, rows
 from tests.play.results.test_daily_points import (
     DAY_OVER_S,
@@ -68,7 +67,6 @@ async def test_a_daily_that_is_open_during_the_upgrade_counts_once(store, old, s
     assert await boards(store) == [{ADA.id: 600, BO.id: 600}] * 4
 
     now += timedelta(minutes=2)
-    await store.transact(lambda tx: heartbeats.record(tx, [replace(heartbeat("worker"), seen_at=now)]))
     old("score", (await table.guess(SECRET, CY)).id)
     await sweeper.once()
     expected_boards = [{ADA.id: 600, BO.id: 600, CY.id: 600}] * 4
@@ -84,6 +82,26 @@ async def test_a_daily_that_is_open_during_the_upgrade_counts_once(store, old, s
     assert await boards(store) == expected_boards
     assert await board(store, Period.TODAY, NEXT_DAY) == {}
     assert {row.unsettled_points for row in await rows(store, schema.points)} == {0}
+    assert old("audit") == await points_violations(store) == []
+
+
+async def test_a_rollback_during_an_ending_loses_and_doubles_no_result(store, old, in_batches):  # noqa: F811
+    table = await puzzle(store)
+    for person in (ADA, BO, CY):
+        await crack(table, person)
+    await table.settle(seconds=DAY_OVER_S)
+    await advance_until_recorded(store, table.game.id, 1)
+
+    assert old("sweep", seconds=DAY_OVER_S) == 0
+    assert old("audit") == ["finish_missing"]
+    old("forget", BO.id)
+    await make_sweeper(store).repair()
+
+    assert [(row.player_id, row.rank) for row in await rows(store, schema.finishes)] == [
+        (ADA.id, 1),
+        (CY.id, 3),
+    ]
+    assert await boards(store) == [{ADA.id: 600, CY.id: 600}] * 4
     assert old("audit") == await points_violations(store) == []
 
 
