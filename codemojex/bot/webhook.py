@@ -33,6 +33,7 @@ from codemojex.net.bot_api import describe_error, retry_delay_s
 from codemojex.net.http_listener import Budget, HttpListener, read_body
 from codemojex.net.http_server import media_type
 from codemojex.net.open_files import file_shares
+from codemojex.net.webhook_challenge import CHALLENGE_HEADER, PROOF_HEADER, SECRET_FILE, SECRET_HEADER, prove
 from codemojex.store.engine import StoreDown, is_general_outage
 
 log = structlog.get_logger(__name__)
@@ -58,10 +59,6 @@ def load_or_create_secret(path: Path) -> str:
         file.write(new_secret)
         return new_secret
 
-
-SECRET_FILE = "webhook.secret"  # noqa: S105 - the file's name
-"""The file in the home folder that holds the secret if WEBHOOK_SECRET is unset."""
-SECRET_HEADER = "X-Telegram-Bot-Api-Secret-Token"  # noqa: S105 - the header's name
 
 _BATCH_SIZE = 100
 _TELEGRAM_MAX_CONNECTIONS = 100
@@ -260,7 +257,10 @@ class Webhook:
 
     async def _handle_request(self, request: web.Request) -> web.Response:
         """Return 200 once the update is committed. Any other status makes Telegram resend it."""
-        self._check_secret(request.headers.get(SECRET_HEADER))
+        received_secret = request.headers.get(SECRET_HEADER)
+        if (challenge := request.headers.get(CHALLENGE_HEADER)) is not None:
+            return self._answer_challenge(challenge, received_secret)
+        self._check_secret(received_secret)
         if not is_json(media_type(request)):
             raise web.HTTPUnsupportedMediaType(text="the content type must be JSON")
         if self._in_flight >= _MAX_IN_FLIGHT:
@@ -284,11 +284,19 @@ class Webhook:
             self._in_flight -= 1
         return web.Response()
 
+    def _answer_challenge(self, challenge: str, received_secret: str | None) -> web.Response:
+        """Prove to a check that it has reached this bot. The status says whether an update would be accepted."""
+        status = 401 if received_secret is None else 200 if self._is_secret(received_secret) else 403
+        return web.Response(status=status, headers={PROOF_HEADER: prove(self._bot.token, challenge)})
+
+    def _is_secret(self, received_secret: str) -> bool:
+        return hmac.compare_digest(received_secret.encode("utf-8", "replace"), self._address.secret.encode())
+
     def _check_secret(self, received_secret: str | None) -> None:
         if received_secret is None:
             self._warn_once("webhook request rejected: missing secret", event_key="webhook.secret_missing")
             raise web.HTTPUnauthorized(text="no secret")
-        if not hmac.compare_digest(received_secret.encode("utf-8", "replace"), self._address.secret.encode()):
+        if not self._is_secret(received_secret):
             self._warn_once("webhook request rejected: wrong secret", event_key="webhook.secret_wrong")
             raise web.HTTPForbidden(text="wrong secret")
 

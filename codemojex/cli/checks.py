@@ -30,7 +30,7 @@ def doctor(
         ),
     ] = False,
 ) -> None:
-    """Check the settings, database, queue, Telegram and running processes, and suggest fixes.
+    """Check the settings, disk, backups, servers, public addresses and running processes, and suggest fixes.
 
     Exits with 1 if a check fails.
     """
@@ -40,8 +40,8 @@ def doctor(
 
         run_live(settings, as_json=as_json)
         return
-    from codemojex.cli.doctor.checks import print_findings, run_checks
-    from codemojex.cli.doctor.findings import Level
+    from codemojex.cli.doctor.checks import run_checks
+    from codemojex.cli.doctor.findings import Level, blame_full_disk, print_findings
     from codemojex.cli.doctor.roles import check_roles
     from emq.cli.shell import print_json
 
@@ -51,7 +51,7 @@ def doctor(
         finding.what == "database" and finding.level is Level.OK for finding in findings
     ):
         role_findings, roles = runtime.run(lambda: check_roles(settings))
-        findings += role_findings
+        findings = blame_full_disk([*findings, *role_findings])
     if as_json:
         ok = all(finding.level is not Level.FAILED for finding in findings)
         print_json({"ok": ok, "findings": [asdict(finding) for finding in findings], "roles": roles})

@@ -17,6 +17,7 @@ from typer.exceptions import TyperException
 from typer.main import get_command
 
 from codemojex.cli import (
+    alerts,
     broadcast,
     checks,
     database,
@@ -159,7 +160,7 @@ def make_streams_usable() -> None:
 _SECTIONS = {
     "Get started": ("play", "init", "up", "deploy"),
     "Run one role": ("bot", "worker", "notifier"),
-    "Monitor and diagnose": ("doctor", "console", "stats", "trace", "audit", "repair", "settings"),
+    "Monitor and diagnose": ("doctor", "alerts", "console", "stats", "trace", "audit", "repair", "settings"),
     "Administer": ("player", "game", "broadcast", "maintenance", "notices", "updates", "webhook", "queue"),
     "Database": ("db", "backup", "restore"),
     "Load test": ("swarm",),
@@ -198,6 +199,7 @@ app.add_typer(webhook.app, name="webhook")
 app.command("backup")(database.backup)
 app.command("restore")(database.restore)
 app.command("doctor")(checks.doctor)
+app.command("alerts")(alerts.alerts)
 app.command("audit")(checks.audit)
 app.command("repair")(checks.repair)
 app.command("trace")(trace.trace)

@@ -58,7 +58,8 @@ def webhook_info(as_json: Json = False) -> None:
 @app.command("set")
 def set_webhook(drop_waiting: DropWaiting = False, as_json: Json = False) -> None:
     """Register WEBHOOK_URL with Telegram, as the bot does at startup."""
-    from codemojex.bot.webhook import SECRET_FILE, WebhookAddress, register
+    from codemojex.bot.webhook import WebhookAddress, register
+    from codemojex.net.webhook_challenge import SECRET_FILE
     from codemojex.process.connections import with_own_folder
 
     settings = runtime.run(lambda: with_own_folder(read_settings(), webhook=True, create=False))

@@ -17,8 +17,10 @@ from sqlalchemy import Connection
 
 import emq
 from codemojex.config.settings import Settings
+from codemojex.monitoring.checks.machine import MachineChecks
+from codemojex.monitoring.findings import Finding
 from codemojex.monitoring.health import Health
-from codemojex.monitoring.health_panel import processes, render_banners
+from codemojex.monitoring.health_panel import check_table, processes, render_banners
 from codemojex.monitoring.queries import reports
 from codemojex.monitoring.queries.reports import GuessTimes, OpenGame, PoisonedUpdate, Step, WaitingChat
 from codemojex.play.admission.updates import replay
@@ -28,6 +30,7 @@ from codemojex.scoring.guess_lanes import GuessLanes, shard_names
 from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
+from codemojex.store.heartbeats import Role
 from emq.console.history import History
 from emq.console.markup import Content, Html, Points, ago, button, chart, join, table, tag
 from emq.console.pages import definition_list, live
@@ -113,6 +116,7 @@ class GamePages:
 
     def __init__(self, history: History, store: Store, settings: Settings) -> None:
         self._history, self._store, self._settings = history, store, settings
+        self._checks = MachineChecks(settings, store, public=True, timeout_s=_PROBE_TIMEOUT_S)
 
     def sections(self) -> list[Section]:
         """Return the pages in menu order."""
@@ -133,7 +137,9 @@ class GamePages:
         process = (
             await fetch_process_report(*self._settings.ops_address) if self._settings.ops_address else None
         )
-        return Page("Health", health(snapshot, self._history, self._queue_depths(), process))
+        bot_is_running = any(status.role is Role.BOT and status.live for status in snapshot.health.roles)
+        checks = await self._checks.refresh(bot_is_running=bot_is_running)
+        return Page("Health", health(snapshot, self._history, self._queue_depths(), process, checks))
 
     def _queue_depths(self) -> Points:
         """Return the guess queue's depth over time, summed across shards."""
@@ -212,7 +218,13 @@ async def _handle_page(handler: PageHandler, request: Request) -> Answer:
         return Page("Not found", tag("p", message, class_="empty"), 404) if request.form is None else message
 
 
-def health(snapshot: Snapshot, queues: History, depths: Points, process: ProcessReport | None = None) -> Html:
+def health(
+    snapshot: Snapshot,
+    queues: History,
+    depths: Points,
+    process: ProcessReport | None = None,
+    checks: Sequence[Finding] = (),
+) -> Html:
     """Render the Health page."""
     backlog, now = snapshot.health.backlog, snapshot.health.now
     unscored_age_ms, pending_age_ms = (
@@ -241,10 +253,11 @@ def health(snapshot: Snapshot, queues: History, depths: Points, process: Process
         [
             live(
                 "health",
-                render_banners(snapshot.health, queues, snapshot.failed_updates),
+                render_banners(snapshot.health, queues, snapshot.failed_updates, checks),
                 processes(snapshot.health.roles),
                 tag("div", charts(snapshot.guesses, depths, now), class_="charts"),
                 definition_list(facts),
+                check_table(checks) if checks else None,
                 _process_section(process) if process else None,
                 _scoring_batches_section(snapshot.guesses),
             ),

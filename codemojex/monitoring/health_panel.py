@@ -1,29 +1,42 @@
-"""Render the top of the console's Health page: status banners and the table of processes."""
+"""Render the top of the console's Health page: status banners, and the tables of processes and checks."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from datetime import datetime, timedelta
+from datetime import timedelta
 
+from codemojex.monitoring.checks.progress import backlog_findings
+from codemojex.monitoring.findings import EarlyWarning, Finding, Level
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.queries.reports import PoisonedUpdate
 from codemojex.monitoring.roles import RoleState, RoleStatus
 from emq.console.history import History
 from emq.console.markup import Content, Html, table, tag
-from emq.display import format_age
 
-_OVERDUE_AFTER = timedelta(minutes=1)
 _RECENT_MINUTES = 15
 _ENDED_PROCESSES_SHOWN = 3
 
 
-def render_banners(health: Health, queues: History, failed_updates: Sequence[PoisonedUpdate]) -> list[Html]:
+def render_banners(
+    health: Health, queues: History, failed_updates: Sequence[PoisonedUpdate], checks: Sequence[Finding] = ()
+) -> list[Html]:
     """Render failures in red and warnings in amber, or one green banner if there are none."""
     problems = [
+        *(_banner(_describe(each), "note bad") for each in checks if each.level is Level.FAILED),
         *(_banner(text, "note bad") for text in _failures(health, queues)),
+        *(_banner(_describe(each), "note") for each in checks if isinstance(each, EarlyWarning)),
         *(_banner(text, "note") for text in _warnings(health, queues, failed_updates)),
     ]
     return problems or [_banner("All roles are running, and no score or message is overdue.", "note calm")]
+
+
+def _describe(finding: Finding) -> str:
+    return f"{_capitalize(finding.what)}: {finding.seen.rstrip('.')}. {_capitalize(finding.cure)}."
+
+
+def _capitalize(text: str) -> str:
+    """Capitalize the first letter. `str.capitalize` would also lower the names of settings."""
+    return text[:1].upper() + text[1:]
 
 
 def _banner(text: str, style: str) -> Html:
@@ -41,13 +54,9 @@ def _failures(health: Health, queues: History) -> Iterator[str]:
         yield f"Queue {name} cannot be read: {error}"
     if health.missing_indexes:
         yield f"Database indexes are missing: {', '.join(health.missing_indexes)}. Run `codemojex db upgrade`."
-    if overdue_age := _age_if_overdue(health.backlog.unscored_since, health.now):
-        yield (
-            f"A guess has waited for its score for {overdue_age}. "
-            "Check the workers, and for a paused player or queue."
-        )
-    if overdue_age := _age_if_overdue(health.backlog.pending_since, health.now):
-        yield f"A message has been pending for {overdue_age}. Check the notifier and its connection to Telegram."
+    for finding in backlog_findings(health.backlog.unscored_since, health.backlog.pending_since, health.now):
+        if finding.is_problem:
+            yield f"{_capitalize(finding.seen)}. {_capitalize(finding.cure)}."
 
 
 def _warnings(health: Health, queues: History, failed_updates: Sequence[PoisonedUpdate]) -> Iterator[str]:
@@ -69,12 +78,21 @@ def _warnings(health: Health, queues: History, failed_updates: Sequence[Poisoned
         yield f"An update failed in the last {_RECENT_MINUTES} minutes. See Failed updates below."
 
 
-def _age_if_overdue(since: datetime | None, now: datetime) -> str | None:
-    return (
-        format_age((now - since) // timedelta(milliseconds=1))
-        if since and now - since > _OVERDUE_AFTER
-        else None
-    )
+def check_table(checks: Sequence[Finding]) -> Html:
+    """Render the latest result of each check."""
+    rows = [
+        (
+            each.what,
+            tag(
+                "span",
+                "warning" if isinstance(each, EarlyWarning) else each.level,
+                class_="bad" if each.is_problem else None,
+            ),
+            each.seen,
+        )
+        for each in checks
+    ]
+    return tag("section", tag("h2", "Checks"), table(("Check", "Result", "Details"), rows))
 
 
 def processes(roles: Sequence[RoleStatus]) -> Html:

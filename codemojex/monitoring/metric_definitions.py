@@ -67,6 +67,15 @@ PROCESS_METRICS = {
     "codemojex_disk_free_bytes": _gauge(
         "Free disk space for SQLite (`database`) and embedded Valkey (`queue`).", "part"
     ),
+    "codemojex_check_failing": _gauge(
+        "1 while a check fails or warns: `disk`, `backup disk`, `backups`, and in a bot also `webhook`, `mini app` "
+        "and `certificate`.",
+        "check",
+    ),
+    "codemojex_backup_age_seconds": _gauge("Age of the last good daily backup; absent if there is none."),
+    "codemojex_certificate_expiry_seconds": _gauge(
+        "Time until the first certificate of WEBHOOK_URL and MINIAPP_URL expires; absent if it is unknown."
+    ),
 }
 
 BOT_METRICS = {

@@ -6,7 +6,7 @@ import contextlib
 import shutil
 import time
 from collections.abc import Iterator, Mapping, Sequence
-from datetime import datetime
+from datetime import UTC, datetime
 from itertools import accumulate
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -15,6 +15,7 @@ from prometheus_client.core import HistogramMetricFamily
 from prometheus_client.registry import Collector
 
 import emq
+from codemojex.monitoring.checks.machine import MachineChecks
 from codemojex.monitoring.health import Health
 from codemojex.monitoring.metric_definitions import DEFINITIONS
 from codemojex.monitoring.parts import BotParts, Parts
@@ -51,6 +52,8 @@ def collect_process_metrics(parts: Parts, states: Sequence[PartState]) -> Iterat
     yield from _sweep_metrics(parts)
     free_bytes = dict(_free_disk_bytes(parts.folders))
     yield _metric("codemojex_disk_free_bytes", free_bytes)
+    if parts.checks is not None:
+        yield from _check_metrics(parts.checks)
     if parts.bot is not None:
         yield from _update_source_metrics(parts.bot, parts.clock())
         yield from _intake_metrics(parts.bot, parts.miniapp)
@@ -114,6 +117,13 @@ def _free_disk_bytes(folders: Mapping[str, Path]) -> Iterator[tuple[str, float]]
     for part, folder in folders.items():
         with contextlib.suppress(OSError):  # the server that uses the folder will report the error
             yield part, shutil.disk_usage(folder).free
+
+
+def _check_metrics(checks: MachineChecks) -> Iterator[Metric]:
+    now, backup_at, expires_at = datetime.now(UTC), checks.last_backup_at, checks.certificate_expires_at
+    yield _metric("codemojex_check_failing", {each.what: float(each.is_problem) for each in checks.findings})
+    yield _metric("codemojex_backup_age_seconds", {"": _age_s(backup_at, now)} if backup_at else {})
+    yield _metric("codemojex_certificate_expiry_seconds", {"": _age_s(now, expires_at)} if expires_at else {})
 
 
 def _update_source_metrics(bot: BotParts, now: datetime) -> Iterator[Metric]:

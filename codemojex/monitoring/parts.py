@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import emq
 from codemojex.coach.worker import CoachWorker
+from codemojex.monitoring.checks.machine import MachineChecks
 from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
@@ -65,7 +66,7 @@ class Parts:
         notify_queue, coach_queue: the names of the other queues.
         clock: the clock used for timestamps in the database.
         folders: the local data folders of the ``database`` and the ``queue``, if they are embedded.
-        bot, miniapp, outbound, worker, coach: each is None if the process does not run that component.
+        bot, miniapp, outbound, worker, coach, checks: each is None if the process does not run that component.
         restarts: how often each part has been restarted after a crash.
     """
 
@@ -82,5 +83,6 @@ class Parts:
     worker: ScoreWorker | None = None
     coach: CoachWorker | None = None
     sweeper: Sweeper | None = None
+    checks: MachineChecks | None = None
     restarts: Mapping[str, int] = field(default_factory=dict)
     folders: Mapping[str, Path] = field(default_factory=dict)

@@ -10,11 +10,14 @@ import sys
 import threading
 from collections.abc import Callable
 from dataclasses import asdict, dataclass
+from functools import partial
 
 import structlog
 
 from codemojex.concurrency.runtime import reduced_gc
 from codemojex.config.settings import BadSettings, Settings
+from codemojex.monitoring.alerts.alerter import Alerter
+from codemojex.process.alerts import make_alerter, run_with_alerts
 from codemojex.process.connections import Connections, open_connections
 from codemojex.process.queue_guard import open_guarded_connections
 from codemojex.process.supervisor import Part, Supervisor
@@ -22,6 +25,7 @@ from codemojex.process.watchdog import systemd_watchdog
 from codemojex.process.wiring import App, Overrides
 from codemojex.store import revision
 from codemojex.store.clock import SharedClock
+from codemojex.store.heartbeats import Role
 
 log = structlog.get_logger(__name__)
 
@@ -69,6 +73,28 @@ async def run(
     """
     stopping = asyncio.Event()
     _stop_on_signals(stopping)
+    overrides = overrides or Overrides()
+    alerter = None if overrides.simulated else make_alerter(settings)
+    run_once = partial(
+        _run_once, settings, roles, overrides, alerter, stopping, upgrade=upgrade, started=started
+    )
+    if alerter is None:
+        await run_once()
+    else:
+        main_role = Role.BOT if roles.bot else Role.WORKER if roles.worker else Role.NOTIFIER
+        await run_with_alerts(run_once, alerter, settings, main_role, stopping)
+
+
+async def _run_once(
+    settings: Settings,
+    roles: Roles,
+    overrides: Overrides,
+    alerter: Alerter | None,
+    stopping: asyncio.Event,
+    *,
+    upgrade: bool,
+    started: Callable[[App, Supervisor], None] | None,
+) -> None:
     fatal_errors: tuple[type[Exception], ...] = (BadSettings,)
     if roles.bot or roles.notifier:
         settings.token()
@@ -95,7 +121,7 @@ async def run(
                 event_key="startup.schema_checked",
                 found=await asyncio.to_thread(revision.upgrade, settings.store_url, settings.daily_tz),
             )
-        open_task = asyncio.create_task(_open_guarded_parts(stack, settings, roles, overrides or Overrides()))
+        open_task = asyncio.create_task(_open_guarded_parts(stack, settings, roles, overrides))
         if not await _wait_unless_stopped(open_task, stopping):
             return
         app, parts = open_task.result()
@@ -103,6 +129,9 @@ async def run(
         # after it exits.
         if app.overrides.monitored or not app.overrides.simulated:
             parts.append(app.heartbeat_part())
+        if not overrides.simulated:
+            # The monitor stops first, so that it does not report the shutdown as a problem.
+            parts.insert(0, app.monitor_part(alerter))
         supervisor = Supervisor(parts, fatal=fatal_errors, stopping=stopping)
         app.watched.restarts = supervisor.restarts
         if listener is not None:

@@ -17,7 +17,9 @@ from typing import TYPE_CHECKING
 import emq
 from codemojex.coach.worker import CoachWorker
 from codemojex.config.settings import Settings
+from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.heartbeat import HeartbeatWriter
+from codemojex.monitoring.monitor import Monitor
 from codemojex.monitoring.parts import Parts
 from codemojex.monitoring.readiness import readiness_by_role
 from codemojex.outbound.limits.rate_limits import Budgets
@@ -150,6 +152,12 @@ class App:
             self.store, partial(readiness_by_role, self.watched), collect_secrets(self.settings)
         )
         return Part("heartbeat", writer.run, writer.stop)
+
+    def monitor_part(self, alerter: Alerter | None) -> Part:
+        """Return the part that runs the checks and sends alerts. Call this after building the roles' parts."""
+        monitor = Monitor(self.settings, self.watched, alerter)
+        self.watched.checks = monitor.checks
+        return Part("monitor", monitor.run, monitor.stop)
 
     def shared_parts(self) -> list[Part]:
         """Build the parts that every process runs, such as the sweep, the clock and the embedded server's guard."""

@@ -654,6 +654,14 @@ heartbeats = Table(
     Column("seen_at", UtcDateTime, nullable=False),
 )
 
+# Small values that the checks and alerts of all processes share; see store/monitor_state.py.
+monitor_state = Table(
+    "monitor_state",
+    metadata,
+    Column("name", String(32), primary_key=True),
+    Column("value", Text, nullable=False),
+)
+
 notices = Table(
     "notices",
     metadata,

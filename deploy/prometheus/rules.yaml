@@ -67,6 +67,22 @@ groups:
         annotations:
           summary: SQLite or embedded Valkey has less than 500 MB of free disk space
           description: "Delete old logs, backups and `queue/appendonlydir.unreadable-*` folders. Never delete a `-wal` file. No guesses can be processed while the disk is full."
+      - alert: WebhookFailing
+        expr: max(codemojex_check_failing{check="webhook"}) == 1
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: Requests to WEBHOOK_URL do not arrive at the bot
+          description: "Run `codemojex doctor` and correct the proxy. If the proxy answers 200 by itself, every update is lost."
+      - alert: MiniAppUnreachable
+        expr: max(codemojex_check_failing{check="mini app"}) == 1
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: MINIAPP_URL does not serve the Mini App
+          description: "Run `codemojex doctor`, then check the proxy and its certificate."
       - alert: MessagesLate
         expr: histogram_quantile(0.9, sum by (le) (rate(codemojex_message_age_seconds_bucket[5m]))) > 10
         for: 5m
@@ -235,6 +251,30 @@ groups:
         annotations:
           summary: A component crashed and was restarted
           description: "Report the traceback in the log as a bug."
+      - alert: DiskLow
+        expr: max(codemojex_check_failing{check="disk"}) == 1
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: The disk that holds the data is nearly full
+          description: "Delete old logs and backups, set retention periods, or enlarge the disk."
+      - alert: BackupsFailing
+        expr: max(codemojex_check_failing{check="backups"}) == 1
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: The last backup failed or is overdue
+          description: "Run `codemojex doctor` to see the cause."
+      - alert: CertificateExpiring
+        expr: max(codemojex_check_failing{check="certificate"}) == 1
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: A certificate is overdue for renewal
+          description: "Check the log of the proxy or certbot, and that ports 80 and 443 are open."
       - alert: StillPaused
         expr: max by (queue) (emq_paused) == 1
         for: 1h

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -20,6 +21,7 @@ from sqlalchemy import text
 import emq
 from codemojex.bot.batch import UpdateOutcome
 from codemojex.monitoring import health, metrics
+from codemojex.monitoring.findings import Finding, Level
 from codemojex.monitoring.prober import Prober
 from codemojex.monitoring.queries.backlog import Backlog
 from codemojex.store import heartbeats
@@ -152,6 +154,16 @@ def _miniapp_error(reason: str) -> Trigger:
     return trigger
 
 
+_CHECKS = ("disk", "backups", "webhook", "mini app", "certificate")
+
+
+def _checks(failing: str = "") -> SimpleNamespace:
+    """Return the results of the checks, of which one may fail."""
+    findings = [Finding(name, Level.FAILED if name == failing else Level.OK, "") for name in _CHECKS]
+    now, day = datetime.now(UTC), timedelta(days=1)
+    return SimpleNamespace(findings=findings, last_backup_at=now - day, certificate_expires_at=now + day)
+
+
 ALERT_TRIGGERS: dict[str, Trigger] = {
     "RoleDown": partial(_heartbeats, seen_s=60),
     "NobodyTakesUpdates": _set("bot.entry.standby", True),
@@ -159,6 +171,11 @@ ALERT_TRIGGERS: dict[str, Trigger] = {
     "DatabaseAway": _set("store", partial(open_store, MISSING_DATABASE_URL)),
     "QueueAway": _set("bursts._failing_since", lambda: {0: time.monotonic() - 9}),
     "DiskFull": _fill_disk,
+    "DiskLow": _set("checks", _checks("disk")),
+    "BackupsFailing": _set("checks", _checks("backups")),
+    "WebhookFailing": _set("checks", _checks("webhook")),
+    "MiniAppUnreachable": _set("checks", _checks("mini app")),
+    "CertificateExpiring": _set("checks", _checks("certificate")),
     "MiniAppFailing": _miniapp_error("internal_error"),
     "MiniAppFull": _set("miniapp.services.hub.capacity", 1),
     "MessagesLate": lambda scene: scene.parts.bot.intake.message_age.add(40, times=50),
@@ -307,6 +324,7 @@ async def test_every_alert_fires_on_its_failure_and_every_metric_can_be_nonzero(
         async with running_game(Setup(miniapp=True), servers) as game:
             # No alert fires during normal play.
             game.app.watched.restarts = {"notifier": 0}
+            game.app.watched.checks = _checks()
             game.app.watched.bot.record.pending = 0  # the first check may not have finished yet
             await (await game.person("Bo")).open_app()
             game.app.watched.miniapp.stats.responses["static", 200] += 1  # `open_app` loads no files

@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
-from codemojex.monitoring import prober
-from codemojex.monitoring.prober import Probe
+from codemojex.monitoring import probe as probing
+from codemojex.monitoring.probe import Probe
 from tests.outbound.harness import ManualClock, until
 
 
@@ -32,8 +32,8 @@ class Server:
 def clock(monkeypatch: pytest.MonkeyPatch) -> ManualClock:
     """The probe's clock. The timeout is so long that a check never exceeds it by accident."""
     manual = ManualClock()
-    monkeypatch.setattr(prober, "time", manual)
-    monkeypatch.setattr(prober, "TIMEOUT_S", 600)
+    monkeypatch.setattr(probing, "time", manual)
+    monkeypatch.setattr(probing, "TIMEOUT_S", 600)
     return manual
 
 
@@ -52,7 +52,7 @@ async def test_refresh_checks_again_once_the_result_is_stale(clock):
     probe = Probe(server.check, str)
     await probe.refresh()
 
-    clock.advance(prober.CACHE_TTL_S)
+    clock.advance(probing.CACHE_TTL_S)
     await probe.refresh()
 
     assert (probe.result, server.requests) == (2, 2)
@@ -63,14 +63,14 @@ async def test_hung_server_is_checked_once_and_all_callers_time_out_together(clo
     probe = Probe(server.check, str)
     await probe.refresh()
     server.free.clear()
-    clock.advance(prober.CACHE_TTL_S)
+    clock.advance(probing.CACHE_TTL_S)
 
     with monkeypatch.context() as patch:
-        patch.setattr(prober, "TIMEOUT_S", 0.01)
+        patch.setattr(probing, "TIMEOUT_S", 0.01)
         await asyncio.gather(*(probe.refresh() for _ in range(50)))
 
     # Once the check's timeout has passed, later callers do not wait for a timeout of their own.
-    clock.advance(prober.TIMEOUT_S)
+    clock.advance(probing.TIMEOUT_S)
     async with asyncio.timeout(60):
         for _ in range(50):
             await probe.refresh()
@@ -96,7 +96,7 @@ async def test_error_is_reported_until_a_check_succeeds(clock):
     await probe.refresh()
     assert (probe.result, probe.error, probe.good_at) == (None, "explained: it is down", None)
     server.broken = False
-    clock.advance(prober.CACHE_TTL_S)
+    clock.advance(probing.CACHE_TTL_S)
     await probe.refresh()
     assert (probe.result, probe.error) == (2, "")
 

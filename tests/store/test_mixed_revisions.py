@@ -146,7 +146,7 @@ def test_backup_that_lacks_only_one_of_the_newer_tables_is_refused(
 
 def drop_newer_tables(url):
     """Leave the database as version 0.2.0 does when it restores its own backup."""
-    for name in ("friendships", "friend_links", "sightings"):
+    for name in ("friendships", "friend_links", "sightings", "monitor_state"):
         execute(url, f"DROP TABLE {name}")
 
 

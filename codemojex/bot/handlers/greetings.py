@@ -16,6 +16,7 @@ from codemojex.play.actions import chats, games
 from codemojex.play.actions.friend_rooms import join
 from codemojex.play.actions.types import RateLimitKind
 from codemojex.texts.deep_links import (
+    ALERTS_PREFIX,
     RESUME_PAYLOAD,
     AppTarget,
     group_link,
@@ -40,6 +41,8 @@ def _greet_group(turn: Turn) -> None:
             turn.texts.greet_group(turn.bot.username, sees_all_messages),
             turn.texts.step_buttons("new", "settings", "help"),
         )
+    elif turn.args[0].startswith(ALERTS_PREFIX):
+        chats.accept_alerts(turn.ctx, turn.args[0])
 
 
 def _start_cost(payload: str) -> Sequence[RateLimitKind]:
@@ -49,7 +52,10 @@ def _start_cost(payload: str) -> Sequence[RateLimitKind]:
 @command("start", menu=Menu.HIDDEN, in_groups=_greet_group, cost=_start_cost)
 def start(turn: Turn) -> None:
     """Greet the player, or follow the deep link that they opened."""
-    follow_link(turn, turn.args[0] if turn.args else "")
+    payload = turn.args[0] if turn.args else ""
+    if payload.startswith(ALERTS_PREFIX):
+        chats.accept_alerts(turn.ctx, payload)
+    follow_link(turn, payload)
 
 
 def follow_link(turn: Turn, payload: str) -> None:

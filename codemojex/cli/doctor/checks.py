@@ -14,8 +14,9 @@ from telegram import Bot, WebhookInfo
 from telegram.error import InvalidToken, TelegramError
 
 import emq
-from codemojex.cli import echo
-from codemojex.cli.doctor.findings import Finding, Level
+from codemojex.cli.doctor.findings import Finding, Level, blame_full_disk
+from codemojex.cli.doctor.findings import print_findings as print_findings
+from codemojex.cli.doctor.machine import check_files, check_public_addresses
 from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
 from codemojex.cli.doctor.storage import check_previous_database, storage_findings
 from codemojex.cli.doctor.support import check_queue_version, check_support
@@ -28,6 +29,7 @@ from codemojex.config.settings import (
     unknown_names,
 )
 from codemojex.game.calendar import local_day
+from codemojex.monitoring.alerts.chat import check_chat
 from codemojex.net.bot_api import describe_error
 from codemojex.process import connections
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
@@ -37,7 +39,6 @@ from codemojex.store.clock import SharedClock
 from codemojex.store.engine import DEFAULT_POOL_SIZE
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
-from emq.display import printable
 from emq.embedded.programs import find_programs
 
 _MAX_LISTED_PLAYERS = 5
@@ -50,26 +51,18 @@ async def run_checks(settings: Settings) -> list[Finding]:
     checks: list[Callable[[Settings], Awaitable[list[Finding]]]] = [
         check_support,
         _check_env_file,
+        check_files,
         _check_database,
         check_previous_database,
         _check_queues,
         _check_telegram,
         check_miniapp,
+        check_public_addresses,
         _check_daily_date,
     ]
     for check in checks:
         findings += await check(settings)
-    return findings
-
-
-def print_findings(findings: Sequence[Finding]) -> bool:
-    """Print the findings and return True if every check passed or has only a note."""
-    labels = {Level.OK: "ok    ", Level.NOTE: "note  ", Level.FAILED: "FAILED"}
-    for finding in findings:
-        echo(f"{labels[finding.level]} {finding.what}: {printable(finding.seen)}")
-        if finding.cure:
-            echo(f"         {finding.cure}")
-    return all(finding.level is not Level.FAILED for finding in findings)
+    return blame_full_disk(findings)
 
 
 async def _check_database(settings: Settings) -> list[Finding]:
@@ -112,7 +105,7 @@ async def _check_database(settings: Settings) -> list[Finding]:
             "audit",
             Level.FAILED,
             f"{violation.name}: {violation.count}",
-            "run `codemojex audit` for examples, and see docs/reference/audit.md for the fix",
+            "run `codemojex audit` for examples and the fix",
         )
         for violation in report.violations
     ]
@@ -123,7 +116,7 @@ def connections_finding(free_connections: int) -> Finding:
     """Check that PostgreSQL has enough free connections for another process."""
     if free_connections >= DEFAULT_POOL_SIZE:
         return Finding("connections", Level.OK, f"PostgreSQL has {free_connections} free connections")
-    fix = "raise max_connections or use PgBouncer; see docs/operating/scale.md"
+    fix = "raise max_connections, or connect through PgBouncer"
     detail = (
         f"PostgreSQL has {free_connections} free connections, and a process uses up to {DEFAULT_POOL_SIZE}"
     )
@@ -237,6 +230,7 @@ async def _bot_findings(bot: Bot, settings: Settings) -> list[Finding]:
         inline_finding(bot.bot.supports_inline_queries),
         webhook_finding(settings, await bot.get_webhook_info()),
         *main_app_findings(settings, bot.bot.has_main_web_app),
+        await check_chat(bot, settings.operator_chat_id),
     ]
 
 

@@ -1,27 +1,33 @@
-"""The result of one check of `codemojex doctor`."""
+"""Present the findings of `codemojex doctor`."""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-from enum import StrEnum
+from collections.abc import Sequence
+
+from codemojex.cli import echo
+from codemojex.monitoring.findings import CAUSES, Finding, Level
+from emq.display import printable
+
+__all__ = ["Finding", "Level", "blame_full_disk", "print_findings"]
 
 
-class Level(StrEnum):
-    """The severity of a finding. The command exits with 1 if any finding is FAILED."""
+def print_findings(findings: Sequence[Finding]) -> bool:
+    """Print the findings and return True if every check passed or has only a note."""
+    labels = {Level.OK: "ok    ", Level.NOTE: "note  ", Level.FAILED: "FAILED"}
+    for finding in findings:
+        echo(f"{labels[finding.level]} {finding.what}: {printable(finding.seen)}")
+        if finding.cure:
+            echo(f"         {finding.cure}")
+    return all(finding.level is not Level.FAILED for finding in findings)
 
-    OK = "ok"
-    NOTE = "note"
-    FAILED = "failed"
 
-
-@dataclass(frozen=True, slots=True)
-class Finding:
-    """The result of one check: what was checked, what was found, and the fix if one is needed.
-
-    The field names are also the keys in the output of `--json`.
-    """
-
-    what: str
-    level: Level
-    seen: str
-    cure: str = ""
+def blame_full_disk(findings: Sequence[Finding]) -> list[Finding]:
+    """If the disk is full, replace the failures that this causes with notes, because their own fixes would mislead."""
+    if not any(finding.what == "disk" and finding.level is Level.FAILED for finding in findings):
+        return list(findings)
+    return [
+        Finding(finding.what, Level.NOTE, "not working while the disk is full")
+        if finding.level is Level.FAILED and "disk" in CAUSES.get(finding.what, ())
+        else finding
+        for finding in findings
+    ]

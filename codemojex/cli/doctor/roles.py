@@ -4,16 +4,18 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Any
 
 import emq
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
-from codemojex.monitoring.roles import RoleState, RoleStatus, read_roles
+from codemojex.monitoring.checks.progress import check_oldest_guesses, role_finding
+from codemojex.monitoring.roles import RoleStatus, read_roles
 from codemojex.play.outbox import unreadable
 from codemojex.process.connections import open_database
 from codemojex.store.errors import StoreError
-from codemojex.store.heartbeats import release_number
+from codemojex.store.heartbeats import Role, release_number
 from emq.display import format_count
 
 
@@ -23,14 +25,26 @@ async def check_roles(settings: Settings) -> tuple[list[Finding], dict[str, Any]
         async with open_database(settings) as store:
             statuses = await store.read(read_roles)
             skipped_count = await store.read(unreadable.count_pending)
+            backlog = await store.read(lambda tx: check_oldest_guesses(tx, statuses[0].now))
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))], {}
     findings = [
-        *map(_role_finding, statuses),
+        *map(role_finding, statuses),
+        # Only a note, because pausing a player or a queue causes a backlog on purpose.
+        *(replace(finding, level=Level.NOTE) for finding in backlog if finding.is_problem),
         *_version_findings(statuses),
         *_skipped_notice_findings(skipped_count),
     ]
     return findings, {status.role: _as_json(status) for status in statuses}
+
+
+async def is_bot_running(settings: Settings) -> bool:
+    """Return whether a bot is sending heartbeats. Without the database, assume that none is."""
+    try:
+        async with open_database(settings) as store:
+            return any(status.role is Role.BOT and status.live for status in await store.read(read_roles))
+    except StoreError:
+        return False
 
 
 def _version_findings(statuses: Sequence[RoleStatus]) -> Iterator[Finding]:
@@ -60,12 +74,6 @@ def _skipped_notice_findings(count: int) -> Iterator[Finding]:
             "lines as a bug, and discard them with `codemojex notices list` and `notices drop CHAT`"
         )
         yield Finding("messages", Level.NOTE, detail, fix)
-
-
-def _role_finding(status: RoleStatus) -> Finding:
-    if status.failed:
-        return Finding(status.role, Level.FAILED, status.summary, status.fix)
-    return Finding(status.role, Level.OK if status.state is RoleState.RUNNING else Level.NOTE, status.summary)
 
 
 def _as_json(status: RoleStatus) -> dict[str, Any]:

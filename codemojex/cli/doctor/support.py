@@ -67,5 +67,5 @@ async def _check_database_version(settings: Settings) -> list[Finding]:
 
 def _version_finding(check_name: str, product: str, version: str, prefix: str = "") -> Finding:
     if problem := version_problem(product, version):
-        return Finding(check_name, Level.FAILED, problem, f"upgrade {product}; see docs/operating/install.md")
+        return Finding(check_name, Level.FAILED, problem, f"upgrade {product}")
     return Finding(check_name, Level.OK, f"{prefix}{product} {version}")

@@ -9,6 +9,7 @@ from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import addressees, once
 from codemojex.play.people import languages, players
 from codemojex.play.rooms import rooms
+from codemojex.store import monitor_state
 
 
 @action(private_only=True)
@@ -52,6 +53,13 @@ def bot_in_group(ctx: Context, *, added: bool, sees_all: bool) -> str | None:
         language = addressees.languages_by_chat(ctx.tx, [chat.id])[chat.id]
     rooms.set_sees_all(ctx.tx, chat.id, sees_all)
     return language
+
+
+@action()
+def accept_alerts(ctx: Context, payload: str) -> None:
+    """Offer this chat to a waiting `codemojex alerts`, if ``payload`` is from the link that it printed."""
+    if payload.isascii() and payload.isidentifier():  # PostgreSQL rejects some other characters
+        monitor_state.accept_invitation(ctx.tx, payload, ctx.actor.chat.id)
 
 
 @action()

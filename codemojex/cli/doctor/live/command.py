@@ -12,8 +12,7 @@ from dataclasses import asdict
 from telegram import Bot
 from telegram.error import InvalidToken, TelegramError
 
-from codemojex.cli.doctor.checks import print_findings
-from codemojex.cli.doctor.findings import Finding, Level
+from codemojex.cli.doctor.findings import Finding, Level, print_findings
 from codemojex.cli.doctor.live.chat import CannotContinue, TrialChat
 from codemojex.cli.doctor.live.checks import Check, checks_for
 from codemojex.cli.doctor.live.transport import RecordingRequest

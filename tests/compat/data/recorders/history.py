@@ -102,6 +102,16 @@ class History(Stage):
                 bot.kill()
                 await bot.wait()
 
+    async def invite_the_operator(self) -> None:
+        """Leave an invitation open, as `codemojex alerts` does while it waits."""
+        async with LocalTelegram(self.game.telegram.token) as telegram:
+            command = await self.start("alerts", TELEGRAM_API_URL=telegram.url)
+            try:
+                await self.until(lambda: self.count("monitor_state"))
+            finally:
+                command.kill()
+                await command.wait()
+
     async def play_daily(self) -> None:
         for misses, person in enumerate((self.ada, self.vera)):
             await person.says("/daily")
@@ -287,6 +297,7 @@ async def main(database_url: str, redis_url: str, report_file: str, spare_redis_
         try:
             await history.kill_a_starting_bot(spare_redis_url)
             await copy_queue_owners(spare_redis_url, redis_url)
+            await history.invite_the_operator()
             await history.command("audit")
             report = await history.play()
             in_flight = InFlight(game, database_url)

@@ -1,0 +1,62 @@
+"""The result of one check, as `doctor`, the console, the metrics and the alerts receive it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+OFF = "off"
+"""What a check reports when the feature that it tests is not configured."""
+
+
+class Level(StrEnum):
+    """The severity of a finding. `doctor` exits with 1 if any finding is FAILED."""
+
+    OK = "ok"
+    NOTE = "note"
+    FAILED = "failed"
+
+
+@dataclass(frozen=True, slots=True)
+class Finding:
+    """The result of one check: what was checked, what was found, and the fix if one is needed.
+
+    A note neither starts an alert nor ends one, unless it is an `EarlyWarning`.
+    The field names are also the keys in the output of `doctor --json`.
+    """
+
+    what: str
+    level: Level
+    seen: str
+    cure: str = ""
+
+    @property
+    def is_problem(self) -> bool:
+        """Whether the operator needs to act."""
+        return self.level is Level.FAILED or isinstance(self, EarlyWarning)
+
+
+class EarlyWarning(Finding):
+    """A note about something that will fail unless the operator acts, such as a nearly full disk."""
+
+    @classmethod
+    def of(cls, what: str, seen: str, cure: str) -> EarlyWarning:
+        """Return a warning from the check named ``what``."""
+        return cls(what, Level.NOTE, seen, cure)
+
+
+# The checks whose failure makes each check fail too, directly or indirectly. Causes come first.
+CAUSES: dict[str, tuple[str, ...]] = {
+    "disk": (),
+    "backup disk": (),
+    "database": ("disk",),
+    "queue": ("disk",),
+    "backups": ("disk", "backup disk", "database"),
+    # A bot stalls when Telegram cannot reach its webhook, and the webhook check fails when a bot cannot listen.
+    "webhook": ("disk", "database", "bot"),
+    "bot": ("disk", "database", "webhook"),
+    "worker": ("disk", "database", "queue"),
+    "notifier": ("disk", "database"),
+    "guesses": ("disk", "database", "queue", "worker"),
+    "messages": ("disk", "database", "queue", "worker", "notifier"),
+}

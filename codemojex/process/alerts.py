@@ -1,0 +1,118 @@
+"""Connect the alerter to Telegram, and alert the operator when a process cannot run."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Awaitable, Callable
+from functools import partial
+
+import structlog
+
+import emq
+from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.config.settings import BadSettings, Settings
+from codemojex.monitoring.alerts.alerter import Alerter
+from codemojex.monitoring.alerts.copies import Copy, DatabaseCopy, FileCopy, QueueCopy
+from codemojex.monitoring.checks.files import disk_findings
+from codemojex.monitoring.findings import Finding, Level
+from codemojex.monitoring.monitor import INTERVAL_S, server_finding
+from codemojex.monitoring.roles import RoleState, read_roles
+from codemojex.process.connections import make_bot, open_database, open_queue
+from codemojex.store.errors import StoreError
+from codemojex.store.heartbeats import Role
+from codemojex.telemetry.redaction import collect_secrets
+
+log = structlog.get_logger(__name__)
+
+_EXPECTED_ERRORS = (StoreError, emq.EmqError, BadSettings, OSError)
+_CONNECT_TIMEOUT_S = 5.0
+_SEND_TIMEOUT_S = 20.0  # shorter than the ledger's first retry delay, after which another process may send
+
+
+def make_alerter(settings: Settings) -> Alerter | None:
+    """Return this process's alerter, or None without OPERATOR_CHAT_ID or a token."""
+    if settings.operator_chat_id is None or settings.bot_id is None:
+        return None
+    file = FileCopy(settings.home / f"alerts-{settings.bot_id}.json")
+    return Alerter(partial(_send, settings, settings.operator_chat_id), file, collect_secrets(settings))
+
+
+async def _send(settings: Settings, chat_id: int, text: str) -> bool:
+    """Send an alert on a connection of its own, so that it never waits behind the players' messages."""
+    from telegram.error import TelegramError  # slow to load, and a worker needs it only now
+
+    from codemojex.monitoring.alerts.chat import send_text
+    from codemojex.net.bot_api import describe_error
+
+    try:
+        bot = make_bot(settings)
+        async with bot.request, asyncio.timeout(_SEND_TIMEOUT_S):
+            await send_text(bot, chat_id, text)
+    except (TelegramError, TimeoutError, BadSettings) as error:
+        log.warning(
+            "cannot send an alert; retrying", event_key="alert.send_failed", error=describe_error(error)
+        )
+        return False
+    return True
+
+
+async def run_with_alerts(
+    run: Callable[[], Awaitable[None]],
+    alerter: Alerter,
+    settings: Settings,
+    role: Role,
+    stopping: asyncio.Event,
+) -> None:
+    """Call ``run``. If it raises an error that the operator must fix, send an alert and raise the error again.
+
+    If the alert cannot be recorded anywhere, call ``run`` again instead, because each restart would repeat the alert.
+
+    Args:
+        role: the role to report as failed if neither server is the cause.
+    """
+    while True:
+        try:
+            return await run()
+        except _EXPECTED_ERRORS as error:
+            await _report(error, alerter, settings, role)
+            if alerter.is_saved:
+                raise
+            log.warning(
+                "cannot start, and cannot record the alert; retrying",
+                event_key="startup.alert_unsaved",
+                error=str(error),
+            )
+            await sleep_unless_stopped(stopping, INTERVAL_S)
+            if stopping.is_set():
+                raise
+
+
+async def _report(error: Exception, alerter: Alerter, settings: Settings, role: Role) -> None:
+    finding = _describe(error, role)
+    copies: list[Copy] = []
+    async with contextlib.AsyncExitStack() as stack:
+        with contextlib.suppress(*_EXPECTED_ERRORS):
+            if finding.what != "database":
+                async with asyncio.timeout(_CONNECT_TIMEOUT_S):
+                    store = await stack.enter_async_context(open_database(settings))
+                    states = {status.role: status.state for status in await store.read(read_roles)}
+                if finding.what == role and states[role] is RoleState.RUNNING:
+                    return  # another process has the role, so this one was probably started by mistake
+                copies.append(DatabaseCopy(store))
+        with contextlib.suppress(*_EXPECTED_ERRORS):
+            if finding.what != "queue" and settings.redis_url is not None:
+                async with asyncio.timeout(_CONNECT_TIMEOUT_S):
+                    queue = await stack.enter_async_context(open_queue(settings.redis_url))
+                copies.append(QueueCopy(queue, settings.bot_id))
+        full_disks = [each for each in disk_findings(settings) if each.level is Level.FAILED]
+        await alerter.update([*full_disks, finding], copies, urgent=True)
+
+
+def _describe(error: Exception, role: Role) -> Finding:
+    detail = f"the {role} cannot run: {error}"
+    if isinstance(error, StoreError):
+        return server_finding("database", detail)
+    if isinstance(error, emq.EmqError) or isinstance(error.__cause__, emq.EmqError):
+        return server_finding("queue", detail)
+    return Finding(role, Level.FAILED, detail, "correct that, then start it again")

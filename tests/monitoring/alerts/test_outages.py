@@ -1,0 +1,274 @@
+"""Each kind of outage gives the right `doctor` line, one alert and one recovery message.
+
+The game runs in this process, and the alerter's clock is simulated. tests/faults/test_alerts.py uses real processes.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import time
+from collections.abc import AsyncIterator
+from datetime import UTC, datetime, timedelta
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import aiohttp
+import pytest
+from aiohttp import web
+from aiohttp.test_utils import RawTestServer
+
+from codemojex.cli.doctor.checks import run_checks
+from codemojex.cli.doctor.findings import blame_full_disk
+from codemojex.cli.doctor.roles import check_roles
+from codemojex.config.settings import Settings, read_settings
+from codemojex.local.telegram import LocalTelegram
+from codemojex.monitoring import probe
+from codemojex.monitoring.checks import machine, webhook
+from codemojex.monitoring.console import GamePages
+from codemojex.monitoring.findings import Level
+from codemojex.monitoring.monitor import INTERVAL_S, Monitor
+from codemojex.process import alerts
+from codemojex.store import heartbeats
+from codemojex.store.errors import StoreDown
+from codemojex.testing.game import Game
+from codemojex.testing.setup import Servers, Setup, running_game
+from emq import console
+from tests.emq.control.test_console import get
+from tests.monitoring.makers import heartbeat, write_backup
+from tests.play.makers import NEAR
+from tests.proxy import FaultProxy
+
+OPERATOR_ID = 4_242
+
+
+class Watched:
+    """A game with a monitor, whose rounds the test runs."""
+
+    def __init__(self, game: Game, operator: Any) -> None:
+        self.game, self.settings = game, game.app.settings
+        self._operator = operator
+        self._now = time.time()
+        self.restart()
+
+    def restart(self) -> None:
+        """Replace the monitor with one that remembers nothing."""
+        alerter = alerts.make_alerter(self.settings)
+        alerter._clock = lambda: self._now
+        self._monitor = Monitor(self.settings, self.game.app.watched, alerter)
+
+    async def set_heartbeats(self, dead: str = "") -> None:
+        rows = [heartbeat(role, seen_s=90 if role == dead else -30) for role in heartbeats.Role]
+        await self.game.app.store.transact(lambda tx: heartbeats.record(tx, rows))
+
+    async def new_messages(self, rounds: int = 4) -> list[str]:
+        """Run the checks several times, and return the messages that the operator received meanwhile."""
+        count = len(self._operator.messages)
+        for _ in range(rounds):
+            self._now += INTERVAL_S
+            await self._monitor.check()
+        return [message.text for message in self._operator.messages[count:]]
+
+    async def expect_alert(self, name: str, cause: str, fix: str) -> None:
+        """Check that `doctor` fails this one check, and that one alert is sent, although the bot restarts."""
+        findings = blame_full_disk([*await run_checks(self.settings), *(await check_roles(self.settings))[0]])
+        failures = [finding for finding in findings if finding.level is Level.FAILED]
+        assert {finding.what for finding in failures} == {name}
+        (alert,) = await self.new_messages()
+        assert alert.startswith(f"🔴 {name}: ")
+        assert alert.count("🔴") == 1
+        for text in (alert, failures[0].seen + failures[0].cure):
+            assert (cause in text, fix in text) == (True, True), text
+        self.restart()
+        assert await self.new_messages() == []
+
+    async def expect_recovery(self, name: str) -> None:
+        """Check that a new process announces the end of the problem, once."""
+        self.restart()
+        assert [text.partition(":")[0] for text in await self.new_messages()] == [f"✅ {name}"]
+
+    async def console_page(self) -> str:
+        site = console.Site(self.game.app.queue, [self.settings.guess_queue])
+        site.add(*GamePages(site.known, self.game.app.store, self.settings).sections())
+        return (await get(site, "health")).body
+
+
+@pytest.fixture
+def watch(codemojex_queue, tmp_path, monkeypatch):
+    monkeypatch.setattr(probe, "CACHE_TTL_S", 0)
+    monkeypatch.setattr(machine, "_INTERVAL_S", 0)
+
+    @contextlib.asynccontextmanager
+    async def start(
+        database_url: str, redis_url: str = codemojex_queue, **settings: Any
+    ) -> AsyncIterator[Watched]:
+        setup = Setup(settings={"operator_chat_id": OPERATOR_ID, **settings})
+        async with running_game(
+            setup, Servers(redis_url, f"watched.{os.getpid()}.{tmp_path.name}", database_url, tmp_path)
+        ) as game:
+            await game.app.queue.command("DEL", f"codemojex:{{telegram.{game.app.settings.bot_id}}}:alerts")
+            operator = await game.person("Operator", id=OPERATOR_ID)
+            await operator.starts()
+            watched = Watched(game, operator.person)
+            await watched.set_heartbeats()
+            assert await watched.new_messages(1) == []
+            yield watched
+
+    return start
+
+
+class Proxy:
+    """A reverse proxy. If ``answer`` is set, it answers with that status, except for Telegram if that is exempt."""
+
+    def __init__(self, http: aiohttp.ClientSession, port: int) -> None:
+        self.answer: int | None = None
+        self.exempts_telegram = False
+        self._http, self._port = http, port
+
+    async def handle(self, request: web.BaseRequest) -> web.Response:
+        if self.answer and not (self.exempts_telegram and "json" in request.headers["Content-Type"]):
+            return web.Response(status=self.answer)
+        url, body = f"http://127.0.0.1:{self._port}{request.path}", await request.read()
+        async with self._http.post(url, data=body, headers=request.headers) as upstream:
+            return web.Response(status=upstream.status, headers=upstream.headers, body=await upstream.read())
+
+
+@pytest.fixture
+async def proxied(watch, sqlite_url, unused_tcp_port) -> AsyncIterator[tuple[Watched, Proxy]]:
+    async with aiohttp.ClientSession() as http:
+        proxy = Proxy(http, unused_tcp_port)
+        async with RawTestServer(proxy.handle) as server:
+            url, listen = str(server.make_url("/secret-path")), f"127.0.0.1:{unused_tcp_port}"
+            async with watch(sqlite_url, webhook_url=url, webhook_listen=listen) as watched:
+                yield watched, proxy
+
+
+async def test_swallowed_webhook(proxied):
+    watched, proxy = proxied
+    proxy.answer = 200
+    await watched.expect_alert("webhook", "updates are lost", "WEBHOOK_LISTEN")
+    page = await watched.console_page()
+    assert ('class="note bad">Webhook: ' in page, "secret-path" in page) == (True, False)
+    proxy.answer = None
+    await watched.expect_recovery("webhook")
+
+
+async def test_a_failing_webhook_check_is_no_problem_while_telegrams_updates_arrive(proxied, monkeypatch):
+    watched, proxy = proxied
+    monkeypatch.setattr(webhook, "_IN_FLIGHT_PERIOD", timedelta(0))
+    proxy.answer, proxy.exempts_telegram = 200, True
+    await watched.new_messages(1)
+    await (await watched.game.person("Ada")).starts()
+
+    watched.restart()
+    assert await watched.new_messages() == []
+    assert {each.what: each.level for each in await run_checks(watched.settings)}["webhook"] is Level.OK
+
+    proxy.answer = 404  # earlier updates do not excuse another failure
+    assert len(await watched.new_messages()) == 1
+
+
+async def test_full_disk(watch, sqlite_url, monkeypatch):
+    async def refuse(*_: object, **__: object) -> None:
+        raise StoreDown("The database is locked.")
+
+    def set_free_megabytes(patch: pytest.MonkeyPatch, free: int) -> None:
+        patch.setattr(
+            os, "statvfs", lambda _: os.statvfs_result((10**6, 10**6, 9_000, free, free, 9, 9, 9, 0, 255))
+        )
+
+    async with watch(sqlite_url) as watched:
+        with monkeypatch.context() as patch:
+            set_free_megabytes(patch, 800)
+            assert [text[:20] for text in await watched.new_messages()] == ["🟡 disk: nearly full;"]
+            assert all(finding.level is not Level.FAILED for finding in await run_checks(watched.settings))
+            assert 'class="note">Disk: nearly full' in await watched.console_page()
+
+            await watched.set_heartbeats(dead="bot")
+            set_free_megabytes(patch, 0)
+            patch.setattr(watched.game.app.store, "transact", refuse)
+            await watched.expect_alert("disk", "full; 0 MB of 9.0 GB", "enlarge the disk")
+        await watched.set_heartbeats()
+        await watched.expect_recovery("disk")
+
+
+async def test_stale_backup_dead_worker_and_stuck_guess(watch, sqlite_url, tmp_path):
+    async with watch(sqlite_url, backup_dir=tmp_path / "backups") as watched:
+        write_backup(watched.settings, datetime.now(UTC) - timedelta(hours=31))
+        await watched.expect_alert("backups", "31 h old", "log")
+        write_backup(watched.settings, datetime.now(UTC))
+        await watched.expect_recovery("backups")
+
+        await watched.set_heartbeats(dead="worker")
+        await watched.expect_alert("worker", "down", "codemojex worker")
+        await watched.set_heartbeats()
+        await watched.expect_recovery("worker")
+
+        ada = await watched.game.person("Ada")
+        await ada.says("/new")
+        async with watched.game.paused():
+            await ada.guesses(NEAR)
+            await watched.game.taken()
+            watched.game.clock.forward(timedelta(minutes=2))
+            assert await watched.new_messages(10) == []
+            assert [text[:10] for text in await watched.new_messages(10)] == ["🔴 guesses:"]
+        await watched.game.rest()
+        await watched.expect_recovery("guesses")
+
+
+async def test_database_outage(watch, own_postgres_url):
+    async with FaultProxy(own_postgres_url, resp=False) as proxy, watch(proxy.url) as watched:
+        await proxy.stop()
+        # Without its file, a restarted process can learn of the alert only from the queue server.
+        file = watched.settings.home / f"alerts-{watched.settings.bot_id}.json"
+        file.unlink()
+        file.mkdir()
+        await watched.expect_alert("database", "is not responding", "DATABASE_URL")
+        await proxy.start()
+        await watched.expect_recovery("database")
+
+
+async def test_queue_outage(watch, sqlite_url, valkey_url):
+    async with FaultProxy(valkey_url) as proxy, watch(sqlite_url, proxy.url) as watched:
+        await proxy.stop()
+        await watched.expect_alert("queue", "127.0.0.1", "REDIS_URL")
+        await proxy.start()
+        await watched.expect_recovery("queue")
+
+
+@pytest.mark.parametrize("is_writable", [True, False])
+async def test_a_bot_that_cannot_start_alerts_once(tmp_path, monkeypatch, is_writable):
+    monkeypatch.setattr(alerts, "INTERVAL_S", 0)
+    stopping, starts = asyncio.Event(), []
+
+    async def fail_to_start(settings: Settings) -> None:
+        starts.append(settings)
+        if len(starts) == 3:
+            stopping.set()
+        raise StoreDown(f"The database at {settings.database_url} is <b>not</b> responding.")
+
+    async with LocalTelegram() as telegram:
+        operator = telegram.person("Operator")
+        await operator.start()
+        settings = read_settings(
+            _env_file=None,
+            telegram_token=telegram.token,
+            telegram_api_url=telegram.url,
+            operator_chat_id=operator.id,
+            database_url="postgresql://bot:hunter2@database.invalid/game",
+            codemojex_home=tmp_path if is_writable else Path("/dev/null/home"),
+        )
+        exits, run = 0, partial(fail_to_start, settings)
+        while not stopping.is_set():
+            with pytest.raises(StoreDown):
+                await alerts.run_with_alerts(
+                    run, alerts.make_alerter(settings), settings, heartbeats.Role.BOT, stopping
+                )
+            exits += 1
+
+        _, alert = (message.text for message in operator.messages)
+    assert alert.startswith("🔴 database: the bot cannot run")
+    assert ("hunter2" in alert, "<b>not</b>" in alert) == (False, True)
+    assert exits == (3 if is_writable else 1)
