@@ -41,6 +41,7 @@ from codemojex.store.errors import (
     TryAgain,
     UncertainCommit,
 )
+from codemojex.store.prepared import PreparingConnection
 from codemojex.store.sqlite import FileReplacementDetector, begin, prepare, run_in_thread
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.wal import WriteAheadLog
@@ -263,7 +264,7 @@ class Store:
     def _attempt(self, fn: Work[T], mode: _Mode, requested_at: float) -> T:
         pool = self._engine.pool  # read first, because the store may be closed while this connects
         try:
-            with self._engine.connect() as tx:
+            with (Connection if mode.long else PreparingConnection)(self._engine) as tx:
                 try:
                     return self._commit(fn, tx, mode, requested_at)
                 finally:
