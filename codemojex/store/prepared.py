@@ -12,10 +12,20 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from enum import Enum, auto
-from typing import Any
+from typing import Any, cast
 from weakref import WeakKeyDictionary
 
-from sqlalchemy import CompoundSelect, Connection, CursorResult, Delete, Dialect, Insert, Select, Update
+from sqlalchemy import (
+    ColumnDefault,
+    CompoundSelect,
+    Connection,
+    CursorResult,
+    Delete,
+    Dialect,
+    Insert,
+    Select,
+    Update,
+)
 from sqlalchemy.engine import IteratorResult
 from sqlalchemy.exc import DBAPIError, StatementError
 from sqlalchemy.sql.compiler import SQLCompiler
@@ -47,8 +57,8 @@ class PreparingConnection(Connection):
         values = {} if values is None else values
         if execution_options or not self._can_prepare(statement, values):
             return super().execute(statement, parameters, execution_options=execution_options)
-        states, key = _states.setdefault(statement, {}), (self.dialect.name, *values)
-        state = states.get(key)
+        states = _states.get(statement) or _states.setdefault(statement, {})
+        state = states.get(key := (self.dialect.name, *values))
         if isinstance(state, _PreparedStatement):
             return state.run(self, values)
         result = super().execute(statement, parameters)
@@ -87,7 +97,11 @@ def _is_supported(
     may_report_new_key = isinstance(statement, Insert) and statement.select is None and not column_count
     return not (
         may_report_new_key
-        or compiled.prefetch  # a column's default is computed in Python
+        or compiled.update_prefetch
+        or not all(
+            isinstance(column.default, ColumnDefault) and column.default.is_scalar
+            for column in compiled.insert_prefetch
+        )
         or statement.get_execution_options().keys() - {"preserve_rowcount"}
         or column_count != (len(result.keys()) if result.returns_rows else 0)
         or any(
@@ -111,7 +125,11 @@ class _PreparedStatement:
     """A statement's SQL and constants, with the converters for its parameters and columns."""
 
     def __init__(
-        self, compiled: SQLCompiler, parameters: _Parameters, column_types: Sequence[TypeEngine[Any]], metadata: Any
+        self,
+        compiled: SQLCompiler,
+        parameters: _Parameters,
+        column_types: Sequence[TypeEngine[Any]],
+        metadata: Any,
     ) -> None:
         dialect, state = compiled.dialect, compiled.construct_expanded_state(parameters)
         converters: dict[str, _Converter] = {
@@ -119,9 +137,12 @@ class _PreparedStatement:
             for bind, name in compiled.bind_names.items()
             if (converter := bind.type.dialect_impl(dialect).bind_processor(dialect)) is not None
         } | dict(state.processors)
+        defaults = {
+            column.key: cast(ColumnDefault, column.default).arg for column in compiled.insert_prefetch
+        }
         constants = {
             name: converters.get(name, _unchanged)(value)
-            for name, value in state.parameters.items()
+            for name, value in {**state.parameters, **defaults}.items()
             if name not in parameters
         }
         # SQLite takes the values in a list, in which a parameter may occur several times. PostgreSQL takes a dict.
@@ -163,7 +184,9 @@ class _PreparedStatement:
             if not isinstance(error, Exception):
                 tx.invalidate(error)  # after a cancellation, the server may still be running the statement
             raise
-        return _Result(self._metadata, list(map(self._convert, rows)) if self._column_converters else rows, row_count)
+        return _Result(
+            self._metadata, list(map(self._convert, rows)) if self._column_converters else rows, row_count
+        )
 
     def _bind(self, parameters: _Parameters) -> Any:
         values = self._template.copy()

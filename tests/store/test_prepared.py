@@ -67,6 +67,18 @@ async def test_an_update_sets_the_columns_given_in_each_run_and_counts_its_rows(
     await store.transact(run)
 
 
+async def test_an_insert_applies_the_columns_defaults(store):
+    statement = insert(players).returning(players)
+
+    def run(tx: Connection) -> list[tuple]:
+        values = {"first_name": "Bo", "created_at": T0, "seen_at": T0}
+        results = [tx.execute(statement, {"id": 900 + n, **values}).one() for n in range(RUNS)]
+        assert not isinstance(tx.execute(statement, {"id": 899, **values}), CursorResult)
+        return [row[1:] for row in results]
+
+    assert len(set(await store.transact(run))) == 1
+
+
 async def test_statements_that_vary_between_runs_are_left_to_sqlalchemy(store):
     by_ids = select(players.c.id).where(players.c.id.in_(bindparam("ids", expanding=True)))
     counter = iter(range(RUNS))
