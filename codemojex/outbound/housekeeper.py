@@ -1,4 +1,4 @@
-"""Make the optional Bot API calls that follow a group message: react, pin, delete, and shorten an old board.
+"""Make the optional Bot API calls that follow a message: react, pin, delete, and shorten an old board.
 
 Each runs in its own task, so a failure or a flood wait delays nothing else. The tasks are kept in memory only: a
 restart can leave a board unpinned or an old one in the chat, but never loses a result.
@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import random
 from collections.abc import Awaitable, Callable, Coroutine, Hashable, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any
 
@@ -20,6 +21,7 @@ from telegram.error import BadRequest, NetworkError, RetryAfter, TelegramError
 from codemojex.net.bot_api import describe_error, wait_s
 from codemojex.outbound.messages import CatchUp, Outgoing, Reaction
 from codemojex.outbound.outage import send_backoff
+from codemojex.outbound.send import remove_old_card
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
 from emq import mint
@@ -74,6 +76,9 @@ class Housekeeper:
     def follow(self, message: Outgoing, message_id: int) -> None:
         """Start the follow-up calls for a message that was just sent or edited."""
         housekeeping, chat_id, bot = message.housekeeping, message.chat_id, self._bot
+        if message.replaces is not None:
+            remove = partial(remove_old_card, bot, chat_id, message.replaces)
+            self._start(self._call("delete", chat_id, remove))
         if housekeeping is None:
             return
         self._cancel(("refresh", message.card_id))
@@ -102,8 +107,12 @@ class Housekeeper:
         """Return the number of unfinished calls, excluding those that are waiting to run later."""
         return len(self._tasks) - self._idle_count
 
-    async def close(self) -> None:
-        """Cancel all unfinished calls."""
+    async def close(self, grace_s: float = 0.0) -> None:
+        """Give the calls in flight up to ``grace_s`` to finish, and cancel all others."""
+        with suppress(TimeoutError):
+            async with asyncio.timeout(grace_s):
+                while self.in_flight():
+                    await asyncio.wait(self._tasks, return_when=asyncio.FIRST_COMPLETED)
         for task in self._tasks:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
@@ -195,7 +204,7 @@ class Housekeeper:
 
 def _log_failure(call: str, chat_id: int, error: Exception, wait_s: float | None) -> None:
     log.info(
-        "an optional call in a group failed",
+        "an optional call failed",
         event_key="send.optional_call_failed",
         call=call,
         chat=chat_id,

@@ -96,7 +96,7 @@ class Outgoing(NamedTuple):
         guess_ids: the guesses whose results it delivers.
         card_id: the card it shows.
         edits: the id of the message to edit, such as a card's current message; None to send a new one.
-        replaces: the id of a message to delete before this one is sent.
+        replaces: the id of a message to delete once this one has arrived.
         topic_only: send it only to its topic, and drop it if that topic is closed or deleted.
         document, picture: a file to send, with ``text`` as its caption.
         reaction: an optional reaction to add after delivery.

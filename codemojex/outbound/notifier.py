@@ -10,6 +10,7 @@ or a block in one chat does not delay the others. Several notifiers can share a 
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Iterable
 from dataclasses import dataclass
 
@@ -142,6 +143,7 @@ class NoticeCounts:
 # After a lost response only one resend is left, so it must not be lost on a dead connection. Idle connections are
 # closed after 5 s. After that, a network outage shows up as a failure to connect, which does not use up the attempt.
 RESEND_DELAY_S = 6.0
+_HOUSEKEEPING_GRACE_S = 1.0  # enough to delete the board that the last message replaced
 
 
 class Notifier:
@@ -424,12 +426,13 @@ class Notifier:
 
     async def _shut_down(self) -> None:
         """Wait up to the grace period for the sends in flight, cancel the rest, and close the components."""
+        deadline = time.monotonic() + self._options.grace_s
         if self._sends:
             await asyncio.wait(set(self._sends), timeout=self._options.grace_s)
         unfinished_sends = set(self._sends)
         for task in unfinished_sends:
             task.cancel()
         await asyncio.gather(*unfinished_sends, return_exceptions=True)
-        await self._housekeeper.close()
+        await self._housekeeper.close(min(_HOUSEKEEPING_GRACE_S, deadline - time.monotonic()))
         await self.throttle.close()
         await self._outbox.close()

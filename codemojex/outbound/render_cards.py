@@ -83,7 +83,6 @@ def render(
         guess_ids=guess_ids_of(results),
         card_id=card.id,
         edits=None if should_repost else card.message_id,
-        # The old message is deleted first, so that a crash leaves no stale buttons.
         replaces=card.message_id if should_repost else None,
         silent=should_repost and card.message_id is not None,
     )

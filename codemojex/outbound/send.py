@@ -164,36 +164,18 @@ def _thread_and_reply(message: Outgoing) -> dict[str, str]:
     return form
 
 
-async def delete_replaced(bot: Bot, message: Outgoing, timeout_s: float) -> SendFailure | None:
-    """Delete the message that ``message`` replaces, or at least remove its buttons.
-
-    This happens before the new message is sent, so that a crash in between leaves no stale buttons. Repeating it is
-    harmless.
-
-    Returns:
-        None if the new message can be sent now, or else the outcome to record for it.
+async def remove_old_card(bot: Bot, chat_id: int, message_id: int, *, read_timeout: float) -> None:
+    """Delete the previous message of a card that has moved, or at least remove its buttons. Safe to repeat.
 
     Raises:
-        TokenRefused: 401 or 404.
+        telegram.error.TelegramError: a request failed.
     """
-    form = {"chat_id": str(message.chat_id), "message_id": str(message.replaces)}
-    for method in ("deleteMessage", "editMessageReplyMarkup"):  # messages over two days old cannot be deleted
-        try:
-            async with asyncio.timeout(timeout_s):
-                data = cast(RequestData, FormData(form))
-                await bot.request.post(f"{bot.base_url}/{method}", data, **_timeouts(timeout_s))
-                return None
-        except BadRequest as error:
-            if "not found" in error.message.lower():
-                return None
-        except TimeoutError:
-            return Unsent(None, unreachable=True, reason="no answer in time")
-        except TelegramError as error:
-            outcome = _classify_error(error)
-            if isinstance(outcome, Unknown):
-                return Unsent(None, unreachable=outcome.silent, reason=outcome.reason)
-            return outcome
-    return None
+    data = cast(RequestData, FormData({"chat_id": str(chat_id), "message_id": str(message_id)}))
+    try:
+        await bot.request.post(f"{bot.base_url}/deleteMessage", data, read_timeout=read_timeout)
+    except BadRequest as error:
+        if "not found" not in error.message.lower():  # messages over two days old cannot be deleted
+            await bot.request.post(f"{bot.base_url}/editMessageReplyMarkup", data, read_timeout=read_timeout)
 
 
 _TOPIC_UNAVAILABLE_ERRORS = ("topic_closed", "message thread not found")
@@ -434,7 +416,7 @@ class MessageSender:
     async def _prepare(
         self, message: Outgoing, priority: Priority, send_by: float, *, was_probed: bool
     ) -> SendFailure | None:
-        """Prepare to send a claimed message: probe before a resend, wait for a permit, and delete any replaced message.
+        """Prepare to send a claimed message: probe before a resend, and wait for a permit.
 
         Return None if the message may now be sent, or else the outcome to record instead of sending it.
         """
@@ -445,10 +427,6 @@ class MessageSender:
         delay = await self._throttle.wait_for_permit(message.chat_id, priority)
         if delay is not None:
             return delay
-        if message.replaces is not None:
-            delete_failure = await delete_replaced(self._bot, message, self._send_timeout_s)
-            if delete_failure is not None:
-                return delete_failure
         return Expired() if self._clock.monotonic() > send_by else None
 
     async def _deliver(self, message: Outgoing) -> SendOutcome:

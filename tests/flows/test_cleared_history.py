@@ -81,7 +81,7 @@ async def test_a_typed_guess_makes_two_requests_and_a_composed_guess_only_edits(
     typed, start = methods_since(start), len(game.telegram.requests)
     await ada.composes(NEAR)
 
-    assert typed == ["deleteMessage", "sendMessage"] * 3
+    assert typed == ["sendMessage", "deleteMessage"] * 3
     assert set(methods_since(start)) == {"editMessageText"}
     [board] = ada.chat.messages
     assert NEAR in board.text

@@ -107,7 +107,7 @@ async def edited_card(harness: Harness) -> Case:
 async def moved_card(harness: Harness) -> Case:
     match = await show_card(harness, await solo_match(harness, await harness.person()))
     await match.repost()
-    return Case(match.chat_id, ["deleteMessage", SEND])
+    return Case(match.chat_id, [SEND, "deleteMessage"])
 
 
 async def pinned_board(harness: Harness) -> Case:

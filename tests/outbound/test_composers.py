@@ -152,24 +152,35 @@ async def test_card_that_cannot_be_deleted_has_its_buttons_removed(harness: Harn
     assert (old.keyboard == []) == ("can't" in trouble)  # only an undeletable message has its buttons removed
 
 
-async def test_replacement_card_is_sent_only_after_the_old_one_is_deleted(harness: Harness) -> None:
+async def test_a_flood_wait_on_deleting_the_old_card_does_not_delay_the_new_one(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
     await deliver_all(harness, await match.refresh())
-    harness.tg.fail_next("deleteMessage", ada.id, 429, retry_after=5)
+    refusal = harness.tg.fail_next("deleteMessage", ada.id, 429, retry_after=5)
     ref = await match.repost()
     assert ref is not None
 
     async with harness.running() as notifier:
-        await until(lambda: notifier.counts.flood_waits == 1)
-        before = _bot_messages(harness, ada)
-        harness.clock.advance(5.0)
         await harness.wait_settled(ref)
+        await until(lambda: refusal.hits == 1 and notifier.in_flight() == 0)
+        _, new = _bot_messages(harness, ada)
+        harness.clock.advance(5.0)
+        await until(lambda: _bot_messages(harness, ada) == [new])
 
-    assert len(before) == 1
-    [card] = _bot_messages(harness, ada)
-    assert card.message_id != before[0].message_id
     assert (await harness.row(ref)).sends == 1
+
+
+async def test_the_old_card_stays_if_the_new_one_is_rejected(harness: Harness) -> None:
+    ada = await harness.person()
+    match = await solo_match(harness, ada)
+    await deliver_all(harness, await match.refresh())
+    [old] = _bot_messages(harness, ada)
+    harness.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: something new")
+
+    await deliver_all(harness, await match.repost())
+
+    assert _bot_messages(harness, ada) == [old]
+    assert (await match.card()).message_id == old.message_id
 
 
 async def test_card_keeps_its_fingerprint_through_taps_and_the_end_of_the_game(harness: Harness) -> None:

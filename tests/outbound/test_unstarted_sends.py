@@ -15,6 +15,7 @@ from structlog.testing import capture_logs
 
 import emq
 from codemojex.outbound import pictures
+from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import CatchUp, Outgoing, Sent, Unknown, Unsent
 from codemojex.outbound.send import deliver
 from codemojex.store.engine import StoreDown, open_store
@@ -302,21 +303,20 @@ async def test_stopping_releases_a_claim_whose_commit_was_uncertain(harness: Har
     assert [(notice.sends, notice.sending_at) for notice in await harness.waiting(chat_id)] == [(0, None)]
 
 
-async def test_stopping_releases_a_claim_whose_request_has_not_started(harness: Harness) -> None:
-    match = await solo_match(harness, await harness.person())
-    first = await match.refresh()
-    assert first is not None
-    async with harness.running():
-        await harness.wait_settled(first)
-    await match.repost()
-    deletion = harness.tg.hang("deleteMessage")  # of the old card, which precedes the send
+async def test_stopping_releases_a_claim_whose_request_has_not_started(
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    chat_id, is_waiting = await pending_notice(harness), asyncio.Event()
 
+    async def wait_forever(*_: object) -> None:
+        is_waiting.set()
+        await asyncio.Future()
+
+    monkeypatch.setattr(Throttle, "wait_for_permit", wait_forever)
     async with harness.running(NO_GRACE):
-        await until(lambda: deletion.hits == 1)
+        await is_waiting.wait()
 
-    assert [(notice.sends, notice.sending_at) for notice in await harness.waiting(match.chat_id)] == [
-        (0, None)
-    ]
+    assert [(notice.sends, notice.sending_at) for notice in await harness.waiting(chat_id)] == [(0, None)]
 
 
 async def test_stopping_records_an_outcome_whose_commit_failed(harness: Harness) -> None:

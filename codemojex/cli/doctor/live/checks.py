@@ -5,15 +5,16 @@ from __future__ import annotations
 import contextlib
 import time
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass
 
-from telegram.error import BadRequest
+from telegram.error import BadRequest, TelegramError
 
 from codemojex.cli.doctor.live.chat import TIMEOUT_S, TrialChat
 from codemojex.game.keyboards import keyboard
 from codemojex.outbound.messages import Document, ReactionEmoji, Rejected, Sent, Vanished
 from codemojex.outbound.pictures import ResultCard, can_draw
-from codemojex.outbound.send import delete_replaced
+from codemojex.outbound.send import remove_old_card
 from codemojex.play.outbox.buttons import key_rows
 from codemojex.play.people.languages import DEFAULT
 from codemojex.texts import texts_in
@@ -184,7 +185,8 @@ async def _missing_topic(chat: TrialChat) -> str | None:
 async def _deletion(chat: TrialChat) -> str | None:
     """Delete a message twice. Neither time may the game fall back to removing the message's buttons."""
     for _ in range(2):
-        await delete_replaced(chat.bot, chat.compose("", replaces=chat.message_id), TIMEOUT_S)
+        with suppress(TelegramError):
+            await remove_old_card(chat.bot, chat.id, chat.message_id, read_timeout=TIMEOUT_S)
     exchanges = chat.transport.exchanges
     if not exchanges or not exchanges[0].succeeded:
         return "old boards cannot be deleted"
