@@ -251,8 +251,8 @@ def _scoring_places(places: int) -> list[list[list[int]]]:
 
 
 def _union(sets: Iterable[int]) -> int:
-    """Return the union of the bitsets."""
-    return reduce(or_, sets, 0)
+    """Return the union of the bitsets. Empty ones are skipped, because even ``bits | 0`` copies ``bits``."""
+    return reduce(or_, [bits for bits in sets if bits] or [0])
 
 
 def _add_bitwise(columns: Iterable[Iterable[int]]) -> list[int]:
@@ -262,15 +262,16 @@ def _add_bitwise(columns: Iterable[Iterable[int]]) -> list[int]:
         columns: one column per binary digit, lowest first. A column has a bitset for each number to be added: the
             codes for which that number has the digit set.
     """
-    pending = [list(column) for column in columns]
+    pending = [[bits for bits in column if bits] for column in columns]
     digits = []
     for place, column in enumerate(pending):
         while len(column) > 1:
             first, second = column.pop(), column.pop()
-            third = column.pop() if column else 0
-            partial_sum = first ^ second
-            column.append(partial_sum ^ third)
-            carry = first & second | partial_sum & third
+            total, carry = first ^ second, first & second
+            if column:
+                third = column.pop()
+                total, carry = total ^ third, carry | total & third
+            column.append(total)
             if carry:
                 if place + 1 == len(pending):
                     pending.append([])
@@ -339,20 +340,30 @@ def _bit_length(symbols: int, places: int) -> int:
 
 def _code_at(symbols: int, places: int, first_symbol: int, number: int) -> Code:
     """Return the code at bit ``number`` in the table of the codes that start with ``first_symbol``."""
-    unused_symbols = [symbol for symbol in range(symbols) if symbol != first_symbol]
-    code = [first_symbol]
-    for places_left in reversed(range(places - 1)):
-        index, number = (
-            divmod(number, _bit_length(len(unused_symbols) - 1, places_left)) if places_left else (number, 0)
-        )
+    unused_symbols = list(range(symbols))
+    code = [unused_symbols.pop(first_symbol)]
+    for run_length in _run_lengths(symbols, places):
+        index, number = divmod(number, run_length)
         code.append(unused_symbols.pop(index))
     return tuple(code)
 
 
+@cache
+def _run_lengths(symbols: int, places: int) -> tuple[int, ...]:
+    """Return, for each place after the first, how many consecutive bits have the same symbols up to that place."""
+    return (*(_bit_length(symbols - fixed, places - fixed) for fixed in range(2, places)), 1)
+
+
 def _set_bit_indexes(bits: int) -> Iterator[int]:
     """Yield the indexes of the set bits, lowest first."""
-    binary = f"{bits:b}"[::-1]
-    index = binary.find("1")
+    packed = bits.to_bytes((bits.bit_length() + 7) // 8, "little")
+    is_nonzero = packed.translate(_NONZERO_TO_ONE)
+    index = is_nonzero.find(1)
     while index >= 0:
-        yield index
-        index = binary.find("1", index + 1)
+        for bit in _SET_BITS[packed[index]]:
+            yield 8 * index + bit
+        index = is_nonzero.find(1, index + 1)
+
+
+_NONZERO_TO_ONE = bytes(map(bool, range(256)))
+_SET_BITS = [[bit for bit in range(8) if byte >> bit & 1] for byte in range(256)]

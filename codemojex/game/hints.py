@@ -1,7 +1,7 @@
 """Choose the spot that a hint reveals, from what the player knows and without the secret.
 
 A hint is useful if two codes that fit everything the player knows have different symbols at its spot: whichever symbol
-is revealed, one of the two is ruled out. The search for such codes runs on the event loop, so its work is bounded. It
+is revealed, one of the two is ruled out. The search for such codes runs in a transaction, so its work is bounded. It
 applies the most telling results to all codes, takes a sample of the remaining codes, and checks that sample against
 everything else. It can therefore miss a useful hint, but it never chooses a useless one.
 """

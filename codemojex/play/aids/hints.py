@@ -19,6 +19,7 @@ from codemojex.store import changes
 from codemojex.store.locks import lock_game
 from codemojex.store.predicates import is_published
 from codemojex.store.schema import AnyRow, games, guesses, hints, rooms
+from codemojex.store.threads import compute_in_thread
 
 MAX_HINTS: Final = 2
 
@@ -62,7 +63,8 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime) -> Hint:
         raise GameOver
     if locked_game.day is not None and _is_cracked(tx, game.id, player.id):
         raise AlreadySolved
-    position = choose_position(game.keyboard, _visible_clues(tx, game, player.id), earlier_hints, Random)
+    clues = _visible_clues(tx, game, player.id)
+    position = compute_in_thread(lambda: choose_position(game.keyboard, clues, earlier_hints, Random))
     symbol = _read_symbol_at(tx, game.id, position)
     number = len(earlier_hints)
     if RevealedSymbol(symbol, None) in earlier_hints:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import random
+import threading
 
 import pytest
 from sqlalchemy import delete, insert, update
@@ -52,6 +53,20 @@ async def _violations(table):
 
 async def _board(table, viewer=None):
     return await table.store.read(lambda tx: boards.board(tx, table.game.id, viewer))
+
+
+async def test_the_event_loop_keeps_running_during_the_search(store, monkeypatch):
+    table, loop = await friends_room(store, [ADA]), asyncio.get_running_loop()
+
+    def search(*_):
+        loop_has_run = threading.Event()
+        loop.call_soon_threadsafe(loop_has_run.set)
+        assert loop_has_run.wait(5)
+        return 2
+
+    monkeypatch.setattr(hints, "choose_position", search)
+
+    assert (await _ask(table)).symbol == SECRET[1]
 
 
 @pytest.mark.parametrize("mode", Mode)
