@@ -136,7 +136,13 @@ class App:
         """Build the scoring worker and the coach's worker."""
         options = emq.WorkerOptions(lease_ms=self.settings.worker_lease_ms, batch=self.settings.worker_batch)
         worker = ScoreWorker(
-            self.guess_lanes, self.store, self.announce, options, self.clock, self.settings.daily_tz
+            self.guess_lanes,
+            self.store,
+            self.announce,
+            options,
+            self.clock,
+            self.settings.daily_tz,
+            on_scored=self.bursts.note_scored,
         )
         self.watched.worker = worker
         coach = CoachWorker(self.queue, self.settings.coach_queue, self.store, self.announce, self.clock)

@@ -77,6 +77,7 @@ class _Buffer:
     waiting: dict[int, deque[GuessJob]] = field(default_factory=dict)
     enqueued: list[str] = field(default_factory=list)
     ids: set[str] = field(default_factory=set)
+    scored_ids: set[str] = field(default_factory=set)  # the `ids` that need no mark
     overflowed: bool = True  # an earlier run may have left rows, so read the database first
 
 
@@ -123,6 +124,10 @@ class Bursts:
         else:
             self._append(new_jobs)
         self._wakeup.set()
+
+    def note_scored(self, ids: Sequence[str]) -> None:
+        """Record that these guesses are scored, which saves the transaction that would mark them as enqueued."""
+        self._buffer.scored_ids.update(self._buffer.ids.intersection(ids))
 
     def reread(self) -> None:
         """Check the database for guesses that were never passed to `add`.
@@ -286,6 +291,7 @@ class Bursts:
 
     def _discard(self, ids: Sequence[str]) -> None:
         self._buffer.ids.difference_update(ids)
+        self._buffer.scored_ids.difference_update(ids)
 
     async def _mark_enqueued(self) -> None:
         """Set `enqueued_at` on enqueued guesses that are still unscored after a delay. Scoring also sets it."""
@@ -298,9 +304,7 @@ class Bursts:
             while ids:
                 chunk = ids[: self._limits.flush]
                 try:
-                    mark = partial(enqueued_queries.mark_enqueued, ids=chunk, now=self._clock())
-                    # No fsync is needed: a lost mark only causes another enqueue, which returns `duplicate`.
-                    await self._store.transact(mark, durable=False)
+                    await self._mark([id for id in chunk if id not in self._buffer.scored_ids])
                 except StoreDown:
                     # At worst, unmarked rows are enqueued again, and the queue returns `duplicate`.
                     await retry.pause()
@@ -309,6 +313,12 @@ class Bursts:
                 del ids[: len(chunk)]
                 self._discard(chunk)
             self._wakeup.set()
+
+    async def _mark(self, ids: Sequence[str]) -> None:
+        if ids:
+            mark = partial(enqueued_queries.mark_enqueued, ids=ids, now=self._clock())
+            # No fsync is needed: a lost mark only causes another enqueue, which returns `duplicate`.
+            await self._store.transact(mark, durable=False)
 
     async def _pause(self, seconds: float) -> None:
         """Wait, but return early if `stop` is called."""

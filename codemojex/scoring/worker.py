@@ -87,6 +87,7 @@ class ScoreWorker:
 
     Args:
         lanes: the queues in which guesses wait. Shards that are discovered later are also served.
+        on_scored: receives the ids of the guesses whose scores were just committed. It must not block or raise.
 
     Attributes:
         queue_wait: the time from the admission of a guess to the start of its scoring.
@@ -101,12 +102,15 @@ class ScoreWorker:
         options: emq.WorkerOptions,
         clock: Callable[[], datetime] = machine_time,
         tz: str = "UTC",
+        *,
+        on_scored: Callable[[Sequence[str]], None] = lambda _: None,
     ) -> None:
         self.counts = ScoreCounts()
         self.queue_wait, self.scoring = Histogram(), Histogram()
         self._lanes = lanes
         self._store = store
         self._announce = announce
+        self._on_scored = on_scored
         self._clock = clock
         self._tz = tz
         self._make_worker = partial(emq.Worker, batch=self._score, options=options)
@@ -176,6 +180,7 @@ class ScoreWorker:
                     lambda tx, held_jobs=held_jobs: self._write(tx, held_jobs),  # type: ignore[misc]
                     durable=False,
                 )
+                self._on_scored(batch.scored)
                 self.scoring.add(time.monotonic() - started_at, len(batch.scored))
                 for id in batch.scored:
                     self.queue_wait.add(started_unix_s - emq.parse(id).unix_ms / 1_000)

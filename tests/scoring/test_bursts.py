@@ -286,3 +286,20 @@ async def test_players_are_notified_if_the_queue_refuses_their_guesses(store, mo
 
         await until(notified, "the player is notified")
     assert [row.kind for row in await rows(store, schema.notices) if row.kind == "safe"] == ["safe"]
+
+
+async def test_only_guesses_that_are_not_known_to_be_scored_cost_a_marking_transaction(store, monkeypatch):
+    first, second = await admit_guesses(await open_table(store), 2)
+    marked: list[str] = []
+    monkeypatch.setattr(enqueued, "mark_enqueued", lambda tx, ids, now: marked.extend(ids))
+
+    class ScoresTheFirst:
+        async def enqueue_many(self, jobs: Sequence[GuessJob]) -> list[emq.Verdict]:
+            bursts.note_scored([first.id])
+            bursts.stop()
+            return [emq.ENQUEUED] * len(jobs)
+
+    bursts = Bursts(ScoresTheFirst(), store)
+    await asyncio.wait_for(bursts.run(), 60)
+
+    assert (marked, bursts.held()) == ([second.id], 0)
