@@ -86,7 +86,7 @@ def has_deleted_games(tx: Connection) -> bool:
 
 def maintenance_at(tx: Connection) -> datetime | None:
     """Return when maintenance mode was turned on, or None if it is off."""
-    return tx.execute(select(deployment.c.maintenance_at)).scalar_one_or_none()
+    return tx.execute(_SELECT_MAINTENANCE_AT).scalar_one_or_none()
 
 
 def set_maintenance(tx: Connection, since: datetime | None) -> None:
@@ -118,3 +118,5 @@ _SIZE_QUERIES = {
     "sqlite": text("SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()"),
     "postgresql": text("SELECT pg_database_size(current_database())"),
 }
+
+_SELECT_MAINTENANCE_AT = select(deployment.c.maintenance_at)

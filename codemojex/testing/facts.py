@@ -95,13 +95,18 @@ Guessed = StoredGuess
 Finished = StoredFinish
 
 
+_ROOM_COLUMNS = ("kind", "chat_id", "thread_id", "code", "day")
+_SELECT_ALL_GAMES = (
+    select(*((rooms if name in _ROOM_COLUMNS else games).c[name] for name in StoredGame.__dataclass_fields__))
+    .join_from(games, rooms, rooms.c.id == games.c.room_id)
+    .order_by(games.c.id)
+)
+
+
 @awaitable_in_async
 def all_games(tx: Connection) -> list[StoredGame]:
     """Return all games, oldest first."""
-    names = ("kind", "chat_id", "thread_id", "code", "day")
-    columns = [rooms.c[name] if name in names else games.c[name] for name in StoredGame.__dataclass_fields__]
-    query = select(*columns).join(rooms, rooms.c.id == games.c.room_id).order_by(games.c.id)
-    return [StoredGame(**row._mapping) for row in tx.execute(query)]
+    return [StoredGame(*row) for row in tx.execute(_SELECT_ALL_GAMES)]
 
 
 @awaitable_in_async

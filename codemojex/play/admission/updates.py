@@ -130,7 +130,7 @@ def hold_update(tx: Connection, key: UpdateKey, raw: str, now: datetime) -> None
 
 def held_updates(tx: Connection) -> list[str]:
     """Return the held updates, oldest first."""
-    result = tx.execute(select(poison.c.raw).where(poison.c.error == HELD_MARKER).order_by(poison.c.id))
+    result = tx.execute(_SELECT_HELD)
     return list(result.scalars())
 
 
@@ -186,3 +186,6 @@ def _insert_updates(dialect: str) -> Any:
 def _sanitize_text(text: str, limit: int) -> str:
     """Truncate ``text``, and replace the NULs and lone surrogates that PostgreSQL cannot store."""
     return text[:limit].replace("\x00", "\ufffd").encode("utf-8", "replace").decode("utf-8")
+
+
+_SELECT_HELD = select(poison.c.raw).where(poison.c.error == HELD_MARKER).order_by(poison.c.id)

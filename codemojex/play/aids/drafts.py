@@ -130,8 +130,7 @@ def tap(
     symbols = _last_guess(tx, draft, slots) if key == "last" else _apply_key(draft.symbols, key, game, slots)
     if symbols == draft.symbols:
         return draft
-    changes = {"symbols": "".join(symbols), "changed_at": now}
-    tx.execute(update(drafts).where(drafts.c.id == draft.id).values(**changes))
+    tx.execute(_UPDATE_DRAFT, {"draft": draft.id, "symbols": "".join(symbols), "changed_at": now})
     return replace(draft, symbols=symbols)
 
 
@@ -162,14 +161,13 @@ def build_guess(
 def start_next_version(tx: Connection, draft: DraftView) -> DraftView:
     """Start the next, empty version of a draft that has been submitted."""
     next_draft = replace(draft, symbols=(), version=draft.version + 1)
-    tx.execute(update(drafts).where(drafts.c.id == draft.id).values(symbols="", version=next_draft.version))
+    tx.execute(_UPDATE_DRAFT, {"draft": draft.id, "symbols": "", "version": next_draft.version})
     return next_draft
 
 
 def draft_of(tx: Connection, game_id: int, player_id: int) -> DraftView | None:
     """Return a player's draft in a game; None before their first tap."""
-    query = select(drafts).where(drafts.c.game_id == game_id, drafts.c.player_id == player_id)
-    row = tx.execute(query).one_or_none()
+    row = tx.execute(_SELECT_DRAFT, {"game": game_id, "player": player_id}).one_or_none()
     return None if row is None else _as_draft_view(row)
 
 
@@ -184,7 +182,7 @@ def _lock_draft(
     if draft is not None:
         return draft
     values = {"game_id": game.id, "player_id": player.id, "changed_at": now}
-    return _as_draft_view(tx.execute(insert(drafts).values(**values).returning(drafts)).one())
+    return _as_draft_view(tx.execute(_INSERT_DRAFT, values).one())
 
 
 def _last_submitted_symbols(tx: Connection, draft: DraftView) -> str | None:
@@ -233,3 +231,10 @@ def _apply_key(
 
 def _as_draft_view(row: AnyRow) -> DraftView:
     return DraftView(row.game_id, row.player_id, row.id, tuple(row.symbols), row.version)
+
+
+_SELECT_DRAFT = select(drafts).where(
+    drafts.c.game_id == bindparam("game"), drafts.c.player_id == bindparam("player")
+)
+_INSERT_DRAFT = insert(drafts).returning(drafts)
+_UPDATE_DRAFT = update(drafts).where(drafts.c.id == bindparam("draft"))

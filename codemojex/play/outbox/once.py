@@ -6,7 +6,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, select
+from sqlalchemy import Connection, bindparam, select
 
 from codemojex.store.schema import told_once
 from codemojex.store.statements import upsert
@@ -29,13 +29,12 @@ def record_if_new(tx: Connection, chat_id: int, subject: str, now: datetime) -> 
 
 def is_recorded(tx: Connection, chat_id: int, subject: str) -> bool:
     """Return whether `record_if_new` has been called for this ``chat_id`` and ``subject``."""
-    query = select(told_once.c.subject).where(told_once.c.chat_id == chat_id, told_once.c.subject == subject)
-    return tx.execute(query).first() is not None
+    return tx.execute(_SELECT_SUBJECT, {"chat": chat_id, "subject": subject}).first() is not None
 
 
 def recorded_subjects(tx: Connection, chat_id: int) -> set[str]:
     """Return every subject that `record_if_new` has recorded for ``chat_id``."""
-    return set(tx.execute(select(told_once.c.subject).where(told_once.c.chat_id == chat_id)).scalars())
+    return set(tx.execute(_SELECT_SUBJECTS, {"chat": chat_id}).scalars())
 
 
 def subject_for(subject: str, player_id: int) -> str:
@@ -52,3 +51,8 @@ def subject_for(subject: str, player_id: int) -> str:
 @cache
 def _insert_once(dialect: str) -> Any:
     return upsert(dialect, told_once).on_conflict_do_nothing().returning(told_once.c.subject)
+
+
+_SELECT_SUBJECTS = select(told_once.c.subject).where(told_once.c.chat_id == bindparam("chat"))
+
+_SELECT_SUBJECT = _SELECT_SUBJECTS.where(told_once.c.subject == bindparam("subject"))

@@ -36,7 +36,7 @@ def load_gate(tx: Connection) -> Gate:
     """Read the current bans and maintenance mode."""
     banned_ids, marks = (
         tx.execute(_SELECT_BANNED_PLAYER_IDS).scalars(),
-        tx.execute(select(bans.c.mark)).scalars(),
+        tx.execute(_SELECT_BAN_MARKS).scalars(),
     )
     return Gate(maintenance_at(tx), frozenset(banned_ids), frozenset(marks))
 
@@ -57,3 +57,5 @@ def unban(tx: Connection, player_id: int, mark: str) -> bool:
 
 
 _SELECT_BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None))
+
+_SELECT_BAN_MARKS = select(bans.c.mark)

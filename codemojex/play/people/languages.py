@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from sqlalchemy import Connection, update
+from sqlalchemy import Connection, bindparam, update
 
 from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.store.schema import chats
@@ -21,5 +21,7 @@ def language_for(code: str | None) -> str:
 
 def adopt_language(tx: Connection, chat_id: int, code: str | None) -> None:
     """Set a group's language if it has none. ``code`` comes from the user who added the bot or started a game."""
-    conditions = chats.c.id == chat_id, chats.c.locale.is_(None)
-    tx.execute(update(chats).where(*conditions).values(locale=language_for(code)))
+    tx.execute(_ADOPT_LANGUAGE, {"chat": chat_id, "locale": language_for(code)})
+
+
+_ADOPT_LANGUAGE = update(chats).where(chats.c.id == bindparam("chat"), chats.c.locale.is_(None))
