@@ -6,6 +6,7 @@ import asyncio
 import time
 from collections.abc import Callable, Sequence
 from datetime import datetime
+from typing import NamedTuple
 
 from sqlalchemy import Connection
 
@@ -15,8 +16,21 @@ from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.store.engine import Store
 from emq import mint
 
-# Results per transaction. On SQLite, a batch blocks the event loop and every other writer, so it is smaller.
-BATCH_SIZES = {"SQLite": 40, "PostgreSQL": 200}
+
+class Pace(NamedTuple):
+    """How fast an ending proceeds.
+
+    Attributes:
+        batch_size: the results recorded per transaction.
+        pause_factor: the pause after a batch, as a multiple of the time that the batch took.
+    """
+
+    batch_size: int
+    pause_factor: float
+
+
+# On SQLite, a batch blocks the event loop and every other writer. On PostgreSQL, it mostly waits for the server.
+PACES = {"SQLite": Pace(25, 1.5), "PostgreSQL": Pace(100, 0.25)}
 
 
 class DailyEndings:
@@ -40,6 +54,7 @@ class DailyEndings:
         self._tz = tz
         self._clock = clock
         self._stop = stop
+        self._pace = PACES[store.kind]
 
     async def work(self, seconds: float) -> bool:
         """Do batches for about this long, and return whether more could be done right away."""
@@ -53,11 +68,11 @@ class DailyEndings:
             if refs is None:
                 return False
             self._announce(refs)
-            # Pause for as long as the batch took, including its wait for the database, so that load slows the ending.
-            await sleep_unless_stopped(self._stop, time.monotonic() - started_at)
+            # The batch's time includes its wait for the database, so the ending slows down under load.
+            await sleep_unless_stopped(self._stop, (time.monotonic() - started_at) * self._pace.pause_factor)
             if time.monotonic() >= deadline:
                 return True
         return False
 
     def _advance(self, tx: Connection) -> list[NoticeRef] | None:
-        return daily_ending.advance(tx, self._clock(), mint, self._tz, BATCH_SIZES[self._store.kind])
+        return daily_ending.advance(tx, self._clock(), mint, self._tz, self._pace.batch_size)

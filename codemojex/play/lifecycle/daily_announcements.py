@@ -18,6 +18,7 @@ from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.results import best_guesses
 from codemojex.play.rooms.games import EndReason
+from codemojex.store.postgres import plan_each_call
 from codemojex.store.schema import AnyRow, finishes, guesses
 from codemojex.store.schema import cards as cards_
 from codemojex.store.statements import pair_in_list_by_index
@@ -34,6 +35,7 @@ def write_page(
     Returns:
         The notices, and the id of the last chat that was examined, or None if there are no more.
     """
+    plan_each_call(tx)  # a plan for the average game may read all of its cards
     page_size = max_notices // 2  # a player may get both a card update and the ending
     params = {"game": game.id, "after": after, "limit": page_size}
     pages = card_rows, results = (

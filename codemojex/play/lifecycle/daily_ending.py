@@ -31,6 +31,7 @@ from codemojex.play.results.seasons import EndedGame
 from codemojex.play.results.standings import Standings
 from codemojex.play.rooms.games import EndReason
 from codemojex.store import changes, heartbeats
+from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import is_crack, is_waiting
 from codemojex.store.schema import IS_ENDING, AnyRow, games, guesses, rooms
 
@@ -38,8 +39,7 @@ SMALL_DAILY_GUESSES = 500
 """A daily with at most this many guesses gets all its results in the transaction that closes it."""
 
 _MAX_GUESSES_SCORED = 200  # per attempt to close a daily
-# How many guesses a batch examines for each player that it may record. Counting is cheaper, so it examines more.
-_GUESSES_PER_RECORDED, _GUESSES_PER_COUNTED = 10, 20
+_GUESSES_PER_RESULT = 25  # the most guesses that a batch examines for each result that it may record
 _MIN_BULK_CAPACITY = MAX_PENDING_BULK // 5  # with less room than this, wait instead of writing tiny batches
 _ANNOUNCEMENT_PERIOD = timedelta(days=1)  # after this, the next daily has ended too and the news is stale
 _FIRST_RELEASE_WITH_BATCHES = heartbeats.release_number("0.3.0")
@@ -109,6 +109,7 @@ def close(tx: Connection, game: AnyRow, now: datetime, mint: Mint, tz: str) -> C
     Args:
         game: its row from `closing.lock`. The lock keeps further guesses from being admitted.
     """
+    plan_each_call(tx)  # a plan for the average game may read all of its guesses
     params = {"game": game.id}
     progress = _Progress(tx.scalar(_SELECT_LAST_ORDINAL, params) or 0)
     is_small = progress.last_ordinal <= SMALL_DAILY_GUESSES
@@ -177,7 +178,7 @@ def _advance_results(tx: Connection, game: AnyRow, progress: _Progress, batch_si
 
 
 def _count(tx: Connection, game: AnyRow, progress: _Progress, batch_size: int) -> None:
-    until = progress.after + batch_size * _GUESSES_PER_COUNTED
+    until = progress.after + batch_size * _GUESSES_PER_RESULT
     progress.counted += best_guesses.count_by_points(tx, game, progress.after, until)
     progress.after = until
     if progress.after >= progress.last_ordinal:
@@ -185,7 +186,7 @@ def _count(tx: Connection, game: AnyRow, progress: _Progress, batch_size: int) -
 
 
 def _record(tx: Connection, game: AnyRow, progress: _Progress, batch_size: int, tz: str) -> None:
-    until = progress.after + batch_size * _GUESSES_PER_RECORDED
+    until = progress.after + batch_size * _GUESSES_PER_RESULT
     page = best_guesses.lock_page(tx, game, progress.after, until, batch_size)
     players_above = {
         points: progress.players_above(points) for points in {each.standing.net for each in page}

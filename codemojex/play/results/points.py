@@ -13,13 +13,23 @@ rolling upgrade keep `finishes.counted` false until the sweep calls `catch_up`.
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from datetime import datetime, timedelta
 from functools import cache
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, Table, and_, bindparam, case, delete, or_, select, true, update
+from sqlalchemy import (
+    Connection,
+    Table,
+    and_,
+    bindparam,
+    case,
+    delete,
+    or_,
+    select,
+    true,
+    update,
+)
 
 from codemojex.game.calendar import local_day
 from codemojex.play.results.periods import GLOBAL_SCOPE, GROUP_ROOM_KINDS, periods_of, week_of
@@ -53,22 +63,44 @@ class Result(NamedTuple):
         return 0 if self.reason == EndReason.GAVE_UP else self.score
 
 
-class BoardChanges:
-    """Increments to rows of `points`, written in one statement."""
+class _Increments:
+    """Increments to the rows of a table, written in one statement."""
+
+    def __init__(self, table: Table) -> None:
+        self._table = table
+        self._key_names = table.primary_key.columns.keys()
+        self._zeros = dict.fromkeys(table.c.keys(), 0)
+        self._rows: dict[tuple[Any, ...], dict[str, Any]] = {}
+
+    def add_to(self, key: tuple[Any, ...], increments: Mapping[str, int]) -> dict[str, Any]:
+        """Add ``increments``, by column name, to the row with this primary key, and return that row."""
+        if (row := self._rows.get(key)) is None:
+            row = self._rows[key] = {**self._zeros, **increments}
+            row.update(zip(self._key_names, key, strict=True))
+        else:
+            for name, increment in increments.items():
+                row[name] += increment
+        return row
+
+    def write(self, tx: Connection) -> None:
+        """Apply the increments."""
+        # Sorted, so that concurrent transactions lock rows in the same order.
+        if rows := [self._rows[key] for key in sorted(self._rows)]:
+            tx.execute(_upsert_sums(tx.dialect.name, self._table), {"rows": rows})
+
+
+class BoardChanges(_Increments):
+    """Increments to the points leaderboards."""
 
     def __init__(self) -> None:
-        self._sums: defaultdict[tuple[Any, ...], Counter[str]] = defaultdict(Counter)
+        super().__init__(points)
 
     def add(
         self, periods: Iterable[str], player_id: int, scope: int = GLOBAL_SCOPE, **increments: int
     ) -> None:
         """Add ``increments``, by column name, to a player's row in each of these periods."""
         for period in periods:
-            self._sums[scope, period, player_id].update(increments)
-
-    def write(self, tx: Connection) -> None:
-        """Apply the increments."""
-        _add_sums(tx, points, self._sums)
+            self.add_to((scope, period, player_id), increments)
 
 
 def add_unsettled(tx: Connection, daily_points: Mapping[tuple[str, int], int]) -> None:
@@ -92,7 +124,7 @@ def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
     results = list(results)
     unsettled_points = _lock_unsettled_points(tx, [result for result in results if result.day is not None])
     changes = BoardChanges()
-    players: defaultdict[tuple[Any, ...], Counter[str]] = defaultdict(Counter)
+    player_totals = _Increments(totals)
     for result in results:
         increments = {"points": result.points, "wins": int(result.won), "games": 1}
         periods = periods_of(result.day or local_day(result.closed_at, tz))
@@ -100,27 +132,21 @@ def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
         changes.add(periods, result.player_id, **increments, unsettled_points=-early_points)
         if result.group_id is not None:
             changes.add(periods, result.player_id, result.group_id, **increments)
-        total = players[result.player_id,]
-        total.update(increments, cracks=int(result.cracked), guesses=result.guesses)
+        increments |= {"cracks": int(result.cracked), "guesses": result.guesses}
+        total = player_totals.add_to((result.player_id,), increments)
         total["best"] = max(total["best"], result.points)
     changes.write(tx)
-    _add_sums(tx, totals, players)
+    player_totals.write(tx)
 
 
 def _lock_unsettled_points(tx: Connection, results: Collection[Result]) -> dict[tuple[str | None, int], int]:
     """Return the unsettled points of these results of dailies, by day and player id."""
-    params = {"days": {each.day for each in results}, "players": {each.player_id for each in results}}
-    rows = tx.execute(_LOCK_DAY_ROWS, params) if results else ()
-    return {(row.period, row.player_id): row.unsettled_points for row in rows}
-
-
-def _add_sums(tx: Connection, table: Table, sums: Mapping[tuple[Any, ...], Counter[str]]) -> None:
-    """Add ``sums``, by primary key, to the rows of a table."""
-    names = table.primary_key.columns.keys()
-    zeros = dict.fromkeys(table.c.keys(), 0)
     # Sorted, so that concurrent transactions lock rows in the same order.
-    if rows := [{**zeros, **dict(zip(names, key, strict=True)), **sums[key]} for key in sorted(sums)]:
-        tx.execute(_upsert_sums(tx.dialect.name, table), {"rows": rows})
+    keys = [
+        {"day": day, "player_id": id} for day, id in sorted((each.day, each.player_id) for each in results)
+    ]
+    rows = tx.execute(_lock_day_rows(tx.dialect.name), {"keys": keys}) if keys else ()
+    return {(day, player_id): unsettled_points or 0 for day, player_id, unsettled_points in rows}
 
 
 def has_uncounted_results(tx: Connection) -> bool:
@@ -161,16 +187,16 @@ def _upsert_sums(dialect: str, table: Table) -> Any:
     return insert.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=merged_values)
 
 
-_LOCK_DAY_ROWS = (
-    select(points.c.period, points.c.player_id, points.c.unsettled_points)
-    .where(
-        points.c.scope == GLOBAL_SCOPE,
-        in_list(points.c.period, "days"),
-        in_list(points.c.player_id, "players"),
+@cache
+def _lock_day_rows(dialect: str) -> Any:
+    """Build a query with one key lookup per row. Given a list of players, PostgreSQL may scan the whole day instead."""
+    key = rows_from_json(dialect, "keys", day=points.c.period.type, player_id=points.c.player_id.type)
+    lookup = select(points.c.unsettled_points).where(
+        points.c.scope == GLOBAL_SCOPE, points.c.period == key["day"], points.c.player_id == key["player_id"]
     )
-    .order_by(points.c.period, points.c.player_id)
-    .with_for_update()
-)
+    return select(*key.values(), lookup.with_for_update(of=points).scalar_subquery())
+
+
 _SELECT_ANY_UNCOUNTED = select(finishes.c.game_id).where(UNCOUNTED).limit(1)
 _SELECT_UNCOUNTED_RESULTS = (
     select(
