@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import json
+
 import sqlalchemy as sa
 
 from alembic import op
+from codemojex.store.errors import SchemaError
 
 revision = "0034"
 down_revision = "0033"
@@ -37,6 +40,15 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
+    # Without the progress, no release would ever record the remaining results.
+    for day, ending in op.get_bind().execute(
+        sa.text("SELECT day, ending FROM rooms WHERE ending IS NOT NULL")
+    ):
+        if json.loads(ending)["phase"] != "announce":
+            raise SchemaError(
+                f"Some players of the daily puzzle for {day} have no result yet. Run `codemojex repair --apply` to "
+                "record them, then downgrade again."
+            )
     op.drop_index("ix_schedules_kind_due_at", "schedules", if_exists=True)
     op.drop_index("ix_cards_game_id_chat_id", "cards", if_exists=True)
     op.drop_index("ix_rooms_ending", "rooms", if_exists=True)

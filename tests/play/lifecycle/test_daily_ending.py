@@ -26,8 +26,9 @@ from codemojex.play.privacy import forget
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.results.standings import standings
 from codemojex.play.views import stats
-from codemojex.store import heartbeats, schema
+from codemojex.store import heartbeats, revision, schema
 from codemojex.store.engine import open_store
+from codemojex.store.errors import SchemaError
 from codemojex.upkeep import daily_endings
 from codemojex.upkeep.queries import unsettled_points
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
@@ -43,7 +44,7 @@ DUE = datetime(2026, 12, 2, tzinfo=UTC) + daily.GRACE_PERIOD
 def in_batches(monkeypatch):
     """Treat every daily as large, and let the sweep record one result at a time."""
     monkeypatch.setattr(daily_ending, "SMALL_DAILY_GUESSES", 0)
-    monkeypatch.setattr(daily_endings, "BATCH_SIZES", {"SQLite": 1, "PostgreSQL": 1})
+    monkeypatch.setattr(daily_endings, "PACES", dict.fromkeys(daily_endings.PACES, daily_endings.Pace(1, 0)))
 
 
 async def crowded_daily(store, player_count=120):
@@ -230,6 +231,19 @@ async def test_the_audit_reports_an_ending_only_when_it_has_stalled(store, in_ba
 
     for now, game_ids in ((DUE + GRACE_PERIOD, []), (DUE + GRACE_PERIOD * 2, [table.game.id])):
         assert await store.read(lambda tx, now=now: violating_ids(tx, "finish_missing", now)) == game_ids
+
+
+async def test_a_downgrade_is_refused_until_the_results_are_recorded(sqlite_url, in_batches):
+    async with aclosing(open_store(sqlite_url)) as store:
+        table = await puzzle(store)
+        await crack(table, ADA)
+        await close(store, table.game.id)
+        with pytest.raises(SchemaError, match="repair --apply"):
+            revision.downgrade(sqlite_url, to="0030")
+
+        await record_results(store)
+
+    revision.downgrade(sqlite_url, to="0030")
 
 
 async def test_a_large_daily_stays_open_while_version_0_2_runs(store, in_batches):

@@ -17,11 +17,13 @@ import sys
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import aiohttp
 import redis.asyncio
 
 from codemojex.local.telegram import LocalTelegram
+from codemojex.play.lifecycle import daily_ending
 from codemojex.testing.setup import Servers, Setup, running_game
 
 from .in_flight import InFlight
@@ -48,6 +50,9 @@ class History(Stage):
         await self.meet()
         app = MiniAppScenes(self.game, self.database_url)
         for number, days_ago in enumerate(DAYS_AGO):
+            if days_ago == 0:
+                # The recording stops while yesterday's daily has its results, but its ending is not announced yet.
+                mock.patch.object(daily_ending, "_announce", return_value=None).start()
             if number:
                 step = END - timedelta(days=days_ago) - self.game.clock()
                 await self.game.pass_time(seconds=step.total_seconds())
