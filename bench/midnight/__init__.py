@@ -1,0 +1,1 @@
+"""The midnight benchmark: a crowded daily and a month end while other players keep guessing."""
