@@ -42,7 +42,7 @@ def describe_next_steps(plan: Plan) -> Iterator[str]:
     yield f"Log:      sudo journalctl -fu {plan.service}"
     yield "Update:   codemojex deploy, after an upgrade or a change of settings"
     if plan.settings.operator_chat_id is None:
-        yield "Alerts:   codemojex alerts, to be told in Telegram when something breaks"
+        yield "Alerts:   codemojex alerts, to get a Telegram message when something breaks"
     yield f"Undo:     sudo systemctl disable --now {plan.service} && sudo rm {plan.unit_file}"
     if plan.site:
         yield f"          Then clear MINIAPP_URL, delete the marked block in {CADDYFILE} and reload Caddy."

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import socket
 from collections.abc import Callable
@@ -131,4 +132,4 @@ def server(short_folder, monkeypatch, starts_processes):
 @pytest.fixture
 def needs_caddy():
     if shutil.which("caddy") is None:
-        pytest.skip("this machine has no caddy")
+        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)("this machine has no caddy")
