@@ -16,6 +16,7 @@ import typer
 from pydantic import SecretStr
 
 from codemojex.cli import echo
+from codemojex.cli.alerts import offer_alerts
 from codemojex.cli.bot_api import call_telegram
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json
@@ -71,9 +72,8 @@ def init(
     file = _open_settings_file()
     saved_values = {name: entry.value for name, entry in file.entries.items() if entry.value}
     token_from_file = None if token.strip() else _token_from_secret_file(file)
-    settings, username = _verified_settings(
-        file, token.strip() or token_from_file or saved_values.get("TELEGRAM_TOKEN")
-    )
+    known_token = token.strip() or token_from_file or saved_values.get("TELEGRAM_TOKEN")
+    settings, username = _verified_settings(file, known_token)
     changes = _changes_from_environment(
         file, saved_values, None if token_from_file else settings.token(), replace
     )
@@ -101,6 +101,8 @@ def init(
     if settings.database_url is None:
         settings.make_home()
     progress(revision.upgrade(settings.store_url, settings.daily_tz))
+    if not known_token and not as_json:  # a script that supplies the token expects no question
+        offer_alerts(settings, file)
     findings = runtime.run(lambda: run_checks(read_settings()))
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:

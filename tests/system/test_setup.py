@@ -132,6 +132,19 @@ async def test_init_interrupted_after_creating_the_database_has_saved_every_sett
     assert dotenv_values(short_folder / ".env")["BACKUP_DIR"] == f"{short_folder}/backups"
 
 
+async def test_init_offers_alerts_only_if_it_asked_for_the_token(init, monkeypatch):
+    token, run = init
+    offers = []
+    monkeypatch.setattr(
+        "codemojex.cli.setup.offer_alerts", lambda settings, _: offers.append(settings.token())
+    )
+
+    await run(stdin=token)
+    await run()
+
+    assert offers == [token]
+
+
 async def test_init_keeps_backups_off_if_the_setting_is_empty(init, short_folder):
     token, run = init
     (short_folder / ".env").write_text("BACKUP_DIR=\n")
