@@ -18,7 +18,8 @@ jobs:
     # Debian packages Chromium without snap, and .ci/run installs it when it runs as root.
     container:
       image: node:20-bookworm
-      options: --init --shm-size 2g
+      # The deployment test creates namespaces and mounts, which needs privileges.
+      options: --init --shm-size 2g --privileged
     timeout-minutes: 40
     steps:
       - name: Install Python and the servers
