@@ -121,9 +121,6 @@ class Workload:
             "the sweep: old update records": await self._write(
                 lambda tx: retention.delete_old_updates(tx, cutoff, 200)
             ),
-            "the sweep: strangers among 100 people": await self._write(
-                lambda tx: sweep.forget_unregistered(tx, 100)
-            ),
         }
 
     async def audit(self) -> Timings:

@@ -35,7 +35,7 @@ class Claimant:
 
 def read_claimant(tx: Connection, token_bot_id: int | None) -> Claimant:
     """Describe the deployment that uses this database. This works at any schema revision."""
-    usage = read_usage(tx)
+    usage = read_usage(tx, count_up_to=1)
     roles = read_roles(tx) if inspect(tx).has_table(schema.heartbeats.name) else []
     is_new = usage == Usage()
     # Ignore the bot role: it claims no jobs, and its heartbeat still looks alive for a while after a failed start.

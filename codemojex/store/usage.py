@@ -22,10 +22,13 @@ class Usage:
         return self.players > 0 and (bot_id is None or self.bot_id in (None, bot_id))
 
 
-def read_usage(tx: Connection, ignored_players: Collection[int] = ()) -> Usage:
+def read_usage(
+    tx: Connection, ignored_players: Collection[int] = (), count_up_to: int | None = None
+) -> Usage:
     """Return the database's owning bot and player count. This works even if it has no tables yet."""
     tables, player = inspect(tx).get_table_names(), schema.players.c.id
-    count = select(func.count()).where(player > 0, player.not_in(ignored_players))
+    counted_players = select(player).where(player > 0, player.not_in(ignored_players)).limit(count_up_to)
+    count = select(func.count()).select_from(counted_players.subquery())
     return Usage(
         deployment.known_owner(tx) if schema.deployment.name in tables else None,
         tx.execute(count).scalar_one() if schema.players.name in tables else 0,

@@ -28,6 +28,7 @@ from codemojex.play.privacy.forget import forget, forget_batch
 from codemojex.play.privacy.requests import Request, RequestKind
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown
+from codemojex.upkeep import unregistered
 from emq import mint
 
 log = structlog.get_logger(__name__)
@@ -164,6 +165,7 @@ class PrivacyWorker:
                 requests.advance(tx, request, deleted_count)
                 return []
             forget_result = forget(tx, player, self._mark(player.id), now, mint, self._tz)
+            unregistered.erase_later(tx, player.id, now)
             confirmation = kinds.TEXT.to(player.id, {"text": request.answer})
             return [*forget_result.notices, *outbox.write_many(tx, mint, now, [confirmation])]
 

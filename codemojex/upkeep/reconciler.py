@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Callable, Sequence
 from datetime import datetime
+from functools import partial
 
 import structlog
 
@@ -71,14 +72,18 @@ class Reconciler:
         _warn_if_any(
             "dropped messages to deleted players", event_key="sweep.messages_dropped", count=dropped_count
         )
-        released_count = await self._store.transact(lambda tx: sweep.expire_future_claims(tx, now))
+        released_count = exhausted_count = 0
+        async for chats in sweep.pending_chat_ranges(self._store.read):
+            released_count += await self._store.transact(
+                partial(sweep.expire_future_claims, chats=chats, now=now)
+            )
+            exhausted_count += await self._store.transact(
+                partial(sweep.mark_exhausted_delivered, chats=chats, limit=_BATCH_SIZE, now=now)
+            )
         _warn_if_any(
             "resending messages whose send time was in the future",
             event_key="sweep.messages_released",
             count=released_count,
-        )
-        exhausted_count = await self._store.transact(
-            lambda tx: sweep.mark_exhausted_delivered(tx, _BATCH_SIZE, now)
         )
         _warn_if_any(
             "gave up on messages sent twice without a reply; assuming delivery",
@@ -122,7 +127,14 @@ class Reconciler:
         return removed_jobs
 
     async def _overdue_notices(self, now: datetime) -> list[NoticeRef]:
-        return await self._store.read(lambda tx: sweep.overdue_notices(tx, _BATCH_SIZE, now))
+        refs: list[NoticeRef] = []
+        async for chats in sweep.pending_chat_ranges(self._store.read):
+            refs += await self._store.read(
+                partial(sweep.overdue_notices, chats=chats, limit=_BATCH_SIZE - len(refs), now=now)
+            )
+            if len(refs) == _BATCH_SIZE:
+                break
+        return refs
 
     async def _requeue_dead_letters(self) -> None:
         """Requeue dead-lettered guesses that have no score, and remove dead letters that match no guess."""

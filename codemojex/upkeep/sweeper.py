@@ -10,6 +10,7 @@ import asyncio
 import contextlib
 import math
 import time
+from collections import deque
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
@@ -30,12 +31,15 @@ from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
 from codemojex.play.results import points
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
-from codemojex.store.engine import Store, StoreDown
+from codemojex.store.engine import Store, StoreDown, Work
+from codemojex.store.ranges import ranges
+from codemojex.store.schema import guesses
 from codemojex.upkeep import unreadable_notices
 from codemojex.upkeep.daily_endings import DailyEndings
 from codemojex.upkeep.queries import broadcasts, future_times, sweep, unsettled_points
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import Retention, RetentionTimes
+from codemojex.upkeep.unregistered import UnregisteredPeople
 from emq import mint
 
 log = structlog.get_logger(__name__)
@@ -44,6 +48,9 @@ _BATCH_SIZE = 1_000
 _RESCHEDULE_BATCH_SIZE = 100  # rows per transaction; kept small because some rows need their own statement
 _POINTS_BATCH_SIZE = 250  # players per transaction; each has a row in four leaderboards
 _OMITTED_FINISHERS_INTERVAL = timedelta(minutes=1)
+_MAX_BULK_BATCHES = 20  # per sweep, so that the other steps are not delayed
+# Every process that admits or scores guesses also sweeps, so few guesses are newer than the last sweep.
+_GUESSES_CHECKED_AT_START = 5_000
 _INFREQUENT_STEP_INTERVAL = timedelta(minutes=10)
 _SHUTDOWN_TIMEOUT_S = 0.5
 # Transient errors, which the next sweep retries.
@@ -121,13 +128,14 @@ class Sweeper:
         self._steps: list[tuple[SweepStep, timedelta | None]] = [
             (self._reschedule, _INFREQUENT_STEP_INTERVAL),
             (self._settle, None),
+            (self._settle_after_new_guesses, None),
             (self._start_scheduled, None),
             (self._write_missing_notices, None),
             (self._restore_unreadable, None),
             (self._remind, None),
             (self._broadcast, None),
             (reconciler.repair_notices, _INFREQUENT_STEP_INTERVAL),
-            (self._forget_unregistered, _INFREQUENT_STEP_INTERVAL),
+            (UnregisteredPeople(store).forget_some, None),
             (self._add_uncounted_points, None),
             (self._clear_unsettled_points, None),
             (self._add_omitted_finishers, _OMITTED_FINISHERS_INTERVAL),
@@ -138,6 +146,7 @@ class Sweeper:
             (self._end_dailies, None),
         ]
         self._last_run_at: dict[SweepStep, datetime] = {}
+        self._latest_guess_ids: deque[str] = deque(maxlen=2)  # as of the last two sweeps
 
     async def run(self) -> None:
         """Sweep immediately and then at each interval until `stop` is called. Outages only delay the sweep."""
@@ -181,6 +190,7 @@ class Sweeper:
         now, reconciler = self._clock(), self._reconciler
         for step in (
             self._settle,
+            self._settle_after_new_guesses,
             self._write_missing_notices,
             self._restore_unreadable,
             reconciler.repair_notices,
@@ -216,7 +226,14 @@ class Sweeper:
         reschedule_batch = partial(
             future_times.reschedule, now=now, tz=self._intervals.tz, limit=_RESCHEDULE_BATCH_SIZE
         )
-        while not self._stop.is_set() and (count := await self._store.transact(reschedule_batch)):
+        count = 0
+        while not self._stop.is_set() and (batch_count := await self._store.transact(reschedule_batch)):
+            count += batch_count
+        async for chats in sweep.pending_chat_ranges(self._store.read):
+            count += await self._store.transact(
+                partial(future_times.reschedule_notices, chats=chats, now=now)
+            )
+        if count:
             log.warning("rescheduled work dated in the future", event_key="sweep.rescheduled", count=count)
 
     async def _write_missing_notices(self, now: datetime) -> None:
@@ -238,25 +255,20 @@ class Sweeper:
             self._announce(refs)
 
     async def _remind(self, now: datetime) -> None:
-        """Queue one batch of due reminders. Batching is needed because thousands of players may share an hour."""
-        if not await self._store.read(lambda tx: reminders.any_due(tx, now)):
-            return
+        """Queue due reminders. Many need no message, because the player has already finished the daily."""
         remind = partial(reminders.remind, mint=mint, now=now, tz=self._intervals.tz, limit=MAX_PENDING_BULK)
-        self._announce(await self._store.transact(remind))
+        await self._fill_outbox(partial(reminders.any_due, now=now), remind)
 
     async def _broadcast(self, now: datetime) -> None:
-        """Queue the next batch of the running broadcast."""
-        if not await self._store.read(broadcasts.is_due):
-            return
-        self._announce(await self._store.transact(lambda tx: broadcasts.queue_batch(tx, mint, now)))
+        """Queue the next messages of the running broadcast."""
+        await self._fill_outbox(broadcasts.is_due, partial(broadcasts.queue_batch, mint=mint, now=now))
 
-    async def _forget_unregistered(self, now: datetime) -> None:
-        """Erase the data of people who are not registered players."""
-        after: int | None = 0
-        while after is not None and not self._stop.is_set():
-            # Work in batches, because on SQLite a transaction blocks all other writers.
-            forget = partial(sweep.forget_unregistered, limit=_BATCH_SIZE, after=after)
-            after = (await self._store.transact(forget, long=True)).last_id
+    async def _fill_outbox(self, is_due: Work[bool], queue_batch: Work[list[NoticeRef]]) -> None:
+        """Queue batches of bulk messages while the outbox has room for them, up to the limit of one sweep."""
+        for _ in range(_MAX_BULK_BATCHES):
+            if self._stop.is_set() or not await self._store.read(is_due):
+                return
+            self._announce(await self._store.transact(queue_batch))
 
     async def _add_uncounted_points(self, now: datetime) -> None:
         """Add the results that version 0.1.0 wrote during a rolling upgrade to the points and totals."""
@@ -341,6 +353,28 @@ class Sweeper:
         await self._store.transact(lambda tx: enqueued.mark_enqueued(tx, enqueued_ids, now))
 
     async def _settle(self, now: datetime) -> None:
+        due_game_ids = await self._store.read(lambda tx: sweep.games_to_settle(tx, now, self._intervals.tz))
+        await self._settle_games(due_game_ids, now)
+
+    async def _settle_after_new_guesses(self, now: datetime) -> None:
+        """Settle the games that the guesses since the sweep before last should have ended.
+
+        The extra sweep allows for guesses that were committed out of order.
+        """
+        # Ids that were minted while the clock was ahead must not become the starting point.
+        find_latest = partial(sweep.latest_guess_id, before=mint("JOB"))
+        latest_id = await self._store.read(find_latest)
+        if self._latest_guess_ids:
+            after = min(latest_id, *self._latest_guess_ids)
+        else:
+            after = await self._store.read(partial(find_latest, skip=_GUESSES_CHECKED_AT_START))
+        game_ids: set[int] = set()
+        async for guess_ids in ranges(self._store.read, guesses.c.id, after=after, size=_BATCH_SIZE):
+            game_ids.update(await self._store.read(partial(sweep.games_ended_by, guess_ids=guess_ids)))
+        await self._settle_games(sorted(game_ids), now)
+        self._latest_guess_ids.append(latest_id)
+
+    async def _settle_games(self, game_ids: Sequence[int], now: datetime) -> None:
         async def settle(game_id: int) -> None:
             result = await self._store.transact(
                 lambda tx: settlement.settle(tx, game_id, now, mint, tz=self._intervals.tz)
@@ -349,9 +383,7 @@ class Sweeper:
                 self.counts.settled += 1
                 self._announce(result.notices)
 
-        await self._for_each(
-            await self._store.read(lambda tx: sweep.games_to_settle(tx, now, self._intervals.tz)), settle
-        )
+        await self._for_each(game_ids, settle)
 
     async def _start_scheduled(self, now: datetime) -> None:
         """Start the scheduled games and posts that are due."""

@@ -8,7 +8,10 @@ from __future__ import annotations
 import asyncio
 from datetime import timedelta
 
-from codemojex.upkeep.queries import sweep
+from sqlalchemy import select
+
+from codemojex.store.schema import notices
+from codemojex.upkeep.queries import future_times
 
 
 async def test_first_sweep_finishes_before_a_flow_test_starts(game):
@@ -16,9 +19,9 @@ async def test_first_sweep_finishes_before_a_flow_test_starts(game):
 
 
 async def test_overlapping_sweeps_run_a_ten_minute_step_once(game, monkeypatch):
-    calls, forget = [], sweep.forget_unregistered
+    calls, reschedule = [], future_times.reschedule
     monkeypatch.setattr(
-        sweep, "forget_unregistered", lambda tx, **page: calls.append(1) or forget(tx, **page)
+        future_times, "reschedule", lambda tx, **options: calls.append(1) or reschedule(tx, **options)
     )
     game.clock.forward(timedelta(minutes=15))
 
@@ -38,3 +41,13 @@ async def test_unregistered_user_gets_a_new_menu_after_the_sweep_deletes_the_old
 
     assert len(ada.chat.messages) == 2
     assert "pizza" in ada.last
+
+
+async def test_sweep_erases_the_confirmation_sent_to_a_forgotten_player(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    await ada.says("/privacy forget yes")
+    await game.pass_time(minutes=15)
+
+    chat_ids = await game.app.store.read(lambda tx: set(tx.scalars(select(notices.c.chat_id))))
+    assert ada.id not in chat_ids

@@ -35,6 +35,7 @@ from codemojex.play.views import boards, leaderboards, scorecards, stats
 from codemojex.play.views.points import points_board
 from codemojex.store.engine import open_store
 from codemojex.upkeep.queries import future_times, retention, sweep
+from codemojex.upkeep.unregistered import UnregisteredPeople
 from tests.play import plans
 from tests.play.actions.front_end import Dispatched, new_runner
 from tests.play.actions.miniapp import app as in_app
@@ -125,8 +126,7 @@ async def _stranger(table):
         outbox.mark_delivered(tx, [ref.id], 1, T0)
 
     await table.store.transact(answered)
-    result = await table.store.transact(lambda tx: sweep.forget_unregistered(tx, 10))
-    assert result.people == 1
+    await UnregisteredPeople(table.store).forget_some(T0)
 
 
 async def _operator(table):

@@ -12,6 +12,7 @@ from codemojex.play.lifecycle.schedules import ScheduleKind
 from codemojex.play.outbox import outbox
 from codemojex.play.rooms import preferences
 from codemojex.store import schema
+from codemojex.store.ranges import whole_range
 from codemojex.upkeep.queries import future_times, sweep
 from tests.play import makers
 from tests.play.makers import ADA, GROUP, Table, group, mint, rows
@@ -43,7 +44,12 @@ async def plan_everything(store, at: datetime, monkeypatch) -> Table:
 
 
 async def reschedule(store, now: datetime) -> int:
-    return await store.transact(lambda tx: future_times.reschedule(tx, now, "UTC", 10))
+    chats = whole_range(schema.notices.c.chat_id)
+    return await store.transact(
+        lambda tx: (
+            future_times.reschedule(tx, now, "UTC", 10) + future_times.reschedule_notices(tx, chats, now)
+        )
+    )
 
 
 async def test_work_scheduled_while_the_clock_was_ahead_is_rescheduled(store, now, monkeypatch):

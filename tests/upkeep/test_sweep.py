@@ -14,6 +14,7 @@ from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
 from codemojex.store import schema
+from codemojex.upkeep import unregistered
 from codemojex.upkeep.queries import retention, sweep
 from tests.play.makers import (
     ADA,
@@ -247,11 +248,13 @@ async def test_data_of_an_unregistered_person_is_erased_once_nothing_is_pending(
 
     refs = await store.transact(answer)
 
-    # Nothing is erased while the reply is pending.
-    assert await forget_strangers(store) == 0
+    # Nothing is erased while the reply is pending, however long that takes.
+    people = unregistered.UnregisteredPeople(store)
+    for minutes in (0, 15, 30):
+        await people.forget_some(T0 + timedelta(minutes=minutes))
+    assert len(await rows(store, schema.told_once)) == 1
     await store.transact(lambda tx: outbox.mark_delivered(tx, [ref.id for ref in refs], 1, T0))
-    assert await forget_strangers(store) == 1
-    assert await forget_strangers(store) == 0
+    await people.forget_some(T0 + timedelta(minutes=45))
 
     # The update's id is kept, so a redelivery is still recognized.
     assert [row.chat_id for row in await rows(store, schema.notices)] == [ADA.id, GROUP]
@@ -260,36 +263,27 @@ async def test_data_of_an_unregistered_person_is_erased_once_nothing_is_pending(
     assert await rows(store, schema.told_once) == []
 
 
-async def test_unregistered_people_are_scanned_in_pages(store):
+async def test_search_for_unregistered_people_is_spread_over_sweeps(store, monkeypatch):
+    monkeypatch.setattr(unregistered, "_UPDATES_PER_RANGE", 2)
+    monkeypatch.setattr(unregistered, "_RANGES_PER_SWEEP", 3)
+
     # Ada has many updates, and three strangers have one or two each.
     def record(tx):
         players.upsert_player(tx, ADA, T0)
         for n, chat_id in enumerate(
             [ADA.id] * 5 + [STRANGER, STRANGER + 1, STRANGER + 1, STRANGER + 2, GROUP]
         ):
-            updates.record(tx, UpdateKey(n, "message", chat_id, n), "handled", T0)
+            updates.record(tx, UpdateKey(n, "message", chat_id, n), "handled", T0 + timedelta(seconds=n))
 
     await store.transact(record)
+    people, erased_counts = unregistered.UnregisteredPeople(store), []
 
-    results, after = [], 0
-    while after is not None:
-        result = await store.transact(lambda tx, after=after: sweep.forget_unregistered(tx, 2, after))
-        results.append(result)
-        after = result.last_id
+    for _ in range(2):
+        await people.forget_some(T0 + timedelta(minutes=1))
+        erased_counts.append(sum(row.chat_id is None for row in await rows(store, schema.updates)))
 
-    # Each person is examined once.
-    assert sum(result.people for result in results) == 3
-    assert [result.last_id for result in results] == [
-        sorted([ADA.id, STRANGER, STRANGER + 1, STRANGER + 2])[n] for n in (1, 3)
-    ] + [None]
+    assert erased_counts == [1, 4]
     assert [row.chat_id for row in await rows(store, schema.updates)] == [ADA.id] * 5 + [None] * 4 + [GROUP]
-
-
-async def forget_strangers(store):
-    """Run one full scan and return the number of people forgotten."""
-    result = await store.transact(lambda tx: sweep.forget_unregistered(tx, 100))
-    assert result.last_id is None
-    return result.people
 
 
 async def test_old_failed_updates_are_deleted(store):

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import dataclass
 from datetime import datetime
+from weakref import WeakKeyDictionary
 
 from sqlalchemy import (
     Connection,
+    Engine,
     exists,
     func,
     or_,
@@ -16,12 +19,17 @@ from sqlalchemy import (
 from codemojex.play.outbox.outbox import PENDING, SENDABLE
 from codemojex.store.predicates import IS_OPEN, is_waiting
 from codemojex.store.schema import (
+    AnyRow,
+    AnySelect,
     coachings,
     games,
     guesses,
     notices,
     requests,
 )
+
+LARGE_COUNT_MAX_AGE_S = 60.0
+_LARGE_BACKLOG = 5_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,19 +54,47 @@ class Backlog:
 
 
 def backlog(tx: Connection) -> Backlog:
-    """Return the current backlog."""
-    # Find the oldest row by its timestamp rather than by min(id), for which the query planner might scan the whole
-    # table.
-    unscored_query = select(func.count(), func.min(guesses.c.admitted_at)).where(
-        is_waiting(), guesses.c.scored_at.is_(None)
-    )
-    pending_query = select(func.count(), func.min(notices.c.created_at)).where(PENDING)
+    """Return the current backlog. Large counts may be up to `LARGE_COUNT_MAX_AGE_S` old."""
     return Backlog(
-        tx.execute(select(func.count()).where(games.c.state == IS_OPEN)).scalar_one(),
-        tx.execute(select(func.count()).where(is_waiting(), guesses.c.enqueued_at.is_(None))).scalar_one(),
-        *tx.execute(unscored_query).one(),
-        *tx.execute(pending_query).one(),
+        *_OPEN_GAMES.read(tx),
+        *_UNQUEUED_GUESSES.read(tx),
+        *_UNSCORED_GUESSES.read(tx),
+        *_PENDING_NOTICES.read(tx),
     )
+
+
+class _Count:
+    """A query whose first column is a count. A large result is reused, because counting reads every counted row.
+
+    Readiness checks, metrics and the console may each ask every second, and abandoned games are never closed.
+    """
+
+    def __init__(self, query: AnySelect, large: int) -> None:
+        self._query = query
+        self._large = large
+        self._results: WeakKeyDictionary[Engine, tuple[float, AnyRow]] = WeakKeyDictionary()
+
+    def read(self, tx: Connection) -> AnyRow:
+        now = time.monotonic()
+        read_at, row = self._results.get(tx.engine, (now, None))
+        if row is None or row[0] < self._large or now - read_at >= LARGE_COUNT_MAX_AGE_S:
+            row = tx.execute(self._query).one()
+            self._results[tx.engine] = now, row
+        return row
+
+
+_OPEN_GAMES = _Count(select(func.count()).where(games.c.state == IS_OPEN), large=100)
+_UNQUEUED_GUESSES = _Count(
+    select(func.count()).where(is_waiting(), guesses.c.enqueued_at.is_(None)), large=_LARGE_BACKLOG
+)
+# Find the oldest row by its timestamp rather than by min(id), for which the query planner might scan the whole table.
+_UNSCORED_GUESSES = _Count(
+    select(func.count(), func.min(guesses.c.admitted_at)).where(is_waiting(), guesses.c.scored_at.is_(None)),
+    large=_LARGE_BACKLOG,
+)
+_PENDING_NOTICES = _Count(
+    select(func.count(), func.min(notices.c.created_at)).where(PENDING), large=_LARGE_BACKLOG
+)
 
 
 def has_pending_work(tx: Connection) -> bool:

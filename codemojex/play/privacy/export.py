@@ -28,7 +28,7 @@ from sqlalchemy import (
 )
 
 from codemojex.store.postgres import plan_each_call
-from codemojex.store.predicates import IS_CLOSED, IS_OPEN
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row
 from codemojex.store.schema import (
     NOT_FOR_CHAT_OWNER,
     AnySelect,
@@ -184,12 +184,11 @@ def _has_guessed(player_id: int) -> ColumnElement[bool]:
     return exists().where(guesses.c.game_id == games.c.id, guesses.c.player_id == player_id)
 
 
-_SELECT_OPEN_GAME_IDS = select(games.c.id).where(games.c.state == IS_OPEN)
-
-
-def _is_open_game(player_id: int) -> ColumnElement[bool]:
-    """Match the player's open games. The subquery keeps SQLite from scanning all games to satisfy ORDER BY."""
-    return games.c.id.in_(_SELECT_OPEN_GAME_IDS.where(_has_guessed(player_id)))
+def _select_open_game_ids(player_id: int) -> AnySelect:
+    """Select the open games in which a player has guessed. The query starts from their guesses, not from the games."""
+    guess, game = guesses.alias("own_guess"), games.alias("its_game")
+    is_open = any_row(game.c.id, game.c.id == guess.c.game_id, game.c.state == IS_OPEN)
+    return select(guess.c.game_id).where(guess.c.player_id == player_id, is_open)
 
 
 def _has_finished(player_id: int) -> ColumnElement[bool]:
@@ -268,7 +267,9 @@ _SUBJECTS = (
         ),
     ),
     _Subject(
-        "games", [games.c.id], lambda player_id: _games_query(player_id).where(_is_open_game(player_id))
+        "games",
+        [games.c.id],
+        lambda player_id: _games_query(player_id).where(games.c.id.in_(_select_open_game_ids(player_id))),
     ),
     _Subject(
         "games",
@@ -289,7 +290,9 @@ _SUBJECTS = (
     _Subject(
         "guesses",
         _ORDER_BY_GAME,
-        _for_player(_SELECT_GUESSES, guesses.c.player_id, guesses.c.game_id.in_(_SELECT_OPEN_GAME_IDS)),
+        lambda player_id: _SELECT_GUESSES.where(
+            guesses.c.player_id == player_id, guesses.c.game_id.in_(_select_open_game_ids(player_id))
+        ),
     ),
     *map(_table_subject, (challenges, pins, hints, coachings, votes, drafts)),
     _table_subject(finishes, *_ORDER_BY_CLOSE_TIME),

@@ -219,7 +219,7 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     """Forget a person, so that no row of any table holds their id, name or settings.
 
     Their solo game is given up. Shared games, open or finished, keep their guesses under a pseudonym. Rows that the
-    caller writes afterwards, such as a confirmation, are erased by `sweep.forget_unregistered` once they are sent.
+    caller writes afterwards, such as a confirmation, are erased by `upkeep.unregistered` once they are sent.
 
     Args:
         mark: their keyed hash; see `pseudonyms`. If they return, their guesses and hints in open games still count.

@@ -7,22 +7,24 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from itertools import islice
 
-from sqlalchemy import Connection, bindparam, exists, func, select, update
+from sqlalchemy import Connection, bindparam, func, or_, select, update
 
 from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.languages import DEFAULT, language_for
 from codemojex.play.rooms.rooms import RoomKind
+from codemojex.store.predicates import any_row
 from codemojex.store.schema import AnyRow, broadcasts, notices, players, rooms, updates
 
 OPT_OUT_SETTING = "news"
 """The setting with which a player opts out."""
-_NO_LIMIT = 1 << 40
+_PLAYERS_PER_BATCH = 1_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,17 +103,21 @@ def count_unqueued(tx: Connection) -> int:
 
 def count_recipients(tx: Connection, after: int = 0) -> dict[str, int]:
     """Count the recipients with ids above ``after``, by language."""
-    recipients = tx.execute(_SELECT_REACHABLE_PLAYERS, {"after": after, "limit": _NO_LIMIT})
-    return dict(Counter(_language(player) for player in recipients if _wants_news(player)))
+    counts: Counter[str] = Counter()
+    while page := _read_players(tx, after):
+        counts.update(_language(player) for player in page if _is_recipient(player))
+        after = page[-1].id
+    return dict(counts)
 
 
 def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
-    """Queue the running broadcast for as many more players as the outbox has room for."""
+    """Queue the running broadcast for the recipients among the next players, as far as the outbox has room."""
     row = tx.execute(_LOCK_RUNNING_BROADCAST).one_or_none()
-    if row is None or not (limit := outbox.bulk_capacity(tx)):
+    if row is None or not (capacity := outbox.bulk_capacity(tx)):
         return []
     texts: dict[str, str] = json.loads(row.words)
-    recipients = tx.execute(_SELECT_REACHABLE_PLAYERS, {"after": row.after, "limit": limit}).all()
+    page = _read_players(tx, row.after)
+    recipients = list(islice(filter(_is_recipient, page), capacity))
     # A release that lacks some of our languages may have started the broadcast.
     texts = dict.fromkeys(map(_language, recipients), texts[DEFAULT]) | texts
     drafts = [
@@ -119,20 +125,26 @@ def queue_batch(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
             player.id, {"text": texts[_language(player)]}, priority=Priority.BULK, broadcast_id=row.id
         )
         for player in recipients
-        if _wants_news(player)
     ]
-    progress = {"after": recipients[-1].id if recipients else row.after, "told": row.told + len(drafts)}
-    end_values = {} if len(recipients) == limit else {"ended_at": now}
+    is_full = len(recipients) == capacity
+    handled = recipients if is_full else page
+    progress = {"after": handled[-1].id if handled else row.after, "told": row.told + len(drafts)}
+    end_values = {} if is_full or len(page) == _PLAYERS_PER_BATCH else {"ended_at": now}
     tx.execute(update(broadcasts).where(broadcasts.c.id == row.id).values(**progress, **end_values))
     return outbox.write_many(tx, mint, now, drafts)
+
+
+def _read_players(tx: Connection, after: int) -> Sequence[AnyRow]:
+    return tx.execute(_SELECT_PLAYERS, {"after": after, "limit": _PLAYERS_PER_BATCH}).all()
 
 
 def _language(player: AnyRow) -> str:
     return str(player.locale or language_for(player.language))
 
 
-def _wants_news(player: AnyRow) -> bool:
-    return player.settings is None or json.loads(player.settings).get(OPT_OUT_SETTING) != "off"
+def _is_recipient(player: AnyRow) -> bool:
+    has_opted_out = player.settings is not None and json.loads(player.settings).get(OPT_OUT_SETTING) == "off"
+    return bool(player.is_reachable) and not has_opted_out
 
 
 _IS_RUNNING = broadcasts.c.ended_at.is_(None)
@@ -141,13 +153,15 @@ _LOCK_RUNNING_BROADCAST = (
 )
 # A bot can message only users who have sent it a private message. The private chat's id is the user's id. The chat has
 # a room once the user has started or played there; until then, only their recent updates show that it exists.
-_HAS_PRIVATE_CHAT = exists().where(
-    rooms.c.chat_id == players.c.id, rooms.c.kind == RoomKind.PRIVATE
-) | exists().where(updates.c.chat_id == players.c.id)
-_SELECT_REACHABLE_PLAYERS = (
-    select(players.c.id, players.c.locale, players.c.language, players.c.settings)
-    .where(players.c.id > bindparam("after"), _HAS_PRIVATE_CHAT)
-    .where(players.c.unreachable_at.is_(None), players.c.banned_at.is_(None))
+_HAS_PRIVATE_CHAT = or_(
+    any_row(rooms.c.id, rooms.c.chat_id == players.c.id, rooms.c.kind == RoomKind.PRIVATE),
+    any_row(updates.c.chat_id, updates.c.chat_id == players.c.id),
+)
+_IS_REACHABLE = players.c.unreachable_at.is_(None) & players.c.banned_at.is_(None) & _HAS_PRIVATE_CHAT
+# Unreachable players are selected too. Filtering them out could read any number of rows before reaching the limit.
+_SELECT_PLAYERS = (
+    select(*players.c["id", "locale", "language", "settings"], _IS_REACHABLE.label("is_reachable"))
+    .where(players.c.id > bindparam("after"))
     .order_by(players.c.id)
     .limit(bindparam("limit"))
 )

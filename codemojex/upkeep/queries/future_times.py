@@ -13,6 +13,7 @@ from codemojex.play.rooms import rooms
 from codemojex.store import changes
 from codemojex.store.clock import database_time
 from codemojex.store.predicates import IS_OPEN, is_waiting
+from codemojex.store.ranges import Range, in_range
 from codemojex.store.schema import games, guesses, notices, reminders, schedules
 from codemojex.store.steady_time import MAX_CLOCK_STEP
 
@@ -20,18 +21,33 @@ _MAX_LEAD_TIME = timedelta(days=2)  # reminders and daily posts are due by tomor
 
 
 def reschedule(tx: Connection, now: datetime, tz: str, limit: int) -> int:
-    """Reschedule up to ``limit`` future-dated rows of each kind, and return the total number."""
-    # Treat a time as future-dated only if it is ahead of both the game clock and the database server's clock. While a
-    # clock jump is unconfirmed, either one may be right.
-    future_cutoff = max(now, database_time(tx)) + MAX_CLOCK_STEP
+    """Reschedule up to ``limit`` future-dated rows of each kind, except notices, and return the total number."""
+    future_cutoff = _future_cutoff(tx, now)
     return (
         _restart_timers(tx, now, future_cutoff, limit)
         + _reset_guess_times(tx, now, future_cutoff, limit)
-        + _reset_notice_times(tx, now, future_cutoff, limit)
         + _recheck_reminders(tx, now, future_cutoff, limit)
         + _reschedule_rounds(tx, now, future_cutoff, limit)
         + _reschedule_posts(tx, now, future_cutoff, limit, tz)
     )
+
+
+def reschedule_notices(tx: Connection, chats: Range, now: datetime) -> int:
+    """Reset the future-dated notices of a range of chats to ``now``, and return how many.
+
+    The notifier's poll then finds them if their wake-up was lost.
+    """
+    query = select(notices.c.id).where(
+        PENDING, in_range(notices.c.chat_id), notices.c.created_at > _future_cutoff(tx, now)
+    )
+    is_selected = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
+    return tx.execute(update(notices).where(is_selected).values(created_at=now), chats).rowcount
+
+
+def _future_cutoff(tx: Connection, now: datetime) -> datetime:
+    # Treat a time as future-dated only if it is ahead of both the game clock and the database server's clock. While a
+    # clock jump is unconfirmed, either one may be right.
+    return max(now, database_time(tx)) + MAX_CLOCK_STEP
 
 
 def _restart_timers(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:
@@ -58,13 +74,6 @@ def _reset_guess_times(tx: Connection, now: datetime, future_cutoff: datetime, l
     ids = sorted(tx.scalars(query.limit(limit)))
     mark_enqueued(tx, ids, now)
     return len(ids)
-
-
-def _reset_notice_times(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:
-    """Reset future-dated notices to ``now``, so that the notifier's poll finds them if their wake-up was lost."""
-    query = select(notices.c.id).where(PENDING, notices.c.created_at > future_cutoff).limit(limit)
-    is_selected = notices.c.id.in_(query.with_for_update(skip_locked=True, key_share=True).correlate(None))
-    return tx.execute(update(notices).where(is_selected).values(created_at=now)).rowcount
 
 
 def _recheck_reminders(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:

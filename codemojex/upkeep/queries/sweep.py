@@ -6,20 +6,18 @@ backlog and not on the size of the history.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import AsyncIterator, Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
 from sqlalchemy import (
-    ColumnElement,
     Connection,
     bindparam,
-    delete,
     exists,
     func,
-    literal,
     or_,
     select,
+    union,
     update,
 )
 
@@ -48,34 +46,17 @@ from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.results.standings import standings
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.locks import lock_guess_ids
-from codemojex.store.predicates import IS_OPEN, is_crack, is_waiting
+from codemojex.store.predicates import IS_OPEN, any_row, is_crack, is_waiting
+from codemojex.store.ranges import Range, Read, in_range, ranges
 from codemojex.store.schema import (
-    NOT_FOR_CHAT_OWNER,
-    AnySelect,
     games,
     guesses,
     notices,
-    players,
     rooms,
-    told_once,
-    updates,
 )
 from codemojex.store.statements import chunks
 
 FORGOTTEN_REASON = "forgotten"
-
-
-@dataclass(frozen=True, slots=True)
-class ForgetResult:
-    """The result of one call to `forget_unregistered`.
-
-    Attributes:
-        people: the number of people whose data was erased.
-        last_id: the last id that was examined, or None if the scan is complete.
-    """
-
-    people: int
-    last_id: int | None
 
 
 def stuck_guesses(
@@ -120,43 +101,63 @@ def scored_by_id(tx: Connection, ids: Sequence[str]) -> dict[str, bool]:
     return is_scored_by_id
 
 
-def _select_unsettled() -> AnySelect:
-    """Build the query for open games that are due to end.
-
-    Such a game has timed out, is past its day, has a correct guess or has no guesses left.
-
-    A correct guess does not end a daily puzzle, which continues for the other players.
-    """
-
-    def in_room(*conditions: ColumnElement[bool]) -> ColumnElement[bool]:
-        return exists().where(rooms.c.id == games.c.room_id, *conditions)
-
-    def has_guess(condition: ColumnElement[bool]) -> ColumnElement[bool]:
-        return exists().where(guesses.c.game_id == games.c.id, condition)
-
-    reason = or_(
-        games.c.closes_at <= bindparam("now"),
-        in_room(rooms.c.day < bindparam("oldest_day")),
-        # A correct guess gets no notice until its game is settled, so it is still among the pending guesses.
-        in_room(rooms.c.kind != RoomKind.DAILY)
-        & games.c.id.in_(select(guesses.c.game_id).where(is_waiting(), is_crack())),
-        in_room(rooms.c.kind == RoomKind.PRIVATE) & has_guess(guesses.c.number >= games.c.guess_limit),
-    )
-    return select(games.c.id).where(games.c.state == IS_OPEN, reason)
-
-
-_SELECT_UNSETTLED_GAMES = _select_unsettled()
-
-
 def games_to_settle(tx: Connection, now: datetime, tz: str) -> list[int]:
     """Return the ids of the open games that are due to end. Pass each to `settlement.settle`.
+
+    Such a game has timed out, is past its day, or has a pending guess that ends it. No query starts from the open
+    games, most of which are abandoned.
 
     Args:
         tz: DAILY_TZ, the time zone in which a daily puzzle ends.
     """
-    game_ids = tx.execute(_SELECT_UNSETTLED_GAMES, {"now": now, "oldest_day": daily.oldest_day(now, tz)})
-    # Sort here, because with ORDER BY, SQLite would scan all games by id instead of only the open ones.
-    return sorted(game_ids.scalars())
+    return sorted(tx.scalars(_SELECT_DUE_GAMES, {"now": now, "oldest_day": daily.oldest_day(now, tz)}))
+
+
+def games_ended_by(tx: Connection, guess_ids: Range) -> list[int]:
+    """Return the ids of the open games that a guess in this range of ids should have ended.
+
+    The result of a solo game's last guess is delivered even if its worker dies before settling the game. The guess is
+    then no longer pending, so `games_to_settle` does not find it.
+    """
+    return sorted(set(tx.scalars(_SELECT_GAMES_ENDED_IN_RANGE, guess_ids)))
+
+
+def latest_guess_id(tx: Connection, before: str, skip: int = 0) -> str:
+    """Return the highest guess id below ``before``, after skipping ``skip`` of them, or "" if there is none."""
+    return tx.scalar(_SELECT_LATEST_GUESS_ID, {"before": before, "skip": skip}) or ""
+
+
+# A correct guess does not end a daily puzzle, which continues for the other players. In any other game, it gets no
+# notice until the game is settled, so it is still pending.
+_ENDS_ITS_GAME = any_row(
+    games.c.id,
+    games.c.id == guesses.c.game_id,
+    games.c.state == IS_OPEN,
+    rooms.c.id == games.c.room_id,
+    or_(
+        is_crack() & (rooms.c.kind != RoomKind.DAILY),
+        (guesses.c.number >= games.c.guess_limit) & (rooms.c.kind == RoomKind.PRIVATE),
+    ),
+)
+_open_game_of_room = select(games.c.id).where(games.c.room_id == rooms.c.id, games.c.state == IS_OPEN)
+_past_dailies = (
+    select(_open_game_of_room.scalar_subquery().label("id"))
+    .where(rooms.c.day < bindparam("oldest_day"))
+    .subquery()
+)
+_SELECT_DUE_GAMES = union(
+    select(games.c.id).where(games.c.state == IS_OPEN, games.c.closes_at <= bindparam("now")),
+    select(_past_dailies.c.id).where(_past_dailies.c.id.is_not(None)),
+    select(guesses.c.game_id).where(is_waiting(), _ENDS_ITS_GAME),
+)
+_SELECT_GAMES_ENDED_IN_RANGE = select(guesses.c.game_id).where(in_range(guesses.c.id), _ENDS_ITS_GAME)
+_SELECT_LATEST_GUESS_ID = (
+    select(guesses.c.id)
+    .where(guesses.c.id < bindparam("before"))
+    .order_by(guesses.c.id.desc())
+    .offset(bindparam("skip"))
+    .limit(1)
+)
 
 
 def any_missing_notice(tx: Connection) -> bool:
@@ -182,7 +183,8 @@ def write_missing_notices(tx: Connection, limit: int, now: datetime, mint: Mint)
     if not results:
         return []
     ids = [result.id for result in results]
-    rankings = standings(tx, {result.game_id for result in results}, ids)
+    # A daily's results show no standings, and loading them would read all its players.
+    rankings = standings(tx, {result.game_id for result in results if result.day is None}, ids)
     refs = outbox.write_many(tx, mint, now, result_notices(results, rankings))
     return refs + cards.refresh_games(tx, mint, now, group_games_with_app_guesses(results))
 
@@ -223,16 +225,23 @@ def drop_notices_to_forgotten_players(tx: Connection, limit: int, now: datetime)
     return len(ids)
 
 
-def expire_future_claims(tx: Connection, now: datetime) -> int:
-    """Expire the notifiers' claims on notices if those claims are dated in the future, and return how many."""
-    has_future_claim = PENDING & (notices.c.sending_at > now + GRACE_PERIOD)
-    return tx.execute(update(notices).where(has_future_claim).values(sending_at=now - GRACE_PERIOD)).rowcount
+def pending_chat_ranges(read: Read) -> AsyncIterator[Range]:
+    """Yield ranges of chat ids that each have a bounded number of pending notices."""
+    return ranges(read, notices.c.chat_id, where=PENDING)
 
 
-def mark_exhausted_delivered(tx: Connection, limit: int, now: datetime) -> int:
-    """Mark notices as delivered if their last allowed attempt got no response in time, and return how many."""
+def expire_future_claims(tx: Connection, chats: Range, now: datetime) -> int:
+    """Expire the future-dated claims on the notices of a range of chats, and return how many."""
+    has_future_claim = PENDING & in_range(notices.c.chat_id) & (notices.c.sending_at > now + GRACE_PERIOD)
+    statement = update(notices).where(has_future_claim).values(sending_at=now - GRACE_PERIOD)
+    return tx.execute(statement, chats).rowcount
+
+
+def mark_exhausted_delivered(tx: Connection, chats: Range, limit: int, now: datetime) -> int:
+    """Mark a range of chats' notices as delivered if their last attempt got no response in time; return how many."""
     is_exhausted = PENDING & EXHAUSTED & (notices.c.sending_at < now - GRACE_PERIOD)
-    ids = sorted(tx.execute(select(notices.c.id).where(is_exhausted).limit(limit)).scalars())
+    query = select(notices.c.id).where(is_exhausted, in_range(notices.c.chat_id)).limit(limit)
+    ids = sorted(tx.scalars(query, chats))
     outbox.mark_delivered(tx, ids, None, now, ANSWER_LOST)
     return len(ids)
 
@@ -275,50 +284,8 @@ def retry(tx: Connection, chat_ids: Collection[int], notice_ids: Collection[str]
     )
 
 
-def overdue_notices(tx: Connection, limit: int, now: datetime) -> list[NoticeRef]:
-    """Return up to ``limit`` notices that have been pending for longer than `NOTICE_GRACE_PERIOD`."""
-    is_overdue = SENDABLE & (notices.c.created_at < now - NOTICE_GRACE_PERIOD)
-    rows = tx.execute(select(notices.c.id, notices.c.chat_id).where(is_overdue).limit(limit))
+def overdue_notices(tx: Connection, chats: Range, limit: int, now: datetime) -> list[NoticeRef]:
+    """Return up to ``limit`` notices to a range of chats that have been pending for over `NOTICE_GRACE_PERIOD`."""
+    is_overdue = SENDABLE & in_range(notices.c.chat_id) & (notices.c.created_at < now - NOTICE_GRACE_PERIOD)
+    rows = tx.execute(select(notices.c.id, notices.c.chat_id).where(is_overdue).limit(limit), chats)
     return [NoticeRef(row.id, row.chat_id) for row in rows]
-
-
-def forget_unregistered(tx: Connection, limit: int, after: int = 0) -> ForgetResult:
-    """Delete the messages sent to people who are not registered players, and anonymize their updates.
-
-    These people have asked to be forgotten, or have only asked for help. A person with pending notices is skipped until
-    a later run.
-
-    Args:
-        limit: the maximum number of people to examine, in id order.
-        after: examine only higher ids. Pass `ForgetResult.last_id` to get the next page.
-    """
-    rows = list(tx.execute(_SELECT_RECENT_CHATS, {"after": after, "limit": limit}))
-    unregistered_ids = [row.id for row in rows if row.unregistered]
-    for chunk in chunks(unregistered_ids):
-        is_finished = or_(notices.c.sent_at.is_not(None), notices.c.failure.is_not(None))
-        tx.execute(delete(notices).where(notices.c.chat_id.in_(chunk), NOT_FOR_CHAT_OWNER, is_finished))
-        tx.execute(delete(told_once).where(told_once.c.chat_id.in_(chunk)))
-        anonymized_values = {"chat_id": None, "message_id": None}
-        tx.execute(update(updates).where(updates.c.chat_id.in_(chunk)).values(**anonymized_values))
-    return ForgetResult(len(unregistered_ids), rows[-1].id if len(rows) == limit else None)
-
-
-def _select_recent_chats() -> AnySelect:
-    """Build the query for recent private chats, flagging those with no player row and no pending notices.
-
-    The recursive query makes one index lookup per chat, however many updates the chat has.
-    """
-    first_chat = select(func.min(updates.c.chat_id).label("id"), literal(1).label("nth"))
-    chat = first_chat.where(updates.c.chat_id > bindparam("after")).cte("chat", recursive=True)
-    next_id = select(func.min(updates.c.chat_id)).where(updates.c.chat_id > chat.c.id).scalar_subquery()
-    step = select(next_id, chat.c.nth + 1).where(chat.c.id.is_not(None), chat.c.nth < bindparam("limit"))
-    chat = chat.union_all(step)
-    is_registered = exists().where(players.c.id == chat.c.id)
-    has_pending = exists().where(notices.c.chat_id == chat.c.id, outbox.PENDING)
-    query = select(chat.c.id, (~is_registered & ~has_pending).label("unregistered")).where(
-        chat.c.id.is_not(None)
-    )
-    return query.order_by(chat.c.nth)
-
-
-_SELECT_RECENT_CHATS = _select_recent_chats()
