@@ -1,4 +1,4 @@
-"""Check the consistency of a database snapshot, either in full or incrementally.
+"""Check the consistency of the database, either in full or incrementally.
 
 The report lists violations with example ids, and never contains a secret. Pending work, such as an unscored guess, is a
 violation only if it has been pending far longer than the sweep would need to handle it.
@@ -6,37 +6,26 @@ violation only if it has been pending far longer than the sweep would need to ha
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import asdict, dataclass
-from datetime import datetime
-from functools import cache
-from typing import Any
+import time
+from collections.abc import Callable, Collection, Sequence
+from datetime import datetime, timedelta
+from functools import partial
+from typing import Any, TypeVar, cast
 
-from sqlalchemy import ColumnElement, Connection, Table, func, select, text
+from sqlalchemy import Connection, text
 
-from codemojex.audit.admission import NOT_QUEUED, admission_checks
-from codemojex.audit.aids import aid_checks
-from codemojex.audit.check import GRACE_PERIOD, Check, find_changes, only_changed, parameters
-from codemojex.audit.daily import daily_checks
-from codemojex.audit.members import room_checks
-from codemojex.audit.notices import NOTICE_GRACE_PERIOD, notice_checks
-from codemojex.audit.points import points_checks
-from codemojex.audit.rules import check_rules
-from codemojex.audit.settlement import NOT_SCORED, scoring_checks, settlement_checks
-from codemojex.audit.standings import standings_checks
-from codemojex.play.outbox.outbox import DROPPED, PENDING
-from codemojex.store.predicates import IS_CLOSED, IS_OPEN
-from codemojex.store.schema import (
-    AnySelect,
-    deployment,
-    games,
-    guesses,
-    notices,
-    players,
-    poison,
-    rooms,
-    updates,
-)
+from codemojex.audit import changes, plan, slices
+from codemojex.audit.admission import NOT_QUEUED
+from codemojex.audit.check import GRACE_PERIOD, parameters
+from codemojex.audit.counts import COUNT_PAUSED
+from codemojex.audit.notices import NOTICE_GRACE_PERIOD
+from codemojex.audit.plan import checks
+from codemojex.audit.report import MAX_SAMPLES, AuditReport, Findings, Violation, violation
+from codemojex.audit.rules import RULES
+from codemojex.audit.settlement import NOT_SCORED
+from codemojex.audit.slices import Parameters
+from codemojex.store.engine import Store, Work
+from codemojex.store.ranges import Read
 
 __all__ = [
     "GRACE_PERIOD",
@@ -47,191 +36,111 @@ __all__ = [
     "AuditReport",
     "Violation",
     "audit",
+    "audit_store",
     "checks",
     "parameters",
     "violating_ids",
     "violation",
 ]
 
-MAX_SAMPLES = 5
+T = TypeVar("T")
 
 
-@dataclass(frozen=True, slots=True)
-class Violation:
-    """An invariant that does not hold.
-
-    Attributes:
-        name: the stable name of the check, like ``won_by_a_later_crack``.
-        promise: the invariant, as a sentence.
-        count: the number of rows that violate it.
-        samples: the ids of at most five of those rows. The check determines which table they belong to.
-    """
-
-    name: str
-    promise: str
-    count: int
-    samples: list[str]
-
-
-@dataclass(frozen=True, slots=True)
-class AuditReport:
-    """The result of an audit: row counts and violations.
-
-    Attributes:
-        since: only rows that may have changed since this time were checked and counted; None for a full audit.
-        unasked: why the queue was not checked; None if it was.
-        took_s: the duration of the audit in seconds; None if it was not measured.
-    """
-
-    at: datetime
-    counts: dict[str, int]
-    violations: list[Violation]
-    since: datetime | None = None
-    unasked: str | None = None
-    took_s: float | None = None
-
-    @property
-    def holds(self) -> bool:
-        """Whether there are no violations."""
-        return not self.violations
-
-    def as_dict(self) -> dict[str, Any]:
-        """Return the report as JSON-serializable values."""
-        times = {"at": self.at.isoformat(), "since": self.since and self.since.isoformat()}
-        return {**asdict(self), **times, "holds": self.holds}
-
-
-def audit(
-    tx: Connection, now: datetime, paused: Collection[int] = (), since: datetime | None = None
+async def audit_store(
+    store: Store, now: datetime, paused: Collection[int] = (), since: datetime | None = None
 ) -> AuditReport:
-    """Count rows and run every check. Use a snapshot (`Store.read`), or concurrent writes cause false violations.
+    """Count rows and run every check, in many short transactions. This is safe while people play.
 
     Args:
         paused: players whose scoring an operator has paused.
         since: the checkpoint of an earlier clean audit. Older rows are skipped unless they may have changed. None
             checks everything.
+
+    Raises:
+        StoreDown: the database is unavailable.
     """
-    _configure_transaction(tx)
-    violations = []
-    changes = None if since is None else find_changes(tx, since)
-    params = {**parameters(now, paused), **(changes or {})}
-    for check, query, count in _checks_with_queries(is_full_audit=changes is None):
-        total = tx.execute(count, params).scalar_one()
-        if total:
-            ids = sorted(tx.execute(query.limit(MAX_SAMPLES), params).scalars())
-            violations.append(Violation(check.name, check.promise, total, [str(id) for id in ids]))
-    violations += [violation(*finding) for finding in check_rules(tx, changes)]
-    counts = _count_rows(tx, changes)
-    if paused:
-        counts["waiting_paused"] = _count_unscored(tx, paused)
-    return AuditReport(now, counts, violations, since)
+    started_at = time.monotonic()
+
+    async def read(fn: Work[T], /) -> T:
+        def configured(tx: Connection) -> T:
+            _configure_planner(tx)
+            return fn(tx)
+
+        return await store.read(configured, long=True)
+
+    # Rows are written during the audit. They must not look as if they came from the future.
+    return await _run(
+        read, lambda: now + timedelta(seconds=int(time.monotonic() - started_at)), paused, since
+    )
+
+
+def audit(
+    tx: Connection, now: datetime, paused: Collection[int] = (), since: datetime | None = None
+) -> AuditReport:
+    """Like `audit_store`, but in the caller's transaction. Use it for a database that is not serving players."""
+    _configure_planner(tx)
+    if tx.dialect.name == "postgresql":
+        tx.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))
+
+    async def read(fn: Work[T], /) -> T:
+        return fn(tx)
+
+    # This `read` never suspends, so the coroutine runs to its end in one step.
+    try:
+        _run(read, lambda: now, paused, since).send(None)
+    except StopIteration as end:
+        return cast(AuditReport, end.value)
+    raise AssertionError("unreachable")
 
 
 def violating_ids(tx: Connection, name: str, now: datetime, paused: Collection[int] = ()) -> list[Any]:
     """Return the ids that violate the check ``name`` as of ``now``."""
     [check] = [check for check in checks() if check.name == name]
-    return list(tx.execute(check.query, parameters(now, paused)).scalars())
+    return list(tx.scalars(check.query, parameters(now, paused)))
 
 
-def violation(name: str, promise: str, ids: Sequence[str]) -> Violation:
-    """Build a violation from the ids of all offending rows."""
-    return Violation(name, promise, len(ids), list(ids[:MAX_SAMPLES]))
+async def _run(
+    read: Read, clock: Callable[[], datetime], paused: Collection[int], since: datetime | None
+) -> AuditReport:
+    started_at, findings = clock(), Findings()
+
+    async def run_steps(steps: Sequence[plan.Step], params: Parameters) -> None:
+        for step in steps:
+            rows = await read(partial(slices.fetch, query=step.query, params=params))
+            if step.collect is not None:
+                step.collect(findings, rows)
+            if rows:
+                await run_steps(step.follow_ups, params)
+
+    changed = await changes.find(read, since)
+    for scope, steps in plan.steps(await read(plan.unique_constraints), is_full_audit=since is None).items():
+        async for slice_params in plan.SLICERS[scope](read, changed):
+            await run_steps(steps, parameters(clock(), paused) | changed | slice_params)
+    if paused:
+        findings.add_counts(await read(partial(slices.fetch, query=COUNT_PAUSED, params={"paused": paused})))
+    promises = {check.name: check.promise for check in checks()} | RULES
+    return AuditReport(started_at, dict(findings.row_counts), findings.violations(promises), since)
 
 
-@cache
-def checks() -> Sequence[Check]:
-    """Return all checks that consist of a single query."""
-    check_groups = (
-        admission_checks,
-        scoring_checks,
-        settlement_checks,
-        notice_checks,
-        room_checks,
-        aid_checks,
-        standings_checks,
-        points_checks,
-        daily_checks,
-    )
-    return [check for check_group in check_groups for check in check_group()]
+def _configure_planner(tx: Connection) -> None:
+    """On PostgreSQL, make this transaction find its rows through indexes.
 
-
-@cache
-def _checks_with_queries(*, is_full_audit: bool) -> Sequence[tuple[Check, AnySelect, AnySelect]]:
-    """Return each check with its id query and its count query.
-
-    The result is cached, because building the queries takes longer than running them on a small database.
-    """
-    queries = [
-        (check, check.query if is_full_audit else only_changed(check.query, _id_column(check)))
-        for check in checks()
-    ]
-    return [(check, query, select(func.count()).select_from(query.subquery())) for check, query in queries]
-
-
-def _configure_transaction(tx: Connection) -> None:
-    """On PostgreSQL, turn off the idle timeout and JIT compilation for this transaction.
-
-    The audit computes for long periods between statements, and compiling most of its queries takes longer than running
-    them.
+    A plan that reads a whole table would be repeated for every slice. Compiling a query takes longer than running it.
     """
     if tx.dialect.name == "postgresql":
-        tx.execute(text("SET LOCAL jit = off"))
-        tx.execute(text("SET LOCAL idle_in_transaction_session_timeout = 0"))
+        tx.exec_driver_sql(_PLANNER_SQL)
 
 
-def _count_unscored(tx: Connection, player_ids: Collection[int]) -> int:
-    """Return how many unscored guesses these players have."""
-    query = select(func.count()).where(guesses.c.scored_at.is_(None), guesses.c.player_id.in_(player_ids))
-    return tx.execute(query).scalar_one()
-
-
-def _id_column(check: Check) -> ColumnElement[Any]:
-    (column,) = check.query.selected_columns
-    return column
-
-
-def _count_rows(tx: Connection, changes: Mapping[str, Any] | None) -> dict[str, int]:
-    rows = [
-        tx.execute(query, changes).one()._mapping for query in _count_queries(is_full_audit=changes is None)
-    ]
-    return {name: count for row in rows for name, count in row.items()}
-
-
-@cache
-def _count_queries(*, is_full_audit: bool) -> Sequence[AnySelect]:
-    """Return the queries that count rows, with one pass over each table."""
-
-    def scoped(table: Table, *columns: Any) -> AnySelect:
-        query = select(*columns).select_from(table)
-        return query if is_full_audit else only_changed(query, table.c.id)
-
-    def filtered_counts(**conditions: ColumnElement[bool]) -> list[Any]:
-        return [func.count().filter(condition).label(name) for name, condition in conditions.items()]
-
-    return [
-        select(func.count().label("players")).select_from(players),
-        select(func.count().label("rooms")).select_from(rooms),
-        scoped(
-            games,
-            *filtered_counts(games_open=games.c.state == IS_OPEN, games_closed=games.c.state == IS_CLOSED),
-        ),
-        select(
-            func.coalesce(func.max(deployment.c.games_folded), 0).label("games_folded"),
-            func.coalesce(func.max(deployment.c.guesses_folded), 0).label("guesses_folded"),
-        ),
-        scoped(
-            guesses,
-            func.count().label("admitted"),
-            func.count(guesses.c.enqueued_at).label("queued"),
-            func.count(guesses.c.scored_at).label("scored"),
-            func.count(guesses.c.told_at).label("told"),
-            *filtered_counts(late=guesses.c.late),
-        ),
-        scoped(
-            notices,
-            func.count().label("notices"),
-            *filtered_counts(notices_waiting=PENDING, notices_failed=DROPPED),
-        ),
-        select(func.count().label("updates")).select_from(updates),
-        select(func.count().label("poison")).select_from(poison),
-    ]
+_PLANNER_SQL = "; ".join(
+    f"SET LOCAL {setting}"
+    for setting in (
+        "jit = off",
+        "enable_seqscan = off",
+        "enable_hashjoin = off",
+        "enable_mergejoin = off",
+        "work_mem = '256kB'",  # too little to hash a large table for a subquery
+        "random_page_cost = 1.1",
+        "max_parallel_workers_per_gather = 0",
+        "plan_cache_mode = force_custom_plan",
+    )
+)

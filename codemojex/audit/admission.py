@@ -15,6 +15,7 @@ from codemojex.audit.check import (
     has_duplicate,
     is_overdue,
 )
+from codemojex.audit.slices import Scope
 from codemojex.store.predicates import is_waiting
 from codemojex.store.schema import (
     games,
@@ -34,16 +35,19 @@ def admission_checks() -> Iterator[Check]:
         "message_admitted_twice",
         "A message produces at most one guess.",
         guesses_where(has_duplicate(guesses.c.chat_id, guesses.c.message_id)),
+        enforced_by="uq_guesses_chat_id_message_id",
     )
     yield Check(
         "number_given_twice",
         "A player's guesses in a game have distinct numbers.",
         guesses_where(has_duplicate(guesses.c.game_id, guesses.c.player_id, guesses.c.number)),
+        enforced_by="uq_guesses_game_id_player_id_number",
     )
     yield Check(
         "order_unclear",
         "A game's guesses have distinct positions in the admission order.",
         guesses_where(has_duplicate(guesses.c.game_id, guesses.c.ordinal)),
+        enforced_by="uq_guesses_game_id_ordinal",
     )
     yield Check(
         "over_the_limit",
@@ -80,4 +84,5 @@ def admission_checks() -> Iterator[Check]:
             guesses.c.scored_at.is_(None),
             is_overdue(guesses.c.admitted_at),
         ),
+        Scope.WHOLE,
     )

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator, Sequence
+from functools import partial
 
-from sqlalchemy import ColumnElement, case, exists, func, or_, select
+from sqlalchemy import bindparam, case, exists, func, or_, select, true
 
 from codemojex.audit.check import (
     SINCE_DAY,
     Check,
     is_day_retained,
 )
+from codemojex.audit.slices import Parameters, Scope, fetch, in_seats, seats_of_game
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import is_crack
+from codemojex.store.ranges import Read, whole_range
 from codemojex.store.schema import (
+    AnySelect,
     days,
     games,
     guesses,
@@ -25,19 +29,30 @@ from codemojex.store.schema import (
 )
 
 _has_cracked = func.count().filter(is_crack()) > 0
-# Select the puzzles in a subquery, or SQLite would start by scanning all guesses.
-_puzzles = select(games.c.id).join(rooms, rooms.c.id == games.c.room_id).where(rooms.c.day >= SINCE_DAY)
+_guesses_needed = case((_has_cracked, func.count()), else_=0)
 # The players who finished each daily, derived from their guesses.
 _finishers = (
-    select(guesses.c.player_id, rooms.c.day, func.min(guesses.c.admitted_at).label("began_at"))
-    .add_columns(case((_has_cracked, func.count()), else_=0).label("guesses"))
+    select(guesses.c.player_id)
     .join(games, games.c.id == guesses.c.game_id)
     .join(rooms, rooms.c.id == games.c.room_id)
-    .where(guesses.c.game_id.in_(_puzzles), rooms.c.kind == RoomKind.DAILY)
-    .group_by(guesses.c.player_id, rooms.c.day, games.c.guess_limit)
+    .where(rooms.c.kind == RoomKind.DAILY)
+    .group_by(guesses.c.game_id, guesses.c.player_id, games.c.guess_limit)
     .having(func.count(guesses.c.points) == func.count())
     .having(or_(_has_cracked, func.count() >= games.c.guess_limit))
-    .subquery()
+)
+# Both queries return the number of finishers and the total of their guesses.
+_results = _finishers.add_columns(_guesses_needed.label("guesses")).where(in_seats(guesses)).subquery()
+_COUNT_FINISHERS = select(
+    func.count().label("players"), func.coalesce(func.sum(_results.c.guesses), 0).label("guesses")
+)
+_SUM_TALLIES = select(
+    func.coalesce(func.sum(tallies.c.players), 0).label("players"),
+    func.coalesce(func.sum(tallies.c.players * tallies.c.guesses), 0).label("guesses"),
+).where(tallies.c.day == bindparam("day"))
+_SELECT_DAILIES = (
+    select(rooms.c.day, select(func.max(games.c.id)).where(games.c.room_id == rooms.c.id).label("game_id"))
+    .where(rooms.c.day >= SINCE_DAY, is_day_retained(rooms.c.day))
+    .order_by(rooms.c.day)
 )
 
 
@@ -49,15 +64,19 @@ def daily_checks() -> Iterator[Check]:
     A forgotten player has no finished days, even after their guesses are restored. While a player is being forgotten,
     their guesses are removed first.
     """
-    same_player_and_day = (days.c.player_id == _finishers.c.player_id) & (days.c.day == _finishers.c.day)
     yield Check(
         "finished_day_missing",
         "Every finished daily puzzle counts toward the player's streak.",
-        select(_finishers.c.player_id)
-        .join(players, players.c.id == _finishers.c.player_id)
-        .where(players.c.id > 0, players.c.created_at <= _finishers.c.began_at)
-        .where(~exists().where(same_player_and_day, days.c.guesses == _finishers.c.guesses)),
+        _finishers.join(players, players.c.id == guesses.c.player_id)
+        .outerjoin(days, (days.c.player_id == guesses.c.player_id) & (days.c.day == rooms.c.day))
+        .where(players.c.id > 0)
+        .having(func.min(players.c.created_at) <= func.min(guesses.c.admitted_at))
+        .having(func.min(days.c.guesses).is_distinct_from(_guesses_needed)),
+        sliced_by=guesses.c.id,
     )
+    has_finished = _finishers.where(
+        rooms.c.day == days.c.day, guesses.c.player_id == days.c.player_id
+    ).exists()
     has_forget_request = exists().where(
         requests.c.player_id == days.c.player_id, requests.c.kind == RequestKind.FORGET
     )
@@ -66,33 +85,40 @@ def daily_checks() -> Iterator[Check]:
         "A day counts toward a streak only if its puzzle was finished.",
         select(days.c.player_id).where(
             days.c.day >= SINCE_DAY,
-            ~exists().where(same_player_and_day),
+            ~has_finished,
             ~has_forget_request,
             is_day_retained(days.c.day),
         ),
     )
+    counted, stored = _COUNT_FINISHERS.subquery(), _SUM_TALLIES.subquery()
     yield Check(
         "tally_wrong",
         "A daily puzzle's statistics match its guesses.",
-        select(rooms.c.id).where(
-            rooms.c.day >= SINCE_DAY,
-            is_day_retained(rooms.c.day),
-            or_(
-                _tally_sum(tallies.c.players) != _finisher_aggregate(func.count()),
-                _tally_sum(tallies.c.players * tallies.c.guesses)
-                != _finisher_aggregate(func.coalesce(func.sum(_finishers.c.guesses), 0)),
-            ),
-        ),
+        select(rooms.c.id)
+        .join(counted, true())
+        .join(stored, or_(counted.c.players != stored.c.players, counted.c.guesses != stored.c.guesses))
+        .where(rooms.c.day == bindparam("day"), is_day_retained(rooms.c.day)),
+        Scope.DAILIES,
     )
 
 
-def _tally_sum(expression: ColumnElement[int]) -> ColumnElement[int]:
-    """Return SQL that sums an expression over the `tallies` rows for the outer query's daily room."""
-    return (
-        select(func.coalesce(func.sum(expression), 0)).where(tallies.c.day == rooms.c.day).scalar_subquery()
-    )
+async def suspect_dailies(read: Read, params: Parameters) -> AsyncIterator[Parameters]:
+    """Yield each daily whose statistics disagree with a count of its finishers.
 
+    The count is made in slices while more players finish, so it only has to lie between the statistics before and after
+    it. Forgetting and retention can still upset it. A suspect is therefore counted again in one snapshot, which is slow
+    for a crowded daily.
+    """
 
-def _finisher_aggregate(expression: ColumnElement[int]) -> ColumnElement[int]:
-    """Return SQL for an aggregate over the players who finished a room's daily."""
-    return select(expression).select_from(_finishers).where(_finishers.c.day == rooms.c.day).scalar_subquery()
+    async def read_pair(query: AnySelect, pair_params: Parameters) -> Sequence[int]:
+        return (await read(partial(fetch, query=query, params=pair_params)))[0]
+
+    for day, game_id in await read(partial(fetch, query=_SELECT_DAILIES, params=params)):
+        before = await read_pair(_SUM_TALLIES, {"day": day})
+        parts = [
+            await read_pair(_COUNT_FINISHERS, seats) async for seats in seats_of_game(read, game_id or 0)
+        ]
+        counted = map(sum, zip(*parts, strict=True))
+        after = await read_pair(_SUM_TALLIES, {"day": day})
+        if not all(low <= value <= high for low, value, high in zip(before, counted, after, strict=True)):
+            yield {"day": day, "games": [game_id or 0], **whole_range(guesses.c.player_id)}

@@ -12,6 +12,7 @@ from codemojex.audit.check import (
     guesses_with_games_where,
     is_daily,
 )
+from codemojex.audit.slices import Scope
 from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.predicates import IS_OPEN, is_crack
@@ -82,6 +83,7 @@ def room_checks() -> Iterator[Check]:
         select(pseudonyms.c.game_id)
         .join(games, games.c.id == pseudonyms.c.game_id)
         .where(games.c.state != IS_OPEN),
+        Scope.WHOLE,
     )
     is_day_over = exists().where(rooms.c.id == games.c.room_id, rooms.c.day < bindparam("overdue_day"))
     yield Check(

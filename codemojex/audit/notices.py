@@ -17,6 +17,7 @@ from codemojex.audit.check import (
     is_overdue,
     notices_where,
 )
+from codemojex.audit.slices import Scope
 from codemojex.play.outbox import kinds
 from codemojex.play.outbox.kinds import Trait
 from codemojex.play.outbox.outbox import MAX_SENDS, PENDING
@@ -41,6 +42,7 @@ def notice_checks() -> Iterator[Check]:
             is_overdue(guesses.c.scored_at),
             ~exists().where(notice_matches_guess),
         ),
+        Scope.WHOLE,
     )
     yield Check(
         "told_without_a_message",
@@ -75,6 +77,7 @@ def notice_checks() -> Iterator[Check]:
             notices.c.guess_id.is_not(None),
             exists().where(_other.c.guess_id == notices.c.guess_id, _other.c.id != notices.c.id),
         ),
+        enforced_by="uq_notices_guess_id",
     )
     yield Check(
         "sent_too_often",

@@ -8,7 +8,6 @@ from datetime import timedelta
 from sqlalchemy import and_, exists, or_, select
 
 from codemojex.audit.check import (
-    SINCE_GUESS,
     Check,
     ago,
     games_where,
@@ -18,6 +17,7 @@ from codemojex.audit.check import (
     is_daily,
     is_overdue,
 )
+from codemojex.audit.slices import Scope
 from codemojex.play.rooms.games import EndReason
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN, is_crack, is_waiting
 from codemojex.store.schema import (
@@ -34,6 +34,14 @@ _STARVED_BEFORE = ago(timedelta(minutes=3))
 _RECENT_SINCE = ago(timedelta(minutes=1))
 
 _other_guess = guesses.alias("served")
+# Ids sort by admission time, so this reads only the newest guesses.
+_last_scored_admission = (
+    select(_other_guess.c.admitted_at)
+    .where(_other_guess.c.scored_at.is_not(None))
+    .order_by(_other_guess.c.id.desc())
+    .limit(1)
+    .scalar_subquery()
+)
 
 
 def scoring_checks() -> Iterator[Check]:
@@ -51,6 +59,7 @@ def scoring_checks() -> Iterator[Check]:
             is_overdue(guesses.c.admitted_at),
             ~in_list(guesses.c.player_id, "paused"),
         ),
+        Scope.WHOLE,
     )
     yield Check(
         "passed_over",
@@ -63,12 +72,9 @@ def scoring_checks() -> Iterator[Check]:
             ~exists().where(
                 _other_guess.c.player_id == guesses.c.player_id, _other_guess.c.scored_at > _RECENT_SINCE
             ),
-            exists().where(
-                _other_guess.c.id > SINCE_GUESS,
-                _other_guess.c.admitted_at > _RECENT_SINCE,
-                _other_guess.c.scored_at.is_not(None),
-            ),
+            _last_scored_admission > _RECENT_SINCE,
         ),
+        Scope.WHOLE,
     )
     yield Check(
         "unscored_in_a_closed_game",

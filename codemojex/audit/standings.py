@@ -12,7 +12,6 @@ from sqlalchemy import ColumnElement, case, exists, func, or_, select
 
 from codemojex.audit.check import (
     Check,
-    games_where,
     is_overdue,
 )
 from codemojex.game.rating import INITIAL_RATING
@@ -45,7 +44,7 @@ _is_counted_guess = (
 def standings_checks() -> Iterator[Check]:
     """Yield the checks on results and leaderboards.
 
-    A result and its leaderboards are updated in one transaction. Only a daily gets its results after it has closed.
+    They need no grace period, because settling a game updates both in one transaction.
     """
     yield Check(
         "finish_missing",
@@ -63,14 +62,7 @@ def standings_checks() -> Iterator[Check]:
     yield Check(
         "season_not_the_sum",
         "All-time ratings, games and wins match the finished games, including deleted ones.",
-        _all_time_players(
-            or_(
-                *(
-                    seasons.c[name] != _recompute_from_finishes(name) + _deleted_games_contribution(name)
-                    for name in _SUMS_COLUMN_BY_SEASON_COLUMN
-                )
-            )
-        ),
+        _all_time_players(_differs_from_finishes()),
     )
     yield Check(
         "season_missing",
@@ -88,39 +80,43 @@ def _games_missing_results() -> AnySelect:
     has_result = exists().where(
         finishes.c.game_id == guesses.c.game_id, finishes.c.player_id == guesses.c.player_id
     )
-    has_unrecorded_player = exists().where(
-        guesses.c.game_id == games.c.id, guesses.c.player_id > 0, guesses.c.late.is_(False), ~has_result
-    )
     # Dailies are ended one after another, so progress in any of them counts.
     any_daily = rooms.alias("any_daily")
     is_progressing = exists().where(any_daily.c.day > "", ~is_overdue(any_daily.c.results_at))
     is_being_recorded = games.c.room_id.in_(select(rooms.c.id).where(IS_ENDING, is_progressing))
-    return games_where(games.c.state == IS_CLOSED, ~is_being_recorded, has_unrecorded_player)
+    return (
+        select(guesses.c.game_id)
+        .join(games, games.c.id == guesses.c.game_id)
+        .where(games.c.state == IS_CLOSED, ~is_being_recorded)
+        .where(guesses.c.player_id > 0, guesses.c.late.is_(False), ~has_result)
+        .distinct()
+    )
 
 
 def _finish_differs() -> ColumnElement[bool]:
-    guess_count = select(func.count()).select_from(guesses).where(_is_counted_guess).scalar_subquery()
     # Also accept results that older rules produced: 0 points for a game that was given up, and, in a pegs game, the
     # points that are stored with the guesses but not shown to players.
     is_given_up = (games.c.closed_reason == EndReason.GAVE_UP) & (finishes.c.points == 0)
     matches_hidden_points = finishes.c.points == _net_points(guesses.c.points)
     own_hints = hints.c.game_id == finishes.c.game_id, hints.c.player_id == finishes.c.player_id
     is_winner = func.coalesce(games.c.winner_id == finishes.c.player_id, False)
+    differs_from_guesses = or_(
+        (finishes.c.points != _net_points(GUESS_VALUE)) & ~is_given_up & ~matches_hidden_points,
+        finishes.c.guesses != func.count(),
+        finishes.c.cracked != (func.count().filter(is_crack()) > 0),
+    )
     return or_(
         games.c.state != IS_CLOSED,
-        (finishes.c.points != _net_points(GUESS_VALUE)) & ~is_given_up & ~matches_hidden_points,
-        finishes.c.guesses != guess_count,
+        select(differs_from_guesses).where(_is_counted_guess).correlate(finishes, games).scalar_subquery(),
         finishes.c.hints != select(func.count()).select_from(hints).where(*own_hints).scalar_subquery(),
         finishes.c.won != is_winner,
-        finishes.c.cracked != exists().where(_is_counted_guess, is_crack()),
         (finishes.c.points > 0) != finishes.c.rank.is_not(None),
     )
 
 
 def _net_points(value: ColumnElement[int]) -> ColumnElement[int]:
-    """Return SQL for the value of a player's best guess minus the cost of their hints, but at least 0."""
-    best_value = select(func.coalesce(func.max(value), 0)).where(_is_counted_guess).scalar_subquery()
-    net_points = best_value - HINT_COST * finishes.c.hints
+    """Return an aggregate over a player's guesses: the best value minus the cost of their hints, but at least 0."""
+    net_points = func.coalesce(func.max(value), 0) - HINT_COST * finishes.c.hints
     return case((net_points > 0, net_points), else_=0)
 
 
@@ -135,17 +131,20 @@ def is_being_forgotten(player_id: ColumnElement[int]) -> ColumnElement[bool]:
     return exists().where(requests.c.player_id == player_id, requests.c.kind == RequestKind.FORGET)
 
 
-def _recompute_from_finishes(name: str) -> Any:
-    """Return SQL that recomputes a column of `seasons` from `finishes`."""
+def _differs_from_finishes() -> ColumnElement[bool]:
+    """Return SQL that is true if a row of `seasons` differs from the sum of its player's results and deleted games."""
     is_global = seasons.c.scope == GLOBAL_SCOPE
     is_win = case((is_global, finishes.c.cracked), else_=finishes.c.won)
-    value: ColumnElement[Any] = {
+    values: dict[str, ColumnElement[Any]] = {
         "rating": case((is_global, INITIAL_RATING + func.coalesce(func.sum(finishes.c.moved), 0))),
         "games": func.count(),
         "wins": func.coalesce(func.sum(case((is_win, 1), else_=0)), 0),
-    }[name]
+    }
+    differences = (
+        seasons.c[name] != value + _deleted_games_contribution(name) for name, value in values.items()
+    )
     return (
-        select(value)
+        select(or_(*differences))
         .select_from(finishes)
         .join(games, games.c.id == finishes.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
@@ -166,6 +165,7 @@ def _deleted_games_contribution(name: str) -> Any:
     return (
         select(func.coalesce(func.sum(sums.c[_SUMS_COLUMN_BY_SEASON_COLUMN[name]]), 0))
         .where(*same_row)
+        .correlate(seasons)
         .scalar_subquery()
     )
 

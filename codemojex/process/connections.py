@@ -12,8 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import emq
-from codemojex.audit import NOTICE_GRACE_PERIOD, AuditReport
-from codemojex.audit import audit as audit_of
+from codemojex.audit import NOTICE_GRACE_PERIOD, AuditReport, audit_store
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.net.open_files import file_shares
 from codemojex.process import data_folder
@@ -278,7 +277,7 @@ async def _audit_database(
 
     The checkpoint is `NOTICE_GRACE_PERIOD` before ``now``, because newer rows may still change.
     """
-    report = await store.read(lambda tx: audit_of(tx, now, paused_players, since), long=True)
+    report = await audit_store(store, now, paused_players, since)
     if report.holds or since is None:
         verified_at = now - NOTICE_GRACE_PERIOD if report.holds else None
         # If the checkpoint cannot be saved (a read-only account or a full disk), the next audit just checks more rows.

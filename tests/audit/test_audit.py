@@ -445,7 +445,7 @@ async def test_audit_is_exempt_from_the_idle_transaction_timeout(store, monkeypa
             tx.execute(text("SET LOCAL idle_in_transaction_session_timeout = 2000"))
         return auditing.audit(tx, T0)
 
-    monkeypatch.setattr(auditing, "check_rules", compute)
+    monkeypatch.setattr(auditing.Findings, "violations", compute)
 
     report = await store.read(with_short_timeout)
 

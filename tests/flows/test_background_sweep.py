@@ -8,9 +8,6 @@ from __future__ import annotations
 import asyncio
 from datetime import timedelta
 
-from sqlalchemy import select
-
-from codemojex.store.schema import notices
 from codemojex.upkeep.queries import future_times
 
 
@@ -49,5 +46,4 @@ async def test_sweep_erases_the_confirmation_sent_to_a_forgotten_player(game):
     await ada.says("/privacy forget yes")
     await game.pass_time(minutes=15)
 
-    chat_ids = await game.app.store.read(lambda tx: set(tx.scalars(select(notices.c.chat_id))))
-    assert ada.id not in chat_ids
+    assert not await game.mentions(ada.id)
