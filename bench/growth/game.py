@@ -115,7 +115,7 @@ class Workload:
         }
 
     async def time_cleanup(self) -> Timings:
-        """Time the cleanup that the sweep runs every ten minutes."""
+        """Time the deletion of old update records."""
         cutoff = datetime.now(UTC) - timedelta(hours=72)
         return {
             "the sweep: old update records": await self._write(
@@ -131,7 +131,7 @@ class Workload:
             "the full audit": None,
         }.items():
             started_at = time.perf_counter()
-            report = await self.store.read(lambda tx, since=since: audit.audit(tx, now, since=since))  # type: ignore[misc]
+            report = await audit.audit_store(self.store, now, since=since)
             timings[name] = time.perf_counter() - started_at
             if not report.holds:
                 raise RuntimeError(f"the bench broke {[violation.name for violation in report.violations]}")

@@ -94,7 +94,7 @@ def audit(
 
 
 def violating_ids(tx: Connection, name: str, now: datetime, paused: Collection[int] = ()) -> list[Any]:
-    """Return the ids that violate the check ``name`` as of ``now``."""
+    """Return the ids that violate the check ``name`` as of ``now``, in one query. Use it for pending work only."""
     [check] = [check for check in checks() if check.name == name]
     return list(tx.scalars(check.query, parameters(now, paused)))
 

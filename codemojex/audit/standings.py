@@ -44,7 +44,7 @@ _is_counted_guess = (
 def standings_checks() -> Iterator[Check]:
     """Yield the checks on results and leaderboards.
 
-    They need no grace period, because settling a game updates both in one transaction.
+    A result and its leaderboards are updated in one transaction. Only a daily gets its results after it has closed.
     """
     yield Check(
         "finish_missing",

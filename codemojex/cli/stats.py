@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_result
-from codemojex.cli.transaction import read
+from codemojex.cli.transaction import with_store
 
 
 def stats(as_json: Json = False) -> None:
@@ -14,6 +14,6 @@ def stats(as_json: Json = False) -> None:
     """
     from codemojex.monitoring.queries.reports import totals
 
-    counts = read(totals)
+    counts = with_store(lambda store, now: totals(store.read, now))
     lines = (f"{name.replace('_', ' '):<20} {count:>15,}" for name, count in counts.items())
     show_result(as_json, "\n".join(lines), **counts)

@@ -20,15 +20,16 @@ T = TypeVar("T")
 
 def transact(work: Callable[[Connection, datetime], T], *, long: bool = False) -> T:
     """Call ``work`` with a transaction and the database's current time. ``long`` extends the statement timeout."""
-    return _with_store(lambda store, now: store.transact(lambda tx: work(tx, now), long=long))
+    return with_store(lambda store, now: store.transact(lambda tx: work(tx, now), long=long))
 
 
 def read(work: Callable[[Connection, datetime], T]) -> T:
     """Call ``work`` on a read-only snapshot, so that a long report does not block the bot's writes."""
-    return _with_store(lambda store, now: store.read(lambda tx: work(tx, now), long=True))
+    return with_store(lambda store, now: store.read(lambda tx: work(tx, now), long=True))
 
 
-def _with_store(work: Callable[[Store, datetime], Awaitable[T]]) -> T:
+def with_store(work: Callable[[Store, datetime], Awaitable[T]]) -> T:
+    """Call ``work`` with the store and the database's current time, for work that needs many transactions."""
     from codemojex.process.connections import open_database
     from codemojex.store.clock import SharedClock
 

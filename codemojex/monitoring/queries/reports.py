@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from functools import partial
 
 from sqlalchemy import Connection, func, select
 
@@ -12,7 +14,21 @@ from codemojex.play.outbox.outbox import DROPPED, PENDING
 from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.store.deployment import size
 from codemojex.store.predicates import IS_OPEN
-from codemojex.store.schema import deployment, games, guesses, notices, players, poison, rooms, updates
+from codemojex.store.ranges import Range, Read, in_range, ranges
+from codemojex.store.schema import (
+    AnyRow,
+    AnySelect,
+    deployment,
+    games,
+    guesses,
+    notices,
+    players,
+    poison,
+    rooms,
+    updates,
+)
+
+_ROWS_PER_COUNT = 20_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,7 +121,7 @@ class Step:
         return "delivered" if self.what == "told" else self.what
 
 
-def totals(tx: Connection, now: datetime) -> dict[str, int]:
+async def totals(read: Read, now: datetime) -> dict[str, int]:
     """Return usage totals and recent activity. Games and guesses that retention has deleted are included."""
     hour, day, month = (now - timedelta(days=days) for days in (1 / 24, 1, 30))
     is_not_forgotten = players.c.id > 0
@@ -135,20 +151,30 @@ def totals(tx: Connection, now: datetime) -> dict[str, int]:
         ("games", "games_open", "games_today"),
         ("guesses", "guesses_this_hour", "guesses_today"),
     )
-    counts = {
-        name: int(value)
-        for part, query in zip(names, (player_counts, game_counts, guess_counts), strict=True)
-        for name, value in zip(part, tx.execute(query).one(), strict=True)
-    }
-    deleted_row = tx.execute(deleted_counts).one()
-    counts["games"] += deleted_row[0]
-    counts["guesses"] += deleted_row[1]
-    return counts | {"database_bytes": size(tx)}
+    counts: Counter[str] = Counter()
+    for part, query, key in zip(
+        names,
+        (player_counts, game_counts, guess_counts),
+        (players.c.id, games.c.id, guesses.c.id),
+        strict=True,
+    ):
+        async for ids in ranges(read, key, size=_ROWS_PER_COUNT):
+            row = await read(partial(_one_row, query=query.where(in_range(key)), params=ids))
+            counts.update(dict(zip(part, row, strict=True)))
+    deleted_games, deleted_guesses = await read(partial(_one_row, query=deleted_counts, params={}))
+    counts.update(games=deleted_games, guesses=deleted_guesses, database_bytes=await read(size))
+    return dict(counts)
+
+
+def _one_row(tx: Connection, query: AnySelect, params: Range) -> AnyRow:
+    return tx.execute(query, params).one()
 
 
 def open_games(tx: Connection, limit: int, game_id: int | None = None) -> list[OpenGame]:
     """Return the open games, newest first. With ``game_id``, return only that game, if it is open."""
-    count = select(func.count()).where(guesses.c.game_id == games.c.id).scalar_subquery()
+    # Guesses are numbered from 1, so there is no need to count those of a crowded daily.
+    last_ordinal = select(func.max(guesses.c.ordinal)).where(guesses.c.game_id == games.c.id)
+    count = func.coalesce(last_ordinal.scalar_subquery(), 0)
     columns = games.c.level, games.c.mode, count, games.c.opened_at, games.c.closes_at
     query = (
         select(games.c.id, rooms.c.kind, rooms.c.chat_id, *columns)

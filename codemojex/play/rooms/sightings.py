@@ -124,9 +124,10 @@ _SELECT_SIGHTINGS = select(sightings.c.mark, sightings.c.chat_id, sightings.c.pr
 )
 _KEY = sightings.c.mark, sightings.c.chat_id
 _IS_OLD = sightings.c.seen_at < bindparam("before")
-# The condition is repeated, so that PostgreSQL keeps a row that another transaction has just refreshed.
+# The condition is repeated, so that PostgreSQL keeps a row that another transaction has just refreshed. `IS TRUE`
+# keeps the planner from answering it with a scan of every expired row.
 _DELETE_OLDEST = delete(sightings).where(
-    _IS_OLD,
+    _IS_OLD.is_(True),
     tuple_(*_KEY).in_(select(*_KEY).where(_IS_OLD).order_by(sightings.c.seen_at).limit(bindparam("limit"))),
 )
 

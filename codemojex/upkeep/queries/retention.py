@@ -30,6 +30,7 @@ from sqlalchemy import (
     literal_column,
     or_,
     select,
+    tuple_,
 )
 
 from codemojex.play.admission.updates import HELD_MARKER
@@ -38,7 +39,8 @@ from codemojex.play.results import points, trend
 from codemojex.play.results.periods import GLOBAL_SCOPE, GROUP_ROOM_KINDS
 from codemojex.play.results.unrated import IS_UNRATED_RESULT, UNRATED_SCOPE
 from codemojex.store.deployment import record_deletions
-from codemojex.store.predicates import IS_CLOSED, IS_OPEN
+from codemojex.store.postgres import plan_each_call
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row, is_waiting
 from codemojex.store.schema import (
     IS_ENDING,
     UNCOUNTED,
@@ -67,6 +69,7 @@ Key = TypeVar("Key", int, str)
 _ONE_DAY = timedelta(days=1)
 _PLAYERS_PER_STEP = 20
 """How many of a game's players are folded per step. A daily puzzle with thousands of players takes many steps."""
+_LEFTOVER_ROWS_PER_STEP = 500
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,16 +97,17 @@ def delete_old_updates(tx: Connection, older_than: datetime, limit: int) -> int:
     return tx.execute(_DELETE_UPDATES, {"before": older_than, "limit": limit}).rowcount
 
 
-def delete_old_poison(tx: Connection, older_than: datetime) -> int:
-    """Delete failed updates recorded before ``older_than`` and return how many.
+def delete_old_poison(tx: Connection, older_than: datetime, limit: int = 1_000) -> int:
+    """Delete up to ``limit`` failed updates recorded before ``older_than`` and return how many.
 
     Held updates share the table and are kept, because they still have to be processed. A failed update is also kept
     while `updates` still refers to it.
     """
     is_referenced = exists().where(updates.c.update_id == poison.c.update_id)
-    return tx.execute(
-        delete(poison).where(poison.c.at < older_than, poison.c.error != HELD_MARKER, ~is_referenced)
-    ).rowcount
+    expired = select(poison.c.id).where(
+        poison.c.at < older_than, poison.c.error != HELD_MARKER, ~is_referenced
+    )
+    return tx.execute(delete(poison).where(poison.c.id.in_(expired.limit(limit).correlate(None)))).rowcount
 
 
 def delete_old_notices(tx: Connection, older_than: datetime, limit: int, after: str = "") -> Step[str]:
@@ -128,7 +132,10 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
     rows = tx.execute(_SELECT_GAMES_PAGE, {"after": after, "limit": limit, "before": older_than}).all()
     old_rows = [row for row in rows if row.opened_at < older_than]
     # Skip games that another process is folding.
-    foldable_games = list(tx.execute(_LOCK_GAMES, {"games": [row.id for row in old_rows if row.ready]}).all())
+    foldable_games = tx.execute(_LOCK_GAMES, {"games": [row.id for row in old_rows if row.ready]}).all()
+    daily_ids = {row.id for row in old_rows if row.is_daily}
+    if foldable_games and daily_ids:
+        plan_each_call(tx)
     game_ids, guesses_deleted = [], 0
     partly_folded_id: int | None = None
     for game in foldable_games:
@@ -137,6 +144,9 @@ def fold_games(tx: Connection, older_than: datetime, limit: int, after: int = 0)
         )
         if len(player_ids) == _PLAYERS_PER_STEP:
             guesses_deleted += _fold(tx, older_than, [game.id], player_ids)
+            partly_folded_id = game.id
+            break
+        if game.id in daily_ids and _delete_leftovers(tx, game.id, [*player_ids, game.winner_id or 0]):
             partly_folded_id = game.id
             break
         game_ids.append(game.id)
@@ -173,8 +183,19 @@ def _fold(
     return sum(rows for table, rows in counts if table is guesses)
 
 
+def _delete_leftovers(tx: Connection, game_id: int, unfolded_player_ids: Collection[int]) -> bool:
+    """Delete some of a daily's rows that belong to no guess, and return whether more may remain.
+
+    These are the groups' posts, and the rows of the players who opened the daily but never guessed.
+    """
+    params = {"games": [game_id], "players": unfolded_player_ids, "limit": _LEFTOVER_ROWS_PER_STEP}
+    return any(
+        tx.execute(statement, params).rowcount == _LEFTOVER_ROWS_PER_STEP for statement in _leftover_deletes()
+    )
+
+
 def _can_delete_notice() -> ColumnElement[bool]:
-    is_open = exists().where(games.c.id == notices.c.game_id, games.c.state == IS_OPEN)
+    is_open = any_row(games.c.id, games.c.id == notices.c.game_id, games.c.state == IS_OPEN)
     return and_(~PENDING, ~is_open)
 
 
@@ -202,30 +223,41 @@ def _can_fold() -> ColumnElement[bool]:
     def was_played(game: FromClause) -> ColumnElement[bool]:
         return exists().where(finishes.c.game_id == game.c.id).correlate_except(finishes)
 
-    has_later_game = exists().where(
+    def has_pending_result(guess_game_id: Any, notice_game_id: Any) -> ColumnElement[bool]:
+        return or_(
+            any_row(guesses.c.id, guess_game_id == games.c.id, is_waiting()),
+            any_row(notices.c.id, notice_game_id == games.c.id, PENDING),
+        )
+
+    has_later_game = any_row(
+        later_game.c.id,
         later_game.c.room_id == games.c.room_id,
         later_game.c.id > games.c.id,
         later_game.c.state == IS_CLOSED,
         was_played(later_game) | ~was_played(games),  # the last played game sets the level of the next one
     )
-    is_undelivered = guesses.c.told_at.is_(None) & guesses.c.dropped_at.is_(None)
+    is_finished = case(
+        # A daily has far more rows than the backlog. Adding zero makes the planner search the backlog.
+        (_IS_DAILY, ~IS_ENDING & ~has_pending_result(guesses.c.game_id + 0, notices.c.game_id + 0)),
+        else_=has_later_game & ~has_pending_result(guesses.c.game_id, notices.c.game_id),
+    )
     return and_(
         games.c.state == IS_CLOSED,
         games.c.closed_at < bindparam("before"),
-        or_(
-            has_later_game,
-            exists().where(rooms.c.id == games.c.room_id, rooms.c.day.is_not(None), ~IS_ENDING),
-        ),
         games.c.challenge_id.is_(None),
-        ~exists().where(challenges.c.game_id == games.c.id),
-        ~exists().where(notices.c.game_id == games.c.id, PENDING),
-        ~exists().where(guesses.c.game_id == games.c.id, is_undelivered),
-        ~exists().where(finishes.c.game_id == games.c.id, UNCOUNTED),
+        ~any_row(challenges.c.id, challenges.c.game_id == games.c.id),
+        ~any_row(finishes.c.game_id, finishes.c.game_id == games.c.id, UNCOUNTED),
+        is_finished,
     )
 
 
+_IS_DAILY = rooms.c.day.is_not(None)
 _SELECT_GAMES_PAGE = (
-    select(games.c.id, games.c.opened_at, _can_fold().label("ready"))
+    select(games.c.id, games.c.opened_at, _IS_DAILY.label("is_daily"))
+    .add_columns(
+        case((_can_fold(), True), else_=False).label("ready")
+    )  # CASE stops at the first false condition
+    .join(rooms, rooms.c.id == games.c.room_id)
     .where(games.c.id > bindparam("after"))
     .order_by(games.c.id)
     .limit(bindparam("limit"))
@@ -248,7 +280,9 @@ _SELECT_NEXT_PLAYERS = (
 
 def _in_games(table: Table, *, by_player: bool) -> ColumnElement[bool]:
     """Build the condition for the rows of the given games, optionally restricted to the given players."""
-    in_games = in_list(table.c.game_id, "games")
+    # These tables have separate indexes on the game and on the player. Adding zero rules out the one on the game.
+    game_id = table.c.game_id + 0 if by_player and table in (notices, cards) else table.c.game_id
+    in_games = in_list(game_id, "games")
     return and_(in_games, in_list(table.c.player_id, "players")) if by_player else in_games
 
 
@@ -319,3 +353,26 @@ def _build_deletes(*, by_player: bool) -> Iterator[Delete]:
         yield delete(table).where(_in_games(table, by_player=by_player))
     if not by_player:
         yield delete(games).where(in_list(games.c.id, "games"))
+
+
+@cache
+def _leftover_deletes() -> Sequence[Delete]:
+    """Build the statements of `_delete_leftovers`, ordered so that referencing rows are deleted first."""
+
+    def delete_some(table: Table, *conditions: ColumnElement[bool]) -> Delete:
+        key = table.primary_key.columns
+        rows = select(*key).where(*conditions).limit(bindparam("limit")).correlate(None)
+        return delete(table).where(tuple_(*key).in_(rows))
+
+    def in_game(table: Table) -> ColumnElement[bool]:
+        return _in_games(table, by_player=False)
+
+    return [
+        delete_some(notices, in_game(notices), notices.c.guess_id.is_(None)),
+        delete_some(entrants, entrants.c.card_id.in_(select(cards.c.id).where(in_game(cards)))),
+        delete_some(cards, in_game(cards), ~any_row(notices.c.id, notices.c.card_id == cards.c.id)),
+        *(
+            delete_some(table, in_game(table), ~in_list(table.c.player_id, "players"))
+            for table in (hints, pins, notes, drafts, coachings)
+        ),
+    ]
