@@ -6,10 +6,10 @@ violation only if it has been pending far longer than the sweep would need to ha
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Collection, Sequence
 from datetime import datetime, timedelta
 from functools import partial
+from time import monotonic
 from typing import Any, TypeVar, cast
 
 from sqlalchemy import Connection, text
@@ -59,7 +59,7 @@ async def audit_store(
     Raises:
         StoreDown: the database is unavailable.
     """
-    started_at = time.monotonic()
+    started_at = monotonic()
 
     async def read(fn: Work[T], /) -> T:
         def configured(tx: Connection) -> T:
@@ -69,9 +69,7 @@ async def audit_store(
         return await store.read(configured, long=True)
 
     # Rows are written during the audit. They must not look as if they came from the future.
-    return await _run(
-        read, lambda: now + timedelta(seconds=int(time.monotonic() - started_at)), paused, since
-    )
+    return await _run(read, lambda: now + timedelta(seconds=int(monotonic() - started_at)), paused, since)
 
 
 def audit(
