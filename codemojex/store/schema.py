@@ -734,6 +734,7 @@ _define_partial_index("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.tex
 IS_ENDING = rooms.c.ending.is_not(None)
 _define_partial_index("ix_rooms_ending", rooms.c.day, "ending IS NOT NULL")
 _define_partial_index("ix_players_banned", players.c.id, "banned_at IS NOT NULL")
+_define_partial_index("ix_chats_moved", chats.c.id, "moved_to IS NOT NULL")
 _define_partial_index("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
 _define_partial_index("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")
 _define_partial_index("ix_games_rematch_of", games.c.rematch_of, "rematch_of IS NOT NULL")
