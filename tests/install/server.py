@@ -73,7 +73,7 @@ def prepare() -> None:
     _write("/run/bin/systemctl.py", systemctl)
     for name, script in _STAND_INS.items():
         _write(f"/run/bin/{name}", f"#!/bin/sh\n{script}\n").chmod(0o755)
-    Path("/run/bin/caddy").symlink_to(caddy)
+    shutil.copy(caddy, "/run/bin/caddy")  # it may be in a folder that its account cannot enter
     shutil.copy(shutil.which("setpriv"), "/run/bin/setpriv-as-root")
     os.chown("/run/bin/setpriv-as-root", 0, USER_ID)
     Path("/run/bin/setpriv-as-root").chmod(0o4750)  # like sudo, it is set-user-ID
