@@ -5,12 +5,14 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from datetime import datetime, timedelta
 from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 from unittest.mock import patch
 
+from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import settlement
 from codemojex.process.wiring import Overrides
@@ -61,10 +63,14 @@ def main() -> None:
         finally:
             log.write(f"{time.time() - started_at:.4f} {started_at:.3f} {_name_of(work)}\n")
 
+    def overrides(budgets: Budgets, **others: Any) -> Overrides:
+        # Live players exceed Telegram's limits, so those are lifted. Midnight's messages keep their production rate.
+        return Overrides(budgets=replace(budgets, bulk=Budgets().bulk), clock=clock, **others)
+
     with (
         path.open("w", encoding="utf-8", buffering=1) as log,  # by lines, so that SIGKILL loses none
         patch.object(Store, "_commit", timed_commit),
-        patch.object(member, "Overrides", partial(Overrides, clock=clock)),
+        patch.object(member, "Overrides", overrides),
         patch.object(daily, "GRACE_PERIOD", GRACE_PERIOD),
         patch.object(settlement, "GRACE_PERIOD", GRACE_PERIOD),
     ):

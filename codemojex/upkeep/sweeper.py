@@ -35,8 +35,9 @@ from codemojex.store.engine import Store, StoreDown, Work
 from codemojex.store.ranges import ranges
 from codemojex.store.schema import guesses
 from codemojex.upkeep import unreadable_notices
-from codemojex.upkeep.daily_endings import DailyEndings
-from codemojex.upkeep.queries import broadcasts, future_times, sweep, unsettled_points
+from codemojex.upkeep.dailies import DailyUpkeep
+from codemojex.upkeep.pacing import Pacer
+from codemojex.upkeep.queries import broadcasts, future_times, sweep
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from codemojex.upkeep.unregistered import UnregisteredPeople
@@ -46,8 +47,6 @@ log = structlog.get_logger(__name__)
 
 _BATCH_SIZE = 1_000
 _RESCHEDULE_BATCH_SIZE = 100  # rows per transaction; kept small because some rows need their own statement
-_POINTS_BATCH_SIZE = 250  # players per transaction; each has a row in four leaderboards
-_OMITTED_FINISHERS_INTERVAL = timedelta(minutes=1)
 _MAX_BULK_BATCHES = 20  # per sweep, so that the other steps are not delayed
 # Every process that admits or scores guesses also sweeps, so few guesses are newer than the last sweep.
 _GUESSES_CHECKED_AT_START = 5_000
@@ -120,9 +119,8 @@ class Sweeper:
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
         self._sweep_lock = asyncio.Lock()
-        self._daily_endings = DailyEndings(store, announce, intervals.tz, clock, self._stop)
-        self._has_ending_work = False
-        self._credited_dailies: list[unsettled_points.OpenDaily] = []
+        self._dailies = DailyUpkeep(store, Pacer(store, self._stop), announce, intervals.tz, clock)
+        self._has_daily_work = False
         # Steps that need the queue come late, so that games still end and players are still notified during a queue
         # outage.
         self._steps: list[tuple[SweepStep, timedelta | None]] = [
@@ -137,13 +135,11 @@ class Sweeper:
             (reconciler.repair_notices, _INFREQUENT_STEP_INTERVAL),
             (UnregisteredPeople(store).forget_some, None),
             (self._add_uncounted_points, None),
-            (self._clear_unsettled_points, None),
-            (self._add_omitted_finishers, _OMITTED_FINISHERS_INTERVAL),
             (self._move_stranded_points, _INFREQUENT_STEP_INTERVAL),
             (self._requeue, None),
             (reconciler.repair_jobs, _INFREQUENT_STEP_INTERVAL),
             (self._retention.delete_expired, None),
-            (self._end_dailies, None),
+            (self._work_on_dailies, None),
         ]
         self._last_run_at: dict[SweepStep, datetime] = {}
         self._latest_guess_ids: deque[str] = deque(maxlen=2)  # as of the last two sweeps
@@ -157,10 +153,10 @@ class Sweeper:
             errors=_TRANSIENT_ERRORS,
         )
         while not self._stop.is_set():
-            self._has_ending_work = False
+            self._has_daily_work = False
             with outages:
                 await self.once()
-            if not self._has_ending_work:  # otherwise the last step has already used the interval
+            if not self._has_daily_work:  # otherwise the last step has already used the interval
                 await sleep_unless_stopped(self._stop, self._intervals.every_s)
         # Restore unreadable notices once more before exiting. During a rollback to an older release, this may be the
         # last process that can render the notices that this release wrote.
@@ -198,7 +194,7 @@ class Sweeper:
             reconciler.repair_jobs,
         ):
             await step(now)
-        await self._daily_endings.work(math.inf)
+        await self._dailies.continue_endings(math.inf)
 
     def _is_due(self, step: SweepStep, interval: timedelta | None, now: datetime) -> bool:
         last_run_at = self._last_run_at.get(step)
@@ -275,37 +271,16 @@ class Sweeper:
         if await self._store.read(points.has_uncounted_results):
             await self._store.transact(lambda tx: points.catch_up(tx, self._intervals.tz, _BATCH_SIZE))
 
-    async def _clear_unsettled_points(self, now: datetime) -> None:
-        """Remove the unsettled points of a daily that version 0.2.0 has settled, which would otherwise count twice."""
-        for period in await self._store.read(unsettled_points.find_stale_periods):
-            clear = partial(
-                unsettled_points.clear, period=period, tz=self._intervals.tz, limit=_POINTS_BATCH_SIZE
-            )
-            has_more = True
-            while has_more and not self._stop.is_set():
-                has_more = await self._store.transact(clear) == _POINTS_BATCH_SIZE
+    async def _work_on_dailies(self, now: datetime) -> None:
+        """Give each task of `DailyUpkeep` up to one sweep interval, so that the other steps still run regularly."""
 
-    async def _add_omitted_finishers(self, now: datetime) -> None:
-        """Add the points of the players who finished an open daily under version 0.2.0.
+        async def work(task: Callable[[float], Awaitable[bool]]) -> None:
+            self._has_daily_work |= await task(self._intervals.every_s)
 
-        This reads every player of the daily, so it runs only if that version has added finishers since the last run.
-        """
-        dailies = await self._store.read(unsettled_points.open_dailies)
-        for daily in dailies:
-            if not daily.uncredited or daily in self._credited_dailies:
-                continue
-            find = partial(unsettled_points.find_omitted_finishers, daily=daily, limit=_POINTS_BATCH_SIZE)
-            add = partial(unsettled_points.add_finishers, daily=daily, now=now)
-            after: int | None = 0
-            while after is not None and not self._stop.is_set():
-                player_ids, after = await self._store.read(partial(find, after=after))
-                if player_ids:
-                    await self._store.transact(partial(add, player_ids=player_ids))
-        self._credited_dailies = dailies
-
-    async def _end_dailies(self, now: datetime) -> None:
-        """Continue the endings of large dailies, until the next sweep is due."""
-        self._has_ending_work = await self._daily_endings.work(self._intervals.every_s)
+        dailies = self._dailies
+        await self._for_each(
+            [dailies.clear_settled_points, dailies.add_omitted_finishers, dailies.continue_endings], work
+        )
 
     async def _move_stranded_points(self, now: datetime) -> None:
         await self._store.transact(migration.move_stranded_points)

@@ -12,7 +12,7 @@ from sqlalchemy import insert
 
 from codemojex.play.views.leaderboards import Period
 from codemojex.store import schema
-from codemojex.upkeep import sweeper as sweeper_module
+from codemojex.upkeep import pacing
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.compat.rolling import releases
 from tests.play.lifecycle.test_daily_ending import advance_until_recorded, in_batches, make_sweeper  # noqa: F401
@@ -56,7 +56,7 @@ def old(starts_processes, old_process, store):
 
 @pytest.mark.parametrize("settled_by", ["old", "new"])
 async def test_a_daily_that_is_open_during_the_upgrade_counts_once(store, old, settled_by, monkeypatch):
-    monkeypatch.setattr(sweeper_module, "_POINTS_BATCH_SIZE", 2)
+    monkeypatch.setitem(pacing.PACES, store.kind, pacing.Pace(2, 0))
     table, now = await puzzle(store), T0
     sweeper = Sweeper(
         store, UnreachableLanes(), lambda refs: None, SweepIntervals(tz="UTC"), NoOpReconciler(), lambda: now

@@ -29,7 +29,7 @@ from codemojex.play.views import stats
 from codemojex.store import heartbeats, revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError
-from codemojex.upkeep import daily_endings
+from codemojex.upkeep import pacing
 from codemojex.upkeep.queries import unsettled_points
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.monitoring.makers import heartbeat
@@ -44,7 +44,7 @@ DUE = datetime(2026, 12, 2, tzinfo=UTC) + daily.GRACE_PERIOD
 def in_batches(monkeypatch):
     """Treat every daily as large, and let the sweep record one result at a time."""
     monkeypatch.setattr(daily_ending, "SMALL_DAILY_GUESSES", 0)
-    monkeypatch.setattr(daily_endings, "PACES", dict.fromkeys(daily_endings.PACES, daily_endings.Pace(1, 0)))
+    monkeypatch.setattr(pacing, "PACES", dict.fromkeys(pacing.PACES, pacing.Pace(1, 0)))
 
 
 async def crowded_daily(store, player_count=120):
