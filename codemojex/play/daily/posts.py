@@ -25,7 +25,7 @@ from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import Room
 from codemojex.store.schema import cards as cards_
 from codemojex.store.schema import entrants
-from codemojex.store.statements import pair_in_list, upsert
+from codemojex.store.statements import in_list, pair_in_list, upsert
 
 
 def publish(
@@ -75,12 +75,16 @@ def refresh(
     """
     if not finishers:
         return []
-    entrant_cards = select(entrants.c.card_id).join(cards_, cards_.c.id == entrants.c.card_id)
-    query = entrant_cards.where(pair_in_list(entrants.c.player_id, cards_.c.game_id, "finished"))
-    ids = list(tx.execute(query, {"finished": finishers}).scalars())
+    params = {"finished": finishers, "players": {player_id for player_id, _ in finishers}}
+    ids = list(tx.execute(_SELECT_POSTS_OF_FINISHERS, params).scalars())
     return cards.refresh_all(tx, mint, now, ids) if ids else []
 
 
+# With a join instead of this subquery, the database might start from all the cards of the daily.
+_POST_GAME_ID = select(cards_.c.game_id).where(cards_.c.id == entrants.c.card_id).scalar_subquery()
+_SELECT_POSTS_OF_FINISHERS = select(entrants.c.card_id).where(
+    in_list(entrants.c.player_id, "players"), pair_in_list(entrants.c.player_id, _POST_GAME_ID, "finished")
+)
 _SELECT_POST = select(cards_.c.id).where(
     cards_.c.kind == CardKind.POST,
     cards_.c.chat_id == bindparam("chat"),

@@ -15,6 +15,7 @@ from sqlalchemy import Connection, Table, bindparam, delete, exists, func, selec
 
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import cards as cards_
+from codemojex.play.outbox.cards import CardKind
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
 from codemojex.play.rooms import rooms as rooms_
 from codemojex.play.rooms.games import EndReason
@@ -154,9 +155,9 @@ def _move_notices(tx: Connection, old_id: int, new_id: int) -> list[NoticeRef]:
 
 def _move_cards(tx: Connection, old_id: int, new_id: int) -> list[int]:
     """Move the cards and clear their message ids. Return the ids of the open games' cards, which must be resent."""
-    statement = (
-        update(cards).where(cards.c.chat_id == old_id).values(chat_id=new_id, message_id=None, shown_at=None)
-    )
+    # Listing the kinds lets the database use the index that starts with that column.
+    conditions = cards.c.kind.in_([CardKind.BOARD, CardKind.POST]), cards.c.chat_id == old_id
+    statement = update(cards).where(*conditions).values(chat_id=new_id, message_id=None, shown_at=None)
     ids = list(tx.execute(statement.returning(cards.c.id)).scalars())
     query = select(cards.c.id).join(games, games.c.id == cards.c.game_id)
     open_cards = tx.execute(query.where(cards.c.id.in_(ids), games.c.state == IS_OPEN).order_by(cards.c.id))

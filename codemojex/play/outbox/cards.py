@@ -198,7 +198,8 @@ def refresh_composers(
     tx: Connection, mint: Mint, now: datetime, seats: Collection[tuple[int, int]]
 ) -> list[NoticeRef]:
     """Request a composer update for each (player, game) pair, skipping unsent composers created by `reserve`."""
-    rows = fetch(tx, _SELECT_BY_PLAYER_AND_GAME, {"seats": seats}) if seats else ()
+    pairs = [(game_id, player_id) for player_id, game_id in seats]
+    rows = fetch(tx, _SELECT_BY_GAME_AND_PLAYER, {"seats": pairs}) if pairs else ()
     return _write_notices(tx, mint, now, [_with_current_topic(as_card(row)) for row in rows])
 
 
@@ -360,9 +361,10 @@ _SELECT_BY_GAMES = (
     .where(in_list(cards.c.game_id, "games"), ~_IS_RESERVED)
     .order_by(cards.c.chat_id, cards.c.id)
 )
-_SELECT_BY_PLAYER_AND_GAME = (
+# A composer's chat id is its player's id. Unlike `player_id`, that column shares an index with the game.
+_SELECT_BY_GAME_AND_PLAYER = (
     select(cards)
-    .where(pair_in_list_by_index(cards.c.player_id, cards.c.game_id, "seats"), ~_IS_RESERVED)
+    .where(pair_in_list_by_index(cards.c.game_id, cards.c.chat_id, "seats"), ~_IS_RESERVED)
     .order_by(cards.c.chat_id, cards.c.id)
 )
 _SELECT_BY_IDS = select(cards).where(in_list(cards.c.id, "ids")).order_by(cards.c.chat_id, cards.c.id)

@@ -247,7 +247,7 @@ def delivered_guesses(tx: Connection, game: GameView, player_id: int) -> list[Fe
         select(*_LINE_COLUMNS)
         .join(players, players.c.id == guesses.c.player_id)
         .where(guesses.c.game_id == game.id, guesses.c.player_id == player_id, guesses.c.told_at.is_not(None))
-        .order_by(guesses.c.ordinal)
+        .order_by(guesses.c.number)  # for the order of `ordinal`, SQLite would read every player's guesses
     )
     return [_feed_line(row, game) for row in tx.execute(query)]
 

@@ -7,7 +7,7 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
-from sqlalchemy import Connection, and_, bindparam, case, func, literal, or_, select
+from sqlalchemy import Connection, and_, bindparam, case, func, or_, select
 
 from codemojex.game.calendar import day_before, local_day
 from codemojex.game.rating import PROVISIONAL_GAMES
@@ -16,8 +16,8 @@ from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, month_of, wee
 from codemojex.store.schema import AnyRow, players, seasons
 
 TOP_SIZE = 10
-# Ranks are computed only up to this value, which bounds the query's cost.
-MAX_RANK = 10_000
+# A rank is found by counting the players ahead, so this limit bounds the query's cost. The Mini App has a copy.
+MAX_RANK = 1_000
 
 
 class Period(StrEnum):
@@ -114,7 +114,6 @@ def global_leaderboard(
     ahead_count = tx.execute(
         _COUNT_AHEAD, params | {"rating": viewer_row.rating, "max_rows": MAX_RANK}
     ).scalar_one()
-    ahead_count -= tx.execute(_COUNT_BANNED_AHEAD, params | {"rating": viewer_row.rating}).scalar_one()
     return LeaderBoard(leaders, as_leader(viewer_row, ahead_count + 1))
 
 
@@ -175,20 +174,17 @@ _SELECT_TOP_PLAYERS = (
     .limit(TOP_SIZE)
 )
 _SELECT_VIEWER_ROW = _SELECT_ROWS.where(_IS_GLOBALLY_RANKED, seasons.c.player_id == bindparam("player"))
+BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)
+"""There are few banned players, so excluding them is cheaper than joining `players` for everyone who ranks higher."""
 _COUNT_AHEAD = select(func.count()).select_from(
-    select(literal(1))
-    .select_from(seasons)
+    select(seasons.c.player_id)
     .where(_IS_GLOBALLY_RANKED, seasons.c.rating > bindparam("rating"))
+    .where(seasons.c.player_id.not_in(BANNED_PLAYER_IDS))
+    .order_by(
+        seasons.c.rating.desc(), seasons.c.player_id
+    )  # rules out a bitmap scan, which ignores the limit
     .limit(bindparam("max_rows"))
     .subquery()
-)
-# Banned players are counted separately and subtracted. There are few, so this is cheaper than joining `players` for
-# everyone who ranks higher.
-_COUNT_BANNED_AHEAD = (
-    select(func.count())
-    .select_from(players)
-    .join(seasons, seasons.c.player_id == players.c.id)
-    .where(players.c.banned_at.is_not(None), _IS_GLOBALLY_RANKED, seasons.c.rating > bindparam("rating"))
 )
 
 
@@ -198,39 +194,33 @@ def _group_query() -> Any:
     A player who has no rated game in the period is shown with their current rating. A provisional rating is
     neither selected nor used for the order.
     """
-    group_season, period_season, all_time_season = (
-        seasons.alias("here"),
-        seasons.alias("then"),
-        seasons.alias("now"),
-    )
+    group_season = seasons.alias("here")
 
-    def same_player(season: Any, period: Any) -> Any:
-        return and_(
-            season.c.scope == GLOBAL_SCOPE,
-            season.c.period == period,
-            season.c.player_id == group_season.c.player_id,
-        )
+    def global_value(name: str, period: Any) -> Any:
+        """Look up one value by its key. For a join, PostgreSQL might read the whole global leaderboard."""
+        key = seasons.c.scope == GLOBAL_SCOPE, seasons.c.period == period
+        return select(seasons.c[name]).where(*key, seasons.c.player_id == players.c.id).scalar_subquery()
 
-    is_ranked = func.coalesce(period_season.c.ranked, all_time_season.c.ranked, False)
-    rating = case((is_ranked, func.coalesce(period_season.c.rating, all_time_season.c.rating)))
-    order = (rating.desc().nulls_last(), group_season.c.wins.desc())
-    candidates = (
-        select(
-            group_season.c.player_id,
-            group_season.c.wins,
-            rating.label("rating"),
-            all_time_season.c.games.label("rated_games"),
-            *_NAME_COLUMNS,
+    def current_value(name: str) -> Any:
+        return func.coalesce(global_value(name, bindparam("period")), global_value(name, ALL_TIME))
+
+    members = (
+        select(group_season.c.player_id, group_season.c.wins, *_NAME_COLUMNS)
+        .add_columns(
+            case((current_value("ranked"), current_value("rating"))).label("rating"),
+            global_value("games", ALL_TIME).label("rated_games"),
         )
-        .add_columns(func.rank().over(order_by=order).label("place"))
-        .add_columns(func.row_number().over(order_by=(*order, group_season.c.player_id)).label("nth"))
         .join(players, players.c.id == group_season.c.player_id)
-        .outerjoin(period_season, same_player(period_season, bindparam("period")))
-        .outerjoin(all_time_season, same_player(all_time_season, ALL_TIME))
         .where(group_season.c.scope == bindparam("chat"), group_season.c.period == bindparam("period"))
         .where(players.c.banned_at.is_(None))
         .subquery()
     )
+    order = (members.c.rating.desc().nulls_last(), members.c.wins.desc())
+    candidates = select(
+        members,
+        func.rank().over(order_by=order).label("place"),
+        func.row_number().over(order_by=(*order, members.c.player_id)).label("nth"),
+    ).subquery()
     is_shown = or_(candidates.c.nth <= TOP_SIZE, candidates.c.player_id == bindparam("viewer"))
     return select(candidates).where(is_shown).order_by(candidates.c.nth)
 

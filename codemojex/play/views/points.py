@@ -12,7 +12,7 @@ from sqlalchemy import ColumnElement, Connection, Subquery, bindparam, func, sel
 
 from codemojex.play.people.players import full_name
 from codemojex.play.results.periods import GLOBAL_SCOPE
-from codemojex.play.views.leaderboards import MAX_RANK, TOP_SIZE, Period, period_key
+from codemojex.play.views.leaderboards import BANNED_PLAYER_IDS, MAX_RANK, TOP_SIZE, Period, period_key
 from codemojex.store.schema import CURRENT_POINTS, HAS_UNSETTLED_POINTS, AnyRow, AnySelect, players, points
 
 
@@ -62,11 +62,10 @@ def points_board(tx: Connection, scope: int, period: Period, today: str, viewer_
     return PointsBoard(top_rows, as_row(viewer_row, min(ahead_count, MAX_RANK) + 1))
 
 
-_BANNED_PLAYER_IDS = select(players.c.id).where(players.c.banned_at.is_not(None)).correlate(None)
 _SELECT_LISTED_PLAYERS = select(points.c.player_id).where(
     points.c.scope == bindparam("scope"),
     points.c.period == bindparam("period"),
-    points.c.player_id.not_in(_BANNED_PLAYER_IDS),
+    points.c.player_id.not_in(BANNED_PLAYER_IDS),
 )
 _SELECT_UNSETTLED_PLAYERS = _SELECT_LISTED_PLAYERS.where(HAS_UNSETTLED_POINTS)
 _SELECT_ROWS = (

@@ -302,9 +302,11 @@ def last_ended_game(tx: Connection, player_id: int, room_ids: Collection[int]) -
         .join(rooms, rooms.c.id == games.c.room_id)
         .where(finishes.c.player_id == player_id, rooms.c.kind == RoomKind.DAILY)
     )
+    room_games = select(games.c.id).where(games.c.room_id.in_(room_ids))
     query = (
         select(games.c.id)
-        .where(games.c.state == IS_CLOSED, or_(games.c.room_id.in_(room_ids), games.c.id.in_(dailies)))
+        # With OR instead of a union, PostgreSQL would read every game.
+        .where(games.c.state == IS_CLOSED, games.c.id.in_(union_all(room_games, dailies)))
         .order_by(games.c.closed_at.desc(), games.c.id.desc())
         .limit(1)
     )

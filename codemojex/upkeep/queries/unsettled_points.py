@@ -131,10 +131,14 @@ _RECENT_ROOMS = (
 _UNCREDITED_COUNT = select(func.coalesce(func.sum(tallies.c.players - tallies.c.credited), 0)).where(
     tallies.c.day == _RECENT_ROOMS.c.day
 )
-_SELECT_OPEN_DAILIES = (
-    select(games.c.id, _RECENT_ROOMS.c.day, _UNCREDITED_COUNT.scalar_subquery())
-    .join_from(_RECENT_ROOMS, games, games.c.room_id == _RECENT_ROOMS.c.id)
-    .where(games.c.state == IS_OPEN)
+# With a join instead of this subquery, PostgreSQL might read every open game.
+_OPEN_GAME_ID = (
+    select(games.c.id)
+    .where(games.c.room_id == _RECENT_ROOMS.c.id, games.c.state == IS_OPEN)
+    .scalar_subquery()
+)
+_SELECT_OPEN_DAILIES = select(_OPEN_GAME_ID, _RECENT_ROOMS.c.day, _UNCREDITED_COUNT.scalar_subquery()).where(
+    _OPEN_GAME_ID.is_not(None)
 )
 _SELECT_OPEN_DAYS = select(rooms.c.day).where(
     in_list(rooms.c.day, "days"),

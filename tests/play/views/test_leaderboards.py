@@ -83,6 +83,9 @@ async def test_ranks_are_capped_at_the_maximum(store, monkeypatch):
     await store_ratings(store, numbered(*range(1_700, 1_500, -10), *[1_500] * 5))
     ranks = [(await global_board(store, viewer=id)).mine.rank for id in (11, 12, 13, 14, 20, 21, 25)]
     assert ranks == [11, 12, 13, 13, 13, 13, 13]
+    # A ban must not turn a rank beyond the maximum into an exact one.
+    await store.transact(lambda tx: access.ban(tx, 5, "mark", T0))
+    assert [(await global_board(store, viewer=id)).mine.rank for id in (13, 20)] == [12, 13]
 
 
 async def test_provisional_rating_is_not_on_the_global_leaderboard(store):
