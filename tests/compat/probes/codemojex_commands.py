@@ -1,5 +1,8 @@
 """The exit codes and JSON output of the `codemojex` commands."""
 
+import asyncio
+import re
+
 from codemojex.local.telegram import LocalTelegram
 
 from . import internals
@@ -28,6 +31,7 @@ async def exercise(game, terminal):
     await _repair(terminal, copy, ada)
     terminal.variables = live
     await _webhook(terminal)
+    await _alerts(terminal, ada)
     await terminal.run("codemojex swarm --seconds 1 --rate 10 --players 2 --groups 0 --daily 0 --json")
 
 
@@ -123,6 +127,19 @@ async def _repair(terminal, database, ada):
     await run(f"codemojex player unban {ada.id} --json")
     await run(f"codemojex player forget {ada.id}", "not confirmed")
     await run(f"codemojex player forget {ada.id} --yes --json")
+
+
+async def _alerts(terminal, ada):
+    """Open the link that the command prints. A version without the command exits at once."""
+    settings_file = terminal.folder / ".env"
+    settings_file.write_text("")
+    command = asyncio.create_task(terminal.run("codemojex alerts --json"))
+    while not (await asyncio.wait([command], timeout=0.05))[0]:
+        if link := re.search(r"\?start=(\w+)\n", terminal.errors):
+            await ada.starts(link[1])
+            break
+    await command
+    settings_file.unlink()
 
 
 async def _webhook(terminal):
