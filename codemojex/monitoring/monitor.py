@@ -33,7 +33,7 @@ _FIX_BY_SERVER = {
 }
 
 
-def server_finding(name: str, error: str) -> Finding:
+def _server_finding(name: str, error: str) -> Finding:
     """Report on the ``database`` or the ``queue``, given its error, which is empty if it works."""
     return (
         Finding(name, Level.FAILED, error, _FIX_BY_SERVER[name])
@@ -96,7 +96,10 @@ class Monitor:
         queue = readiness.queue_readiness(
             readiness.server_readiness("queue", self._queue.error, None), (), self._parts.bursts.failing_s()
         )
-        findings += [server_finding("database", self._database.error), server_finding("queue", queue.reason)]
+        findings += [
+            _server_finding("database", self._database.error),
+            _server_finding("queue", queue.reason),
+        ]
         copies: list[Copy] = [] if self._database.error else [DatabaseCopy(self._parts.store)]
         copies += [] if self._queue.error else [self._queue_copy]
         await self._alerter.update([*findings, *(self._database.result or ())], copies)

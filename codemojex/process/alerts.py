@@ -16,7 +16,7 @@ from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.alerts.copies import Copy, DatabaseCopy, FileCopy, QueueCopy
 from codemojex.monitoring.checks.files import disk_findings
 from codemojex.monitoring.findings import Finding, Level
-from codemojex.monitoring.monitor import INTERVAL_S, server_finding
+from codemojex.monitoring.monitor import INTERVAL_S
 from codemojex.monitoring.roles import RoleState, read_roles
 from codemojex.process.connections import make_bot, open_database, open_queue
 from codemojex.store.errors import StoreError
@@ -110,9 +110,7 @@ async def _report(error: Exception, alerter: Alerter, settings: Settings, role: 
 
 
 def _describe(error: Exception, role: Role) -> Finding:
-    detail = f"the {role} cannot run: {error}"
-    if isinstance(error, StoreError):
-        return server_finding("database", detail)
-    if isinstance(error, emq.EmqError) or isinstance(error.__cause__, emq.EmqError):
-        return server_finding("queue", detail)
-    return Finding(role, Level.FAILED, detail, "correct that, then start it again")
+    is_queue_error = isinstance(error, emq.EmqError) or isinstance(error.__cause__, emq.EmqError)
+    name = "database" if isinstance(error, StoreError) else "queue" if is_queue_error else role
+    fix = f"correct that, then start the {role} again unless a service manager does"
+    return Finding(name, Level.FAILED, f"the {role} cannot run: {error}", fix)

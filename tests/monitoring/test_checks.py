@@ -106,6 +106,7 @@ async def test_certificate_is_verified_against_ssl_cert_file(tmp_path, monkeypat
     await server.close()
 
     assert "certificate is not valid" in untrusted["webhook"].seen
+    assert untrusted["webhook"].level is Level.FAILED
     assert untrusted["certificate"].level is Level.NOTE
     assert trusted["webhook"].level is trusted["certificate"].level is Level.OK
     assert timedelta(hours=23) < checks.certificate.expires_at - datetime.now(UTC) <= timedelta(days=1)

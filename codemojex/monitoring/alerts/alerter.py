@@ -7,6 +7,7 @@ import contextlib
 import socket
 import time
 from collections.abc import Awaitable, Callable, Iterable, Sequence
+from datetime import UTC, datetime
 
 import structlog
 
@@ -14,7 +15,7 @@ from codemojex.monitoring.alerts.copies import COPY_ERRORS, Copy
 from codemojex.monitoring.alerts.ledger import Ledger
 from codemojex.monitoring.findings import Finding, Level
 from codemojex.telemetry.redaction import redact_secrets
-from emq.display import format_age, printable
+from emq.display import printable
 
 log = structlog.get_logger(__name__)
 
@@ -112,9 +113,8 @@ class Alerter:
 
     def _describe(self, finding: Finding, limit: int) -> str:
         if not finding.is_problem:
-            entry = self._ledger.entries[finding.what]
-            minutes = max(1, round(abs(entry.failed_at - entry.since) / 60))
-            return f"✅ {finding.what}: resolved after about {format_age(minutes * 60_000)}"
+            began_at = datetime.fromtimestamp(self._ledger.entries[finding.what].since, UTC)
+            return f"✅ {finding.what}: resolved. The problem began on {began_at:%Y-%m-%d at %H:%M} UTC."
         icon = "🔴" if finding.level is Level.FAILED else "🟡"
         return f"{icon} {finding.what}: {self._clean(finding.seen, limit)}\nFix: {self._clean(finding.cure, limit)}"
 

@@ -34,12 +34,14 @@ class Failure(NamedTuple):
         is_conclusive: the request would fail from the internet too. Many machines cannot connect to their own public
             address, or reach their router instead.
         needs_bot: the failure is expected while no bot is running.
+        is_bad_certificate: the server's certificate was rejected.
     """
 
     detail: str
     fix: str
     is_conclusive: bool = True
     needs_bot: bool = False
+    is_bad_certificate: bool = False
 
 
 def open_session() -> aiohttp.ClientSession:
@@ -68,9 +70,8 @@ def explain(error: Exception, setting: str) -> Failure:
             "served with its intermediate certificates (fullchain.pem)"
         )
         has_expired = getattr(cause, "verify_code", None) == _X509_CERTIFICATE_HAS_EXPIRED
-        return Failure(
-            f"the certificate is not valid: {getattr(cause, 'verify_message', cause)}", fix, has_expired
-        )
+        detail = f"the certificate is not valid: {getattr(cause, 'verify_message', cause)}"
+        return Failure(detail, fix, is_conclusive=has_expired, is_bad_certificate=True)
     if isinstance(error, aiohttp.ClientSSLError):
         fix = "check that the proxy speaks HTTPS on this port and has a certificate for this host name"
         return Failure(f"the TLS handshake with {setting} failed", fix, is_conclusive=False)

@@ -57,6 +57,9 @@ class PublicChecks:
             return Finding("webhook", Level.OK, detail)
         if url is None:
             return Finding("webhook", Level.OK, OFF)
+        # The certificate may be a router's, so a bot alerts only once Telegram complains. `doctor` reports it now.
+        if failure and failure.is_bad_certificate and not self._is_bot:
+            failure = failure._replace(is_conclusive=True)
         return self._judge("webhook", failure, "a request to WEBHOOK_URL arrived at the bot", bot_is_running)
 
     async def check_certificate(self) -> Finding:
