@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import ssl
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -52,12 +51,12 @@ def open_session() -> aiohttp.ClientSession:
 
 
 def _tls_context() -> ssl.SSLContext:
-    return _load_tls_context(os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR"))
+    return _load_tls_context(ssl.get_default_verify_paths())
 
 
 @lru_cache(maxsize=1)
-def _load_tls_context(*_trust_variables: str | None) -> ssl.SSLContext:
-    """Load the trusted certificates, which is slow. OpenSSL reads the variables itself; they only key the cache."""
+def _load_tls_context(_paths: ssl.DefaultVerifyPaths) -> ssl.SSLContext:
+    """Load the trusted certificates, which is slow. OpenSSL finds the paths itself; they only key the cache."""
     return ssl.create_default_context()
 
 
