@@ -31,6 +31,7 @@ END_TO_END = (
     "tests/examples/",
     "tests/faults/",
     "tests/flows/",
+    "tests/growth/",
     "tests/install/",
     "tests/limits/",
     "tests/local/web/",
