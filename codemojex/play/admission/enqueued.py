@@ -15,14 +15,12 @@ from codemojex.store.statements import chunks, in_list
 
 def find_unqueued(tx: Connection, limit: int, after_id: str = "") -> list[GuessJob]:
     """Return up to ``limit`` guesses after ``after_id`` that are not known to be in the queue, in id order."""
-    return read_jobs(
-        tx, select_jobs(limit).where(is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.id > after_id)
-    )
+    return [guess_job(*row) for row in tx.execute(_SELECT_UNQUEUED, {"after": after_id, "most": limit})]
 
 
 def select_jobs(limit: int) -> AnySelect:
     """Return a query for `read_jobs` that selects up to ``limit`` guesses, oldest first."""
-    return select(guesses.c.id, guesses.c.player_id, guesses.c.game_id).order_by(guesses.c.id).limit(limit)
+    return _SELECT_JOBS.limit(limit)
 
 
 def read_jobs(tx: Connection, query: AnySelect) -> list[GuessJob]:
@@ -38,6 +36,10 @@ def mark_enqueued(tx: Connection, ids: Sequence[str], now: datetime) -> None:
             tx.execute(_MARK_ENQUEUED, {"ids": unscored_ids, "now": now})
 
 
+_SELECT_JOBS = select(guesses.c.id, guesses.c.player_id, guesses.c.game_id).order_by(guesses.c.id)
+_SELECT_UNQUEUED = _SELECT_JOBS.where(
+    is_waiting(), guesses.c.enqueued_at.is_(None), guesses.c.id > bindparam("after")
+).limit(bindparam("most"))
 _LOCK_UNSCORED = (
     select(guesses.c.id)
     .where(in_list(guesses.c.id, "ids"), guesses.c.scored_at.is_(None))

@@ -94,8 +94,7 @@ def update_player(tx: Connection, person: Person, now: datetime, *, private: boo
 
 def known_player(tx: Connection, player_id: int) -> Player | None:
     """Return a stored player, or None."""
-    columns = [players.c[name] for name in Player.__dataclass_fields__]
-    row = tx.execute(select(*columns).where(players.c.id == player_id)).one_or_none()
+    row = tx.execute(_SELECT_PLAYER, {"player": player_id}).one_or_none()
     return None if row is None else Player(**row._mapping)
 
 
@@ -132,3 +131,8 @@ def _upsert_player(dialect: str, private: bool) -> Any:
         changes["unreachable_at"] = null()
     statement = statement.on_conflict_do_update(index_elements=["id"], set_=changes)
     return statement.returning(*_RETURNED_COLUMNS)
+
+
+_SELECT_PLAYER = select(*(players.c[name] for name in Player.__dataclass_fields__)).where(
+    players.c.id == bindparam("player")
+)

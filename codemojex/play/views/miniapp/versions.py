@@ -30,7 +30,7 @@ class Version(NamedTuple):
 
 
 def read(tx: Connection, watched_seats: Sequence[tuple[int | None, int]]) -> list[Version]:
-    """Return the version of each (game id or None, player id) pair, in order, in two statements."""
+    """Return the version of each (game id or None, player id) pair, in order, in at most two statements."""
     if not watched_seats:
         return []
     seats = [
@@ -42,7 +42,8 @@ def read(tx: Connection, watched_seats: Sequence[tuple[int | None, int]]) -> lis
         for index, (game_id, player_id) in enumerate(watched_seats)
     ]
     rows = tx.execute(_own_state_query(tx.dialect.name), {"seats": seats}).all()
-    shared_rows = tx.execute(_SELECT_SHARED_STATE, {"games": {seat["game_id"] for seat in seats}})
+    shared_ids = {seat["game_id"] for seat, row in zip(seats, rows, strict=True) if row.is_shared}
+    shared_rows = tx.execute(_SELECT_SHARED_STATE, {"games": shared_ids}) if shared_ids else ()
     shared_states = {row[0]: tuple(row) for row in shared_rows}
     return [
         Version(row[0], row[1:], shared_states.get(seat["game_id"]))
@@ -60,6 +61,11 @@ def _own_state_query(dialect: str) -> Any:
     row = rows_from_json(dialect, "seats", place=Integer(), game_id=BigInteger(), player_id=BigInteger())
     seat = select(*row.values()).offset(0).subquery("seat").c
 
+    room_id = (
+        select(games.c.room_id).where(games.c.id == seat.game_id).correlate_except(games).scalar_subquery()
+    )
+    is_shared = select(rooms.c.kind.not_in([RoomKind.PRIVATE, RoomKind.DAILY])).where(rooms.c.id == room_id)
+
     def is_own_row(table: Table) -> ColumnElement[bool]:
         return (table.c.game_id == seat.game_id) & (table.c.player_id == seat.player_id)
 
@@ -68,6 +74,7 @@ def _own_state_query(dialect: str) -> Any:
         .add_columns(select(games.c.state).where(games.c.id == seat.game_id).scalar_subquery())
         .add_columns(select(func.count()).where(is_own_row(hints)).scalar_subquery())
         .add_columns(select(notes.c.locked + notes.c.crossed_out).where(is_own_row(notes)).scalar_subquery())
+        .add_columns(is_shared.label("is_shared"))
         .select_from(seat.place.table)
         .order_by(seat.place)
     )
@@ -87,6 +94,5 @@ _SELECT_SHARED_STATE = (
         select(func.sum(guesses.c.player_id % 2**31)).where(guesses.c.game_id == games.c.id).scalar_subquery()
     )
     .add_columns(select(func.sum(members.c.player_id % 2**31)).where(*_IS_CURRENT_MEMBER).scalar_subquery())
-    .join(rooms, rooms.c.id == games.c.room_id)
-    .where(in_list(games.c.id, "games"), rooms.c.kind.not_in([RoomKind.PRIVATE, RoomKind.DAILY]))
+    .where(in_list(games.c.id, "games"))
 )
