@@ -99,7 +99,7 @@ _MAX_CONFLICT_RETRIES = 5
 _CONFLICT_WINDOW_S = 5.0
 _STANDBY_RANGE_S = (12.0, 20.0)
 _LEADER_CHECK_INTERVAL_S = 0.5  # the interval at which a standby process checks on the leader
-_HEARTBEAT_INTERVAL_S = 1.0
+_HEARTBEAT_INTERVAL_S = 2.0
 
 
 class Poller:

@@ -22,6 +22,7 @@ log = structlog.get_logger(__name__)
 
 _BATCH_SIZE = 500
 _POLL_INTERVAL_S = 5.0
+_IDLE_POLL_INTERVAL_S = 15.0  # finds the requests of a process that died before it enqueued them
 
 
 class CoachRequests:
@@ -56,11 +57,13 @@ class CoachRequests:
         )
         while not self._stop.is_set():
             self._wakeup.clear()
+            is_idle = False
             with outages:
-                await self._enqueue_pending()
-            await sleep_unless_stopped(self._wakeup, _POLL_INTERVAL_S)
+                is_idle = not await self._enqueue_pending()
+            await sleep_unless_stopped(self._wakeup, _IDLE_POLL_INTERVAL_S if is_idle else _POLL_INTERVAL_S)
 
-    async def _enqueue_pending(self) -> None:
-        """Enqueue the first batch of unanswered requests. The rest follow once these are answered."""
+    async def _enqueue_pending(self) -> int:
+        """Enqueue the first batch of unanswered requests and return its size. The rest follow once it is answered."""
         if jobs := await self._store.read(partial(coaching.pending_jobs, limit=_BATCH_SIZE)):
             await self._lanes.enqueue_many(jobs)
+        return len(jobs)

@@ -30,7 +30,7 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 
-_HEARTBEAT_MS = 5_000  # a long interval, because this queue is usually empty
+_HEARTBEAT_MS = 15_000  # a long interval, because this queue is usually empty
 _OUTAGE_RETRY_MS = 5_000
 # If a request keeps crashing its worker, the player gets an apology after this many attempts.
 _MAX_ATTEMPTS = 3

@@ -29,6 +29,8 @@ log = structlog.get_logger(__name__)
 
 HEARTBEAT_INTERVAL_S = 10.0
 _CHECK_INTERVAL_S = 1.0
+_STEADY_CHECK_FACTOR = 5  # check this many times less often while every role works
+_STEADY_STATES = frozenset({ProcessState.RUNNING, ProcessState.STANDBY})
 _SHUTDOWN_TIMEOUT_S = 1.0
 _NOT_READY_STATES = {"starting": ProcessState.STARTING, "standing by": ProcessState.STANDBY}
 
@@ -70,7 +72,11 @@ class HeartbeatWriter:
             states = {role: state for role, (state, _) in reports.items()}
             if (states != written_states or time.monotonic() >= next_write_at) and await self._write(reports):
                 written_states, next_write_at = states, time.monotonic() + HEARTBEAT_INTERVAL_S
-            await sleep_unless_stopped(self._stop, _CHECK_INTERVAL_S)
+            is_steady = states == written_states and _STEADY_STATES.issuperset(states.values())
+            wait_s = _CHECK_INTERVAL_S
+            if is_steady:
+                wait_s = min(_STEADY_CHECK_FACTOR * wait_s, next_write_at - time.monotonic())
+            await sleep_unless_stopped(self._stop, max(wait_s, _CHECK_INTERVAL_S))
         # A role that never became ready stays "starting", so that failed starts do not count as restarts.
         started_roles = [
             role for role, (state, _) in self._reports().items() if state is not ProcessState.STARTING

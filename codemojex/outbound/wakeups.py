@@ -128,10 +128,8 @@ class Waker:
 
 
 _BATCH_SIZE = 200
-# A long heartbeat interval is enough: a wake token wakes the worker immediately, and these jobs are never delayed. If
-# the
-# scoring worker runs in the notifier's process, this queue is always empty.
-_HEARTBEAT_MS = 5_000
+# Ticks can be rare: a wake token wakes the worker immediately, and the notifier's own poll covers a lost token.
+_HEARTBEAT_MS = 30_000
 
 
 class NoticeIntake:

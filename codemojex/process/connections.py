@@ -205,7 +205,8 @@ async def _start_embedded(settings: Settings) -> EmbeddedServer:
     from emq.embedded.server import EmbeddedServer  # needed only without REDIS_URL
 
     # The database is the source of truth: if the queue starts empty, the sweep enqueues the missing jobs again.
-    return await EmbeddedServer.start(settings.make_home() / "queue", may_start_empty=True)
+    # At its default `hz`, the server's timer would account for a third of an idle bot's CPU time.
+    return await EmbeddedServer.start(settings.make_home() / "queue", may_start_empty=True, hz=2)
 
 
 @contextlib.asynccontextmanager

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 log = structlog.get_logger(__name__)
 
 _MAX_BACKOFF_S = 15.0
+_CHECK_INTERVAL_S = 10.0  # for damage that does not end the server, such as a deleted socket file
 
 
 class ServerGuard:
@@ -27,9 +28,11 @@ class ServerGuard:
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
-        """Check the server periodically until `stop`, backing off while it cannot be started."""
+        """Restart the server whenever it exits, until `stop`. Back off while it cannot be started."""
         retry, wait_s = Retry(self._interval_s, _MAX_BACKOFF_S), self._interval_s
         while True:
+            if not retry.failures:
+                await self._wait_for_exit()
             await sleep_unless_stopped(self._stop, wait_s)
             if self._stop.is_set():
                 return
@@ -51,3 +54,13 @@ class ServerGuard:
     def stop(self) -> None:
         """Make `run` return."""
         self._stop.set()
+
+    async def _wait_for_exit(self) -> None:
+        """Wait until the server exits, `stop` is called or a periodic check is due."""
+        waits = [asyncio.create_task(self._server.wait_for_exit()), asyncio.create_task(self._stop.wait())]
+        try:
+            await asyncio.wait(waits, timeout=_CHECK_INTERVAL_S, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            for wait in waits:
+                wait.cancel()
+            await asyncio.gather(*waits, return_exceptions=True)

@@ -134,7 +134,10 @@ class App:
 
     def worker_parts(self) -> list[Part]:
         """Build the scoring worker and the coach's worker."""
-        options = emq.WorkerOptions(lease_ms=self.settings.worker_lease_ms, batch=self.settings.worker_batch)
+        lease_ms = self.settings.worker_lease_ms
+        # A new guess wakes a worker at once. Ticks look for expired leases, so longer leases need fewer ticks.
+        beat_ms = min(max(lease_ms // 6, 1_000), 5_000)
+        options = emq.WorkerOptions(lease_ms=lease_ms, batch=self.settings.worker_batch, beat_ms=beat_ms)
         worker = ScoreWorker(
             self.guess_lanes,
             self.store,

@@ -11,6 +11,7 @@ import asyncio
 import itertools
 import time
 from collections.abc import Sequence
+from weakref import WeakSet
 
 import structlog
 
@@ -26,7 +27,7 @@ from emq.keys import Keyspace, slot
 log = structlog.get_logger(__name__)
 
 _PLAYER_NAMESPACE = "PLR"
-_POLL_INTERVAL_S = 1.0
+_POLL_INTERVAL_S = 5.0
 _SHARD_EXPIRY_S = 600.0  # longer than any clock skew or process restart
 _CLUSTER_SLOTS = 16_384
 
@@ -50,6 +51,7 @@ class GuessLanes:
         self._registry_key = f"codemojex:{{{queue}}}:shards"
         self._stop = asyncio.Event()
         self.queues: Sequence[emq.Queue] = self._own_shards
+        self._change_events: WeakSet[asyncio.Event] = WeakSet()
 
     @classmethod
     async def of(cls, conn: emq.Connector, settings: Settings) -> GuessLanes:
@@ -124,7 +126,14 @@ class GuessLanes:
         own_names = {queue.name for queue in self._own_shards}
         registered_names = await self._conn.command("ZRANGE", self._registry_key, 0, -1)
         other_names = sorted({name.decode() for name in registered_names} - own_names)
-        self.queues = [*self._own_shards, *map(self._conn.queue, other_names)]
+        if other_names != [queue.name for queue in self.queues[len(self._own_shards) :]]:
+            self.queues = [*self._own_shards, *map(self._conn.queue, other_names)]
+            for event in self._change_events:
+                event.set()
+
+    def signal_changes(self, event: asyncio.Event) -> None:
+        """Set ``event`` whenever `queues` changes."""
+        self._change_events.add(event)
 
     async def register_shards(self) -> None:
         """Register this process's shards for the other processes. A single shard needs no registration.

@@ -19,7 +19,7 @@ from sqlalchemy import Connection
 from structlog.contextvars import bound_contextvars
 
 import emq
-from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
+from codemojex.concurrency.retry import Retry, should_log
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import outbox
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -36,7 +36,6 @@ log = structlog.get_logger(__name__)
 _INITIAL_BACKOFF_S = 0.1
 _MAX_BACKOFF_S = 3.0
 _LOCKED_RETRY_MS = 5_000  # the delay before retrying a guess whose rows another transaction has locked
-_POLL_INTERVAL_S = 1.0
 _SETTLE_BATCH_SIZE = 25  # games per transaction; their rows stay locked until it commits
 
 Announce = Callable[[Sequence[outbox.NoticeRef]], None]
@@ -116,6 +115,8 @@ class ScoreWorker:
         self._make_worker = partial(emq.Worker, batch=self._score, options=options)
         self._workers: dict[str, emq.Worker] = {}
         self._stop = asyncio.Event()
+        self._wakeup = asyncio.Event()
+        lanes.signal_changes(self._wakeup)
 
     @property
     def stats(self) -> dict[str, WorkerStats]:
@@ -127,17 +128,19 @@ class ScoreWorker:
         self._workers.clear()
         async with asyncio.TaskGroup() as task_group:
             while not self._stop.is_set():
+                self._wakeup.clear()
                 queues = {queue.name: queue for queue in self._lanes.queues}
                 for name in self._workers.keys() - queues.keys():
                     self._workers.pop(name).stop()
                 for name in queues.keys() - self._workers.keys():
                     self._workers[name] = self._make_worker(queues[name])
                     task_group.create_task(self._workers[name].run(), name=f"score {name}")
-                await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
+                await self._wakeup.wait()
 
     def stop(self) -> None:
         """Stop claiming guesses. `run` returns once the batches in flight are settled."""
         self._stop.set()
+        self._wakeup.set()
         for worker in self._workers.values():
             worker.stop()
 

@@ -45,9 +45,9 @@ class OutageNotifier:
         self._stop = asyncio.Event()
 
     async def run(self) -> None:
-        """Check for delayed guesses every second until `stop` is called."""
+        """Check for delayed guesses until `stop` is called."""
         while not self._stop.is_set():
-            if self._is_troubled():
+            if is_troubled := self._is_troubled():
                 try:
                     await self.once()
                 except StoreDown as error:
@@ -56,7 +56,8 @@ class OutageNotifier:
                         event_key="delay_notice.failed",
                         error=str(error),
                     )
-            await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
+            # If trouble begins just after this check, its first notice is not due before the next one.
+            await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S if is_troubled else _NOTIFY_AFTER_S)
 
     def stop(self) -> None:
         """Ask `run` to return after the current check."""

@@ -208,6 +208,14 @@ async def ping(url: str, within_s: float = 1.0) -> ServerStatus:
     return ServerStatus.LOADING if reply.startswith(b"-LOADING") else ServerStatus.SILENT
 
 
+async def wait_for_disconnect(url: str) -> None:
+    """Hold an idle connection to the server at ``url`` until the server closes it. Return at once if it is refused."""
+    with contextlib.suppress(OSError):
+        reader, writer = await _connect(url)
+        with contextlib.closing(writer):
+            await reader.read()
+
+
 async def server_version(url: str, within_s: float = 1.0) -> tuple[int, int] | None:
     """Return the Redis version that the server reports (7.2 for Valkey), or None."""
     text = await _query_line(url, b"INFO", within_s, marker=b"redis_version:")

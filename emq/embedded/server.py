@@ -24,8 +24,10 @@ from .programs import (
     repair_command,
     server_version,
     spawn,
+    wait_for_disconnect,
 )
 
+DEFAULT_HZ = 10
 START_TIMEOUT_S = 15.0
 LOADING_TIMEOUT_S = 300.0
 STOP_TIMEOUT_S = 10.0
@@ -54,7 +56,13 @@ class ServerExited(NoServer):
 
 
 async def start_first_usable(
-    folder: ServerFolder, programs: list[Program], *, lock: int, persist: bool, port: int = 0
+    folder: ServerFolder,
+    programs: list[Program],
+    *,
+    lock: int,
+    persist: bool,
+    port: int = 0,
+    hz: int = DEFAULT_HZ,
 ) -> RunningServer:
     """Try ``programs`` in order until one can run on this machine. The server inherits the descriptor ``lock``.
 
@@ -63,7 +71,7 @@ async def start_first_usable(
     """
     for program in programs:
         attempt = _StartAttempt(folder, program)
-        child = attempt.spawn(lock, persist, port)
+        child = attempt.spawn(lock, persist, port, hz)
         try:
             return RunningServer(child, await attempt.wait_until_ready(child))
         except BaseException:
@@ -122,12 +130,14 @@ class _StartAttempt:
         self._description = f"{program.path} ({program.origin})"
         self._log_offset = 0
 
-    def spawn(self, lock: int, persist: bool, port: int) -> Child:
+    def spawn(self, lock: int, persist: bool, port: int, hz: int) -> Child:
         self._folder.withdraw()
         log_file = self._folder.open_log()
         self._log_offset = os.fstat(log_file).st_size
         try:
-            return spawn(self._argv(persist, port), folder=self._folder.path, log=log_file, pass_fds=(lock,))
+            return spawn(
+                self._argv(persist, port, hz), folder=self._folder.path, log=log_file, pass_fds=(lock,)
+            )
         finally:
             os.close(log_file)
 
@@ -164,7 +174,7 @@ class _StartAttempt:
             f"{fix} (log: {self._folder.log_path})"
         )
 
-    def _argv(self, persist: bool, port: int) -> list[str]:
+    def _argv(self, persist: bool, port: int, hz: int) -> list[str]:
         if self._program.fake:
             return fake_argv(self._folder.socket)
         settings = {
@@ -178,6 +188,7 @@ class _StartAttempt:
             "appendfsync": "everysec",
             "aof-load-truncated": "yes",
             "maxmemory-policy": "noeviction",
+            "hz": str(hz),
             "daemonize": "no",
         }
         return [
@@ -205,12 +216,14 @@ class EmbeddedServer:
         persist: bool,
         may_start_empty: bool = False,
         port: int = 0,
+        hz: int = DEFAULT_HZ,
     ) -> None:
         self._folder = folder
         self._binary = binary
         self._persist = persist
         self._may_start_empty = may_start_empty
         self._port = port
+        self._hz = hz
         self._mutex = asyncio.Lock()
         self._owner_lock: int | None = None
         self._server: RunningServer | None = None
@@ -229,6 +242,7 @@ class EmbeddedServer:
         persist: bool = True,
         may_start_empty: bool = False,
         port: int = 0,
+        hz: int = DEFAULT_HZ,
     ) -> EmbeddedServer:
         """Start the server for ``folder``, or join the one already running there, and wait until it is ready.
 
@@ -240,6 +254,8 @@ class EmbeddedServer:
             may_start_empty: if the data is unreadable, rename it and start with an empty queue instead of failing.
                 Use this only if the jobs can be recreated.
             port: also listen on this loopback TCP port; 0 disables it. fakeredis does not support a port.
+            hz: how often the server wakes each second when it is idle. A lower value saves CPU time, but shutdown
+                and the end of a wait for a rate limit can then be up to ``1 / hz`` seconds late.
 
         Raises:
             NoServer: the server could not be started. The message gives the cause and the fix.
@@ -248,7 +264,7 @@ class EmbeddedServer:
             raise NoServer(
                 "an embedded queue server needs Linux or macOS: start a Redis or Valkey, and connect to its URL"
             )
-        server = cls(ServerFolder(folder), binary, persist, may_start_empty, port)
+        server = cls(ServerFolder(folder), binary, persist, may_start_empty, port, hz)
         await server.ensure()
         return server
 
@@ -292,6 +308,10 @@ class EmbeddedServer:
                     f"cannot start the queue server in {self._folder.path}: {error}; check the free space and "
                     "permissions, or choose another folder"
                 ) from error
+
+    async def wait_for_exit(self) -> None:
+        """Wait, without polling, until the server exits. Return at once if it accepts no connection."""
+        await wait_for_disconnect(self.url)
 
     async def stop(self) -> None:
         """Stop the server if this process owns it, and wait for it to exit.
@@ -372,7 +392,13 @@ class EmbeddedServer:
         if not programs:
             raise NoServer("fakeredis cannot listen on a port: install valkey or redis")
         start = partial(
-            start_first_usable, self._folder, programs, lock=lock, persist=self._persist, port=self._port
+            start_first_usable,
+            self._folder,
+            programs,
+            lock=lock,
+            persist=self._persist,
+            port=self._port,
+            hz=self._hz,
         )
         try:
             return await start()

@@ -1,7 +1,7 @@
 """Stops running jobs that have been cancelled or removed.
 
-The worker polls, because an event can be lost and not every client publishes one. It also keeps the lane places of
-such jobs until their handlers end.
+The worker polls while it holds jobs, because an event can be lost and not every client publishes one. It also keeps
+the lane places of such jobs until their handlers end.
 """
 
 from __future__ import annotations
@@ -25,6 +25,9 @@ BATCH_SIZE = 1_000
 async def watch_cancellations(queue: Queue, dispatcher: Dispatcher) -> None:
     """Poll until this task is cancelled. Mark the lease of each cancelled job as lost, which cancels its handler."""
     while True:
+        if dispatcher.is_idle:
+            dispatcher.dispatched.clear()
+            await dispatcher.dispatched.wait()
         await asyncio.sleep(POLL_INTERVAL_S)
         with contextlib.suppress(EmqError, OSError):  # the lease keeper reports outages
             await _check_running_jobs(queue, dispatcher)

@@ -76,6 +76,7 @@ class Dispatcher:
         claim_bytes: the payload limit for a claim.
         finished: the number of jobs whose handler call has ended.
         changed: set when a call ends or a slot becomes free.
+        dispatched: set when claimed jobs arrive.
     """
 
     def __init__(
@@ -110,6 +111,7 @@ class Dispatcher:
         self.trial: Call | None = None
         self.claim_bytes: int = self._prefetch.claim_bytes
         self.changed: asyncio.Event = asyncio.Event()
+        self.dispatched: asyncio.Event = asyncio.Event()
         self.claimed: int = 0
         self.finished: int = 0
         self.lease_ms: int = options.lease_ms
@@ -158,6 +160,11 @@ class Dispatcher:
         )
 
     @property
+    def is_idle(self) -> bool:
+        """Whether the worker has no job and no running handler. Only :meth:`dispatch` ends this state."""
+        return not (self.busy or self.suspect or self.overdue)
+
+    @property
     def has_trial(self) -> bool:
         """Whether a suspect's trial has begun and is not over. Thread-safe."""
         return (trial := self.trial) is not None and bool(trial.jobs)
@@ -180,6 +187,8 @@ class Dispatcher:
             start: if false, release the jobs instead.
         """
         self.claimed += len(claims)
+        if claims:
+            self.dispatched.set()
         # If older jobs were released while this claim was in flight, release these too, to preserve the job order.
         if not start or leased_at < self._released_at:
             self._completer.release([Ending.of(claim, Release.UNSTARTED) for claim in claims])

@@ -10,6 +10,7 @@ import threading
 import time
 import traceback
 from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
 
 from ..errors import EmqError
 from ..queue.jobs import Queue
@@ -21,7 +22,7 @@ from .lease import Lease
 from .slots import slot_for_task
 
 SAMPLE_INTERVAL_S = 0.1
-"""How often the guard checks the loop."""
+"""How often the guard checks the loop while the worker holds jobs. Otherwise it checks six times per lease duration."""
 
 BLOCKED_THRESHOLD_S = 0.2
 """Once the loop has been blocked for this long, the guard settles and releases jobs on the loop's behalf."""
@@ -57,6 +58,8 @@ class LoopGuard:
         self._has_logged = False
         self._given_up_ping: float | None = None
         self._failing = asyncio.Lock()
+        self._is_idle = False  # changed only on the watched loop, where jobs are also dispatched
+        self._wake_thread: Callable[[], object] = lambda: None
 
     @property
     def is_stuck(self) -> bool:
@@ -67,7 +70,9 @@ class LoopGuard:
             return True  # the guard is blocked too, as when a handler hangs while it holds the log's lock
         # The blocking job may belong to another worker, which needs a moment to fail it before the process exits.
         return self._has_given_up and all(
-            guard._has_given_up for guard in self._neighbours() if guard._limit_s <= self._limit_s
+            guard._has_given_up or guard._is_idle
+            for guard in self._neighbours()
+            if guard._limit_s <= self._limit_s
         )
 
     @property
@@ -83,14 +88,29 @@ class LoopGuard:
 
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Sample the loop until cancelled. ``connect`` returns the queue on the keeper's connection."""
+        woken = asyncio.Event()
+        self._wake_thread = partial(asyncio.get_running_loop().call_soon_threadsafe, woken.set)
         _guards.add(self)
         try:
             while True:
-                await asyncio.sleep(min(SAMPLE_INTERVAL_S, self._lease_s / 6))
+                woken.clear()
+                if self._is_idle:
+                    with contextlib.suppress(TimeoutError):
+                        async with asyncio.timeout(self._lease_s / 6):
+                            await woken.wait()
+                if not self._is_idle:
+                    await asyncio.sleep(min(SAMPLE_INTERVAL_S, self._lease_s / 6))
                 if self._sample() >= BLOCKED_THRESHOLD_S:
                     await self._act_for_loop(connect)
         finally:
             _guards.discard(self)
+
+    def wake(self) -> None:
+        """Resume frequent checks, because the worker has claimed jobs. Call this on the watched loop."""
+        if self._is_idle:
+            self._is_idle = False
+            with contextlib.suppress(RuntimeError):  # the keeper's thread has ended
+                self._wake_thread()
 
     async def _act_for_loop(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         ping, must_give_up = self._pinged_at, self._is_blocked_too_long and not self._has_given_up
@@ -167,6 +187,7 @@ class LoopGuard:
     def _pong(self) -> None:
         self._pinged_at = None
         self._has_logged = False
+        self._is_idle = self._dispatcher.is_idle
 
     async def _fail(self, jobs: Queue, ending: Ending) -> None:
         try:

@@ -66,15 +66,23 @@ class Maintenance:
     Each promotion reports when the next job or repeat is due. Scheduling a job before that time wakes an idle worker,
     which runs a promotion and so learns the new due time. If no worker is idle, the next tick finds the job.
 
+    A tick costs one command if the queue has no job that is active or scheduled, no repeat and no signal to relay.
+
     Args:
         queue: the queue, with its repeats.
         beat_ms: the interval between ticks. It has 25% jitter, so that workers started together drift apart.
         outage: tracks failures and gives the delay before a retry.
         pause: waits for a number of seconds.
+        wake_relay: called at each tick at which the queue's outboxes may have signals.
     """
 
     def __init__(
-        self, queue: Queue, beat_ms: int, outage: Outage, pause: Callable[[float], Awaitable[None]]
+        self,
+        queue: Queue,
+        beat_ms: int,
+        outage: Outage,
+        pause: Callable[[float], Awaitable[None]],
+        wake_relay: Callable[[], None],
     ) -> None:
         from ..queue.repeat_copies import RepeatCopies  # deferred: producers do not need it
 
@@ -83,11 +91,22 @@ class Maintenance:
         self._tick_s = beat_ms / 1000
         self._outage = outage
         self._pause = pause
+        self._wake_relay = wake_relay
+        self._conn, keys = queue.conn, Keyspace(queue.name)
+        self._watched_keys = (
+            keys.active,
+            keys.stopping,
+            keys.schedule,
+            keys.repeat,
+            keys.cron,
+            keys.outbox,
+            keys.cancels,
+        )
         self._due_at = math.inf
         self._rescheduled = asyncio.Event()
         self._repeat_copies, self._next_copy_at = RepeatCopies(queue.conn, queue.name), -math.inf
         interval_s = SWEEP_INTERVAL_TICKS * self._tick_s
-        parents = partial(sweep_page, queue.conn, Keyspace(queue.name))
+        parents = partial(sweep_page, queue.conn, keys)
         self._sweeps = (
             _Sweep(f"the waiting parents of {queue.name}", parents, interval_s),
             _Sweep(f"the ordered lanes of {queue.name}", LaneSweep(queue.conn, queue.name).page, interval_s),
@@ -99,14 +118,8 @@ class Maintenance:
         """Run until cancelled."""
         tick_at = -math.inf
         while True:
-            reaped_count, retry_s = 0, 0.0
-            if is_tick := time.monotonic() >= tick_at:
-                reaped_count, retry_s = await self._reap()
-            promoted_count, promote_retry_s = await self._promote()
-            if retry_s := max(retry_s, promote_retry_s):
-                await self._pause(retry_s)
-                continue
-            if max(reaped_count, promoted_count) >= BATCH_SIZE:
+            is_tick = time.monotonic() >= tick_at
+            if not (is_tick and await self._has_nothing_to_do()) and not await self._move_jobs(is_tick):
                 continue
             if is_tick:
                 await self._copy_repeats()
@@ -132,6 +145,27 @@ class Maintenance:
     def tick_interval_s(self) -> float:
         """Return the interval between ticks in seconds, with jitter."""
         return self._tick_s * random.uniform(0.75, 1.25)
+
+    async def _has_nothing_to_do(self) -> bool:
+        # Only a successful reap and promotion end an outage, so never skip them during one.
+        if self._due_at < math.inf or self._outage.lasts:
+            return False
+        try:
+            return not await self._conn.command("EXISTS", *self._watched_keys)
+        except Exception:  # reaping reports the error
+            return False
+
+    async def _move_jobs(self, is_tick: bool) -> bool:
+        """Promote a batch of jobs, and at a tick also reap one. Return false if this must be repeated at once."""
+        reaped_count, retry_s = 0, 0.0
+        if is_tick:
+            self._wake_relay()
+            reaped_count, retry_s = await self._reap()
+        promoted_count, promote_retry_s = await self._promote()
+        if retry_s := max(retry_s, promote_retry_s):
+            await self._pause(retry_s)
+            return False
+        return max(reaped_count, promoted_count) < BATCH_SIZE
 
     async def _sleep_until(self, tick_at: float) -> None:
         """Sleep until the next tick or the next due job, whichever comes first."""

@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import logging
 import time
-from collections.abc import Callable
 
 from ..backoff import Outage
 from ..errors import ServerRefused
@@ -25,25 +24,23 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Relay:
-    """Delivers the child results and cancellations in a queue's outboxes, periodically and on :meth:`wake`.
+    """Delivers the child results and cancellations in a queue's outboxes. Maintenance wakes it at each tick.
 
     Args:
         queue: the children's queue.
-        interval_s: returns the seconds until the next periodic pass.
         outage: records transient failures.
     """
 
-    def __init__(self, queue: Queue, interval_s: Callable[[], float], outage: Outage) -> None:
+    def __init__(self, queue: Queue, outage: Outage) -> None:
         self._result_outbox = Outbox(queue.conn, queue.name, DELIVERY_WAIT_S)
         self._cancel_outbox = CancelOutbox(queue.conn, queue.name, DELIVERY_WAIT_S)
-        self._interval_s = interval_s
         self._outage = outage
         self._refusal_outage = Outage(f"the worker of {queue.name}", log)
         self._wakeup = asyncio.Event()
         self._lock = asyncio.Lock()
 
     async def run(self) -> None:
-        """Deliver until cancelled."""
+        """Deliver at startup and after each :meth:`wake`, until cancelled."""
         async with contextlib.aclosing(self._result_outbox), contextlib.aclosing(self._cancel_outbox):
             while True:
                 self._wakeup.clear()
@@ -54,9 +51,7 @@ class Relay:
                     await asyncio.sleep(_RETRY_DELAY_S + time.monotonic() - started_at)
                     if not is_drained:
                         continue
-                with contextlib.suppress(TimeoutError):
-                    async with asyncio.timeout(self._interval_s()):
-                        await self._wakeup.wait()
+                await self._wakeup.wait()
 
     def wake(self) -> None:
         """Ask :meth:`run` to deliver the outboxes now, without waiting for the delivery."""

@@ -114,8 +114,10 @@ class Worker:
         self._keys = Keyspace(queue.name)
         self._outage = Outage(f"the worker of {queue.name}", log)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
-        self._maintenance = Maintenance(queue, self._options.beat_ms, self._outage, self._pause)
-        self._relay = Relay(queue, self._maintenance.tick_interval_s, self._outage)
+        self._relay = Relay(queue, self._outage)
+        self._maintenance = Maintenance(
+            queue, self._options.beat_ms, self._outage, self._pause, self._relay.wake
+        )
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._completer = Completer(self._jobs, self._outage, self._pause, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
@@ -379,6 +381,8 @@ class Worker:
         self._outage.succeeded("claiming")
         should_start = not self._stopping.is_set() and not isolation.in_progress()
         self._dispatcher.dispatch(claims, leased_at, start=should_start)
+        if claims and self._guard is not None:
+            self._guard.wake()
         return bool(claims)
 
     async def _wait_for_work(self, max_s: float = math.inf) -> bool:

@@ -113,6 +113,9 @@ async def test_server_guard_retries_until_the_queue_server_starts(monkeypatch):
     found = asyncio.Event()
 
     class Server:
+        async def wait_for_exit(self) -> None:
+            """The server has exited already."""
+
         async def ensure(self) -> None:
             if error := tries.pop(0):
                 raise error

@@ -55,6 +55,7 @@ class Hub:
             self._read_snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _BATCH_INTERVAL_S
         )
         self._stop = asyncio.Event()
+        self._wakeup = asyncio.Event()
 
     @contextlib.contextmanager
     def open(self, watch: Watch, expires_at: datetime) -> Iterator[Stream]:
@@ -66,6 +67,7 @@ class Hub:
         self._ensure_capacity(watch.actor.id)
         stream = Stream(watch, expires_at)
         self._streams.add(stream)
+        self._wakeup.set()
         self._stats.streams += 1
         try:
             self._subscribe(stream, _topics(stream))
@@ -118,10 +120,14 @@ class Hub:
             with contextlib.suppress(StoreDown):  # API requests and the sweep already log the outage
                 await self._poll()
             await sleep_unless_stopped(self._stop, _TICK_INTERVAL_S)
+            if not self._streams and not self._stop.is_set():
+                self._wakeup.clear()
+                await self._wakeup.wait()
 
     def stop(self) -> None:
         """End every stream, refuse new ones, and make `run` return."""
         self._stop.set()
+        self._wakeup.set()
         for stream in self._streams:
             stream.close()
 

@@ -1,0 +1,68 @@
+"""An idle worker sends few commands, and makes none of the checks that only held jobs need."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+
+import pytest
+
+import emq
+from emq.connection.delivery import Delivery
+from emq.worker import cancellations, loop_guard, maintenance
+from tests.emq.runtime.conftest import until
+from tests.emq.runtime.working import running
+
+TICKS = 10
+
+
+@pytest.fixture
+def counts(monkeypatch: pytest.MonkeyPatch) -> Counter[str]:
+    """Count a worker's ticks, requests, waits for work and checks."""
+    counts: Counter[str] = Counter()
+
+    def count(owner: object, name: str, key: str) -> None:
+        function = getattr(owner, name)
+
+        def counting(*args: object) -> object:
+            counts[key] += 1
+            return function(*args)
+
+        monkeypatch.setattr(owner, name, counting)
+
+    monkeypatch.setattr(cancellations, "POLL_INTERVAL_S", 0.002)
+    monkeypatch.setattr(loop_guard, "SAMPLE_INTERVAL_S", 0.002)
+    monkeypatch.setattr(maintenance, "SWEEP_INTERVAL_TICKS", 100_000)
+    count(maintenance.Maintenance, "_sleep_until", "ticks")
+    count(Delivery, "run", "requests")
+    count(emq.Worker, "_wait_for_work", "waits")
+    count(loop_guard.LoopGuard, "_sample", "loop samples")
+    count(cancellations, "_check_running_jobs", "cancellation checks")
+    return counts
+
+
+async def test_an_idle_worker_checks_nothing_and_sends_one_request_per_tick_beside_its_claim(
+    conn: emq.Connector, queue: str, jobs: emq.Jobs, counts: Counter[str]
+) -> None:
+    release = asyncio.Event()
+
+    async def each(job: emq.HeldJob) -> None:
+        await release.wait()
+
+    worker = emq.Worker(conn.queue(queue), each, options=emq.WorkerOptions(beat_ms=20, lease_ms=3_600_000))
+    async with running(worker):
+        await until(lambda: counts["ticks"] > 0)
+        await jobs.enqueue(emq.mint("JOB"), b"")
+        await until(lambda: counts["loop samples"] >= 3 and counts["cancellation checks"] >= 3)
+        release.set()
+        await until(lambda: worker.stats.completed == 1 and worker._guard._is_idle)
+        settled_tick = counts["ticks"] + 3
+        await until(lambda: counts["ticks"] >= settled_tick)
+
+        counts.clear()
+        await until(lambda: counts["ticks"] >= TICKS)
+        idle = counts.copy()
+
+    assert (idle["loop samples"], idle["cancellation checks"]) == (0, 0)
+    # A wait is a blocking pop and a claim. The margin is for those that had begun when counting did.
+    assert idle["requests"] <= idle["ticks"] + 2 * idle["waits"] + 3
