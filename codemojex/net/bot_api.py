@@ -6,10 +6,13 @@ knows whether a retry is safe. A response that is not in Telegram's format is tr
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import socket
 import ssl
+from collections.abc import Iterator
+from contextvars import ContextVar
 from datetime import timedelta
 from typing import Any
 from urllib.parse import quote, urlsplit
@@ -44,8 +47,27 @@ class GatewayError(NotTelegram):
     """A 5xx response from a gateway, which may have passed the request on to Telegram."""
 
 
-_KEEPALIVE_TIMEOUT_S = 5.0  # how long an idle connection stays open; see `outbound.notifier`
+# An idle connection stays open for long enough that a player's next guess finds it, and for less time than servers and
+# proxies commonly allow, which is a minute or more.
+_KEEPALIVE_TIMEOUT_S = 30.0
+_LAST_ATTEMPT_KEEPALIVE_TIMEOUT_S = 5.0  # see `last_attempt` and `outbound.notifier.RESEND_DELAY_S`
+_LAST_ATTEMPT_SHARE = 8  # one in this many connections is reserved for last attempts
 _JSON_HEADERS = {"Content-Type": "application/json"}
+
+_is_last_attempt = ContextVar("is_last_attempt", default=False)
+
+
+@contextlib.contextmanager
+def last_attempt() -> Iterator[None]:
+    """Send this block's requests only on connections that are new, or that have worked within the last few seconds.
+
+    A connection can die unnoticed while it is idle. A request on it then fails just as if its response had been lost.
+    """
+    token = _is_last_attempt.set(True)
+    try:
+        yield
+    finally:
+        _is_last_attempt.reset(token)
 
 
 class _ParsedBody(bytes):
@@ -82,6 +104,7 @@ class AiohttpRequest(BaseRequest):
         self._connect_timeout_s = connect_s
         self._read_timeout_s = read_s
         self._session: aiohttp.ClientSession | None = None
+        self._last_attempt_session: aiohttp.ClientSession | None = None
 
     @property
     def read_timeout(self) -> float:
@@ -89,22 +112,28 @@ class AiohttpRequest(BaseRequest):
         return self._read_timeout_s
 
     async def initialize(self) -> None:
-        """Create the session. Connections are opened on demand."""
+        """Create the sessions. Connections are opened on demand."""
         if self._session is None:
-            self._session = aiohttp.ClientSession(
-                connector=_make_connector(
-                    self._proxy, limit=self._connections, keepalive_timeout=_KEEPALIVE_TIMEOUT_S
-                ),
-                proxy=_http_proxy_url(self._proxy),
-                headers={"User-Agent": self.USER_AGENT},
-                cookie_jar=aiohttp.DummyCookieJar(),
+            reserved = self._connections and max(1, self._connections // _LAST_ATTEMPT_SHARE)
+            self._session = self._make_session(
+                self._connections and max(1, self._connections - reserved), _KEEPALIVE_TIMEOUT_S
             )
+            self._last_attempt_session = self._make_session(reserved, _LAST_ATTEMPT_KEEPALIVE_TIMEOUT_S)
 
     async def shutdown(self) -> None:
         """Close every connection."""
-        session, self._session = self._session, None
-        if session is not None:
+        sessions = self._session, self._last_attempt_session
+        self._session = self._last_attempt_session = None
+        for session in filter(None, sessions):
             await session.close()
+
+    def _make_session(self, connections: int, keepalive_s: float) -> aiohttp.ClientSession:
+        return aiohttp.ClientSession(
+            connector=_make_connector(self._proxy, limit=connections, keepalive_timeout=keepalive_s),
+            proxy=_http_proxy_url(self._proxy),
+            headers={"User-Agent": self.USER_AGENT},
+            cookie_jar=aiohttp.DummyCookieJar(),
+        )
 
     async def do_request(
         self,
@@ -126,7 +155,8 @@ class AiohttpRequest(BaseRequest):
             NotTelegram: the response is not in Telegram's format, so its status says nothing about the chat or token.
             TimedOut, NetworkError: there was no response.
         """
-        if self._session is None:
+        session = self._last_attempt_session if _is_last_attempt.get() else self._session
+        if session is None:
             raise RuntimeError("the client is not open: call initialize() before making requests")
         connect_s = _timeout_s(connect_timeout, self._connect_timeout_s)
         timeout = aiohttp.ClientTimeout(
@@ -138,7 +168,7 @@ class AiohttpRequest(BaseRequest):
         )
         body, headers = _encode_body(request_data)
         try:
-            async with self._session.request(
+            async with session.request(
                 method,
                 url,
                 data=body,

@@ -140,8 +140,8 @@ class NoticeCounts:
                 )
 
 
-# After a lost response only one resend is left, so it must not be lost on a dead connection. Idle connections are
-# closed after 5 s. After that, a network outage shows up as a failure to connect, which does not use up the attempt.
+# After a lost response only one resend is left, so it must not be lost on a dead connection. It uses none that has been
+# idle for 5 s. After that, a network outage shows up as a failure to connect, which does not use up the attempt.
 RESEND_DELAY_S = 6.0
 _HOUSEKEEPING_GRACE_S = 1.0  # enough to delete the board that the last message replaced
 

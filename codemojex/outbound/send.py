@@ -11,6 +11,7 @@ more than the request, and only its id is needed.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 import time
 from collections.abc import Mapping
@@ -34,7 +35,14 @@ from telegram.error import (
 )
 from telegram.request import RequestData
 
-from codemojex.net.bot_api import NOT_SENT_ERRORS, GatewayError, NotTelegram, describe_error, wait_s
+from codemojex.net.bot_api import (
+    NOT_SENT_ERRORS,
+    GatewayError,
+    NotTelegram,
+    describe_error,
+    last_attempt,
+    wait_s,
+)
 from codemojex.outbound.claims import Outbox
 from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import (
@@ -214,7 +222,8 @@ async def deliver(
     """
     try:
         async with asyncio.timeout(timeout_s):
-            return await _deliver(bot, message, timeout_s, uploads)
+            with last_attempt() if message.attempt > 1 else contextlib.nullcontext():
+                return await _deliver(bot, message, timeout_s, uploads)
     except TimeoutError:
         return Unknown(silent=True, reason="no answer in time")
 
@@ -313,7 +322,10 @@ async def probe(bot: Bot, timeout_s: float, chat_id: int = 0) -> str | None:
     Raises:
         TokenRefused: 401 or 404.
     """
-    match await deliver(bot, Outgoing(chat_id, 0, (), 1, datetime.min, Html("")), timeout_s):
+    # The failure may have been a dead idle connection. Probing through others like it would prolong the outage.
+    with last_attempt():
+        outcome = await deliver(bot, Outgoing(chat_id, 0, (), 1, datetime.min, Html("")), timeout_s)
+    match outcome:
         case Unknown(reason=reason) | Unsent(unreachable=True, reason=reason):
             return reason
     return None
