@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 
+import pytest
+
+import emq
 from codemojex.game.modes import Mode
+from codemojex.outbound.messages import CatchUp
 from codemojex.outbound.next_message import MAX_GROUP_SIZE
 from codemojex.play.outbox import cards
 from codemojex.store import schema
@@ -178,3 +183,25 @@ async def test_repeated_refreshes_share_one_pending_notice(harness: Harness) -> 
 
     assert [ref is not None for ref in refs] == [True, False, False, False, False]
     assert len(await rows(harness.observer, schema.notices, card_id=match.card_id)) == 1
+
+
+async def test_a_batch_of_refreshes_wakes_each_chat_once(
+    harness: Harness, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ada = await harness.person()
+    card_by_chat = {}
+    for _ in range(3):
+        group, match = await shown_match(harness, [ada])
+        card_by_chat[group.id] = match.card_id
+    notifier, woken = harness.notifier(), []
+    monkeypatch.setattr(notifier, "wake", woken.extend)
+
+    await asyncio.gather(
+        *(
+            notifier._catch_up(chat, CatchUp(card, 0.0), emq.mint("JOB"))
+            for chat, card in card_by_chat.items()
+        )
+    )
+
+    await notifier._outbox.close()
+    assert sorted(woken) == sorted(card_by_chat)
