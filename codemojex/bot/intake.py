@@ -47,6 +47,7 @@ from codemojex.telemetry.logs import id_fields, is_tracing
 log = structlog.get_logger(__name__)
 
 # An update is quarantined only after this many failures, because database restarts can also make it fail repeatedly.
+_IDLE_RELOAD_DELAY_S = 8.0
 _MAX_ATTEMPTS = 3
 
 
@@ -74,6 +75,8 @@ class Intake:
         )
         self._held_player_ids: frozenset[int] | None = None  # people whose updates are held; None if unknown
         self._gate = Gate()
+        self._is_gate_stale = False
+        self._wakeup = asyncio.Event()
         self._lock = asyncio.Lock()
         self._stop = asyncio.Event()
 
@@ -82,16 +85,27 @@ class Intake:
         self._runner.after.reread()
 
     async def run(self) -> None:
-        """Reload the bans and the maintenance mode, and retry held updates, every few seconds until `stop`."""
+        """Reload the bans and the maintenance mode, and retry held updates, every few seconds until `stop`.
+
+        While no updates arrive, this happens less often, and `handle` reloads them before the next batch.
+        """
         while not self._stop.is_set():
             with contextlib.suppress(StoreError):
                 async with self._lock:
                     await self._refresh_gate()
+            self._wakeup.clear()
             await sleep_unless_stopped(self._stop, GATE_MAX_AGE_S)
+            is_waiting = self._gate.closed_at is not None or self._held_player_ids != frozenset()
+            if not (is_waiting or self._wakeup.is_set() or self._stop.is_set()):
+                self._is_gate_stale = True
+                await sleep_unless_stopped(self._wakeup, _IDLE_RELOAD_DELAY_S)
+                if self._wakeup.is_set():  # `handle` is reloading them
+                    await sleep_unless_stopped(self._stop, GATE_MAX_AGE_S)
 
     def stop(self) -> None:
         """Make `run` return. `handle` keeps working."""
         self._stop.set()
+        self._wakeup.set()
 
     async def handle(self, batch: Sequence[RawUpdate]) -> int | None:
         """Process and commit ``batch``. Once this returns, the batch may be acknowledged to Telegram.
@@ -115,7 +129,8 @@ class Intake:
         if dates:
             confirm_time(self._clock, max(dates))
         async with self._lock:
-            if self._held_player_ids is None:
+            self._wakeup.set()
+            if self._held_player_ids is None or self._is_gate_stale:
                 await self._refresh_gate()
             admitted_before = self.admitted
             if self._gate.closed_at is None:
@@ -129,6 +144,7 @@ class Intake:
     async def _refresh_gate(self) -> None:
         """Reload the bans and the maintenance mode, and process held updates unless maintenance is on."""
         previous_closed_at, self._gate = self._gate.closed_at, await self._runner.load_gate()
+        self._is_gate_stale = False
         if self._gate.closed_at and not previous_closed_at:
             log.warning("maintenance mode is on; holding incoming updates", event_key="maintenance.on")
         elif previous_closed_at and not self._gate.closed_at:

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from datetime import datetime, timedelta
 from enum import StrEnum
+from functools import cache
 
-from sqlalchemy import Connection, select
+from sqlalchemy import Connection, Executable, bindparam, select
 
 from codemojex.store.clock import database_time
 from codemojex.store.schema import heartbeats
@@ -77,13 +78,26 @@ def record(tx: Connection, reports: Sequence[Heartbeat]) -> None:
 
     If no process runs a role any more, its last heartbeat is therefore kept, however old it is.
     """
-    insert = upsert(tx.dialect.name, heartbeats)
+    if not reports:
+        return
+    tx.execute(_upsert_statement(tx.dialect.name), [asdict(report) for report in reports])
+    cutoffs = [
+        {"own_role": report.role, "cutoff": report.seen_at - HEARTBEAT_RETENTION} for report in reports
+    ]
+    tx.execute(_DELETE_EXPIRED, cutoffs)
+
+
+_DELETE_EXPIRED = heartbeats.delete().where(
+    heartbeats.c.role == bindparam("own_role"), heartbeats.c.seen_at < bindparam("cutoff")
+)
+
+
+@cache
+def _upsert_statement(dialect: str) -> Executable:
+    insert = upsert(dialect, heartbeats)
     changes = {name: insert.excluded[name] for name in ("state", "reason", "seen_at")}
-    statement = insert.on_conflict_do_update(index_elements=["process_id", "role"], set_=changes)
-    for report in reports:
-        tx.execute(statement, asdict(report))
-        is_expired = heartbeats.c.seen_at < report.seen_at - HEARTBEAT_RETENTION
-        tx.execute(heartbeats.delete().where(heartbeats.c.role == report.role, is_expired))
+    statement: Executable = insert.on_conflict_do_update(index_elements=["process_id", "role"], set_=changes)
+    return statement
 
 
 def read(tx: Connection) -> list[Heartbeat]:

@@ -84,7 +84,7 @@ class PrivacyWorker:
         while not self._stop.is_set():
             self._wakeup.clear()
             try:
-                has_more = await self.once()
+                has_more = await self._store.read(requests.any_unfinished) and await self.once()
             except StoreDown as error:
                 log.warning(
                     "privacy requests delayed: database unavailable",

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import os
+import signal
 
 import pytest
 from structlog.testing import capture_logs
@@ -10,6 +12,7 @@ from structlog.testing import capture_logs
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.process import server_guard, supervisor
 from codemojex.process.supervisor import Part, Supervisor
+from emq import EmbeddedServer
 from emq.errors import NoServer
 
 
@@ -148,3 +151,23 @@ async def test_cancellation_is_not_lost_when_it_coincides_with_the_stop_event():
     done, _ = await asyncio.wait([working], timeout=60)
     assert done
     assert working.cancelled()
+
+
+@pytest.mark.usefixtures("starts_processes")
+async def test_server_guard_learns_of_an_exit_without_polling(tmp_path, monkeypatch):
+    monkeypatch.setattr(server_guard, "_CHECK_INTERVAL_S", 3_600)
+    server = await EmbeddedServer.start(tmp_path, persist=False)
+    first_pid, guard = server.pid, server_guard.ServerGuard(server, interval_s=0.01)
+    running = asyncio.create_task(guard.run())
+    try:
+        done, _ = await asyncio.wait([exit_wait := asyncio.create_task(server.wait_for_exit())], timeout=0.1)
+        assert not done
+        os.kill(first_pid, signal.SIGKILL)
+        async with asyncio.timeout(60):
+            await exit_wait
+            while server.pid == first_pid:
+                await asyncio.sleep(0.01)
+    finally:
+        guard.stop()
+        await running
+        await server.stop()

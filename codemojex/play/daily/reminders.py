@@ -167,10 +167,12 @@ def _next_due_at(tx: Connection, player_id: int, settings: _Settings, now: datet
     return next_at(minute, now, zone)
 
 
+_ANY_DUE = select(reminders.c.player_id).where(reminders.c.due_at <= bindparam("now")).limit(1)
+
+
 def any_due(tx: Connection, now: datetime) -> bool:
     """Return whether a reminder is due and the outbox has room for more bulk messages."""
-    query = select(reminders.c.player_id).where(reminders.c.due_at <= now).limit(1)
-    if tx.execute(query).first() is None:
+    if tx.execute(_ANY_DUE, {"now": now}).first() is None:
         return False
     return outbox.bulk_capacity(tx) > 0
 

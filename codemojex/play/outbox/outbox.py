@@ -160,6 +160,9 @@ def pending_notices(
     return [as_notice(row) for row in tx.execute(query.limit(limit))]
 
 
+_ANY_SENDABLE = select(notices.c.chat_id).where(SENDABLE).order_by(notices.c.chat_id).limit(1)
+
+
 def pending_chats(
     tx: Connection, limit: int, after: int | None = None, since: datetime | None = None
 ) -> dict[int, Priority]:
@@ -169,6 +172,8 @@ def pending_chats(
         after: skip chats up to this id.
         since: include only notices that have been pending since this time or earlier.
     """
+    if tx.execute(_ANY_SENDABLE).first() is None:
+        return {}  # the usual case, in which building the query below would be most of the cost
     chat = notices.c.chat_id
     query = (
         select(chat, func.min(notices.c.priority)).where(SENDABLE).group_by(chat).order_by(chat).limit(limit)

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
-from sqlalchemy import ColumnElement, Connection, and_, func, or_, select, update
+from sqlalchemy import Connection, and_, bindparam, func, or_, select, update
 
 from codemojex.play.outbox import cards, kinds, outbox, payloads
 from codemojex.play.outbox.outbox import Notice, as_notice, dump_data
@@ -31,10 +31,7 @@ def skip(tx: Connection, ids: Sequence[str], release: int) -> None:
 
 def any_skipped_before(tx: Connection, release: int, now: datetime) -> bool:
     """Return whether there is a notice that only releases older than ``release`` have failed to render."""
-    return (
-        tx.execute(select(notices.c.id).where(_skipped_before_condition(release, now)).limit(1)).first()
-        is not None
-    )
+    return tx.execute(_ANY_SKIPPED, _skipped_values(release, now)).first() is not None
 
 
 def lock_skipped_before(
@@ -45,19 +42,23 @@ def lock_skipped_before(
     Args:
         with_text_form: leave out cards and documents, which cannot be converted to a text message.
     """
-    query = select(notices).where(_skipped_before_condition(release, now))
+    query = select(notices).where(_SKIPPED).params(_skipped_values(release, now))
     if with_text_form:
         query = query.where(notices.c.kind.not_in([kinds.CARD.name, kinds.DOCUMENT.name]))
     return [as_notice(row) for row in tx.execute(query.limit(limit).with_for_update(skip_locked=True))]
 
 
-def _skipped_before_condition(release: int, now: datetime) -> ColumnElement[bool]:
-    return and_(
-        UNREADABLE_NOTICES,
-        notices.c.unreadable_by < release,
-        or_(notices.c.failure.is_(None), notices.c.failed_at > now - _MAX_FAILED_AGE),
-        notices.c.chat_id >= MIN_CHAT_ID,
-    )
+def _skipped_values(release: int, now: datetime) -> dict[str, object]:
+    return {"release": release, "failed_after": now - _MAX_FAILED_AGE}
+
+
+_SKIPPED = and_(
+    UNREADABLE_NOTICES,
+    notices.c.unreadable_by < bindparam("release"),
+    or_(notices.c.failure.is_(None), notices.c.failed_at > bindparam("failed_after")),
+    notices.c.chat_id >= MIN_CHAT_ID,
+)
+_ANY_SKIPPED = select(notices.c.id).where(_SKIPPED).limit(1)
 
 
 def restore(tx: Connection, notice: Notice, as_text: payloads.Text | None = None) -> None:

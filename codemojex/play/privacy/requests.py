@@ -67,9 +67,12 @@ def pending_requests(tx: Connection, limit: int) -> list[Request]:
     return [_as_request(row) for row in tx.execute(query.limit(limit))]
 
 
+_ANY_REQUEST = select(exists(select(requests.c.player_id)))
+
+
 def any_unfinished(tx: Connection) -> bool:
     """Return whether any request is unfinished."""
-    return bool(tx.execute(select(exists(select(requests.c.player_id)))).scalar_one())
+    return bool(tx.execute(_ANY_REQUEST).scalar_one())
 
 
 def advance(tx: Connection, request: Request, rows: int, after: str | None = None, files: int = 0) -> bool:

@@ -74,7 +74,7 @@ def stop(tx: Connection, now: datetime) -> bool:
 
 def is_running(tx: Connection) -> bool:
     """Return whether a broadcast has messages left to queue."""
-    return tx.execute(select(broadcasts.c.id).where(_IS_RUNNING).limit(1)).first() is not None
+    return tx.execute(_ANY_RUNNING).first() is not None
 
 
 def is_due(tx: Connection) -> bool:
@@ -148,6 +148,7 @@ def _is_recipient(player: AnyRow) -> bool:
 
 
 _IS_RUNNING = broadcasts.c.ended_at.is_(None)
+_ANY_RUNNING = select(broadcasts.c.id).where(_IS_RUNNING).limit(1)
 _LOCK_RUNNING_BROADCAST = (
     select(broadcasts).where(_IS_RUNNING).order_by(broadcasts.c.id).limit(1).with_for_update(skip_locked=True)
 )

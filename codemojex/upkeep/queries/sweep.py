@@ -75,6 +75,8 @@ def stuck_guesses(
         after_id: return only higher ids. Pass the last id to get the next page, so that guesses that the queue keeps
             refusing do not hide later ones.
     """
+    if tx.execute(_ANY_UNSCORED).first() is None:
+        return []  # the usual case, in which building the query below would be most of the cost
     waiting_since = func.coalesce(guesses.c.enqueued_at, guesses.c.admitted_at)
     waiting_conditions = is_waiting(), guesses.c.scored_at.is_(None), guesses.c.id > after_id
     query = select_jobs(limit).where(*waiting_conditions, waiting_since < older_than)
@@ -162,7 +164,7 @@ _SELECT_LATEST_GUESS_ID = (
 
 def any_missing_notice(tx: Connection) -> bool:
     """Return whether any scored guess has no notice. This includes a correct guess in a game that is not settled."""
-    return tx.execute(select(guesses.c.id).where(*_WITHOUT_NOTICE).limit(1)).first() is not None
+    return tx.execute(_ANY_WITHOUT_NOTICE).first() is not None
 
 
 def write_missing_notices(tx: Connection, limit: int, now: datetime, mint: Mint) -> list[NoticeRef]:
@@ -196,6 +198,8 @@ _WITHOUT_NOTICE = (
     guesses.c.scored_at.is_not(None),
     ~exists().where(notices.c.guess_id == guesses.c.id),
 )
+_ANY_WITHOUT_NOTICE = select(guesses.c.id).where(*_WITHOUT_NOTICE).limit(1)
+_ANY_UNSCORED = select(guesses.c.id).where(is_waiting(), guesses.c.scored_at.is_(None)).limit(1)
 
 
 def mark_sent_guesses_delivered(tx: Connection, limit: int) -> int:

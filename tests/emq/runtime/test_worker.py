@@ -219,21 +219,21 @@ async def test_idle_worker_sends_a_bounded_number_of_commands_per_tick(
         options = WorkerOptions(beat_ms=400)
         async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
             await until_idle(worker)
-            # Exclude startup: wait for the first reap, promotion and outbox check.
-            await until(lambda: own_real_server.calls().get("zrangebyscore", 0) >= 2)
+            # Exclude startup: wait for the first sweep and outbox check.
+            await until(lambda: "hscan" in own_real_server.calls())
             await until(lambda: "lrange" in own_real_server.calls())
             before, began = own_real_server.calls(), time.monotonic()
 
             await asyncio.sleep(1.6)
             await until(lambda: own_real_server.calls().get("blpop", 0) >= before.get("blpop", 0) + 2)
 
-            # About four ticks, more on a slow machine, each with a reap, a promotion, a claim and a wait.
+            # About four ticks, more on a slow machine, each with a check for upkeep, a claim and a wait.
             after, beats = own_real_server.calls(), (time.monotonic() - began) / 0.4
     done = {name: after[name] - before.get(name, 0) for name in after if after[name] != before.get(name, 0)}
     done.pop("info", None)
     assert 2 <= done["blpop"] <= 1.5 * beats
-    assert 6 <= done["evalsha"] <= 4.5 * beats
-    assert sum(done.values()) < 25 * beats
+    assert 2 <= done["evalsha"] <= 2.5 * beats
+    assert sum(done.values()) < 18 * beats
 
 
 async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
