@@ -37,7 +37,7 @@ DEPLOYMENT_METRICS = {
     ),
     "codemojex_maintenance": _gauge("1 while maintenance mode is on."),
     "codemojex_indexes_missing": _gauge("Missing database indexes."),
-    "codemojex_games_open": _gauge("Games in progress."),
+    "codemojex_games_open": _gauge("Games in progress. A count of 100 or more may be a minute old."),
     "codemojex_guesses_unqueued": _gauge("Guesses not yet confirmed as enqueued."),
     "codemojex_guesses_unscored": _gauge("Unscored guesses, including those of paused players."),
     "codemojex_oldest_unscored_guess_seconds": _gauge(

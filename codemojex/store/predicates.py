@@ -7,6 +7,7 @@ from typing import Any
 from sqlalchemy import (
     ColumnElement,
     FromClause,
+    TextClause,
     func,
     literal_column,
     select,
@@ -43,7 +44,7 @@ def is_published() -> ColumnElement[bool]:
     return guesses.c.told_at.is_not(None) | has_notice | is_game_closed
 
 
-def any_row(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> ColumnElement[bool]:
+def any_row(column: ColumnElement[Any], *conditions: ColumnElement[bool] | TextClause) -> ColumnElement[bool]:
     """Return the equivalent of EXISTS as a subquery that runs once per outer row. ``column`` must be non-null.
 
     EXISTS is avoided because, inside an OR or a select list, PostgreSQL may evaluate it by hashing the whole table.
