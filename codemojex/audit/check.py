@@ -106,6 +106,14 @@ def has_other_open_game() -> ColumnElement[bool]:
     )
 
 
+def is_not_forgotten(player_id: ColumnElement[int]) -> ColumnElement[bool]:
+    """Return SQL that is true if an id is not a pseudonym.
+
+    Adding zero keeps SQLite from starting an index scan at this bound instead of at the start of the slice.
+    """
+    return player_id + 0 > 0
+
+
 def is_daily() -> ColumnElement[bool]:
     """Return SQL that is true if the game is a daily puzzle."""
     return exists().where(rooms.c.id == games.c.room_id, rooms.c.kind == RoomKind.DAILY)

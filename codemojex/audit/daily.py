@@ -11,6 +11,7 @@ from codemojex.audit.check import (
     SINCE_DAY,
     Check,
     is_day_retained,
+    is_not_forgotten,
 )
 from codemojex.audit.slices import Parameters, Scope, fetch, in_seats, seats_of_game
 from codemojex.play.privacy.requests import RequestKind
@@ -69,7 +70,7 @@ def daily_checks() -> Iterator[Check]:
         "Every finished daily puzzle counts toward the player's streak.",
         _finishers.join(players, players.c.id == guesses.c.player_id)
         .outerjoin(days, (days.c.player_id == guesses.c.player_id) & (days.c.day == rooms.c.day))
-        .where(players.c.id > 0)
+        .where(is_not_forgotten(players.c.id))
         .having(func.min(players.c.created_at) <= func.min(guesses.c.admitted_at))
         .having(func.min(days.c.guesses).is_distinct_from(_guesses_needed)),
         sliced_by=guesses.c.id,

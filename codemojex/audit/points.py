@@ -7,7 +7,7 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Table, and_, case, exists, func, or_, select
 
-from codemojex.audit.check import Check
+from codemojex.audit.check import Check, is_not_forgotten
 from codemojex.audit.standings import is_being_forgotten
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE, GROUP_ROOM_KINDS
@@ -113,7 +113,11 @@ def _has_wrong_unsettled_points() -> ColumnElement[bool]:
 
 def _players_where(table: Table, *conditions: ColumnElement[bool]) -> AnySelect:
     player_id = table.c.player_id
-    return select(player_id).where(player_id > 0, ~is_being_forgotten(player_id), *conditions).distinct()
+    return (
+        select(player_id)
+        .where(is_not_forgotten(player_id), ~is_being_forgotten(player_id), *conditions)
+        .distinct()
+    )
 
 
 def _has_all_time_row(

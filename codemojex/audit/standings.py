@@ -12,6 +12,7 @@ from sqlalchemy import ColumnElement, case, exists, func, or_, select
 
 from codemojex.audit.check import (
     Check,
+    is_not_forgotten,
     is_overdue,
 )
 from codemojex.game.rating import INITIAL_RATING
@@ -88,7 +89,7 @@ def _games_missing_results() -> AnySelect:
         select(guesses.c.game_id)
         .join(games, games.c.id == guesses.c.game_id)
         .where(games.c.state == IS_CLOSED, ~is_being_recorded)
-        .where(guesses.c.player_id > 0, guesses.c.late.is_(False), ~has_result)
+        .where(is_not_forgotten(guesses.c.player_id), guesses.c.late.is_(False), ~has_result)
         .distinct()
     )
 
@@ -122,7 +123,8 @@ def _net_points(value: ColumnElement[int]) -> ColumnElement[int]:
 
 def _all_time_players(condition: ColumnElement[bool]) -> AnySelect:
     """Select the ids of players whose all-time leaderboard row matches a condition."""
-    query = select(seasons.c.player_id).where(seasons.c.period == ALL_TIME, condition)
+    # The concatenation keeps PostgreSQL from scanning the whole leaderboard's index for each slice.
+    query = select(seasons.c.player_id).where(seasons.c.period + "" == ALL_TIME, condition)
     return query.where(~is_being_forgotten(seasons.c.player_id)).distinct()
 
 
@@ -189,7 +191,7 @@ def _players_missing_season_rows() -> AnySelect:
         select(finishes.c.player_id)
         .join(games, games.c.id == finishes.c.game_id)
         .join(rooms, rooms.c.id == games.c.room_id)
-        .where(finishes.c.player_id > 0, ~is_being_forgotten(finishes.c.player_id))
+        .where(is_not_forgotten(finishes.c.player_id), ~is_being_forgotten(finishes.c.player_id))
         .where(
             or_(
                 finishes.c.moved.is_not(None) & ~is_on_board(GLOBAL_SCOPE),

@@ -42,6 +42,7 @@ async def ranges(
     *columns: ColumnElement[Any],
     where: ColumnElement[bool] | None = None,
     after: Any = None,
+    last: Any = None,
     size: int | None = None,
 ) -> AsyncIterator[Range]:
     """Yield adjacent ranges in ascending order. Together they cover every value, including those written meanwhile.
@@ -50,26 +51,29 @@ async def ranges(
         columns: indexed columns of one type. A range holds about ``size`` rows of each at most; it holds more if many
             rows have its last value.
         where: count only these rows. An index must match the condition.
-        after: start above this value.
+        after, last: cover only the values above the first and up to the second.
         size: the default is `RANGE_SIZE`.
     """
     rest = whole_range(columns[0])
     if after is not None:
         rest["range_after"] = after
+    if last is not None:
+        rest["range_last"] = last
     queries = [
         select(column)
-        .where(column > bindparam("range_after"), *(() if where is None else (where,)))
+        .where(in_range(column), *(() if where is None else (where,)))
         .order_by(column)
         .offset((size or RANGE_SIZE) - 1)
         .limit(1)
         for column in columns
     ]
 
-    def find_last(tx: Connection, params: Range) -> Any:
+    def find_boundary(tx: Connection, params: Range) -> Any:
         values = (tx.scalar(query, params) for query in queries)
         return min((value for value in values if value is not None), default=None)
 
-    while (last := await read(partial(find_last, params=rest))) is not None:
-        yield rest | {"range_last": last}
-        rest = rest | {"range_after": last}
-    yield rest
+    while rest["range_after"] != rest["range_last"]:
+        boundary = await read(partial(find_boundary, params=rest))
+        current = rest if boundary is None else rest | {"range_last": boundary}
+        yield current
+        rest = rest | {"range_after": current["range_last"]}

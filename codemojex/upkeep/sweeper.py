@@ -336,7 +336,7 @@ class Sweeper:
 
         The extra sweep allows for guesses that were committed out of order.
         """
-        # Ids that were minted while the clock was ahead must not become the starting point.
+        # Ids that were minted while the clock was ahead are left out. They would stay the newest ones.
         find_latest = partial(sweep.latest_guess_id, before=mint("JOB"))
         latest_id = await self._store.read(find_latest)
         if self._latest_guess_ids:
@@ -344,7 +344,9 @@ class Sweeper:
         else:
             after = await self._store.read(partial(find_latest, skip=_GUESSES_CHECKED_AT_START))
         game_ids: set[int] = set()
-        async for guess_ids in ranges(self._store.read, guesses.c.id, after=after, size=_BATCH_SIZE):
+        async for guess_ids in ranges(
+            self._store.read, guesses.c.id, after=after, last=latest_id, size=_BATCH_SIZE
+        ):
             game_ids.update(await self._store.read(partial(sweep.games_ended_by, guess_ids=guess_ids)))
         await self._settle_games(sorted(game_ids), now)
         self._latest_guess_ids.append(latest_id)

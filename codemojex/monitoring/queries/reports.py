@@ -124,7 +124,7 @@ class Step:
 async def totals(read: Read, now: datetime) -> dict[str, int]:
     """Return usage totals and recent activity. Games and guesses that retention has deleted are included."""
     hour, day, month = (now - timedelta(days=days) for days in (1 / 24, 1, 30))
-    is_not_forgotten = players.c.id > 0
+    is_not_forgotten = players.c.id + 0 > 0  # adding zero makes SQLite start its scan at the range instead
     player_counts = select(
         func.count(),
         func.count().filter(players.c.seen_at > day),
