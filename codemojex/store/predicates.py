@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime
 from typing import Any
 
 from sqlalchemy import (
@@ -17,6 +18,17 @@ from codemojex.store.schema import games, guesses, notices
 
 IS_OPEN: ColumnElement[str] = literal_column("'open'")
 IS_CLOSED: ColumnElement[str] = literal_column("'closed'")
+
+_DISTANT_PAST, _DISTANT_FUTURE = datetime(1970, 1, 1, tzinfo=UTC), datetime(9999, 1, 1, tzinfo=UTC)
+
+
+def times_out_between(first: Any = _DISTANT_PAST, last: Any = _DISTANT_FUTURE) -> ColumnElement[bool]:
+    """Return SQL that is true for an open game whose time limit is in a range, which includes both ends.
+
+    The range always has two bounds. With one, PostgreSQL would expect a third of the open games to match, and would
+    read them all instead of using the partial index ix_games_clock.
+    """
+    return (games.c.state == IS_OPEN) & games.c.closes_at.between(first, last)
 
 
 def is_crack(guess: FromClause = guesses) -> ColumnElement[bool]:

@@ -12,7 +12,7 @@ from codemojex.play.outbox.outbox import PENDING
 from codemojex.play.rooms import rooms
 from codemojex.store import changes
 from codemojex.store.clock import database_time
-from codemojex.store.predicates import IS_OPEN, is_waiting
+from codemojex.store.predicates import is_waiting, times_out_between
 from codemojex.store.ranges import Range, in_range
 from codemojex.store.schema import games, guesses, notices, reminders, schedules
 from codemojex.store.steady_time import MAX_CLOCK_STEP
@@ -51,11 +51,7 @@ def _future_cutoff(tx: Connection, now: datetime) -> datetime:
 
 
 def _restart_timers(tx: Connection, now: datetime, future_cutoff: datetime, limit: int) -> int:
-    conditions = (
-        games.c.state == IS_OPEN,
-        games.c.closes_at > future_cutoff,
-        games.c.opened_at > future_cutoff,
-    )
+    conditions = times_out_between(first=future_cutoff), games.c.opened_at > future_cutoff
     query = select(games.c.id, games.c.opened_at, games.c.closes_at).where(*conditions).limit(limit)
     timed_games = tx.execute(query.with_for_update(skip_locked=True, key_share=True)).all()
     for game in timed_games:

@@ -46,7 +46,7 @@ from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.results.standings import standings
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.locks import lock_guess_ids
-from codemojex.store.predicates import IS_OPEN, any_row, is_crack, is_waiting
+from codemojex.store.predicates import IS_OPEN, any_row, is_crack, is_waiting, times_out_between
 from codemojex.store.ranges import Range, Read, in_range, ranges
 from codemojex.store.schema import (
     games,
@@ -148,7 +148,7 @@ _past_dailies = (
     .subquery()
 )
 _SELECT_DUE_GAMES = union(
-    select(games.c.id).where(games.c.state == IS_OPEN, games.c.closes_at <= bindparam("now")),
+    select(games.c.id).where(times_out_between(last=bindparam("now"))),
     select(_past_dailies.c.id).where(_past_dailies.c.id.is_not(None)),
     select(guesses.c.game_id).where(is_waiting(), _ENDS_ITS_GAME),
 )
