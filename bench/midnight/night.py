@@ -34,6 +34,8 @@ from codemojex.swarm.setup import InProcessSetup
 from codemojex.swarm.system import System
 
 _POLL_INTERVAL_S = 0.25
+# A reply that was being sent at the kill is repeated only when its claim has expired, about half a minute later.
+_PATIENCE_S = 90.0
 _RECOVERY_S = 3.0  # how long a restarted bot may take to answer the guesses that waited for it
 _MESSAGES_S = 10.0  # how long the run continues after the last result, while the first messages go out
 
@@ -142,7 +144,9 @@ class _Night:
 
     async def play(self, url: str) -> None:
         plan = self._plan
-        options = SwarmOptions(rate=plan.rate, shares=Shares(1, 0, 0), workers=plan.workers, database=url)
+        options = SwarmOptions(
+            rate=plan.rate, shares=Shares(1, 0, 0), workers=plan.workers, database=url, patience_s=_PATIENCE_S
+        )
         self._say("starting the bot")
         async with system_module.start(options) as system, asyncio.TaskGroup() as tasks:
             crowd = Players(InProcessSetup(system.telegram), options)
