@@ -7,7 +7,7 @@ import os
 import subprocess
 import sys
 import traceback
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, chdir, contextmanager
 from pathlib import Path
 from tempfile import TemporaryFile
@@ -25,16 +25,21 @@ def run_codemojex(
 ) -> subprocess.CompletedProcess[str]:
     """Run ``codemojex *words`` with only these settings. It cannot be called from an async test."""
     keep = {name: os.environ[name] for name in ("PATH", "HOME", "LANG") if name in os.environ}
+    return run_in_folder(words, home, keep | {"CODEMOJEX_HOME": str(home)} | settings, stdin)
+
+
+def run_in_folder(
+    words: Sequence[str], folder: Path, environment: Mapping[str, str], stdin: str | bytes | None = None
+) -> subprocess.CompletedProcess[str]:
+    """Run ``codemojex *words`` in ``folder``, with exactly this environment."""
     with ExitStack() as stack:
         stdin_file, stdout, stderr = (stack.enter_context(_file()) for _ in range(3))
         stdin_file.buffer.write(stdin if isinstance(stdin, bytes) else (stdin or "").encode())
         stdin_file.seek(0)
         stack.enter_context(_restoring_process_state())
-        stack.enter_context(
-            mock.patch.dict(os.environ, keep | {"CODEMOJEX_HOME": str(home)} | settings, clear=True)
-        )
+        stack.enter_context(mock.patch.dict(os.environ, environment, clear=True))
         stack.enter_context(mock.patch("tempfile.tempdir", None))  # tempfile caches TMPDIR
-        stack.enter_context(chdir(home))
+        stack.enter_context(chdir(folder))
         streams = {"stdin": stdin_file, "stdout": stdout, "stderr": stderr}
         stack.enter_context(mock.patch.multiple(sys, argv=["codemojex", *words], **streams))
         code = _exit_code(main)

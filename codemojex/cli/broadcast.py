@@ -86,7 +86,7 @@ def _resolve(text: str) -> str:
         raise CommandError(f"The message must be at most {MAX_LENGTH:,} characters with its footer.")
     message = decode_text(data)
     if message is None:
-        raise CommandError("Standard input must be UTF-8 or UTF-16 text; save the file as UTF-8.")
+        raise CommandError("Standard input must be text without control characters; save the file as UTF-8.")
     if not message:
         raise CommandError("Standard input is empty, so nothing was sent.")
     return message
