@@ -40,4 +40,4 @@ async def check_chat(bot: Bot, chat_id: int | None) -> Finding:
             f"unblock the bot or add it to the group again, or {_CHOOSE_CHAT}" if is_refused else "try again"
         )
         return Finding("alerts", Level.NOTE, f"cannot write to chat {chat_id}: {describe_error(error)}", fix)
-    return Finding("alerts", Level.OK, f"sent to chat {chat_id}")
+    return Finding("alerts", Level.OK, f"on; the bot can write to chat {chat_id}")
