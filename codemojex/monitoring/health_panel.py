@@ -82,7 +82,7 @@ def check_table(checks: Sequence[Finding]) -> Html:
     """Render the latest result of each check."""
     rows = [
         (
-            each.what,
+            tag("code", each.what, class_="id"),
             tag(
                 "span",
                 "warning" if isinstance(each, EarlyWarning) else each.level,

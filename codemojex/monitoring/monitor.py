@@ -23,6 +23,8 @@ from codemojex.store import deployment
 log = structlog.get_logger(__name__)
 
 INTERVAL_S = 15.0
+"""The time between rounds while a check finds a problem."""
+_HEALTHY_INTERVAL_S = 30.0
 _FIRST_DELAY_S = 5.0  # the listeners start meanwhile
 _SERVER_TIMEOUT_S = 8.0
 _SHUTDOWN_TIMEOUT_S = 1.0
@@ -43,7 +45,7 @@ def _server_finding(name: str, error: str) -> Finding:
 
 
 class Monitor:
-    """Runs the checks every `INTERVAL_S`, and passes their findings to the alerter.
+    """Runs the checks periodically, and passes their findings to the alerter.
 
     Args:
         alerter: None if alerts are off. The servers and roles are then left to `/ready` and the metrics.
@@ -84,11 +86,12 @@ class Monitor:
         """Make `run` return."""
         self._stop.set()
 
-    async def check(self) -> None:
-        """Run one round of checks, and send the alerts that are due."""
+    async def check(self) -> list[Finding]:
+        """Run one round of checks, send the alerts that are due, and return the findings."""
         if self._alerter is None:
-            self._log_changes(await self.checks.refresh())
-            return
+            findings = await self.checks.refresh()
+            self._log_changes(findings)
+            return findings
         findings, *_ = await asyncio.gather(
             self.checks.refresh(), self._database.refresh(), self._queue.refresh()
         )
@@ -102,13 +105,15 @@ class Monitor:
         ]
         copies: list[Copy] = [] if self._database.error else [DatabaseCopy(self._parts.store)]
         copies += [] if self._queue.error else [self._queue_copy]
-        await self._alerter.update([*findings, *(self._database.result or ())], copies)
+        findings += self._database.result or []
+        await self._alerter.update(findings, copies)
+        return findings
 
     async def _check_periodically(self) -> None:
         await sleep_unless_stopped(self._stop, _FIRST_DELAY_S)
         while not self._stop.is_set():
-            await self.check()
-            await sleep_unless_stopped(self._stop, INTERVAL_S)
+            has_problem = any(finding.is_problem for finding in await self.check())
+            await sleep_unless_stopped(self._stop, INTERVAL_S if has_problem else _HEALTHY_INTERVAL_S)
 
     def _check_database(self, tx: Connection) -> list[Finding]:
         """Check that the database accepts writes, and return the findings about the roles and the backlog."""
