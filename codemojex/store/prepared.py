@@ -75,6 +75,10 @@ class PreparingConnection(Connection):
             return result if frozen is None else _Result(frozen.metadata, frozen.data, result.rowcount)
         return result
 
+    def scalar(self, statement: Any, parameters: Any = None, *, execution_options: Any = None) -> Any:
+        """Return the first value of a query's first row, or None. The base class would bypass `execute`."""
+        return self.execute(statement, parameters, execution_options=execution_options).scalar()
+
     def _can_prepare(self, statement: object, values: object) -> bool:
         events = self.engine.dispatch
         return (

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Awaitable, Callable
 from datetime import UTC, datetime
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any, Protocol, TypeVar
 
 from sqlalchemy import ColumnElement, Connection, Integer, String, bindparam, select
@@ -59,14 +59,7 @@ async def ranges(
         rest["range_after"] = after
     if last is not None:
         rest["range_last"] = last
-    queries = [
-        select(column)
-        .where(in_range(column), *(() if where is None else (where,)))
-        .order_by(column)
-        .offset((size or RANGE_SIZE) - 1)
-        .limit(1)
-        for column in columns
-    ]
+    queries = [_boundary_query(column, where, size or RANGE_SIZE) for column in columns]
 
     def find_boundary(tx: Connection, params: Range) -> Any:
         values = (tx.scalar(query, params) for query in queries)
@@ -77,3 +70,9 @@ async def ranges(
         current = rest if boundary is None else rest | {"range_last": boundary}
         yield current
         rest = rest | {"range_after": current["range_last"]}
+
+
+@lru_cache(maxsize=128)
+def _boundary_query(column: ColumnElement[Any], where: ColumnElement[bool] | None, size: int) -> Any:
+    conditions = in_range(column), *(() if where is None else (where,))
+    return select(column).where(*conditions).order_by(column).offset(size - 1).limit(1)

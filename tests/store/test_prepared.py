@@ -48,6 +48,7 @@ async def test_every_run_converts_parameters_constants_and_columns(store):
             assert row._mapping[players.c.seen_at] == T0
             assert tx.execute(query, {"now": T0 - timedelta(seconds=1), "ids": [ADA.id]}).all() == []
             assert tx.scalars(query, {"ids": [0], "now": T0}).all() == []
+            assert [tx.scalar(query, {"ids": [id], "now": T0}) for id in (ADA.id, 0)] == [ADA.id, None]
         assert not isinstance(tx.execute(query, {"ids": [], "now": T0}), CursorResult)
 
     await store.read(run)
