@@ -45,7 +45,7 @@ async def test_reads_do_not_grow_on_postgresql(own_postgres_url, valkey_url):
 
 
 @pytest.mark.parametrize(
-    ("reads", "is_growing"), [(Reads(150, 10), False), (Reads(200, 10), True), (Reads(100, 200), True)]
+    ("reads", "is_growing"), [(Reads(150, 10), False), (Reads(250, 10), True), (Reads(100, 200), True)]
 )
 def test_one_growing_statement_is_found_beside_a_large_constant_one(reads, is_growing):
     small, large = Meter(), Meter()
