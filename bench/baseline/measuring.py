@@ -45,7 +45,7 @@ class Plan:
     peak_players: int = 2_000
 
 
-SMOKE = Plan(settle_s=0, idle_s=1, quiet_s=2, peak_s=2, peak_rate=30, peak_players=60)
+SMOKE = Plan(settle_s=0, idle_s=1, quiet_s=4, peak_s=4, peak_rate=30, peak_players=60)
 
 
 async def compare(plan: Plan) -> Raw:
@@ -133,8 +133,10 @@ class _MeteredRun(ChatRun):
         """Play, and return the rate, the latency and the bot's resource usage."""
         report: Report = await self.play()
         latency = report.latencies["answer"]
-        if report.lost or latency is None or not report.answered_in_window:
-            raise RunFailed(f"{report.answered} of {report.sent} guesses were answered")
+        if report.lost:
+            raise RunFailed(f"{report.lost} of {report.sent} guesses got no result")
+        if latency is None or not report.answered_in_window:
+            raise RunFailed("no result arrived while the players were guessing; the machine may be too busy")
         print(f"    {report.rate_in_window:.0f}/s, p50 {latency.p50} ms, p99 {latency.p99} ms", flush=True)
         cpu_s = self._usage_after.cpu_s - self._usage_before.cpu_s
         return {
