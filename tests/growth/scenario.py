@@ -13,7 +13,9 @@ from functools import partial
 from bench.population import CODE, NEAR_MISS
 from codemojex.bot.handlers import command_table
 from codemojex.local.miniapp_client import MiniAppClient
+from codemojex.monitoring import console
 from codemojex.monitoring.prober import Prober
+from codemojex.monitoring.queries import reports
 from codemojex.play.views.leaderboards import Period
 from codemojex.texts.deep_links import ALERTS_PREFIX, challenge_payload, daily_payload, game_payload
 from tests.growth.stage import Stage
@@ -56,6 +58,9 @@ async def idle(stage: Stage) -> None:
     prober = Prober(stage.game.app.watched)
     await stage.cycle("metrics", prober.metrics)
     await prober.close()
+    read = stage.game.app.store.read
+    await stage.cycle("console, health", partial(read, console.Snapshot.read))
+    await stage.cycle("console, games", partial(read, partial(reports.open_games, limit=10)))
 
 
 async def _sweep(stage: Stage) -> None:

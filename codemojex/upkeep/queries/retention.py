@@ -70,6 +70,8 @@ _ONE_DAY = timedelta(days=1)
 _PLAYERS_PER_STEP = 20
 """How many of a game's players are folded per step. A daily puzzle with thousands of players takes many steps."""
 _LEFTOVER_ROWS_PER_STEP = 500
+# Forgotten players have negative ids. Adding zero keeps the planner from scanning a daily's players from this bound.
+_IS_REGISTERED = finishes.c.player_id + 0 > 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,9 +170,7 @@ def _fold(
     """Fold these games, or only the given players' rows in them, and return the number of guesses deleted."""
     params = {"games": game_ids, "players": player_ids}
     by_player = player_ids is not None
-    finishers = select(finishes.c.player_id).where(
-        _in_games(finishes, by_player=by_player), finishes.c.player_id > 0
-    )
+    finishers = select(finishes.c.player_id).where(_in_games(finishes, by_player=by_player), _IS_REGISTERED)
     affected_player_ids = set(tx.execute(finishers, params).scalars())
     trend.preserve(tx, game_ids, affected_player_ids)
     points.expire(tx, affected_player_ids, older_than)
@@ -289,7 +289,7 @@ def _in_games(table: Table, *, by_player: bool) -> ColumnElement[bool]:
 @cache
 def _sum_upserts(dialect: str, *, by_player: bool) -> Sequence[Any]:
     """Build the upserts that add finishes to their players' sums of rated, unrated and group games."""
-    condition = _in_games(finishes, by_player=by_player) & (finishes.c.player_id > 0)
+    condition = _in_games(finishes, by_player=by_player) & (_IS_REGISTERED)
     return [
         _sum_upsert(
             dialect,
