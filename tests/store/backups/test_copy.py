@@ -8,8 +8,7 @@ import pytest
 from sqlalchemy import inspect, make_url, select
 from sqlalchemy.exc import OperationalError
 
-from codemojex.audit import rules
-from codemojex.store import backups, revision, schema
+from codemojex.store import backups, ranges, revision, schema
 from codemojex.store.backups import transfer
 from codemojex.store.backups.errors import BadBackup, InUse, NotEmpty
 from tests.commands import run_codemojex
@@ -117,7 +116,7 @@ def test_source_rejects_writes_during_the_copy(own_database_url, new_url):
 
 
 def test_copy_command_audits_every_batch_of_games(sqlite_url, new_url, tmp_path, monkeypatch):
-    monkeypatch.setattr(rules, "_BATCH_SIZE", 2)
+    monkeypatch.setattr(ranges, "RANGE_SIZE", 2)
     add_history(sqlite_url)
     execute(sqlite_url, "UPDATE games SET nonce = 'changed'")
 
