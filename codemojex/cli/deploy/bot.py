@@ -114,7 +114,7 @@ def _service_environment() -> Iterator[None]:
     variables, home = dict(os.environ), Path.home()
     try:
         os.environ.clear()
-        os.environ["HOME"] = str(home)
+        os.environ.update(HOME=str(home))
         yield
     finally:
         os.environ.clear()
