@@ -17,7 +17,7 @@ from codemojex.store.schema import AnyRow, players, seasons
 
 TOP_SIZE = 10
 # A rank is found by counting the players ahead, so this limit bounds the query's cost. The Mini App has a copy.
-MAX_RANK = 1_000
+MAX_RANK = 10_000
 
 
 class Period(StrEnum):

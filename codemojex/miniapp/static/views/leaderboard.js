@@ -8,7 +8,7 @@ import { card, segmented, toggle, whenLoaded } from "./controls.js";
 
 /** @import { Board, LeaderRow } from "../types.js" */
 
-const MAX_RANK = 1_000; // the server does not count further
+const MAX_RANK = 10_000; // the server does not count further
 
 export function leaderboardSheet() {
   const periods = Object.entries({
