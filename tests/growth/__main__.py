@@ -7,6 +7,7 @@ import asyncio
 import sys
 
 from bench.databases import POSTGRES, SQLITE, empty_database
+from codemojex.play.views import leaderboards, points
 from codemojex.store import revision
 from codemojex.testing.servers import queue_server
 from tests.growth import planners
@@ -31,7 +32,12 @@ def main() -> int:
     )
     parser.add_argument("--rows", type=int, default=10, help="the steps to print (default: %(default)s)")
     parser.add_argument("--sql", action="store_true", help="also print the growing statements")
+    parser.add_argument(
+        "--max-rank", type=int, default=1_000, help="count ranks up to this (default: %(default)s)"
+    )
     args = parser.parse_args()
+    production_max_rank = leaderboards.MAX_RANK
+    leaderboards.MAX_RANK = points.MAX_RANK = args.max_rank
     sizes, has_failed = (args.players, 10 * args.players), False
     with queue_server() as queue_url:
         for name in args.database or ["sqlite", "postgresql"]:
@@ -53,6 +59,7 @@ def main() -> int:
                 )
             has_failed = has_failed or bool(problems or over_limit)
     print(*(f"Not compared: {reason}." for reason in EXEMPTIONS.values()), sep="\n")
+    print(f"Ranks were counted up to {args.max_rank:,}; in production, up to {production_max_rank:,}.")
     return int(has_failed)
 
 
