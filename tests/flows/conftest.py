@@ -8,6 +8,7 @@ import pytest
 
 from codemojex.testing.setup import Setup
 from tests import compiled
+from tests.startup import published_profile, short_startup  # fixtures by import
 
 compiled.share()
 

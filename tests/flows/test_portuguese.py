@@ -40,7 +40,7 @@ async def test_the_daily_has_a_portuguese_date_and_reads_a_portuguese_time(game)
     assert message_text("remind-on", language="pt", time="20:00", zone="São Paulo") in bia.last
 
 
-async def test_the_command_menu_is_in_portuguese(game):
+async def test_the_command_menu_is_in_portuguese(published_profile, game):
     menu = game.telegram.person("Bia", language_code="pt-br").commands
 
     assert menu == texts_in("pt").commands(command_table().menu())

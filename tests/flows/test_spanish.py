@@ -29,7 +29,7 @@ async def test_a_player_wins_by_typing_names_and_sets_a_reminder_in_spanish(game
     assert message_text("remind-on", language="es", time="20:00", zone="Ciudad de México") in ana.last
 
 
-async def test_the_command_menu_is_in_spanish(game):
+async def test_the_command_menu_is_in_spanish(published_profile, game):
     async with Bot(game.telegram.token, base_url=f"{game.telegram.url}/bot") as bot:
         await publish_profile(bot, game.app.store, polls=True)
 

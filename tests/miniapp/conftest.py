@@ -11,6 +11,7 @@ from codemojex.testing.game import Game
 from codemojex.testing.setup import Setup
 from tests import compiled
 from tests.miniapp.raw import Api
+from tests.startup import published_profile, short_startup  # fixtures by import
 
 compiled.share()
 

@@ -82,7 +82,12 @@ def game_setup(game_setup: Setup, listener: Listener, network: Network) -> Setup
 
 @pytest.fixture
 async def phones(
-    browser: Browser, device: Device, game: Game, listener: Listener, network: Network
+    published_profile: None,
+    browser: Browser,
+    device: Device,
+    game: Game,
+    listener: Listener,
+    network: Network,
 ) -> AsyncIterator[Phones]:
     """The test fails if a phone logs an error, violates the CSP or makes a request to another origin."""
     scripts.source(scripts.AXE)
