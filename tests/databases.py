@@ -11,7 +11,7 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import AsyncIterator, Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -21,7 +21,7 @@ from sqlalchemy import URL, make_url
 
 from codemojex.store import revision
 from codemojex.store.engine import Store, open_store
-from codemojex.testing.servers import conninfo, empty, postgres_database
+from codemojex.testing.servers import _empty_through, conninfo, postgres_database
 from tests import compiled
 
 compiled.share()
@@ -41,9 +41,11 @@ def sqlite_url(request: pytest.FixtureRequest, tmp_path: Path) -> str:
 @pytest.fixture
 def postgres_url(request: pytest.FixtureRequest) -> Iterator[str]:
     """An empty, migrated PostgreSQL database."""
-    url = _postgres(request).shared
-    yield url
-    empty(url)
+    shared = _postgres(request).shared
+    if "store" not in request.fixturenames:
+        shared.disconnect()  # the test may need to be the only client, as a restore does
+    yield shared.url
+    shared.empty()
 
 
 @pytest.fixture
@@ -90,13 +92,39 @@ async def store(database_url: str) -> AsyncIterator[Store]:
     await opened.aclose()
 
 
+class _SharedDatabase:
+    """A PostgreSQL database that is emptied after each test.
+
+    It keeps its connection for that, because a new one takes several times as long to load the tables' definitions.
+    """
+
+    def __init__(self, url: str) -> None:
+        self.url = url
+        self._connection: psycopg.Connection | None = None
+
+    def empty(self) -> None:
+        """Disconnect the other clients and delete all rows."""
+        if self._connection is not None:
+            with suppress(psycopg.OperationalError):  # the test may have terminated every connection
+                _empty_through(self._connection)
+                return
+        self.disconnect()
+        self._connection = psycopg.connect(conninfo(make_url(self.url)), autocommit=True)
+        _empty_through(self._connection)
+
+    def disconnect(self) -> None:
+        if self._connection is not None:
+            self._connection.close()
+            self._connection = None
+
+
 @dataclass(frozen=True, slots=True)
 class _Postgres:
     """A server, a migrated template database, and the database that the tests share."""
 
     server: URL
     template: str
-    shared: str
+    shared: _SharedDatabase
 
 
 # Kept in the stash rather than in fixtures, so that a conftest can import a fixture without its dependencies.
@@ -145,4 +173,6 @@ def _prepared(server: URL, config: pytest.Config) -> _Postgres:
     revision.upgrade(template_url)
     template = make_url(template_url).database
     assert template is not None
-    return _Postgres(server, template, stack.enter_context(postgres_database(server, template)))
+    shared = _SharedDatabase(stack.enter_context(postgres_database(server, template)))
+    stack.callback(shared.disconnect)
+    return _Postgres(server, template, shared)

@@ -112,12 +112,16 @@ def postgres_database(server: URL, template: str = "template0") -> Iterator[str]
 def empty(database: str) -> None:
     """Disconnect any remaining clients of a PostgreSQL database and delete all its rows."""
     with psycopg.connect(conninfo(make_url(database)), autocommit=True) as connection:
-        connection.execute(
-            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
-            "WHERE datname = current_database() AND pid <> pg_backend_pid()"
-        )
-        for table in reversed(metadata.sorted_tables):
-            connection.execute(sql.SQL("DELETE FROM {}").format(sql.Identifier(table.name)))
+        _empty_through(connection)
+
+
+def _empty_through(connection: psycopg.Connection) -> None:
+    connection.execute(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+        "WHERE datname = current_database() AND pid <> pg_backend_pid()"
+    )
+    for table in reversed(metadata.sorted_tables):
+        connection.execute(sql.SQL("DELETE FROM {}").format(sql.Identifier(table.name)))
 
 
 def queue_server() -> contextlib.AbstractContextManager[str]:
