@@ -8,9 +8,7 @@ from collections.abc import Collection
 from datetime import UTC, datetime
 from typing import Any
 
-from sqlalchemy import MetaData, NullPool, create_engine
-
-from codemojex.store.indexes import skip_expression_indexes
+from sqlalchemy import NullPool, column, create_engine, inspect, table
 
 Row = dict[str, Any]
 Tables = dict[str, list[Row]]
@@ -19,13 +17,13 @@ Tables = dict[str, list[Row]]
 def read_tables(database_url: str) -> Tables:
     """Return all data in a database of any revision."""
     with create_engine(database_url, poolclass=NullPool).connect() as connection:
-        found = MetaData()
-        with skip_expression_indexes():
-            found.reflect(connection, only=lambda name, _: name != "alembic_version")
-        return {
-            name: [dict(row) for row in connection.execute(table.select()).mappings()]
-            for name, table in found.tables.items()
-        }
+        tables = {}
+        # Reflecting whole tables, with their indexes and constraints, would take longer than reading the rows.
+        for (_, name), columns in inspect(connection).get_multi_columns().items():
+            query = table(name, *(column(each["name"], each["type"]) for each in columns)).select()
+            tables[name] = [dict(row) for row in connection.execute(query).mappings()]
+        tables.pop("alembic_version", None)
+        return tables
 
 
 def losses(old: Tables, new: Tables, *, ignore: Collection[str] = ()) -> Tables:
@@ -37,11 +35,11 @@ def losses(old: Tables, new: Tables, *, ignore: Collection[str] = ()) -> Tables:
         ignore: tables, and columns as ``table.column``, that may change.
     """
     lost = {}
-    for table, rows in old.items():
-        if rows and table not in ignore:
-            columns = [name for name in rows[0] if f"{table}.{name}" not in ignore]
-            if missing := _count(rows, columns) - _count(new.get(table, []), columns):
-                lost[table] = [dict(row) for row in missing.elements()]
+    for table_name, rows in old.items():
+        if rows and table_name not in ignore:
+            columns = [name for name in rows[0] if f"{table_name}.{name}" not in ignore]
+            if missing := _count(rows, columns) - _count(new.get(table_name, []), columns):
+                lost[table_name] = [dict(row) for row in missing.elements()]
     return lost
 
 
