@@ -40,10 +40,10 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    # Without the progress, no release would ever record the remaining results.
-    for day, ending in op.get_bind().execute(
-        sa.text("SELECT day, ending FROM rooms WHERE ending IS NOT NULL")
-    ):
+    # Without the progress, no release would ever record the remaining results. After a rollback, the retention of
+    # version 0.2.0 may have deleted the game, which leaves nothing to record.
+    endings = "SELECT day, ending FROM rooms JOIN games ON games.room_id = rooms.id WHERE ending IS NOT NULL"
+    for day, ending in op.get_bind().execute(sa.text(endings)):
         if json.loads(ending)["phase"] != "announce":
             raise SchemaError(
                 f"Some players of the daily puzzle for {day} have no result yet. Run `codemojex repair --apply` to "

@@ -22,7 +22,6 @@ from sqlalchemy import (
     exists,
     func,
     literal,
-    or_,
     select,
     tuple_,
 )
@@ -30,6 +29,7 @@ from sqlalchemy import (
 from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row
 from codemojex.store.schema import (
+    IS_ENDING,
     NOT_FOR_CHAT_OWNER,
     AnySelect,
     UtcDateTime,
@@ -180,15 +180,18 @@ def _games_query(player_id: int) -> AnySelect:
     return _SELECT_GAMES.add_columns(is_opener.label("opened_by_you"), is_winner.label("won_by_you"))
 
 
-def _has_guessed(player_id: int) -> ColumnElement[bool]:
-    return exists().where(guesses.c.game_id == games.c.id, guesses.c.player_id == player_id)
+def _select_unsettled_game_ids(player_id: int) -> AnySelect:
+    """Select the games in which a player has guessed and awaits a result: open games, and dailies that are ending.
 
-
-def _select_open_game_ids(player_id: int) -> AnySelect:
-    """Select the open games in which a player has guessed. The query starts from their guesses, not from the games."""
+    The query starts from their guesses, not from the games.
+    """
     guess, game = guesses.alias("own_guess"), games.alias("its_game")
-    is_open = any_row(game.c.id, game.c.id == guess.c.game_id, game.c.state == IS_OPEN)
-    return select(guess.c.game_id).where(guess.c.player_id == player_id, is_open)
+    has_result = any_row(
+        finishes.c.game_id, finishes.c.game_id == guess.c.game_id, finishes.c.player_id == player_id
+    )
+    is_ending = any_row(rooms.c.id, rooms.c.id == game.c.room_id, IS_ENDING)
+    is_unsettled = any_row(game.c.id, game.c.id == guess.c.game_id, (game.c.state == IS_OPEN) | is_ending)
+    return select(guess.c.game_id).where(guess.c.player_id == player_id, is_unsettled, ~has_result)
 
 
 def _has_finished(player_id: int) -> ColumnElement[bool]:
@@ -256,7 +259,7 @@ _SUBJECTS = (
             members.c.player_id,
         ),
     ),
-    # Finished games, then open ones, then those that the player opened but did not play.
+    # Finished games, then unsettled ones, then those that the player opened but did not play.
     _Subject(
         "games",
         _ORDER_BY_CLOSE_TIME,
@@ -269,7 +272,9 @@ _SUBJECTS = (
     _Subject(
         "games",
         [games.c.id],
-        lambda player_id: _games_query(player_id).where(games.c.id.in_(_select_open_game_ids(player_id))),
+        lambda player_id: _games_query(player_id).where(
+            games.c.id.in_(_select_unsettled_game_ids(player_id))
+        ),
     ),
     _Subject(
         "games",
@@ -277,7 +282,7 @@ _SUBJECTS = (
         lambda player_id: _games_query(player_id).where(
             games.c.opened_by == player_id,
             ~_has_finished(player_id),
-            or_(_IS_GAME_CLOSED, ~_has_guessed(player_id)),
+            games.c.id.not_in(_select_unsettled_game_ids(player_id)),
         ),
     ),
     _Subject(
@@ -291,7 +296,7 @@ _SUBJECTS = (
         "guesses",
         _ORDER_BY_GAME,
         lambda player_id: _SELECT_GUESSES.where(
-            guesses.c.player_id == player_id, guesses.c.game_id.in_(_select_open_game_ids(player_id))
+            guesses.c.player_id == player_id, guesses.c.game_id.in_(_select_unsettled_game_ids(player_id))
         ),
     ),
     *map(_table_subject, (challenges, pins, hints, coachings, votes, drafts)),

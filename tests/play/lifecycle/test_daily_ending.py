@@ -11,7 +11,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from sqlalchemy import insert, make_url, update
+from sqlalchemy import delete, insert, make_url, update
 
 from bench.population import Population, populate
 from codemojex.audit import GRACE_PERIOD, audit, violating_ids
@@ -34,6 +34,7 @@ from codemojex.upkeep.queries import unsettled_points
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.monitoring.makers import heartbeat
 from tests.play.makers import ADA, BO, CY, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle, rows
+from tests.play.privacy.test_export import export_all
 from tests.play.results.test_daily_points import DAY, DAY_OVER_S, NEXT_DAY, board, crack, execute
 from tests.system.test_pausing import NoOpReconciler, UnreachableLanes
 
@@ -157,6 +158,19 @@ async def test_statistics_stay_the_same_while_results_are_recorded(store, in_bat
     assert len(await rows(store, schema.finishes)) == 3
 
 
+async def test_an_export_has_the_daily_once_at_every_step_of_its_ending(store, in_batches):
+    table = await puzzle(store)
+    for person in (ADA, BO):
+        await crack(table, person)
+    await close(store, table.game.id)
+
+    while await advance(store, 1) is not None:
+        for person in (ADA, BO):
+            exported = await export_all(store, person.id)
+            assert [row["id"] for row in exported["games"]] == [table.game.id]
+            assert [row["symbols"] for row in exported["guesses"]] == [SECRET]
+
+
 async def test_players_forgotten_during_the_ending_do_not_change_other_ranks(crowd, in_batches):
     table = await puzzle(crowd)
     for person in (ADA, BO, CY):
@@ -244,6 +258,20 @@ async def test_a_downgrade_is_refused_until_the_results_are_recorded(sqlite_url,
         await record_results(store)
 
     revision.downgrade(sqlite_url, to="0030")
+
+
+async def test_a_downgrade_ignores_the_ending_of_a_daily_that_version_0_2_has_deleted(sqlite_url, in_batches):
+    async with aclosing(open_store(sqlite_url)) as store:
+        table = await puzzle(store)
+        await crack(table, ADA)
+        await close(store, table.game.id)
+        for deleted_table in (schema.notices, schema.cards, schema.guesses, schema.games):
+            await execute(store, delete(deleted_table))
+        assert not await store.read(daily_ending.incomplete_results)  # so a repair would change nothing
+
+    revision.downgrade(sqlite_url, to="0030")
+
+    assert revision.revision_at(sqlite_url) == "0030"
 
 
 async def test_a_large_daily_stays_open_while_version_0_2_runs(store, in_batches):

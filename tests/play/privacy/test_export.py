@@ -11,7 +11,7 @@ from tests.play.makers import ADA, BO, FAR, MISS, NEAR, NONCE, SECRET, finish_da
 from tests.play.privacy.test_privacy import ZED, populate
 
 
-async def _exported(store, player_id, page_size=500):
+async def export_all(store, player_id, page_size=500):
     """Return all pages of a player's export, merged."""
     exported, after = {}, None
     while True:
@@ -26,7 +26,7 @@ async def _exported(store, player_id, page_size=500):
 async def test_export_contains_all_of_a_players_data_as_json(store):
     _, solo = await populate(store)
 
-    exported = await _exported(store, ZED.id)
+    exported = await export_all(store, ZED.id)
 
     [player] = exported["player"]
     assert (player["id"], player["username"], player["locale"]) == (ZED.id, "zedquux", "ru")
@@ -52,7 +52,7 @@ async def test_export_contains_all_of_a_players_data_as_json(store):
 
 async def test_export_reveals_no_open_secret_and_no_other_player(store):
     crowd, solo = await populate(store)
-    exported = json.dumps(await _exported(store, ZED.id), ensure_ascii=False)
+    exported = json.dumps(await export_all(store, ZED.id), ensure_ascii=False)
     assert SECRET not in exported
     assert NONCE not in exported
     assert str(BO.id) not in exported
@@ -60,14 +60,14 @@ async def test_export_reveals_no_open_secret_and_no_other_player(store):
 
 
 async def test_export_of_an_unknown_person_is_empty(store):
-    exported = await _exported(store, 42)
+    exported = await export_all(store, 42)
     assert set(map(len, exported.values())) == {0}
 
 
 @pytest.mark.parametrize("page_size", [1, 2, 3, 7])
 async def test_export_has_each_row_once_for_any_page_size(store, page_size):
     await populate(store)
-    assert await _exported(store, ZED.id, page_size) == await _exported(store, ZED.id)
+    assert await export_all(store, ZED.id, page_size) == await export_all(store, ZED.id)
 
 
 async def test_export_resumes_from_a_cursor_of_an_older_version(store):
@@ -86,7 +86,7 @@ async def test_export_has_the_streak_and_points_keys_of_the_first_release(store)
     await table.settle()
     await store.transact(lambda tx: finish_days(tx, ADA.id, "2026-11-20", "2026-11-21", "2026-11-30"))
 
-    exported = await _exported(store, ADA.id)
+    exported = await export_all(store, ADA.id)
 
     [player] = exported["player"]
     assert (player["streak"], player["best_streak"], player["streak_day"]) == (1, 2, "2026-11-30")
@@ -98,7 +98,7 @@ async def test_export_includes_a_game_in_which_every_guess_was_late(store):
     await table.score(*await table.admit((SECRET, ADA), (NEAR, BO), (FAR, BO)))
     await table.settle()
 
-    exported = await _exported(store, BO.id, page_size=1)
+    exported = await export_all(store, BO.id, page_size=1)
 
     assert [row["id"] for row in exported["games"]] == [table.game.id]
     assert [row["symbols"] for row in exported["guesses"]] == [NEAR, FAR]
