@@ -18,7 +18,7 @@ import structlog
 from codemojex.outbound.pictures import ResultCard, can_draw
 from codemojex.play.outbox import kinds
 from codemojex.play.outbox.kinds import Trait
-from codemojex.play.outbox.outbox import Notice
+from codemojex.play.outbox.outbox import NEVER_RESENT_KINDS, Notice
 from codemojex.store.engine import is_outage
 from codemojex.telemetry.logs import id_fields
 from codemojex.texts import Texts
@@ -103,6 +103,7 @@ class Outgoing(NamedTuple):
         housekeeping: the follow-up actions after delivery.
         celebrates: whether it announces the recipient's win, and is therefore sent with a confetti effect.
         silent: it is sent without a notification.
+        sent_once: it is never resent, so its first attempt is also its last.
     """
 
     chat_id: int
@@ -124,6 +125,7 @@ class Outgoing(NamedTuple):
     housekeeping: Housekeeping | None = None
     celebrates: bool = False
     silent: bool = False
+    sent_once: bool = False
 
     @property
     def topic(self) -> int | None:
@@ -325,6 +327,7 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
         if notice.kind == kinds.PICTURE.name and can_draw()
         else None,
         celebrates=_is_win(notice),
+        sent_once=notice.kind in NEVER_RESENT_KINDS,
     )
 
 

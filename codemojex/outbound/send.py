@@ -222,7 +222,7 @@ async def deliver(
     """
     try:
         async with asyncio.timeout(timeout_s):
-            with last_attempt() if message.attempt > 1 else contextlib.nullcontext():
+            with last_attempt() if message.attempt > 1 or message.sent_once else contextlib.nullcontext():
                 return await _deliver(bot, message, timeout_s, uploads)
     except TimeoutError:
         return Unknown(silent=True, reason="no answer in time")

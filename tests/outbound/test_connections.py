@@ -32,6 +32,12 @@ async def open_connections(harness: Harness, count: int) -> None:
         await asyncio.gather(*(harness.bot.get_me() for _ in range(count)))
 
 
+def break_connections(harness: Harness) -> None:
+    """Like a NAT gateway that has forgotten the connections, reset each when its next request arrives."""
+    for handler in harness.tg._runner.server.connections:
+        handler.transport.set_protocol(_ResetOnRequest(handler))
+
+
 async def send(harness: Harness, chat_id: int) -> None:
     ref = await harness.write_text(chat_id, "hello")
     async with harness.running():
@@ -67,9 +73,7 @@ async def test_a_connection_that_the_server_has_closed_costs_no_attempt(harness:
 async def test_a_message_arrives_once_if_every_idle_connection_has_died_unnoticed(harness: Harness) -> None:
     ada = await harness.person()
     await open_connections(harness, 4)
-    for handler in harness.tg._runner.server.connections:
-        # Like a NAT gateway that has forgotten the connection, reset it when the next request arrives.
-        handler.transport.set_protocol(_ResetOnRequest(handler))
+    break_connections(harness)
 
     ref = await harness.write_text(ada.id, "hello")
     async with harness.running() as notifier:
@@ -78,6 +82,23 @@ async def test_a_message_arrives_once_if_every_idle_connection_has_died_unnotice
         await harness.wait_settled(ref)
 
     assert harness.sent_to(ada.id) == ["hello"]
+
+
+async def test_a_reminder_does_not_risk_its_only_attempt_on_an_old_connection(
+    harness: Harness, pass_time
+) -> None:
+    ada = await harness.person()
+    await open_connections(harness, 1)
+    pass_time(20)
+    break_connections(harness)
+
+    ref = await harness.write(ada.id, "reminder", {"now": 0, "ends_at": 3_600, "streak": 3, "last": False})
+    async with harness.running() as notifier:
+        await until(lambda: notifier.counts.unknown or harness.sent_to(ada.id))
+        assert not notifier.counts.unknown
+        await harness.wait_settled(ref)
+
+    assert len(harness.sent_to(ada.id)) == 1
 
 
 class _ResetOnRequest(asyncio.Protocol):
