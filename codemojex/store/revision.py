@@ -441,7 +441,8 @@ def _build_engine(url: URL) -> Engine:
 
 
 _MAX_WAIT_MS = 30_000
-_LOCK_TIMEOUT_MS = 1_000
+# PostgreSQL cancels an autovacuum only after it has blocked a lock for `deadlock_timeout`, by default one second.
+_LOCK_TIMEOUT_MS = 1_200
 _RETRY_DELAY_S = 1.0
 
 

@@ -242,6 +242,15 @@ async def test_blocked_upgrade_does_not_block_other_writers_for_long(own_postgre
         assert "ix_guesses_waiting" in await upgrade
 
 
+def test_an_upgrade_waits_for_a_lock_until_postgresql_cancels_an_autovacuum(postgres_url):
+    # The server cancels an autovacuum only when it has blocked another session for `deadlock_timeout`.
+    query = text(
+        "SELECT current_setting('lock_timeout')::interval > current_setting('deadlock_timeout')::interval"
+    )
+
+    assert revision._with_migration_lock(make_url(postgres_url), lambda connection: connection.scalar(query))
+
+
 async def test_failed_upgrade_is_rolled_back(empty, monkeypatch):
     # Another program's table has a name that the migration needs.
     await empty.transact(lambda tx: tx.execute(text("CREATE TABLE notices (id INTEGER)")))
