@@ -1,7 +1,7 @@
 """Compile frequently used statements once, and run them directly on the driver's cursor.
 
-For a statement that reads or writes a few rows by key, ``Connection.execute`` takes several times as long as the
-database does. `PreparingConnection` leaves out the work that is the same for every run: looking up the compiled form,
+For a statement that reads or writes a few rows by key, about half of the CPU time of ``Connection.execute`` is
+overhead. `PreparingConnection` leaves out the work that is the same for every run: looking up the compiled form,
 converting constants, and building an execution context. SQLAlchemy still writes the SQL, converts the values and
 provides the rows.
 

@@ -232,10 +232,10 @@ def _sole_app_guessers(results: Sequence[Result]) -> set[tuple[int, int]]:
     return {(each.game_id, each.player_id) for each in results if guessers[each.game_id] == {each.player_id}}
 
 
-def score_remaining(tx: Connection, game_ids: Collection[int], now: datetime) -> list[Result]:
+def score_remaining(tx: Connection, game_ids: Collection[int], now: datetime) -> None:
     """Score all unscored guesses of these games. The caller must hold the games' row locks."""
     rows = fetch(tx, _LOCK_UNSCORED_IN_GAMES, {"games": game_ids})
-    return write_scores(tx, rows, now)
+    write_scores(tx, rows, now)
 
 
 def write_scores(tx: Connection, rows: Sequence[AnyRow], now: datetime) -> list[Result]:
