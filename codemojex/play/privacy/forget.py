@@ -86,9 +86,14 @@ def erase_notices(tx: Connection, player: Player, pseudonym_id: int, now: dateti
     outbox.drop_chat(tx, player.id, ERASURE_REASON, now)
     has_player_id = notices.c.player_id == player.id
     _anonymize_pending(tx, player, pseudonym_id, has_player_id | _mentions(player, pseudonym_id))
-    in_their_games = notices.c.game_id.in_(_shared_games(pseudonym_id)) & _contains_id_or_name(player)
-    for condition in (has_player_id, in_their_chat & NOT_FOR_CHAT_OWNER, in_their_games):
-        tx.execute(update(notices).where(~PENDING, condition).values(data="{}"))
+    clear_sent = update(notices).where(~PENDING).values(data="{}")
+    for condition in (has_player_id, in_their_chat & NOT_FOR_CHAT_OWNER):
+        tx.execute(clear_sent.where(condition))
+    # The games are read first. Given a subquery, PostgreSQL may start from all the notices instead.
+    tx.execute(
+        clear_sent.where(in_list(notices.c.game_id, "games"), _contains_id_or_name(player)),
+        {"games": set(tx.scalars(_shared_games(pseudonym_id)))},
+    )
     own_cards = select(cards.c.id).where(cards.c.player_id == player.id)
     tx.execute(update(notices).where(notices.c.card_id.in_(own_cards)).values(card_id=None))
     tx.execute(update(notices).where(has_player_id).values(player_id=pseudonym_id))
