@@ -30,6 +30,7 @@ from codemojex.play.rooms.preferences import PERSONAL_SETTINGS
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from codemojex.upkeep.privacy_requests import PrivacyWorker
+from codemojex.upkeep.unregistered import UnregisteredPeople
 from tests.play.makers import (
     BO,
     CY,
@@ -304,12 +305,23 @@ async def test_long_history_is_completely_forgotten_in_batches(store, monkeypatc
 
     await privacy_worker.once()
 
-    left = [row for row in await _dump_rows(store) if any(word in row for word in IDENTIFIERS)]
-    assert [row.partition(":")[0] for row in left] == ["notices"]
-    assert "You are forgotten" in left[0]
+    async def identifying_rows():
+        return [row for row in await _dump_rows(store) if any(word in row for word in IDENTIFIERS)]
+
+    # Only the confirmation remains, with the record that has it erased once it is sent.
+    left = await identifying_rows()
+    assert [row.partition(":")[0] for row in left] == ["told_once", "notices"]
+    assert "You are forgotten" in left[1]
     assert [row.symbols for row in await shared_game.guesses()] == [NEAR, FAR]
     report = await store.read(lambda tx: audit(tx, LATER))
     assert {violation.name for violation in report.violations} <= {"poison_not_recorded"}
+
+    [confirmation] = await rows(store, schema.notices, chat_id=ZED.id)
+    await store.transact(lambda tx: outbox.mark_delivered(tx, [confirmation.id], None, LATER))
+    people = UnregisteredPeople(store)
+    for now in (LATER, LATER + timedelta(minutes=11)):
+        await people.forget_some(now)
+    assert await identifying_rows() == []
 
 
 async def test_another_worker_resumes_an_interrupted_request(store):
