@@ -19,6 +19,7 @@ import regex
 from codemojex.local.miniapp_client import MiniAppClient
 from codemojex.local.telegram import LocalTelegram, Person
 from tests.install import server
+from tests.install.bytecode import copy_bytecode
 from tests.install.machine import UV
 
 
@@ -40,6 +41,7 @@ class Operator:
         python.symlink_to(server.PYTHON)
         subprocess.run([python, "-m", "venv", "--without-pip", venv], check=True)
         subprocess.run([UV, "pip", "install", "-qn", "--offline", "--no-deps", "-p", venv, wheel], check=True)
+        copy_bytecode(venv)
         subprocess.run(["chown", "-hR", f"{name}:", self.home], check=True)
         # The dependencies are the tests' own, which are already compiled.
         (venv / "dependencies").mkdir()

@@ -9,6 +9,8 @@ from pathlib import Path
 
 from uv import find_uv_bin
 
+from tests.install.bytecode import copy_bytecode
+
 ROOT = Path(__file__).parents[2]
 PINS = ROOT / "requirements.txt"
 UV = find_uv_bin()
@@ -67,11 +69,17 @@ class Machine:
         """Run pip on the environment."""
         return self.run(sys.executable, "-m", "pip", "--python", self.venv, "--no-input", *arguments)
 
+    def make(self, folder: Path, *arguments: str) -> str:
+        """Run make in ``folder``. Its targets start the environment's own pip."""
+        copy_bytecode(self.venv)
+        return self.run("make", "-C", folder, *arguments)
+
     def distributions(self) -> set[str]:
         """Return the names of the installed distributions."""
         return {info.name.partition("-")[0] for info in self.venv.glob("lib/*/site-packages/*.dist-info")}
 
     def play_to_a_win(self, *codemojex: str | Path) -> None:
         """Play one wrong and one correct guess with the given command, by default the environment's."""
+        copy_bytecode(self.venv)
         command = (*(codemojex or [self.script("codemojex")]), "play", "--secret", SECRET)
         assert "🏆" in self.run(*command, stdin=f"/new\n{SECRET[::-1]}\n{SECRET}\n")

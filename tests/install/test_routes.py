@@ -37,6 +37,7 @@ def test_uv_tool_install_provides_both_commands(machine, checkout):
     machine.run(UV, "tool", "install", "-c", PINS, checkout)
 
     shutil.rmtree(checkout)
+    machine.venv = machine.folder / "tools/codemojex"
     machine.play_to_a_win(machine.folder / "bin/codemojex")
     assert machine.run(machine.folder / "bin/emq", "--version").startswith("emq ")
 
@@ -54,7 +55,7 @@ def test_make_install_needs_only_the_files_that_the_dockerfile_copies(machine, c
     machine.venv = machine.folder / "lib/codemojex"
     machine.preinstall()
 
-    output = machine.run("make", "-C", context, "install", f"PREFIX={machine.folder}")
+    output = machine.make(context, "install", f"PREFIX={machine.folder}")
 
     shutil.rmtree(context)
     codemojex = machine.folder / "bin/codemojex"

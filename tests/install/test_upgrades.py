@@ -58,7 +58,7 @@ def test_make_install_upgrades_the_two_package_layout_to_a_single_package(machin
     machine.preinstall()
     machine.pip(*INSTALL_SOURCES, old / "packaging/emq", old)
 
-    machine.run("make", "-C", checkout, "install", f"PREFIX={machine.folder}")
+    machine.make(checkout, "install", f"PREFIX={machine.folder}")
 
     assert "emq" not in machine.distributions()
     assert_current(machine)
@@ -72,7 +72,7 @@ def test_make_play_upgrades_the_environment_of_a_checkout(machine, checkout, rel
     machine.pip(*INSTALL_SOURCES, *(f"--editable={old / each}" for each in PROJECTS[release]))
     machine.run("touch", "-t", "202001010000", machine.venv / "made", machine.venv / "runs")
 
-    machine.run("make", "-C", checkout, "play", "ARGS=--help")
+    machine.make(checkout, "play", "ARGS=--help")
 
     assert "emq" not in machine.distributions()
     assert_current(machine)
