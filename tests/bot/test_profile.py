@@ -18,6 +18,7 @@ from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.local.telegram import LocalTelegram
 from codemojex.monitoring.readiness import intake_readiness
 from tests.bot.test_webhook import SECRET, FakeIntake, free_port
+from tests.clients import plain_http_bot
 from tests.system.deployment import until
 
 
@@ -29,7 +30,7 @@ async def telegram() -> AsyncIterator[LocalTelegram]:
 
 @pytest.fixture
 async def bot(telegram: LocalTelegram) -> AsyncIterator[Bot]:
-    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as client:
+    async with plain_http_bot(telegram.token, f"{telegram.url}/bot") as client:
         yield client
 
 

@@ -14,6 +14,7 @@ from codemojex.bot.handlers import command_table, handlers
 from codemojex.bot.profile import publish_profile
 from codemojex.local.telegram import LocalTelegram
 from codemojex.texts import Texts, texts_in
+from tests.clients import plain_http_bot
 
 
 def commands(code):
@@ -28,7 +29,7 @@ async def telegram() -> AsyncIterator[LocalTelegram]:
 
 @pytest.fixture
 async def bot(telegram: LocalTelegram) -> AsyncIterator[Bot]:
-    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as client:
+    async with plain_http_bot(telegram.token, f"{telegram.url}/bot") as client:
         yield client
 
 
@@ -122,7 +123,7 @@ async def test_failed_profile_update_does_not_prevent_startup(telegram, bot, sto
 
 
 async def test_publish_profile_raises_for_an_invalid_token(telegram, store):
-    wrong = Bot("7000000009:wrong", base_url=f"{telegram.url}/bot")
+    wrong = plain_http_bot("7000000009:wrong", f"{telegram.url}/bot")
     await wrong.request.initialize()
 
     with pytest.raises(InvalidToken):

@@ -11,7 +11,6 @@ from contextlib import asynccontextmanager
 import httpx
 import pytest
 from structlog.testing import capture_logs
-from telegram import Bot
 from telegram.error import InvalidToken
 
 from codemojex.bot import webhook as webhooks
@@ -23,6 +22,7 @@ from codemojex.config.settings import WEBHOOK_SECRET_PATTERN, BadSettings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.net.open_files import FileShares
 from codemojex.store.errors import StoreDown
+from tests.clients import plain_http_bot
 from tests.emq.core.topologies import free_ports
 from tests.log_events import events
 from tests.system.deployment import until
@@ -76,7 +76,7 @@ async def listening(
     """Run a webhook and yield its address."""
     port = free_port()
     address = WebhookAddress(f"http://127.0.0.1:{port}/hook", "127.0.0.1", port, SECRET)
-    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as bot:
+    async with plain_http_bot(telegram.token, f"{telegram.url}/bot") as bot:
         webhook = Webhook(bot, intake.handle, address)
         task = asyncio.create_task(webhook.run())
         try:
@@ -283,7 +283,7 @@ async def test_listen_address_in_use_raises_bad_settings(telegram):
 
 async def test_webhook_raises_for_an_invalid_token(telegram):
     port = free_port()
-    bot = Bot("7000000009:wrong", base_url=f"{telegram.url}/bot")
+    bot = plain_http_bot("7000000009:wrong", f"{telegram.url}/bot")
     await bot.request.initialize()
 
     with pytest.raises(InvalidToken):
@@ -322,7 +322,7 @@ async def test_webhook_is_registered_again_only_if_its_connection_limit_was_chan
     telegram: LocalTelegram,
 ) -> None:
     address = WebhookAddress("http://127.0.0.1:1/hook", "127.0.0.1", 1, SECRET)
-    async with Bot(telegram.token, base_url=f"{telegram.url}/bot") as bot:
+    async with plain_http_bot(telegram.token, f"{telegram.url}/bot") as bot:
         webhook = Webhook(bot, FakeIntake().handle, address)
         webhook.is_set = True
         await bot.set_webhook(address.url, secret_token=SECRET)  # as an earlier release does

@@ -24,7 +24,7 @@ async def test_scan_reports_a_hint_in_the_chat_of_anyone_but_its_taker(game):
     )
 
     for chat_id, text in ((group.id, hint), (group.bo.id, hint), (group.ada.id, board_line)):
-        async with httpx.AsyncClient() as http:
+        async with httpx.AsyncClient(verify=False) as http:
             url = f"{game.telegram.url}/bot{game.telegram.token}/sendMessage"
             await http.post(url, json={"chat_id": chat_id, "text": text})
         assert {leak.where for leak in await scan.look()} == {f"sendMessage to {chat_id}"}

@@ -82,7 +82,7 @@ async def test_leak_scan_finds_an_injected_secret_in_messages_logs_and_jobs(game
 
     api = f"{game.telegram.url}/bot{game.telegram.token}"
     button = {"inline_keyboard": [[{"text": text, "callback_data": "x"}]]}
-    async with httpx.AsyncClient() as http:
+    async with httpx.AsyncClient(verify=False) as http:
         await http.post(f"{api}/sendMessage", json={"chat_id": ada.id, "text": text})
         await http.post(
             f"{api}/sendMessage", data={"chat_id": ada.id, "text": "see below", "reply_markup": button}
@@ -130,7 +130,7 @@ async def test_leak_scan_finds_another_players_daily_guess_before_and_after_fini
 
     async def check_both_scans():
         for text in (" ".join(guess), symbol_names("ru", guess)):
-            async with httpx.AsyncClient() as http:
+            async with httpx.AsyncClient(verify=False) as http:
                 url = f"{game.telegram.url}/bot{game.telegram.token}/sendMessage"
                 for player in (ada, bo):
                     await http.post(url, json={"chat_id": player.id, "text": text})

@@ -13,7 +13,7 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import delete, func, literal, select, text
 from sqlalchemy.util import await_only
-from telegram import Bot, User
+from telegram import User
 
 from bench.population.sql import base62, insert_rows, numbers, timestamp
 from codemojex.bot.intake import Intake
@@ -26,6 +26,7 @@ from codemojex.play.people.players import Person, Player
 from codemojex.play.privacy.forget import forget
 from codemojex.store import postgres, schema
 from codemojex.store.engine import open_store
+from tests.clients import plain_http_bot
 from tests.play.actions.front_end import Dispatched, new_runner
 from tests.play.makers import T0, mint, rows
 from tests.statements import sent_by
@@ -49,7 +50,7 @@ class FrontEnds:
 
     def __init__(self, store):
         self.store, self.runner = store, new_runner(store, Dispatched())
-        bot = Bot("7000000001:noTokenOfAnyBotInTheWorld0000000000")
+        bot = plain_http_bot("7000000001:noTokenOfAnyBotInTheWorld0000000000", "http://telegram.invalid/bot")
         bot._bot_user = User(7_000_000_001, "codemojex", True, username="codemojex_bot")
         self._intake, self._numbers = Intake(self.runner, bot), itertools.count(1)
 

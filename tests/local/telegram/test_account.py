@@ -44,7 +44,7 @@ async def test_request_log_never_contains_the_token(tg: LocalTelegram, ada: Pers
 
     await call("sendMessage", chat_id=ada.id, text=f"my token is {tg.token}")
     await call("sendMessage", **{"chat_id": ada.id, "text": "x", f"f{tg.token}": "y"})
-    async with httpx.AsyncClient() as client:
+    async with httpx.AsyncClient(verify=False) as client:
         await client.get(f"{tg.url}/botx/{tg.token}")
 
     assert len(tg.requests) == 3
@@ -59,7 +59,7 @@ async def test_method_names_ignore_case_and_parameters_accept_every_encoding(
     root = f"{tg.url}/bot{tg.token}"
     message: dict[str, str | int] = {"chat_id": ada.id, "text": "a & b"}
 
-    async with httpx.AsyncClient() as client:
+    async with httpx.AsyncClient(verify=False) as client:
         answers = [
             await client.post(f"{root}/SENDMESSAGE", json=message),
             await client.post(f"{root}/sendMessage", data=message),

@@ -34,7 +34,7 @@ class Remote:
 
 @pytest.fixture
 async def remote(tg: LocalTelegram) -> AsyncIterator[Remote]:
-    async with httpx.AsyncClient() as client:
+    async with httpx.AsyncClient(verify=False) as client:
         yield Remote(client, tg)
 
 

@@ -47,7 +47,7 @@ async def test_document_can_be_resent_by_file_id(
 async def test_file_can_be_uploaded_through_an_attach_reference(
     tg: LocalTelegram, ada: Person, chat: int
 ) -> None:
-    async with httpx.AsyncClient() as client:
+    async with httpx.AsyncClient(verify=False) as client:
         answers = [
             await client.post(
                 f"{tg.url}/bot{tg.token}/sendDocument",
@@ -96,7 +96,7 @@ async def test_a_request_over_the_size_limit_returns_413(
     await tg.stop()
     await tg.start()
 
-    async with httpx.AsyncClient() as client:
+    async with httpx.AsyncClient(verify=False) as client:
         root = f"{tg.url}/bot{tg.token}"
         answers = [
             await client.post(f"{root}/sendDocument", files={"document": ("a", b"x" * 2_000)}),
