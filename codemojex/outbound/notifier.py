@@ -250,8 +250,7 @@ class Notifier:
         This happens at startup, periodically, and when the schedule has room again after an overflow.
         """
         now = self._clock.monotonic()
-        has_room = self._schedule.overflowed and self._schedule.waiting() <= self._options.max_chats // 2
-        if now < self._database_outage.retry_at or (now < self._poll_at and not has_room):
+        if now < self._next_poll_at():
             return
         self._poll_at = now + self._options.poll_interval_s
         # Skip recent notices. Their chats get a wake-up, which another notifier may have received.
@@ -280,6 +279,11 @@ class Notifier:
             self._schedule.overflowed |= is_page_full or self._poll_cursor is not None
             self._poll_cursor = max(chats) if is_page_full else None
 
+    def _next_poll_at(self) -> float:
+        """Return when the next poll is due, which is at once if the schedule has room again after an overflow."""
+        has_room = self._schedule.overflowed and self._schedule.waiting() <= self._options.max_chats // 2
+        return max(float("-inf") if has_room else self._poll_at, self._database_outage.retry_at)
+
     def _start_sends(self) -> None:
         now = self._clock.monotonic()
         while self._has_room(now):
@@ -305,7 +309,7 @@ class Notifier:
 
     def _idle_timeout_s(self) -> float:
         """Return the seconds until the loop has work to do, unless it is woken earlier."""
-        now, wake_at = self._clock.monotonic(), max(self._poll_at, self._database_outage.retry_at)
+        now, wake_at = self._clock.monotonic(), self._next_poll_at()
         next_at = self._schedule.next_at()
         if next_at is not None and (now < self._paused_until() or self._has_room(now)):
             wake_at = min(wake_at, max(next_at, self._paused_until()))

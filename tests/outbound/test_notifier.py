@@ -129,6 +129,20 @@ async def test_claim_asks_for_a_recheck_while_another_notifier_is_sending(harnes
     assert (woken.message, woken.more, woken.wait_s) == (None, False, 1.0)
 
 
+async def test_a_chat_behind_the_poll_cursor_is_found_when_no_send_is_in_flight(harness: Harness) -> None:
+    ada, bo = await harness.person("Ada"), await harness.person("Bo")
+    first = await harness.write_text(bo.id, "hello")
+    slow_send = harness.tg.delay(0.2, "sendMessage")
+
+    async with harness.running(NotifierOptions(budgets=OPTIONS.budgets, max_chats=1, tz="UTC")):
+        await until(lambda: slow_send.hits > 0)
+        second = await harness.write_text(ada.id, "hello")
+
+        await harness.wait_settled(first, second)
+
+    assert len(ada.messages) == len(bo.messages) == 1
+
+
 async def test_all_chats_are_served_when_there_are_more_than_fit_in_memory(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(12)]
     options = NotifierOptions(budgets=OPTIONS.budgets, max_chats=3, parallel=2, tz="UTC")
