@@ -83,7 +83,8 @@ async def test_deleted_or_replaced_webhook_is_registered_again(telegram, bot, in
 
 async def test_normalized_webhook_url_counts_as_unchanged(telegram, bot):
     async with registered_webhook(bot, "http://LocalHost:9") as (_, record):
-        await bot.set_webhook("http://localhost:9/")
+        max_connections = (await bot.get_webhook_info()).max_connections
+        await bot.set_webhook("http://localhost:9/", max_connections=max_connections)
 
         with capture_logs() as logs:
             await record.check()
