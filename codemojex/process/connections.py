@@ -27,6 +27,7 @@ from codemojex.upkeep import queue_audit
 
 if TYPE_CHECKING:
     from telegram import Bot
+    from telegram.request import BaseRequest
 
     from emq.embedded.server import EmbeddedServer
 
@@ -222,8 +223,12 @@ async def open_connections(settings: Settings) -> AsyncIterator[Connections]:
         yield Connections(store, queue, server)
 
 
-def make_bot(settings: Settings) -> Bot:
-    """Return a bot for the configured token and Bot API URL. It sends nothing until it is initialized."""
+def make_bot(settings: Settings, transport: BaseRequest | None = None) -> Bot:
+    """Return a bot for the configured token and Bot API URL. It sends nothing until it is initialized.
+
+    Args:
+        transport: sends every request except `getUpdates`, instead of the usual connection pool.
+    """
     from telegram import Bot  # slow to load, and workers do not need it
 
     from codemojex.net.bot_api import AiohttpRequest
@@ -232,7 +237,7 @@ def make_bot(settings: Settings) -> Bot:
     return Bot(
         settings.token(),
         base_url=f"{settings.telegram_api_url}/bot",
-        request=AiohttpRequest(read_s=20.0, proxy=proxy, connections=file_shares().telegram),
+        request=transport or AiohttpRequest(read_s=20.0, proxy=proxy, connections=file_shares().telegram),
         get_updates_request=AiohttpRequest(proxy=proxy),
     )
 

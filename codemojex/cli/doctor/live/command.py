@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import asdict
 
-from telegram import Bot
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.cli.doctor.findings import Finding, Level, print_findings
@@ -19,6 +18,7 @@ from codemojex.cli.doctor.live.transport import RecordingRequest
 from codemojex.concurrency import runtime
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.net.bot_api import describe_error
+from codemojex.process.connections import make_bot
 from codemojex.telemetry.redaction import collect_secrets, redact_secrets
 from emq import __version__
 from emq.cli.shell import print_json
@@ -64,12 +64,7 @@ async def check_live(settings: Settings, chat_id: int, report: Callable[[Finding
     transport = RecordingRequest(
         settings.proxy(), PRIVATE_CHAT_INTERVAL_S if chat_id > 0 else GROUP_INTERVAL_S
     )
-    bot = Bot(
-        settings.token(),
-        base_url=f"{settings.telegram_api_url}/bot",
-        request=transport,
-        get_updates_request=transport,
-    )
+    bot = make_bot(settings, transport)
     chat = TrialChat(bot, transport, chat_id, settings.miniapp_url or "")
     try:
         await bot.initialize()
@@ -89,7 +84,7 @@ async def check_live(settings: Settings, chat_id: int, report: Callable[[Finding
             if transport.sent_ids:
                 report_redacted(await _clean_up(chat))
         finally:
-            await transport.shutdown()
+            await bot.shutdown()
 
 
 async def _run(check: Check, chat: TrialChat) -> Finding:
