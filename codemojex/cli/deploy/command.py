@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import signal
 import sys
+from dataclasses import asdict
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -11,7 +13,7 @@ import typer
 
 from codemojex.cli import echo
 from codemojex.cli.arguments import Yes
-from codemojex.cli.common import load_settings
+from codemojex.cli.common import Json, load_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
 from codemojex.config.errors import CommandError
@@ -31,6 +33,7 @@ def deploy(
         Path | None, typer.Option(metavar="DIR", help="Write the files under DIR, and start nothing.")
     ] = None,
     yes: Yes = False,
+    as_json: Json = False,
 ) -> None:
     """Install the bot in this folder as a systemd service, with HTTPS if a domain is given.
 
@@ -38,6 +41,28 @@ def deploy(
     It shows its plan first, and undoes its changes if a step fails.
     Run it again after an upgrade or a change of settings.
     """
+    from codemojex.cli.doctor.findings import Level
+    from emq.cli.shell import print_json
+
+    with contextlib.redirect_stdout(sys.stderr if as_json else sys.stdout):
+        plan, findings = _deploy(domain, root, yes=yes)
+    ok = all(finding.level is not Level.FAILED for finding in findings)
+    if as_json:
+        print_json(
+            {
+                "ok": ok,
+                "service": plan.service,
+                "started": root is None,
+                "domain": plan.site.domain if plan.site else None,
+                "findings": [asdict(finding) for finding in findings],
+            }
+        )
+    if not ok:
+        raise SystemExit(1)
+
+
+def _deploy(domain: str | None, root: Path | None, *, yes: bool) -> tuple[Plan, list[Finding]]:
+    """Deploy, printing the plan and the outcome. Return the plan and the doctor's findings."""
     from codemojex.cli.deploy import bot, report
     from codemojex.cli.deploy.domain import parse_domain
     from codemojex.cli.deploy.install import handling_stop_signals
@@ -65,7 +90,7 @@ def deploy(
         findings = _apply(machine, plan)
     if root is not None:
         echo("\n".join(report.describe_written_files(machine, plan)))
-        return
+        return plan, findings
     echo("")
     is_healthy = print_findings(findings)
     outcome = (
@@ -74,8 +99,7 @@ def deploy(
         else "is installed, but a check failed. Fix it, then run `codemojex doctor`"
     )
     echo("\n".join(["", f"The service {outcome}.", *report.describe_next_steps(plan)]))
-    if not is_healthy:
-        raise SystemExit(1)
+    return plan, findings
 
 
 def _confirm(yes: bool) -> None:

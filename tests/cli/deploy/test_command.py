@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 import os
 import signal
 from dataclasses import replace
@@ -93,6 +94,12 @@ def test_root_option_writes_only_under_its_folder(server, tmp_path):
     assert "unresolved.test {" in written.read(CADDYFILE)
     assert "MINIAPP_URL=https://unresolved.test/" in written.read(server.folder / ".env")
     assert written.locate(server.folder / ".env").stat().st_mode & 0o777 == 0o600
+
+
+def test_json_is_the_only_standard_output(server):
+    result = json.loads(server.deploy("--yes", "--json"))
+
+    assert (result["ok"], result["service"], result["started"]) == (True, "codemojex", True)
 
 
 def _refuse_sudo(words):

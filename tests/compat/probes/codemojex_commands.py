@@ -89,7 +89,12 @@ async def _restore(terminal):
     await run("codemojex db downgrade --json", DATABASE_URL="sqlite:///other.db")
     await run("codemojex init --json")
     await run("codemojex init --json", "wrong token", TELEGRAM_TOKEN="1:wrong")
-    (terminal.folder / ".env").unlink()
+    settings_file = terminal.folder / ".env"
+    settings_file.write_text(f"TELEGRAM_TOKEN=7:token\nCODEMOJEX_HOME={terminal.folder / 'service'}\n")
+    variables, terminal.variables = terminal.variables, {}  # a service has only its settings file
+    await run("codemojex deploy --root staged --json")
+    terminal.variables = variables
+    settings_file.unlink()
 
 
 async def _administer(terminal, ada):
