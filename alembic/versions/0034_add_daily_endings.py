@@ -15,6 +15,9 @@ branch_labels = None
 depends_on = None
 
 _IS_ENDING = sa.text("ending IS NOT NULL")
+_ENDINGS = sa.text(
+    "SELECT day, ending FROM rooms JOIN games ON games.room_id = rooms.id WHERE ending IS NOT NULL"
+)
 
 
 def upgrade() -> None:
@@ -42,8 +45,7 @@ def upgrade() -> None:
 def downgrade() -> None:
     # Without the progress, no release would ever record the remaining results. After a rollback, the retention of
     # version 0.2.0 may have deleted the game, which leaves nothing to record.
-    endings = "SELECT day, ending FROM rooms JOIN games ON games.room_id = rooms.id WHERE ending IS NOT NULL"
-    for day, ending in op.get_bind().execute(sa.text(endings)):
+    for day, ending in op.get_bind().execute(_ENDINGS):
         if json.loads(ending)["phase"] != "announce":
             raise SchemaError(
                 f"Some players of the daily puzzle for {day} have no result yet. Run `codemojex repair --apply` to "

@@ -212,7 +212,7 @@ def _confirm(preview: str, audience: str) -> None:
     if not sys.stdout.isatty():
         raise CommandError("Nothing was sent: there is no terminal to confirm on. Use --dry-run, then --yes.")
     echo(preview.removesuffix("\n"))
-    typer.echo(f"Send to {audience}? [y/N]: ", nl=False)
+    echo(f"Send to {audience}? [y/N]")
     # A terminal is normally open for both reading and writing, and this works even if it belongs to another user.
     try:
         answer = os.read((sys.stdin if sys.stdin.isatty() else sys.stdout).fileno(), 1_024)

@@ -37,7 +37,7 @@ def open_invitation(tx: Connection, payload: str) -> None:
 def accept_invitation(tx: Connection, payload: str, chat_id: int) -> None:
     """Record the first chat that sends the open invitation's payload. Any other call changes nothing."""
     is_open = (monitor_state.c.name == INVITATION) & (monitor_state.c.value == payload)
-    tx.execute(monitor_state.update().where(is_open).values(value=f"{payload} {chat_id}"))
+    tx.execute(monitor_state.update().where(is_open), {"value": f"{payload} {chat_id}"})
 
 
 def invited_chat(tx: Connection, payload: str) -> int | None:

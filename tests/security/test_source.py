@@ -152,7 +152,7 @@ def _parts(expression: ast.AST) -> Iterator[ast.AST]:
 
 # The functions that verify a secret, by file.
 SECRET_CHECKS = {
-    "codemojex/bot/webhook.py": "_check_secret",
+    "codemojex/bot/webhook.py": "_is_secret",
     "codemojex/local/access.py": "check",
     "codemojex/local/telegram/bot_api.py": "answer",
     "codemojex/miniapp/init_data.py": "verified_fields",

@@ -32,8 +32,15 @@ async def store(own_database_url):
 async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url):
     # This history crosses New Year in ISO week 53.
     await store.transact(lambda tx: play_history(tx, 2, 30))
-    # A downgrade deletes the positions of hints, as the upgrade guide says.
-    await store.transact(lambda tx: tx.execute(schema.hints.update().values(position=None)))
+    # A downgrade deletes the positions of hints, as the upgrade guide says. It also drops three columns that only
+    # schedule work: the priority of a notice, and the progress of a daily.
+    for reset in (
+        schema.hints.update().values(position=None),
+        schema.notices.update().values(priority=0),
+        schema.rooms.update().values(results_at=None),
+        schema.tallies.update().values(credited=0),
+    ):
+        await store.transact(lambda tx, reset=reset: tx.execute(reset))
     before = {table.name: await rows(store, table) for table in schema.metadata.sorted_tables}
 
     await asyncio.to_thread(revision.downgrade, own_database_url)

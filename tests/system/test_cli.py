@@ -164,7 +164,7 @@ def test_doctor_json_reports_the_findings_and_the_result(migrated):
     [
         (("plya",), "'play'"),
         (("play", "--foo"), "`codemojex play --help`"),
-        (("player", "pause", "x"), "`codemojex player pause --help`"),
+        (("game", "close", "x"), "`codemojex game close --help`"),
         (("player", "pause"), "`codemojex player pause --help`"),
         (("db", "nope"), "`codemojex db --help`"),
     ],

@@ -85,7 +85,7 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
     bo_phone = await phones.of("Bo", chat="Fruit")
     shared = await (await bo_phone.sees("2/1")).inner_text()
     assert "🟩" * len(secret) in shared
-    assert not set(secret) & set(shared)
+    assert not set(secret) & set(shared.replace("🔥 1 day", ""))  # 🔥 is also on one keyboard
     bo = await bo_phone.follows_invitation()
     offer = bo.button(message_text("app-compare", name="Ada"))
     await expect(offer).to_contain_text(message_text("app-compare-about"))
