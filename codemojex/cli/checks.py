@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict
-from typing import Annotated, Any
+from dataclasses import asdict, replace
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
@@ -11,6 +11,10 @@ from codemojex.cli import echo
 from codemojex.cli.audit_fixes import FIXES
 from codemojex.cli.common import Json, load_admin_settings, load_settings
 from codemojex.concurrency import runtime
+
+if TYPE_CHECKING:
+    from codemojex.config.settings import Settings
+    from codemojex.monitoring.findings import Finding
 
 
 def doctor(
@@ -51,7 +55,7 @@ def doctor(
         finding.what == "database" and finding.level is Level.OK for finding in findings
     ):
         role_findings, roles = runtime.run(lambda: check_roles(settings))
-        findings = blame_full_disk([*findings, *role_findings])
+        findings = blame_full_disk([*findings, *_with_service_commands(role_findings, settings)])
     if as_json:
         ok = all(finding.level is not Level.FAILED for finding in findings)
         print_json({"ok": ok, "findings": [asdict(finding) for finding in findings], "roles": roles})
@@ -59,6 +63,20 @@ def doctor(
         ok = print_findings(findings)
     if not ok:
         raise SystemExit(1)
+
+
+def _with_service_commands(findings: list[Finding], settings: Settings) -> list[Finding]:
+    """If the bot runs as a service, make that the fix for each role that has failed."""
+    from codemojex.cli.deploy.machine import Machine
+    from codemojex.cli.deploy.service import find_service
+    from codemojex.store.heartbeats import Role
+
+    if (service := find_service(Machine(None), settings)) is None:
+        return findings
+    fix = f"read `sudo journalctl -eu {service}`, then run `sudo systemctl restart {service}`"
+    return [
+        replace(each, cure=fix) if each.is_problem and each.what in tuple(Role) else each for each in findings
+    ]
 
 
 def audit(

@@ -76,8 +76,12 @@ class Installation:
     def _write(self, path: Path, text: str) -> None:
         old_text = self._machine.read(path)
         if text != old_text:
-            self._undo_steps.append(lambda: self._machine.write(path, old_text))
+            self._undo_steps.append(partial(self._restore, path, old_text))
             self._machine.write(path, text)
+
+    def _restore(self, path: Path, old_text: str | None) -> None:
+        if self._machine.read(path) != old_text:  # a write that failed has changed nothing
+            self._machine.write(path, old_text)
 
     def _enable(self, unit: str) -> None:
         self._undo_with("systemctl", "disable", unit)
@@ -108,8 +112,7 @@ class Installation:
                 self._undo_steps.append(partial(_remove_if_empty, folder))
                 folder.mkdir(mode=0o700, parents=True)
         if plan.new_values:
-            old_contents = plan.file.path.read_bytes()
-            self._undo_steps.append(lambda: replace_settings_file(plan.file.path, old_contents))
+            self._undo_steps.append(partial(_restore_settings, plan.file.path, plan.file.path.read_bytes()))
             plan.file.update(plan.new_values)
 
     def _prepare_account(self) -> None:
@@ -175,6 +178,11 @@ def _wait_until(condition: Callable[[], bool], timeout_s: float) -> bool:
             return False
         time.sleep(_POLL_INTERVAL_S)
     return True
+
+
+def _restore_settings(path: Path, old_contents: bytes) -> None:
+    if path.read_bytes() != old_contents:
+        replace_settings_file(path, old_contents)
 
 
 def _account_exists(name: str) -> bool:

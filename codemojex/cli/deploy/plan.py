@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import os
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -14,6 +15,7 @@ from codemojex.cli.deploy.caddy import CADDYFILE, Caddyfile
 from codemojex.cli.deploy.domain import HTTP_PORT, HTTPS_PORT, is_own_address, resolve
 from codemojex.cli.deploy.machine import Machine, UnitState, find_program
 from codemojex.cli.deploy.sandbox import Sandbox, design_sandbox
+from codemojex.cli.deploy.service import service_names
 from codemojex.cli.deploy.unit import UNIT_FOLDER, is_unit_of, is_written_by_deploy, render_unit
 from codemojex.cli.setup import backup_setting
 from codemojex.config.env_file import EnvFile
@@ -82,6 +84,8 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None) -> Plan:
         domain = caddyfile.domain
     if domain:
         new_values |= _miniapp_values(current, domain, caddyfile, taken_ports)
+    if new_values and machine.root is None and not os.access(folder := file.path.resolve().parent, os.W_OK):
+        raise CommandError(f"{folder} must be writable, so that {', '.join(new_values)} can be saved there.")
     settings = read_settings(**{name.lower(): value for name, value in new_values.items()})
     for name, port in _ports(settings).items():
         if port in taken_ports:
@@ -121,8 +125,8 @@ def _manual_units(machine: Machine, file: EnvFile) -> list[str]:
 
 def _choose_service_name(machine: Machine, bot_id: int, settings_file: Path) -> str:
     """Return the name of this bot's service. A machine's first bot gets the plain name."""
-    installed = sorted(path.stem for path in machine.locate(UNIT_FOLDER).glob("codemojex*.service"))
-    for name in filter(re.compile(r"codemojex(-[0-9]+)?").fullmatch, installed):
+    installed = service_names(machine)
+    for name in installed:
         if is_unit_of(machine.read(_unit_file(name)) or "", bot_id, settings_file):
             return name
     for name in (_DEFAULT_SERVICE, f"{_DEFAULT_SERVICE}-{bot_id}"):

@@ -16,7 +16,12 @@ from dotenv import dotenv_values
 from codemojex.cli.deploy import bot, install, machine, plan
 from codemojex.cli.deploy.caddy import CADDYFILE, Served
 from codemojex.cli.deploy.machine import CommandFailed, Machine, UnitState
+from codemojex.cli.doctor import checks, roles
+from codemojex.cli.doctor.findings import Finding, Level
+from codemojex.config import env_file
+from codemojex.config.errors import CommandError
 from tests.cli.deploy.conftest import DOMAIN, OTHER_SITES, RUNNING
+from tests.commands import run_codemojex
 
 UNIT = Path("/etc/systemd/system/codemojex.service")
 PUBLIC = ("--yes", "--domain", DOMAIN)
@@ -130,6 +135,9 @@ OBSTACLES = {
     "sudoers": lambda server, _: server.machine.hooks.append(_refuse_sudo),
     "without sudo": lambda _, patch: patch.setattr(os, "geteuid", lambda: os.getuid() + 1),
     "codemojex init": lambda server, _: (server.folder / ".env").unlink(),
+    "must be writable": lambda server, patch: patch.setattr(
+        os, "access", lambda path, mode, real=os.access: path != server.folder and real(path, mode)
+    ),
     "folder of its own": _use_home_for_data,
     "process 99": lambda _, patch: patch.setattr(bot, "local_bots", lambda _: [SimpleNamespace(pid=99)]),
     "no trusted certificate": lambda _, patch: (
@@ -161,6 +169,40 @@ def test_bad_arguments_and_variables_change_nothing(server):
     assert "REDIS_URL" in server.deploy("--yes", code=1, REDIS_URL="redis://queue")
     assert "TELEGRAM_PROXY" in server.deploy("--yes", code=1, HTTPS_PROXY="http://proxy:3128")
     assert server.snapshot() == before
+
+
+@pytest.mark.parametrize(
+    ("owners", "name"), [((env_file, install), "replace_settings_file"), ((Machine,), "write")]
+)
+def test_a_write_that_keeps_failing_is_not_reported_as_a_change(server, monkeypatch, owners, name):
+    def refuse(*_):
+        raise CommandError("Read-only file system")
+
+    for owner in owners:
+        monkeypatch.setattr(owner, name, refuse)
+    before = server.snapshot()
+
+    assert "All changes were undone" in server.deploy("--yes", code=1)
+    assert server.snapshot() == before
+
+
+def test_doctor_names_the_service_when_it_is_down(server, monkeypatch):
+    async def run_checks(_):
+        return [Finding("database", Level.OK, "")]
+
+    async def check_roles(_):
+        return [Finding("worker", Level.FAILED, "down", "start `codemojex worker`")], {}
+
+    def doctor():
+        return run_codemojex("doctor", home=server.folder).stdout
+
+    server.deploy("--yes")
+    monkeypatch.setattr(checks, "run_checks", run_checks)
+    monkeypatch.setattr(roles, "check_roles", check_roles)
+    assert "sudo systemctl restart codemojex`" in doctor()
+
+    server.machine.write(UNIT, None)
+    assert "start `codemojex worker`" in doctor()
 
 
 def test_without_systemd_the_error_points_to_compose(server, monkeypatch):
