@@ -43,7 +43,8 @@ def alerts(as_json: Json = False) -> None:
     settings, file = load_admin_settings(), current_file()
     chat_id = call_telegram(settings, partial(choose_chat, settings))
     path = _save(chat_id, file)
-    message = f"{_describe_result(chat_id, path)}\nRestart the bot if it is running."
+    next_step = "Restart the bot if it is running; for a service, run `codemojex deploy`."
+    message = f"{_describe_result(chat_id, path)}\n{next_step}"
     show_result(as_json, message, chat_id=chat_id, file=path)
 
 

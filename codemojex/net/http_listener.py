@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import asyncio
+import errno
 from collections.abc import Callable
 from functools import partial
 from http import HTTPStatus
@@ -69,8 +70,13 @@ class HttpListener:
         try:
             sockets = await bind(host, port)
         except OSError as error:
+            fix = (
+                "If this bot is already running, for example as a service, stop it. Otherwise choose a free address."
+                if error.errno == errno.EADDRINUSE
+                else "Choose another address."
+            )
             raise BadSettings(
-                f"{variable}: cannot listen on {host}:{port} ({error.strerror}). Choose a free address."
+                f"{variable}: cannot listen on {host}:{port} ({error.strerror}). {fix}"
             ) from error
         await self._runner.setup()
         parser = partial(_Parser, cast(web.Server, self._runner.server), self._refuse)

@@ -266,7 +266,7 @@ async def _audit_all(store: Store, settings: Settings, now: datetime, since: dat
     if settings.redis_url is None and (report.holds or not (settings.home / "queue").exists()):
         return replace(
             report,
-            unasked="it is embedded, and is checked only if it exists and the database has a violation",
+            unasked="the embedded queue is started only to explain a violation",
         )
     try:
         return await _audit_queue(store, settings, now, report)

@@ -184,6 +184,7 @@ async def test_the_command_needs_a_chat_and_no_database(telegram, operator, shor
     refused = await doctor()
     assert refused.returncode == 1
     assert "OPERATOR_CHAT_ID" in refused.stderr
+    assert "codemojex alerts" in refused.stderr
 
     passed = await doctor("--json", OPERATOR_CHAT_ID=str(operator.id))
     assert (passed.returncode, json.loads(passed.stdout)["ok"]) == (0, True)

@@ -21,6 +21,7 @@ from codemojex.config.settings import Settings, read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import deployment, revision
 from codemojex.store.engine import open_store
+from tests.commands import run_codemojex
 from tests.databases import own_postgres_url, sqlite_url  # noqa: F401  fixtures by import
 from tests.play.makers import open_table
 
@@ -145,3 +146,10 @@ async def test_doctor_warns_about_players_left_in_the_default_database(sqlite_ur
     assert "codemojex db copy" in await advice(sqlite_url)
     await add_player(sqlite_url)
     assert await advice(sqlite_url) == ""
+
+
+def test_doctor_in_a_folder_without_settings_says_so(short_folder):
+    assert "there is no settings file in" in run_codemojex("doctor", home=short_folder).stdout
+
+    (short_folder / ".env").touch()
+    assert "there is no settings file in" not in run_codemojex("doctor", home=short_folder).stdout

@@ -18,8 +18,8 @@ def describe_plan(plan: Plan) -> Iterator[str]:
     if plan.new_values:
         yield f"- Set in {plan.file.path}:"
         yield from (f"    {name}={value}" for name, value in plan.new_values.items())
-    action = "restart it" if plan.state.is_started else "start it"
-    yield f"- Write {plan.unit_file}, and {action} now and at every boot."
+    action = "restart" if plan.state.is_started else "start"
+    yield f"- Write {plan.unit_file}, {action} the service, and start it at every boot."
     yield f"- Run it as {sandbox.account}, in a sandbox. The data stays where it is, and the service can change only:"
     yield from (f"    {folder}" for folder in sandbox.writable)
     if sandbox.takes_ownership:
@@ -45,4 +45,5 @@ def describe_next_steps(plan: Plan) -> Iterator[str]:
         yield "Alerts:   codemojex alerts, to get a Telegram message when something breaks"
     yield f"Undo:     sudo systemctl disable --now {plan.service} && sudo rm {plan.unit_file}"
     if plan.site:
-        yield f"          Then clear MINIAPP_URL, delete the marked block in {CADDYFILE} and reload Caddy."
+        yield f"          Then clear MINIAPP_URL, delete the marked block in {CADDYFILE}, and run:"
+        yield "          sudo systemctl reload caddy"

@@ -279,13 +279,21 @@ def webhook_finding(settings: Settings, info: WebhookInfo) -> Finding:
     return Finding("updates", Level.OK, f"webhook at WEBHOOK_URL; {backlog_text}")
 
 
-async def _check_env_file(_: Settings) -> list[Finding]:
-    """Check the settings file's permissions, and report unknown setting names."""
+async def _check_env_file(settings: Settings) -> list[Finding]:
+    """Check that there are settings and that their file is private, and report unknown setting names."""
     return [
+        *_missing_file_findings(settings),
         *_file_permission_findings(settings_file()),
         *_unknown_setting_findings(".env", unknown_names()),
         *_unknown_setting_findings("environment", misspelt_names()),
     ]
+
+
+def _missing_file_findings(settings: Settings) -> list[Finding]:
+    if settings_file() is not None or settings.bot_id is not None:
+        return []
+    detail = "there is no settings file in this folder, so these checks use the defaults"
+    return [Finding("settings", Level.NOTE, detail, "change to the bot's folder, or run `codemojex init`")]
 
 
 def _file_permission_findings(file: Path | None) -> list[Finding]:

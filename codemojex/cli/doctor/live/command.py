@@ -37,7 +37,8 @@ def run_live(settings: Settings, *, as_json: bool) -> None:
     chat_id = settings.operator_chat_id
     if chat_id is None:
         raise BadSettings(
-            "OPERATOR_CHAT_ID: must be set, because --live sends its test messages to that chat."
+            "OPERATOR_CHAT_ID: must be set, because --live sends its test messages to that chat. "
+            "Choose the chat with `codemojex alerts`."
         )
     findings: list[Finding] = []
 
