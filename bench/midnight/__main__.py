@@ -12,6 +12,7 @@ import time
 from functools import partial
 
 from bench.databases import POSTGRES, SQLITE, empty_database
+from bench.game import LATENCY_MS
 from bench.midnight import night
 from bench.midnight.night import Outcome, Plan
 from codemojex.concurrency import runtime
@@ -64,9 +65,18 @@ def main() -> None:
     parser.add_argument("--games", type=int, default=0, help="finished solo games per player")
     parser.add_argument("--rate", type=float, default=50.0, help="live guesses per second")
     parser.add_argument("--lead", type=float, default=45.0, help="seconds from the start until midnight")
+    parser.add_argument("--latency-ms", type=float, default=LATENCY_MS, help="the round trip to Telegram")
     args, started_at = parser.parse_args(), time.monotonic()
     kind, default_players = _DATABASES[args.database]
-    plan = Plan(args.players or default_players, args.rate, args.lead, args.kill, args.workers, args.games)
+    plan = Plan(
+        args.players or default_players,
+        args.rate,
+        args.lead,
+        args.kill,
+        args.workers,
+        args.games,
+        args.latency_ms,
+    )
 
     def say(stage: str) -> None:
         print(f"{time.monotonic() - started_at:5.0f} s  {stage}", file=sys.stderr, flush=True)

@@ -50,6 +50,7 @@ class Plan:
         kill: send SIGKILL to every process when half the results are recorded, and start new ones.
         workers: separate worker processes; with 0, one process has every role.
         games_per_player: finished solo games. The ending does not read them, and they take long to generate.
+        latency_ms: the round trip of each Bot API request.
     """
 
     players: int
@@ -58,6 +59,7 @@ class Plan:
     kill: bool = False
     workers: int = 0
     games_per_player: int = 0
+    latency_ms: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,7 +147,12 @@ class _Night:
     async def play(self, url: str) -> None:
         plan = self._plan
         options = SwarmOptions(
-            rate=plan.rate, shares=Shares(1, 0, 0), workers=plan.workers, database=url, patience_s=_PATIENCE_S
+            rate=plan.rate,
+            shares=Shares(1, 0, 0),
+            workers=plan.workers,
+            database=url,
+            patience_s=_PATIENCE_S,
+            latency_ms=plan.latency_ms,
         )
         self._say("starting the bot")
         async with system_module.start(options) as system, asyncio.TaskGroup() as tasks:

@@ -26,7 +26,9 @@ class Pace(NamedTuple):
 
 
 # On SQLite, a batch blocks the event loop and every other writer. On PostgreSQL, it mostly waits for the server.
-PACES = {"SQLite": Pace(25, 1.5), "PostgreSQL": Pace(100, 0.25)}
+PACES = {"SQLite": Pace(20, 3), "PostgreSQL": Pace(100, 0.25)}
+_BUSY_SHARE = 0.7
+_MAX_PAUSES = 8  # per batch, so that the task also finishes on a bot that is always busy
 
 
 class Pacer:
@@ -50,5 +52,13 @@ class Pacer:
         started_at = time.monotonic()
         result = await self._store.transact(batch, durable=False)
         # The batch's time includes its wait for the database, so the task slows down under load.
-        await sleep_unless_stopped(self._stop, (time.monotonic() - started_at) * self._pause_factor)
+        await self._pause((time.monotonic() - started_at) * self._pause_factor)
         return result
+
+    async def _pause(self, seconds: float) -> None:
+        """Pause, and repeat the pause while the event loop is busy, so that a burst of guesses is served first."""
+        for _ in range(_MAX_PAUSES):
+            cpu_s = time.thread_time()
+            await sleep_unless_stopped(self._stop, seconds)
+            if time.thread_time() - cpu_s <= seconds * _BUSY_SHARE:
+                return
