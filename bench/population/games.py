@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 from collections.abc import Iterator
+from datetime import timedelta
 from typing import Any
 
 from sqlalchemy import (
@@ -119,6 +120,7 @@ def insert_games(tx: Connection, population: Population) -> Iterator[None]:
         _insert_todays_daily(tx, population)
     _insert_friends_rooms(tx, population)
     _insert_guesses(tx, population)
+    _insert_replies(tx, population)
     _insert_cards(tx)
     _insert_aids(tx, population)
     yield
@@ -274,7 +276,9 @@ def _insert_daily(tx: Connection, day: str, **columns: Any) -> int:
     """Insert a daily's room and game, and return the game's id."""
     room_id, game_id = next_id(tx, schema.rooms), next_id(tx, schema.games)
     room = {"id": room_id, "kind": RoomKind.DAILY, "title": day, "day": day}
-    insert_rows(tx, schema.rooms, **room, created_at=columns["opened_at"])
+    insert_rows(
+        tx, schema.rooms, **room, created_at=columns["opened_at"], results_at=columns.get("closed_at")
+    )
     _insert_game_rows(tx, id=game_id, room_id=room_id, opened_by=FIRST_PLAYER_ID, **columns)
     return game_id
 
@@ -338,8 +342,11 @@ def _insert_guesses(tx: Connection, population: Population) -> None:
         misplaced=by_code(each.misplaced for each in _SCORES),
         **dict.fromkeys(("admitted_at", "enqueued_at", "scored_at", "told_at"), seat.played_at),
     )
+    # Updates are read in ranges of time, and only those of one batch have the same time.
+    moments = {n: timestamp(population.recent_at + timedelta(milliseconds=n)) for n in range(200)}
+    seen_at = case(moments, value=seat.id % len(moments))
     update = {"update_id": message_id, "kind": "message", "chat_id": seat.chat_id, "message_id": message_id}
-    insert_rows(tx, schema.updates, is_guess, is_recent, **update, outcome="handled", seen_at=seat.played_at)
+    insert_rows(tx, schema.updates, is_guess, is_recent, **update, outcome="handled", seen_at=seen_at)
     insert_rows(
         tx,
         schema.notices,
@@ -355,6 +362,25 @@ def _insert_guesses(tx: Connection, population: Population) -> None:
         sends=1,
         sent_at=seat.played_at,
         message_id=seat.id * _SLOTS + FIRST_MESSAGE_ID,
+    )
+
+
+def _insert_replies(tx: Connection, population: Population) -> None:
+    """Give each recent game a message that is not about a guess. PostgreSQL's plans depend on their share."""
+    seat = seats.c
+    insert_rows(
+        tx,
+        schema.notices,
+        seat.played_at == population.recent_at,
+        id=_guess_id(population, seat.played_at, seat.id, 0),
+        chat_id=seat.chat_id,
+        player_id=seat.player_id,
+        kind="text",
+        data=json.dumps({"text": "Good luck!"}),
+        created_at=seat.played_at,
+        sends=1,
+        sent_at=seat.played_at,
+        message_id=seat.id * _SLOTS + FIRST_MESSAGE_ID - 1,
     )
 
 

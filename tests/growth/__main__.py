@@ -43,7 +43,7 @@ def main() -> int:
         for name in args.database or ["sqlite", "postgresql"]:
             small, large = (_measure(*_DATABASES[name], queue_url, size) for size in sizes)
             steps = compare(small.meter, large.meter, large.kind)
-            unit = "virtual machine steps" if large.kind == SQLITE else "rows and index entries"
+            unit = "virtual machine steps" if large.kind == SQLITE else "rows"
             over_limit = sum(step.ratio > MAX_RATIO for step in steps)
             print(
                 f"\n{name}, in {unit}: {over_limit} of {len(steps)} steps grow more than {MAX_RATIO} times\n"

@@ -9,7 +9,7 @@ from tests.growth.meter import Meter, Reads
 MAX_RATIO = 1.5
 
 NOISE = {"SQLite": 60, "PostgreSQL": 50}
-"""What a statement may read beyond the ratio. On PostgreSQL, dead index entries and planning add up to 35 rows."""
+"""What a statement may read beyond the ratio. Planning reads rows too, and timers shift work between steps."""
 # A larger index is up to twice as deep, and planning a statement reads pages too.
 _MAX_PAGE_RATIO, _PAGE_SLACK = 3, 150
 

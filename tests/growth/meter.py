@@ -20,10 +20,15 @@ component: ContextVar[str | None] = ContextVar("component", default=None)
 
 _PACKAGE = Path(codemojex.__file__).parent
 _SOURCE_PREFIX, _STORE_PREFIX = f"{_PACKAGE}/", f"{_PACKAGE / 'store'}/"
-_SELECT_RELATIONS = "SELECT array_agg(oid)::text FROM pg_class WHERE relnamespace = 'public'::regnamespace"
+_SELECT_RELATIONS = """
+SELECT array_agg(oid)::text, array_agg((relkind = 'r')::int)::text
+FROM pg_class WHERE relnamespace = 'public'::regnamespace
+"""
+# The entries that an index returns are left out. They include dead ones while any transaction on the server is old.
 _SELECT_COUNTERS = """
-SELECT sum(pg_stat_get_xact_tuples_returned(id))::bigint, sum(pg_stat_get_xact_blocks_fetched(id))::bigint
-FROM unnest('{}'::oid[]) AS id
+SELECT sum(pg_stat_get_xact_tuples_fetched(id) + is_table * pg_stat_get_xact_tuples_returned(id))::bigint,
+    sum(pg_stat_get_xact_blocks_fetched(id))::bigint
+FROM unnest('{}'::oid[], '{}'::int[]) AS relation (id, is_table)
 """
 
 
@@ -32,7 +37,7 @@ class Reads:
     """The work of one statement within one transaction.
 
     Attributes:
-        work: SQLite's virtual machine steps, or the rows and index entries that PostgreSQL read.
+        work: SQLite's virtual machine steps, or the live rows that PostgreSQL read.
         pages: the pages that PostgreSQL read. Only these reveal an index scan that discards entries by itself.
     """
 

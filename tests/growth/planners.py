@@ -35,3 +35,8 @@ def inflate_postgres_statistics(tx: Connection) -> None:
         "WHERE relnamespace = 'public'::regnamespace AND reltuples > 0"
     )
     tx.execute(statement, {"players": _PRETENDED_PLAYERS})
+    # There is one daily a day, however many rooms there are.
+    tx.exec_driver_sql(
+        "UPDATE pg_statistic SET stanullfrac = 0.999999 FROM pg_attribute "
+        "WHERE (starelid, staattnum) = (attrelid, attnum) AND attrelid = 'rooms'::regclass AND attname = 'day'"
+    )
