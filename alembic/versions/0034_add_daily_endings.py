@@ -1,4 +1,4 @@
-"""Add the progress of a daily's ending, the count of finishers whose points were added, and indexes for midnight."""
+"""Add the progress of a daily's ending, the count of finishers whose points were added, and four indexes."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ branch_labels = None
 depends_on = None
 
 _IS_ENDING = sa.text("ending IS NOT NULL")
+_IS_OPEN = sa.text("state = 'open'")
 _ENDINGS = sa.text(
     "SELECT day, ending FROM rooms JOIN games ON games.room_id = rooms.id WHERE ending IS NOT NULL"
 )
@@ -38,6 +39,9 @@ def upgrade() -> None:
         postgresql_where=_IS_ENDING,
         if_not_exists=True,
     )
+    op.create_index(
+        "ix_games_open", "games", ["id"], sqlite_where=_IS_OPEN, postgresql_where=_IS_OPEN, if_not_exists=True
+    )
     op.create_index("ix_cards_game_id_chat_id", "cards", ["game_id", "chat_id"], if_not_exists=True)
     op.create_index("ix_schedules_kind_due_at", "schedules", ["kind", "due_at"], if_not_exists=True)
 
@@ -53,6 +57,7 @@ def downgrade() -> None:
             )
     op.drop_index("ix_schedules_kind_due_at", "schedules", if_exists=True)
     op.drop_index("ix_cards_game_id_chat_id", "cards", if_exists=True)
+    op.drop_index("ix_games_open", "games", if_exists=True)
     op.drop_index("ix_rooms_ending", "rooms", if_exists=True)
     op.drop_column("tallies", "credited")
     op.drop_column("rooms", "results_at")

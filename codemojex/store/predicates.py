@@ -44,6 +44,14 @@ def is_waiting(guess: FromClause = guesses) -> ColumnElement[bool]:
     return guess.c.told_at.is_(None) & guess.c.dropped_at.is_(None)
 
 
+def is_not_about_a_guess() -> ColumnElement[bool]:
+    """Return SQL that is true if a notice reports no guess.
+
+    Appending an empty string hides the unique index on ``guess_id``, in which SQLite would expect only one NULL.
+    """
+    return notices.c.guess_id.concat(literal_column("''")).is_(None)
+
+
 def is_published() -> ColumnElement[bool]:
     """Return SQL that is true if players may see a guess's score.
 

@@ -41,6 +41,7 @@ class DailyUpkeep:
         self._announce = announce
         self._tz = tz
         self._clock = clock
+        self._found_no_stale_period = False
         self._known_dailies: list[OpenDaily] = []
         self._known_at: datetime | None = None
         self._scan_cursors: dict[OpenDaily, int] = {}  # the last player id examined in each daily
@@ -57,7 +58,13 @@ class DailyUpkeep:
 
     async def clear_settled_points(self, seconds: float) -> bool:
         """Remove the unsettled points of a daily that version 0.2.0 has settled, which would otherwise count twice."""
+        # Until PostgreSQL has vacuumed, the search passes every row that an ending has cleared, so avoid repeating it.
+        if self._found_no_stale_period and not await self._store.read(
+            unsettled_points.any_settled_by_older_release
+        ):
+            return False
         periods, limit = await self._store.read(unsettled_points.find_stale_periods), self._pacer.batch_size
+        self._found_no_stale_period = not periods
         for _ in self._pacer.turns(seconds):
             if not periods:
                 break

@@ -13,7 +13,7 @@ from functools import cache
 from itertools import groupby
 from typing import Any
 
-from sqlalchemy import Connection, Integer, String, case, func, or_, select, true
+from sqlalchemy import Connection, Integer, String, case, func, literal_column, or_, select, true
 
 from codemojex.game.calendar import day_end, local_date, local_day
 from codemojex.game.streaks import Run
@@ -261,11 +261,15 @@ def _daily_results_query() -> Any:
             ahead_count.scalar_subquery().label("ahead"),
             hint_count.scalar_subquery().label("hints"),
         )
-        .join(games, games.c.id == guesses.c.game_id)
-        .join(rooms, rooms.c.id == games.c.room_id)
+        .select_from(guesses)
+        # Adding 0 fixes the order. PostgreSQL would start from the few dailies, and read all of their guesses.
+        .join(games, games.c.id == guesses.c.game_id + literal_column("0"))
+        .join(rooms, rooms.c.id == games.c.room_id + literal_column("0"))
         .outerjoin(days, (days.c.player_id == guesses.c.player_id) & (days.c.day == rooms.c.day))
         .outerjoin(reminders, reminders.c.player_id == guesses.c.player_id)
-        .where(pair_in_list_by_index(guesses.c.player_id, guesses.c.game_id, "who"), rooms.c.day.is_not(None))
+        .where(
+            pair_in_list_by_index(guesses.c.player_id, guesses.c.game_id, "who"), func.length(rooms.c.day) > 0
+        )
         .order_by(guesses.c.player_id, guesses.c.game_id, guesses.c.number)
     )
 

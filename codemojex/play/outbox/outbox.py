@@ -41,6 +41,8 @@ More are written only as these are sent, so that none is out of date by the time
 """
 
 PENDING = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
+# For notices that are selected by id. With `PENDING`, PostgreSQL may read the index of all pending notices instead.
+_STILL_PENDING = notices.c.sent_at.is_(None) & notices.c.failure.concat(literal_column("''")).is_(None)
 SENDABLE = PENDING & (notices.c.unreadable_by == literal_column("0"))
 """Matches pending notices that no sender has failed to render."""
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
@@ -140,7 +142,7 @@ def _hide_from_version_0_2(tx: Connection, ids: Sequence[str], now: datetime) ->
     """Hide notices from 0.2.0 senders, which would drop them. The sweep restores them as text; see `unreadable`."""
     if version_0_2.is_sending(tx):
         for chunk in chunks(ids):
-            statement = update(notices).where(notices.c.id.in_(chunk), PENDING)
+            statement = update(notices).where(notices.c.id.in_(chunk), _STILL_PENDING)
             tx.execute(statement.values(failure=UNREADABLE, failed_at=now))
 
 
@@ -348,7 +350,7 @@ def drop(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, ref
         refused: Telegram has just refused them, so this attempt did not arrive and is not counted.
     """
     for chunk in chunks(ids):
-        _drop(tx, notices.c.id.in_(chunk), failure, now, refused=refused)
+        _drop(tx, notices.c.id.in_(chunk) & _STILL_PENDING, failure, now, refused=refused)
 
 
 def drop_chat(
@@ -359,7 +361,7 @@ def drop_chat(
     Args:
         written_by: keep notices that were written after this time. None drops them all.
     """
-    in_chat = notices.c.chat_id == chat_id
+    in_chat = PENDING & (notices.c.chat_id == chat_id)
     if written_by is not None:
         in_chat &= notices.c.created_at <= written_by
     return _drop(tx, in_chat, failure, now)
@@ -382,7 +384,7 @@ def retry(tx: Connection, ids: Sequence[str]) -> None:
 def _drop(
     tx: Connection, condition: ColumnElement[bool], failure: str, now: datetime, *, refused: bool = False
 ) -> int:
-    """Drop the pending notices that match the condition, and return how many there were.
+    """Drop the notices that match a condition, which must select only pending ones, and return how many there were.
 
     Their guesses are marked as dropped too, or the sweep would scan them forever.
     """
@@ -394,7 +396,7 @@ def _drop(
     }
     if refused:
         values["sends"] = notices.c.sends - 1
-    statement = update(notices).where(condition, PENDING).values(values)
+    statement = update(notices).where(condition).values(values)
     rows = tx.execute(statement.returning(notices.c.guess_id, notices.c.broadcast_id)).all()
     for chunk in chunks(sorted(row.guess_id for row in rows if row.guess_id is not None)):
         lock_guess_ids(tx, chunk)
@@ -426,7 +428,7 @@ def _update_claimed(dialect: str) -> Any:
         .where(
             _with_lock_order(dialect, _HAS_LISTED_ID, notices.c.id, *_LOCK_ORDER),
             notices.c.sends == bindparam("seen"),
-            PENDING,
+            _STILL_PENDING,
         )
         .values(sends=bindparam("next"), sending_at=bindparam("now"))
         .returning(notices.c.id)

@@ -27,7 +27,7 @@ from sqlalchemy import (
 )
 
 from codemojex.store.postgres import plan_each_call
-from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row, is_not_about_a_guess
 from codemojex.store.schema import (
     IS_ENDING,
     NOT_FOR_CHAT_OWNER,
@@ -208,7 +208,7 @@ _CLOSED_AFTER_EPOCH = finishes.c.closed_at > datetime(1970, 1, 1, tzinfo=UTC)
 _ORDER_BY_GAME = (guesses.c.game_id, guesses.c.number)
 _SELECT_UPDATES = select(updates.c.update_id, updates.c.kind, updates.c.message_id, updates.c.seen_at)
 _SELECT_MESSAGES = select(notices.c.kind, notices.c.created_at, notices.c.sent_at)
-_NOT_ABOUT_A_GUESS = (notices.c.chat_id == notices.c.player_id, notices.c.guess_id.is_(None))
+_NOT_ABOUT_A_GUESS = (notices.c.chat_id == notices.c.player_id, is_not_about_a_guess())
 _IS_OWN_DAY = days.c.player_id == players.c.id
 _SELECT_LAST_STREAK = select(days.c.streak).where(_IS_OWN_DAY).order_by(days.c.day.desc()).limit(1)
 _SELECT_PLAYER = select(

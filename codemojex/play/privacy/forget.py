@@ -42,7 +42,7 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes
 from codemojex.store.locks import lock_player
 from codemojex.store.postgres import plan_each_call
-from codemojex.store.predicates import IS_CLOSED, IS_OPEN
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN, is_not_about_a_guess
 from codemojex.store.schema import (
     NOT_FOR_CHAT_OWNER,
     AnySelect,
@@ -82,7 +82,7 @@ def erase_notices(tx: Connection, player: Player, pseudonym_id: int, now: dateti
     their data is cleared.
     """
     in_their_chat = notices.c.chat_id == player.id
-    tx.execute(delete(notices).where(in_their_chat, PENDING, notices.c.guess_id.is_(None)))
+    tx.execute(delete(notices).where(in_their_chat, PENDING, is_not_about_a_guess()))
     outbox.drop_chat(tx, player.id, ERASURE_REASON, now)
     has_player_id = notices.c.player_id == player.id
     _anonymize_pending(tx, player, pseudonym_id, has_player_id | _mentions(player, pseudonym_id))
@@ -309,7 +309,7 @@ _SELECT_OPENED_GAMES = _select_batch(games.c.id, games.c.opened_by == bindparam(
 # Each step is a query for ids, followed by the statements to run on them. The steps cover cards of finished games, sent
 # notices that report no guess (those about the player, and those sent to the player about others), and processed
 # updates.
-_SENT_WITHOUT_GUESS = (notices.c.guess_id.is_(None), ~PENDING)
+_SENT_WITHOUT_GUESS = (is_not_about_a_guess(), ~PENDING)
 _ABOUT_PLAYER = notices.c.player_id == bindparam("player")
 _TO_PLAYER = notices.c.chat_id == bindparam("player")
 _LISTED_NOTICES = in_list(notices.c.id, "ids")

@@ -40,7 +40,7 @@ from codemojex.play.results.periods import GLOBAL_SCOPE, GROUP_ROOM_KINDS
 from codemojex.play.results.unrated import IS_UNRATED_RESULT, UNRATED_SCOPE
 from codemojex.store.deployment import record_deletions
 from codemojex.store.postgres import plan_each_call
-from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row, is_waiting
+from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row, is_not_about_a_guess, is_waiting
 from codemojex.store.schema import (
     IS_ENDING,
     UNCOUNTED,
@@ -368,7 +368,7 @@ def _leftover_deletes() -> Sequence[Delete]:
         return _in_games(table, by_player=False)
 
     return [
-        delete_some(notices, in_game(notices), notices.c.guess_id.is_(None)),
+        delete_some(notices, in_game(notices), is_not_about_a_guess()),
         delete_some(entrants, entrants.c.card_id.in_(select(cards.c.id).where(in_game(cards)))),
         delete_some(cards, in_game(cards), ~any_row(notices.c.id, notices.c.card_id == cards.c.id)),
         *(

@@ -82,6 +82,11 @@ def add_finishers(tx: Connection, daily: OpenDaily, player_ids: Collection[int],
         points_.add_unsettled(tx, {(daily.day, each.player_id): each.net for each in standings.players})
 
 
+def any_settled_by_older_release(tx: Connection) -> bool:
+    """Return whether version 0.2.0 has settled a recent daily. It does not set ``rooms.results_at``."""
+    return tx.execute(_SELECT_SETTLED_BY_OLDER_RELEASE).first() is not None
+
+
 def find_stale_periods(tx: Connection) -> list[str]:
     """Return the periods whose unsettled points belong to no open or ending daily. Pass each to `clear`.
 
@@ -122,7 +127,7 @@ def _periods_to_clear(period: str) -> tuple[str, ...]:
 
 _IS_GLOBAL = points.c.scope == GLOBAL_SCOPE
 _RECENT_ROOMS = (
-    select(rooms.c.id, rooms.c.day)
+    select(rooms.c.id, rooms.c.day, rooms.c.results_at)
     .where(rooms.c.day > "")
     .order_by(rooms.c.day.desc())
     .limit(_MAX_OPEN_DAILIES)
@@ -139,6 +144,9 @@ _OPEN_GAME_ID = (
 )
 _SELECT_OPEN_DAILIES = select(_OPEN_GAME_ID, _RECENT_ROOMS.c.day, _UNCREDITED_COUNT.scalar_subquery()).where(
     _OPEN_GAME_ID.is_not(None)
+)
+_SELECT_SETTLED_BY_OLDER_RELEASE = select(_RECENT_ROOMS.c.id).where(
+    _RECENT_ROOMS.c.results_at.is_(None), _OPEN_GAME_ID.is_(None)
 )
 _SELECT_OPEN_DAYS = select(rooms.c.day).where(
     in_list(rooms.c.day, "days"),
