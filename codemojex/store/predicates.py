@@ -31,6 +31,15 @@ def times_out_between(first: Any = _DISTANT_PAST, last: Any = _DISTANT_FUTURE) -
     return (games.c.state == IS_OPEN) & games.c.closes_at.between(first, last)
 
 
+def is_still_open() -> ColumnElement[bool]:
+    """Return SQL that is true for an open game, in a query that selects games by id.
+
+    Appending an empty string hides the partial indexes of open games. Without statistics, PostgreSQL expects them to
+    be nearly empty, and reads one in full.
+    """
+    return games.c.state.concat(literal_column("''")) == IS_OPEN
+
+
 def is_crack(guess: FromClause = guesses) -> ColumnElement[bool]:
     """Return SQL that is true if a guess has every symbol in the right place."""
     return guess.c.exact == func.length(guess.c.symbols)

@@ -6,10 +6,10 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from sqlalchemy import Connection, exists, select
+from sqlalchemy import Connection, select
 
 from codemojex.play.people.players import Person, profile_of
-from codemojex.store.predicates import IS_OPEN
+from codemojex.store.predicates import any_row, is_still_open
 from codemojex.store.records import fetch
 from codemojex.store.schema import AnySelect, games, members, pins, players
 from codemojex.store.statements import in_list
@@ -60,9 +60,11 @@ def senders(tx: Connection, ids: Collection[int], *, lock: bool = False) -> dict
 
 
 def _senders_query() -> AnySelect:
-    is_in_room = exists().where(members.c.player_id == players.c.id, members.c.left_at.is_(None))
-    has_pins = exists().where(
-        pins.c.player_id == players.c.id, games.c.id == pins.c.game_id, games.c.state == IS_OPEN
+    is_in_room = any_row(
+        members.c.player_id, members.c.player_id == players.c.id, members.c.left_at.is_(None)
+    )
+    has_pins = any_row(
+        pins.c.player_id, pins.c.player_id == players.c.id, games.c.id == pins.c.game_id, is_still_open()
     )
     row = players.c
     return (

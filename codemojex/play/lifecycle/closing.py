@@ -16,7 +16,7 @@ from codemojex.play.outbox import kinds, outbox
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import Standings
 from codemojex.play.rooms.games import EndReason, GameState
-from codemojex.store.predicates import IS_OPEN, is_crack
+from codemojex.store.predicates import any_row, is_crack, is_still_open
 from codemojex.store.schema import (
     AnyRow,
     chats,
@@ -112,7 +112,7 @@ _LOCK_OPEN_GAMES = (
     select(games, rooms.c.kind, rooms.c.chat_id, rooms.c.thread_id, rooms.c.day, chats.c.settings)
     .join(rooms, rooms.c.id == games.c.room_id)
     .outerjoin(chats, chats.c.id == rooms.c.chat_id)
-    .where(in_list(games.c.id, "games"), games.c.state == IS_OPEN)
+    .where(in_list(games.c.id, "games"), is_still_open())
     .order_by(games.c.id)
     .with_for_update(of=games, key_share=True)
 )
@@ -148,15 +148,14 @@ _CLOSE_GAME = (
 )
 # A forgotten player cannot return to a closed game, so the link to their pseudonym is deleted.
 _DELETE_PSEUDONYM_LINKS = delete(pseudonyms).where(in_list(pseudonyms.c.game_id, "games"))
-_SELECT_RESULTS_WITHOUT_NOTICE = (
-    SELECT_RESULTS.outerjoin(notices, notices.c.guess_id == guesses.c.id)
-    .where(_IN_GAMES, notices.c.id.is_(None))
-    .order_by(guesses.c.game_id, guesses.c.ordinal)
-)
-_SELECT_LATE_NOTICES = (
-    SELECT_RESULTS.add_columns(notices.c.id.label("notice_id"))
-    .join(notices, notices.c.guess_id == guesses.c.id)
-    .where(_IN_GAMES, guesses.c.late, notices.c.sends == 0)
+# These two use subqueries, because with a join PostgreSQL may start from all notices.
+_IS_ITS_NOTICE = notices.c.guess_id == guesses.c.id
+_SELECT_RESULTS_WITHOUT_NOTICE = SELECT_RESULTS.where(
+    _IN_GAMES, ~any_row(notices.c.id, _IS_ITS_NOTICE)
+).order_by(guesses.c.game_id, guesses.c.ordinal)
+_UNSENT_NOTICE_ID = select(notices.c.id).where(_IS_ITS_NOTICE, notices.c.sends == 0).scalar_subquery()
+_SELECT_LATE_NOTICES = SELECT_RESULTS.add_columns(_UNSENT_NOTICE_ID.label("notice_id")).where(
+    _IN_GAMES, guesses.c.late, _UNSENT_NOTICE_ID.is_not(None)
 )
 _MARK_NOTICE_LATE = (
     update(notices)

@@ -20,7 +20,7 @@ from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef
 from codemojex.play.rooms import rooms as rooms_
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef, Room, as_room
-from codemojex.store.predicates import IS_OPEN
+from codemojex.store.predicates import IS_OPEN, is_still_open
 from codemojex.store.schema import (
     cards,
     chats,
@@ -160,7 +160,7 @@ def _move_cards(tx: Connection, old_id: int, new_id: int) -> list[int]:
     statement = update(cards).where(*conditions).values(chat_id=new_id, message_id=None, shown_at=None)
     ids = list(tx.execute(statement.returning(cards.c.id)).scalars())
     query = select(cards.c.id).join(games, games.c.id == cards.c.game_id)
-    open_cards = tx.execute(query.where(cards.c.id.in_(ids), games.c.state == IS_OPEN).order_by(cards.c.id))
+    open_cards = tx.execute(query.where(cards.c.id.in_(ids), is_still_open()).order_by(cards.c.id))
     return list(open_cards.scalars())
 
 

@@ -9,7 +9,7 @@ from sqlalchemy import Connection, bindparam, exists, func, select
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.store import schema
-from codemojex.store.predicates import IS_OPEN
+from codemojex.store.predicates import is_still_open
 from codemojex.store.schema import games, notices
 
 _IN_GAME_AND_CHAT = notices.c.game_id == bindparam("game"), notices.c.chat_id == bindparam("chat")
@@ -46,7 +46,7 @@ def board_thread_id(tx: Connection, chat_id: int, game_id: int) -> int:
 def repost_if_open(tx: Connection, notice_id: str, now: datetime, card_id: int, thread_id: int) -> None:
     """Write the notice that sends a board as a new message, unless it exists already or the game has ended."""
     is_written = exists().where(notices.c.id == notice_id)
-    is_open = schema.cards.c.id == card_id, games.c.state == IS_OPEN
+    is_open = schema.cards.c.id == card_id, is_still_open()
     game_to_repost = select(games.c.id).join(schema.cards).where(*is_open, ~is_written)
     if tx.execute(game_to_repost).first():
         cards.repost(tx, lambda _: notice_id, now, card_id, thread_id)

@@ -437,9 +437,7 @@ def _update_claimed(dialect: str) -> Any:
 
 @cache
 def _update_guesses_delivered(dialect: str) -> Any:
-    is_linked_guess = guesses.c.id.in_(
-        select(notices.c.guess_id).where(_HAS_LISTED_ID, notices.c.guess_id.is_not(None))
-    )
+    is_linked_guess = guesses.c.id.in_(select(notices.c.guess_id).where(_HAS_LISTED_ID))
     return (
         update(guesses)
         .where(_with_lock_order(dialect, is_linked_guess, guesses.c.id), guesses.c.told_at.is_(None))

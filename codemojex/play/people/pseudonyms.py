@@ -16,7 +16,7 @@ from sqlalchemy import Connection, bindparam, delete, exists, insert, select, un
 
 from codemojex.store import changes
 from codemojex.store.locks import lock_games
-from codemojex.store.predicates import IS_OPEN
+from codemojex.store.predicates import is_still_open
 from codemojex.store.schema import drafts, games, guesses, hints, pseudonyms, votes
 
 # Telegram's user and chat ids have at most 52 bits, so no real id is below this value.
@@ -50,7 +50,7 @@ def link_open_games(tx: Connection, player_id: int, pseudonym_id: int, mark: str
     played_games = union(
         *(select(table.c.game_id).where(table.c.player_id == player_id) for table in _PROGRESS_TABLES)
     )
-    open_games = select(games.c.id).where(games.c.id.in_(played_games), games.c.state == IS_OPEN)
+    open_games = select(games.c.id).where(games.c.id.in_(played_games), is_still_open())
     links = [
         {"game_id": id, "player_id": pseudonym_id, "mark": mark} for id in tx.execute(open_games).scalars()
     ]

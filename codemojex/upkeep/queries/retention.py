@@ -40,7 +40,13 @@ from codemojex.play.results.periods import GLOBAL_SCOPE, GROUP_ROOM_KINDS
 from codemojex.play.results.unrated import IS_UNRATED_RESULT, UNRATED_SCOPE
 from codemojex.store.deployment import record_deletions
 from codemojex.store.postgres import plan_each_call
-from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row, is_not_about_a_guess, is_waiting
+from codemojex.store.predicates import (
+    IS_CLOSED,
+    any_row,
+    is_not_about_a_guess,
+    is_still_open,
+    is_waiting,
+)
 from codemojex.store.schema import (
     IS_ENDING,
     UNCOUNTED,
@@ -195,7 +201,7 @@ def _delete_leftovers(tx: Connection, game_id: int, unfolded_player_ids: Collect
 
 
 def _can_delete_notice() -> ColumnElement[bool]:
-    is_open = any_row(games.c.id, games.c.id == notices.c.game_id, games.c.state == IS_OPEN)
+    is_open = any_row(games.c.id, games.c.id == notices.c.game_id, is_still_open())
     return and_(~PENDING, ~is_open)
 
 

@@ -46,7 +46,14 @@ from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.play.results.standings import standings
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store.locks import lock_guess_ids
-from codemojex.store.predicates import IS_OPEN, any_row, is_crack, is_waiting, times_out_between
+from codemojex.store.predicates import (
+    IS_OPEN,
+    any_row,
+    is_crack,
+    is_still_open,
+    is_waiting,
+    times_out_between,
+)
 from codemojex.store.ranges import Range, Read, in_range, ranges
 from codemojex.store.schema import (
     games,
@@ -134,7 +141,7 @@ def latest_guess_id(tx: Connection, before: str, skip: int = 0) -> str:
 _ENDS_ITS_GAME = any_row(
     games.c.id,
     games.c.id == guesses.c.game_id,
-    games.c.state == IS_OPEN,
+    is_still_open(),
     rooms.c.id == games.c.room_id,
     or_(
         is_crack() & (rooms.c.kind != RoomKind.DAILY),
