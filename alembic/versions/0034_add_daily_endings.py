@@ -15,7 +15,7 @@ branch_labels = None
 depends_on = None
 
 _IS_ENDING = sa.text("ending IS NOT NULL")
-_IS_OPEN = sa.text("state = 'open'")
+_IS_OPEN = sa.text("closed_at IS NULL")
 _ENDINGS = sa.text(
     "SELECT day, ending FROM rooms JOIN games ON games.room_id = rooms.id WHERE ending IS NOT NULL"
 )

@@ -738,7 +738,8 @@ _define_partial_index("ix_chats_moved", chats.c.id, "moved_to IS NOT NULL")
 _define_partial_index("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
 _define_partial_index("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")
 _define_partial_index("ix_games_rematch_of", games.c.rematch_of, "rematch_of IS NOT NULL")
-_define_partial_index("ix_games_open", games.c.id, "state = 'open'")
+# For listing the open games. With a condition on `state`, PostgreSQL might scan this index to find a room's open game.
+_define_partial_index("ix_games_open", games.c.id, "closed_at IS NULL")
 _define_partial_index("ix_games_clock", games.c.closes_at, "state = 'open' AND closes_at IS NOT NULL")
 # `enqueued_at` and the score are in no index, so that PostgreSQL can update them without touching the indexes.
 _define_partial_index("ix_guesses_waiting", guesses.c.id, "told_at IS NULL AND dropped_at IS NULL")

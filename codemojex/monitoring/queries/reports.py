@@ -179,7 +179,7 @@ def open_games(tx: Connection, limit: int, game_id: int | None = None) -> list[O
     query = (
         select(games.c.id, rooms.c.kind, rooms.c.chat_id, *columns)
         .join(rooms)
-        .where(games.c.state == IS_OPEN)
+        .where(games.c.closed_at.is_(None))
     )
     if game_id is not None:
         query = query.where(games.c.id == game_id)
