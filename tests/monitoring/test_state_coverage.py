@@ -117,6 +117,7 @@ async def test_every_doctor_finding_is_covered(
     for free in (0, doctor.DEFAULT_POOL_SIZE):
         doctor.connections_finding(free)
     monkeypatch.chdir(tmp_path)
+    assert "settings" in await _run_doctor(codemojex_home=tmp_path)
 
     # A typo in a world-readable file, no database, a queue that was never started, and no token.
     env = tmp_path / ".env"
