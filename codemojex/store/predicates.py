@@ -31,13 +31,17 @@ def times_out_between(first: Any = _DISTANT_PAST, last: Any = _DISTANT_FUTURE) -
     return (games.c.state == IS_OPEN) & games.c.closes_at.between(first, last)
 
 
+def unindexed(column: ColumnElement[str]) -> ColumnElement[str]:
+    """Return a text column's value in a form that no index matches, so that the planner must choose another index."""
+    return column.concat(literal_column("''"))
+
+
 def is_still_open() -> ColumnElement[bool]:
     """Return SQL that is true for an open game, in a query that selects games by id.
 
-    Appending an empty string hides the partial indexes of open games. Without statistics, PostgreSQL expects them to
-    be nearly empty, and reads one in full.
+    Without statistics, PostgreSQL expects the partial indexes of open games to be nearly empty, and reads one in full.
     """
-    return games.c.state.concat(literal_column("''")) == IS_OPEN
+    return unindexed(games.c.state) == IS_OPEN
 
 
 def is_crack(guess: FromClause = guesses) -> ColumnElement[bool]:
@@ -54,11 +58,8 @@ def is_waiting(guess: FromClause = guesses) -> ColumnElement[bool]:
 
 
 def is_not_about_a_guess() -> ColumnElement[bool]:
-    """Return SQL that is true if a notice reports no guess.
-
-    Appending an empty string hides the unique index on ``guess_id``, in which SQLite would expect only one NULL.
-    """
-    return notices.c.guess_id.concat(literal_column("''")).is_(None)
+    """Return SQL that is true if a notice reports no guess. SQLite would expect one NULL in the unique index."""
+    return unindexed(notices.c.guess_id).is_(None)
 
 
 def is_published() -> ColumnElement[bool]:

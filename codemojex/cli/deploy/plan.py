@@ -16,7 +16,7 @@ from codemojex.cli.deploy.domain import HTTP_PORT, HTTPS_PORT, is_own_address, r
 from codemojex.cli.deploy.machine import Machine, UnitState, find_program
 from codemojex.cli.deploy.sandbox import Sandbox, design_sandbox
 from codemojex.cli.deploy.service import service_names
-from codemojex.cli.deploy.unit import UNIT_FOLDER, is_unit_of, is_written_by_deploy, render_unit
+from codemojex.cli.deploy.unit import is_unit_of, is_written_by_deploy, render_unit, unit_path
 from codemojex.cli.setup import backup_setting
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
@@ -57,7 +57,7 @@ class Plan:
     @property
     def unit_file(self) -> Path:
         """The path of the service's unit."""
-        return _unit_file(self.service)
+        return unit_path(self.service)
 
 
 def make_plan(machine: Machine, file: EnvFile, domain: str | None) -> Plan:
@@ -100,10 +100,6 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None) -> Plan:
     return Plan(service, state, unit_text, sandbox, file, new_values, settings, site, notes)
 
 
-def _unit_file(service: str) -> Path:
-    return UNIT_FOLDER / f"{service}.service"
-
-
 def _manual_units(machine: Machine, file: EnvFile) -> list[str]:
     """Return the names of the units that were installed by hand and run a bot from another folder.
 
@@ -112,11 +108,11 @@ def _manual_units(machine: Machine, file: EnvFile) -> list[str]:
     """
     names = []
     for name in (_DEFAULT_SERVICE, f"{_DEFAULT_SERVICE}-bot"):
-        text, state = machine.read(_unit_file(name)), machine.state_of(name)
+        text, state = machine.read(unit_path(name)), machine.state_of(name)
         if text and not is_written_by_deploy(text) and (state.is_enabled or state.is_started):
             if re.search(rf"^WorkingDirectory={re.escape(str(file.path.parent))}/?$", text, re.MULTILINE):
                 raise CommandError(
-                    f"This bot already runs from {_unit_file(name)}, which was installed by hand and keeps working. "
+                    f"This bot already runs from {unit_path(name)}, which was installed by hand and keeps working. "
                     f"To replace it, run `sudo systemctl disable --now {name}` and delete that file."
                 )
             names.append(name)
@@ -127,12 +123,12 @@ def _choose_service_name(machine: Machine, bot_id: int, settings_file: Path) -> 
     """Return the name of this bot's service. A machine's first bot gets the plain name."""
     installed = service_names(machine)
     for name in installed:
-        if is_unit_of(machine.read(_unit_file(name)) or "", bot_id, settings_file):
+        if is_unit_of(machine.read(unit_path(name)) or "", bot_id, settings_file):
             return name
     for name in (_DEFAULT_SERVICE, f"{_DEFAULT_SERVICE}-{bot_id}"):
         if name not in installed and not machine.state_of(name).exists:
             return name
-    raise CommandError(f"{_unit_file(name)} exists, and `codemojex deploy` did not write it. Rename it.")
+    raise CommandError(f"{unit_path(name)} exists, and `codemojex deploy` did not write it. Rename it.")
 
 
 def _require_no_other_process(settings: Settings, state: UnitState) -> None:

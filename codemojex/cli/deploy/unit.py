@@ -24,6 +24,11 @@ _SETTINGS_FILE_LINE = re.compile(r"^# Settings: (.+)$", re.MULTILINE)
 _CONTROL_SOCKETS = ("/run/dbus", "/run/docker.sock", "/var/snap/lxd", "/var/lib/incus")
 
 
+def unit_path(service: str) -> Path:
+    """Return the path of a service's unit."""
+    return UNIT_FOLDER / f"{service}.service"
+
+
 def render_unit(bot_id: int, settings_file: Path, sandbox: Sandbox) -> str:
     """Return the text of the unit.
 

@@ -24,6 +24,7 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import PlayerStanding, Standings, standings_among
 from codemojex.store.locks import lock_players_for_scoring
+from codemojex.store.predicates import unindexed
 from codemojex.store.schema import AnyRow, days, games, guesses, hints, reminders, rooms, tallies
 from codemojex.store.statements import pair_in_list_by_index, rows_from_json, upsert
 
@@ -268,7 +269,8 @@ def _daily_results_query() -> Any:
         .outerjoin(days, (days.c.player_id == guesses.c.player_id) & (days.c.day == rooms.c.day))
         .outerjoin(reminders, reminders.c.player_id == guesses.c.player_id)
         .where(
-            pair_in_list_by_index(guesses.c.player_id, guesses.c.game_id, "who"), func.length(rooms.c.day) > 0
+            pair_in_list_by_index(guesses.c.player_id, guesses.c.game_id, "who"),
+            unindexed(rooms.c.day).is_not(None),
         )
         .order_by(guesses.c.player_id, guesses.c.game_id, guesses.c.number)
     )

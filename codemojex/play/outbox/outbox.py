@@ -23,6 +23,7 @@ from codemojex.play.outbox.kinds import Trait
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.locks import lock_guess_ids
+from codemojex.store.predicates import unindexed
 from codemojex.store.schema import AnyRow, JobId, TelegramId, UtcDateTime, broadcasts, guesses, notices
 from codemojex.store.statements import chunks, in_list, rows_from_json, upsert
 
@@ -42,7 +43,7 @@ More are written only as these are sent, so that none is out of date by the time
 
 PENDING = notices.c.sent_at.is_(None) & notices.c.failure.is_(None)
 # For notices that are selected by id. With `PENDING`, PostgreSQL may read the index of all pending notices instead.
-_STILL_PENDING = notices.c.sent_at.is_(None) & notices.c.failure.concat(literal_column("''")).is_(None)
+_STILL_PENDING = notices.c.sent_at.is_(None) & unindexed(notices.c.failure).is_(None)
 SENDABLE = PENDING & (notices.c.unreadable_by == literal_column("0"))
 """Matches pending notices that no sender has failed to render."""
 DROPPED = notices.c.sent_at.is_(None) & notices.c.failure.is_not(None)
