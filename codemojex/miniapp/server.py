@@ -29,10 +29,16 @@ from codemojex.texts.language import Language, language
 log = structlog.get_logger(__name__)
 
 MAX_IN_FLIGHT = 2_000
-"""The maximum number of concurrent API requests, not counting event streams."""
+"""The maximum number of concurrent GET requests, not counting event streams, and of all other requests.
+
+They are counted separately, so that a backlog of reads cannot keep players from guessing.
+"""
 
 TIMEOUT_S = 8.0
-"""The request timeout. A slower request gets an error that asks the client to retry, but its handler keeps running."""
+"""The request timeout. A slower request gets an error that asks the client to retry.
+
+A GET request is then dropped, because its retry repeats the work. Any other handler keeps running.
+"""
 
 _STOP_TIMEOUT_S = 2.0
 _REASON_BY_STATUS = {
@@ -67,7 +73,8 @@ class MiniAppServer:
         self._router = Router(ROUTES)
         self._budget = Budget(connections, bodies.MAX_BYTES, bodies.TIMEOUT_S)
         self._http = HttpListener(self._respond, self._budget, _STOP_TIMEOUT_S / 2, self._respond_to_refusal)
-        self._in_flight: set[asyncio.Task[web.StreamResponse]] = set()
+        self._reads: set[asyncio.Task[web.StreamResponse]] = set()
+        self._writes: set[asyncio.Task[web.StreamResponse]] = set()
         self._outages = 0
         self._stop = asyncio.Event()
 
@@ -95,11 +102,12 @@ class MiniAppServer:
         self.address = None
         deadline = time.monotonic() + _STOP_TIMEOUT_S
         await self._http.close()
-        if self._in_flight:  # their connections are closed, but the handlers are still running
-            await asyncio.wait(self._in_flight, timeout=max(0, deadline - time.monotonic()))
-        for task in self._in_flight:
+        in_flight = self._reads | self._writes
+        if in_flight:  # their connections are closed, but the handlers are still running
+            await asyncio.wait(in_flight, timeout=max(0, deadline - time.monotonic()))
+        for task in in_flight:
             task.cancel()
-        await asyncio.gather(*self._in_flight, return_exceptions=True)
+        await asyncio.gather(*in_flight, return_exceptions=True)
 
     async def _respond(self, request: web.BaseRequest) -> web.StreamResponse:
         path = self._relative_path(request.path)
@@ -135,6 +143,8 @@ class MiniAppServer:
     async def _serve_api(self, request: web.BaseRequest, path: str) -> tuple[str, web.StreamResponse]:
         """Return the route's name for metrics, and the response."""
         started_at, launch, route = time.monotonic(), None, None
+        is_read = request.method == "GET"
+        in_flight = self._reads if is_read else self._writes
         try:
             launch = self._authenticator.authenticate(request.headers.get("Authorization"))
             route, params = self._router.resolve(request.method, path)
@@ -142,7 +152,7 @@ class MiniAppServer:
             content = await read_json(request, self._budget)
             if content and not route.takes_body:
                 parse_body(content, Body)
-            if len(self._in_flight) >= MAX_IN_FLIGHT:
+            if len(in_flight) >= MAX_IN_FLIGHT:
                 raise ApiError("unavailable", "too many concurrent requests")
         except (ApiError, GameRefused, Refusal) as error:
             return NO_ROUTE if route is None else route.name, self._error_response(
@@ -163,12 +173,14 @@ class MiniAppServer:
             return route.name, response
         # Run the handler in its own task, so that neither a disconnection nor the timeout interrupts an action.
         task = asyncio.create_task(self._call_with_error_handling(handle, response_language))
-        self._in_flight.add(task)
-        task.add_done_callback(self._in_flight.discard)
+        in_flight.add(task)
+        task.add_done_callback(in_flight.discard)
         await asyncio.wait([task], timeout=TIMEOUT_S)
         self.stats.latency.add(time.monotonic() - started_at)
         if task.done():
             return route.name, task.result()
+        if is_read:
+            task.cancel()
         return route.name, self._error_response(
             ApiError("unavailable", "the request timed out"), response_language
         )

@@ -241,6 +241,30 @@ async def test_requests_beyond_the_limit_are_refused_at_once(game, api, monkeypa
     assert (await first).status == 200
 
 
+async def test_waiting_reads_do_not_keep_a_player_from_acting(game, api, monkeypatch):
+    ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
+    monkeypatch.setattr(server, "MAX_IN_FLIGHT", 1)
+    read = asyncio.create_task(api.request(ada, "GET", "api/stats"))
+    await actions.entered.wait()
+    guess = await api.request(ada, "POST", "api/games/1/guesses")
+    assert guess.error == (400, "bad_request"), "its handler ran"
+    actions.release.set()
+    assert (await read).status == 200
+
+
+async def test_a_read_that_times_out_makes_room_for_its_retry(game, api, monkeypatch):
+    ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
+    monkeypatch.setattr(server, "MAX_IN_FLIGHT", 1)
+    with monkeypatch.context() as patch:
+        patch.setattr(server, "TIMEOUT_S", 0.01)
+        assert (await api.request(ada, "GET", "api/stats")).error == (503, "unavailable")
+    actions.entered.clear()
+    retry = asyncio.create_task(api.request(ada, "GET", "api/stats"))
+    await asyncio.wait_for(actions.entered.wait(), 5)
+    actions.release.set()
+    assert (await retry).status == 200
+
+
 async def test_shutdown_refuses_connections_and_finishes_requests_in_flight(game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     request = asyncio.create_task(api.request(ada, "POST", "api/games"))

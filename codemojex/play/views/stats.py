@@ -121,6 +121,22 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
     Args:
         today: the local day; a streak that ended before yesterday is broken.
     """
+    view = replace(
+        _settled_results(tx, player_id, today),
+        trend=trend.load_trend(tx, player_id),
+        totals=Totals(*tx.execute(_SELECT_TOTALS, {"player": player_id}).one_or_none() or ()),
+        duels=rivalries.total_score(tx, player_id),
+    )
+    return reduce(_with_daily, unsettled.of(tx, player_id), view)
+
+
+def basic_stats(tx: Connection, player_id: int, today: str) -> StatsView:
+    """Return `stats` with an empty ``trend``, ``totals`` and ``duels``, which saves three statements."""
+    view = reduce(_with_daily, unsettled.of(tx, player_id), _settled_results(tx, player_id, today))
+    return replace(view, totals=Totals())
+
+
+def _settled_results(tx: Connection, player_id: int, today: str) -> StatsView:
     params = {"player": player_id}
     season_rows = tx.execute(_SELECT_ALL_TIME_SEASONS, params).all()
     groups = [row for row in season_rows if row.scope != GLOBAL_SCOPE]
@@ -132,20 +148,16 @@ def stats(tx: Connection, player_id: int, today: str) -> StatsView:
             crack_counts[row.guesses] = crack_counts.get(row.guesses, 0) + row.games
         else:
             miss_counts.append(row.games)
-    view = StatsView(
+    return StatsView(
         rating=next((row.rating for row in season_rows if row.scope == GLOBAL_SCOPE), None),
-        trend=trend.load_trend(tx, player_id),
         levels=tuple(
             LevelStats(level, levels[level][0], sum(levels[level][1])) for level in Level if level in levels
         ),
         group_games=sum(row.games for row in groups),
         group_wins=sum(row.wins for row in groups),
         streak=streaks.load_streak(tx, player_id, today),
-        totals=Totals(*tx.execute(_SELECT_TOTALS, params).one_or_none() or ()),
-        duels=rivalries.total_score(tx, player_id),
         unrated=sum(row.unrated for row in level_rows),
     )
-    return reduce(_with_daily, unsettled.of(tx, player_id), view)
 
 
 def _with_daily(view: StatsView, result: UnsettledDaily) -> StatsView:

@@ -17,11 +17,11 @@ from codemojex.play.actions.action import action
 from codemojex.play.actions.miniapp.access import find_seats, snapshot
 from codemojex.play.actions.records import Leaders
 from codemojex.play.admission import routing
+from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily, streaks
 from codemojex.play.daily.streaks import Mark
-from codemojex.play.outbox import addressees
 from codemojex.play.people import players
 from codemojex.play.people.languages import language_for
 from codemojex.play.rooms import games, preferences, rivalries, rooms
@@ -107,7 +107,8 @@ def session(ctx: Context) -> AppSession:
     chosen_settings = preferences.chosen(tx, actor.id)
     kind = RoomKind.PRIVATE if actor.private else RoomKind.GROUP
     room = rooms.find(tx, actor.chat) or Room(0, kind, actor.chat.id, actor.thread_id, "")  # none is created
-    current_game = _current_game(ctx, room)
+    sender = senders(tx, [actor.id]).get(actor.id, SenderState())
+    current_game = _current_game(ctx, room, sender)
     options = options_for(tx, room, actor.id, chosen_settings.get("mode"), ctx.rules.defaults)
     player = players.known_player(tx, actor.id)
     return AppSession(
@@ -116,14 +117,14 @@ def session(ctx: Context) -> AppSession:
         or language_for(None if actor.person is None else actor.person.language),
         learning=card_views.is_learning(tx, actor.id, None if current_game is None else current_game.id),
         game=None if current_game is None else snapshot(ctx, current_game.id),
-        room=room_views.snapshots(tx, [actor.id]).get(actor.id),
+        room=room_views.snapshots(tx, [actor.id]).get(actor.id) if sender.is_in_room else None,
         day=ctx.today,
-        daily=_daily_state(ctx),
+        daily=_daily_state(ctx, sender),
         level=options.level,
         mode=options.mode,
         theme=options.theme,
         rivals=rivalries.standings(tx, actor.id, _MAX_RIVALS),
-        is_reachable_again=actor.reachable and not addressees.for_chats(tx, [actor.id])[actor.id].reachable,
+        is_reachable_again=actor.reachable and not sender.reachable,
     )
 
 
@@ -140,7 +141,7 @@ def game(ctx: Context, game_id: int) -> GameSnapshot:
 @_read_action
 def stats(ctx: Context) -> AppStats:
     """Return the actor's statistics."""
-    view = stats_view.stats(ctx.tx, ctx.actor.id, ctx.today)
+    view = stats_view.basic_stats(ctx.tx, ctx.actor.id, ctx.today)
     cracks = sum((Counter(level.cracked) for level in view.levels), Counter[int]())
     return AppStats(
         games=view.games,
@@ -181,20 +182,16 @@ def versions(session: Session, watchers: Sequence[tuple[Actor, int | None]]) -> 
     return version_views.read(session.tx, [(game_id, actor.id) for actor, game_id in watchers])
 
 
-def _current_game(ctx: Context, room: Room) -> GameView | None:
+def _current_game(ctx: Context, room: Room, sender: SenderState) -> GameView | None:
     if not room.alone:
         return games.find_open_game(ctx.tx, room) or games.last_closed_game(ctx.tx, room)
     with suppress(DayOver):
-        room = routing.find_room(ctx.tx, ctx.actor.id, room, ctx.at, ctx.rules.tz)
+        room = routing.find_room(ctx.tx, ctx.actor.id, room, ctx.at, ctx.rules.tz, sender)
     return games.find_open_game(ctx.tx, room)
 
 
-def _daily_state(ctx: Context) -> DailyState:
+def _daily_state(ctx: Context, sender: SenderState) -> DailyState:
     guess_count, has_finished = daily.progress(ctx.tx, ctx.actor.id, ctx.today)
     if has_finished:
         return DailyState.FINISHED
-    return (
-        DailyState.PLAYING
-        if guess_count or daily.started_day(ctx.tx, ctx.actor.id) == ctx.today
-        else DailyState.NEW
-    )
+    return DailyState.PLAYING if guess_count or sender.daily == ctx.today else DailyState.NEW
