@@ -31,8 +31,10 @@ MAX_URGENT_STREAMS = 10
 
 _TICK_INTERVAL_S = 0.5
 _BATCH_INTERVAL_S = 0.025
-# Batches are small because on SQLite each read blocks the event loop.
-_SNAPSHOT_BATCH_SIZE, _OUTLINE_BATCH_SIZE = 50, 200
+# On SQLite each read blocks the event loop, so batches are small. On PostgreSQL a batch mostly waits for its round
+# trips, so a busy process can only keep up with larger ones.
+_SQLITE_SNAPSHOT_BATCH_SIZE, _POSTGRES_SNAPSHOT_BATCH_SIZE = 50, 200
+_OUTLINE_BATCH_SIZE = 200
 
 
 class Hub:
@@ -48,12 +50,10 @@ class Hub:
         self._stats = stats
         self._streams: set[Stream] = set()
         self._by_topic: dict[Topic, set[Stream]] = {}
-        self._urgent_reads = Batcher(
-            self._read_snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _BATCH_INTERVAL_S
-        )
-        self._background_reads = Batcher(
-            self._read_snapshots, _SNAPSHOT_BATCH_SIZE, _is_outage, _BATCH_INTERVAL_S
-        )
+        is_sqlite = runner.store.file is not None
+        batch_size = _SQLITE_SNAPSHOT_BATCH_SIZE if is_sqlite else _POSTGRES_SNAPSHOT_BATCH_SIZE
+        self._urgent_reads = Batcher(self._read_snapshots, batch_size, _is_outage, _BATCH_INTERVAL_S)
+        self._background_reads = Batcher(self._read_snapshots, batch_size, _is_outage, _BATCH_INTERVAL_S)
         self._stop = asyncio.Event()
         self._wakeup = asyncio.Event()
 
