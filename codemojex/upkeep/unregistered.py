@@ -19,7 +19,7 @@ from codemojex.store.statements import chunks, in_list
 _PASS_INTERVAL = timedelta(minutes=10)
 # Passes overlap, because an update is committed a little after the time that it records.
 _OVERLAP = timedelta(minutes=1)
-_UPDATES_PER_RANGE, _RANGES_PER_SWEEP = 2_000, 10
+_UPDATES_PER_RANGE, _RANGES_PER_SWEEP = 500, 40
 _PEOPLE_PER_TRANSACTION = 100
 _FORGOTTEN_SUBJECT = "forgotten"
 
