@@ -16,6 +16,7 @@ _COLUMNS = (
     "Doubled",
     "Bot peak, MiB",
     "Bot CPU",
+    "Total CPU",
 )
 
 
@@ -51,7 +52,10 @@ def section(data: Raw) -> str:
         + f" The bot sent {sum(app['chat_messages'] for app in apps):,} chat messages.",
         "The load is open-loop: latency runs from the moment a guess is due until its result arrives on the stream, "
         "so it includes any wait for a free player.\n"
-        "Players connect over loopback, without a TLS proxy. Bot CPU is the share of one core.",
+        "Players connect over loopback, without a TLS proxy. CPU is the share of one core; the total includes the "
+        "simulated players and the servers.\n"
+        "As the total nears the machine's capacity, every round trip to PostgreSQL waits for a core. Reads fall behind "
+        "first, and are re-sent.",
         f"**First load.** The page, all its assets and one language are {first_load['bytes'] / 1000:,.1f} kB "
         f"compressed, in {first_load['files']} files.",
     )
@@ -61,13 +65,11 @@ def _row(run: Raw) -> list[str]:
     report = run["report"]
     app = report["miniapp"]
     counts = (app["resends"], report["lost"], app["doubled"])
-    has_process_metrics = app["bot_peak_mib"] is not None  # only on Linux
-    return [
-        run["database"],
-        *(f"{count:,.0f}" for count in (app["connected"], *counts)),
-        *(
-            (f"{app['bot_peak_mib']:,.0f}", f"{app['cpu_share']['bot']:.0%}")
-            if has_process_metrics
-            else ("", "")
-        ),
-    ]
+    return [run["database"], *(f"{count:,.0f}" for count in (app["connected"], *counts)), *_usage(app)]
+
+
+def _usage(app: Raw) -> list[str]:
+    if app["bot_peak_mib"] is None:  # measured only on Linux
+        return ["", "", ""]
+    shares = app["cpu_share"]
+    return [f"{app['bot_peak_mib']:,.0f}", f"{shares['bot']:.0%}", f"{sum(shares.values()):.0%}"]
