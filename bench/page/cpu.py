@@ -48,8 +48,11 @@ def section(data: Raw) -> str:
         f"Each process can use one core. As shares of a core, they used: {shares}.\n"
         f"That is {sum(cores.values()):.1f} of the machine's {data['cores']} cores. "
         "Latency rises steeply as a process approaches a full core;\n"
-        "if that process is the bot, move sending to a separate notifier. At lower rates a guess costs "
-        "more, because batches are smaller.",
+        "if that process is the bot, move sending to a separate notifier.",
+        "At lower rates a guess costs more, because batches are smaller. On a quiet bot, each guess pays for its own "
+        "queue calls and for four transactions:\n"
+        "to admit it, to score it, to claim its message and to mark that as sent. "
+        "`python -m bench.profile --rate 5` prints that profile.",
     )
 
 
