@@ -47,3 +47,4 @@ def describe_next_steps(plan: Plan) -> Iterator[str]:
     if plan.site:
         yield f"          Then clear MINIAPP_URL, delete the marked block in {CADDYFILE}, and run:"
         yield "          sudo systemctl reload caddy"
+        yield "          Start `codemojex up` once to reset the menu button, and disable the app in @BotFather."

@@ -45,6 +45,13 @@ def test_deploy_keeps_other_sites_and_is_safe_to_repeat(server):
     assert "WEBHOOK_URL" not in settings
 
 
+def test_the_undo_steps_cover_the_service_the_site_and_the_buttons_in_telegram(server):
+    undo = server.deploy(*PUBLIC).partition("Undo:")[2]
+
+    for subject in (str(UNIT), "MINIAPP_URL", str(CADDYFILE), "codemojex up", "@BotFather"):
+        assert subject in undo
+
+
 def test_deploying_again_routes_a_new_webhook_and_does_not_strand_it_on_an_old_domain(server):
     server.deploy(*PUBLIC)
     server.configure(WEBHOOK_URL=f"https://{DOMAIN.upper()}/", WEBHOOK_LISTEN=":8181")
