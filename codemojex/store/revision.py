@@ -362,7 +362,15 @@ def _copy_before_change(target: URL, current_revision: str) -> str:
     if target.get_backend_name() != "sqlite":
         return ""
     path = f"{target.database}.{current_revision}"
-    copy(str(target.database), path)
+    partial_path = f"{path}.partial"
+    # SQLite would apply a journal that a killed process has left to the new file of that name.
+    for leftover in (partial_path, f"{partial_path}-journal", f"{path}-journal"):
+        Path(leftover).unlink(missing_ok=True)
+    try:
+        copy(str(target.database), partial_path)
+        Path(partial_path).replace(path)
+    finally:
+        Path(partial_path).unlink(missing_ok=True)
     return f" A copy from before the change is kept in {path}."
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 from datetime import UTC, datetime, timedelta
+from pathlib import Path
 
 import pytest
 from sqlalchemy import NullPool, create_engine, text
@@ -118,3 +119,25 @@ def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path)
     assert any(downgrade().returncode == 0 for _ in range(20))
     with engine.connect() as other:
         assert read_revision(other) == "0024"
+
+
+def test_an_interrupted_migration_leaves_no_partial_copy_under_the_documented_name(sqlite_url, monkeypatch):
+    database = sqlite_url.removeprefix("sqlite:///")
+    kept_copy = Path(f"{database}.{revision.head()}")
+
+    def interrupted_copy(source, target):
+        Path(target).write_bytes(Path(source).read_bytes()[:5_000])
+        raise KeyboardInterrupt
+
+    with monkeypatch.context() as patch:
+        patch.setattr(revision, "copy", interrupted_copy)
+        with pytest.raises(KeyboardInterrupt):
+            revision.downgrade(sqlite_url, to="0030")
+    assert not list(kept_copy.parent.glob(f"{kept_copy.name}*"))
+
+    for left_by_a_kill in (".partial", ".partial-journal", "-journal"):
+        Path(f"{kept_copy}{left_by_a_kill}").write_bytes(b"x" * 5_000)
+    revision.downgrade(sqlite_url, to="0030")
+
+    assert list(kept_copy.parent.glob(f"{kept_copy.name}*")) == [kept_copy]
+    assert revision.revision_at(f"sqlite:///{kept_copy}") == revision.head()
