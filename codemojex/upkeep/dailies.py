@@ -6,15 +6,19 @@ from collections.abc import Callable, Sequence
 from datetime import datetime, timedelta
 from functools import partial
 
+import structlog
 from sqlalchemy import Connection
 
 from codemojex.play.lifecycle import daily_ending
+from codemojex.play.lifecycle.daily_ending import EndingStatus, Phase
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.store.engine import Store
 from codemojex.upkeep.pacing import Pacer
 from codemojex.upkeep.queries import unsettled_points
 from codemojex.upkeep.queries.unsettled_points import OpenDaily
 from emq import mint
+
+log = structlog.get_logger(__name__)
 
 _OMITTED_FINISHERS_INTERVAL = timedelta(minutes=1)
 
@@ -41,6 +45,7 @@ class DailyUpkeep:
         self._announce = announce
         self._tz = tz
         self._clock = clock
+        self._logged_phases: dict[str, Phase] = {}  # by day
         self._found_no_stale_period = False
         self._known_dailies: list[OpenDaily] = []
         self._known_at: datetime | None = None
@@ -48,7 +53,9 @@ class DailyUpkeep:
 
     async def continue_endings(self, seconds: float) -> bool:
         """Record the results of the closed dailies, and announce their endings."""
-        if not await self._store.read(daily_ending.any_in_progress):
+        endings = await self._store.read(daily_ending.in_progress)
+        self._log_changes(endings)
+        if not endings:
             return False
         for _ in self._pacer.turns(seconds):
             if (refs := await self._pacer.transact(self._advance)) is None:
@@ -82,6 +89,22 @@ class DailyUpkeep:
                 break
             await self._scan_page(*next(iter(self._scan_cursors.items())))
         return bool(self._scan_cursors)
+
+    def _log_changes(self, endings: Sequence[EndingStatus]) -> None:
+        for ending in endings:
+            if self._logged_phases.get(ending.day) is not ending.phase:
+                log.info(
+                    "ending a daily in the background",
+                    event_key="daily.ending",
+                    day=ending.day,
+                    phase=ending.phase.value,
+                    recorded=ending.recorded,
+                    players=ending.players,
+                )
+        phases = {ending.day: ending.phase for ending in endings}
+        for day in sorted(self._logged_phases.keys() - phases.keys()):
+            log.info("finished ending a daily", event_key="daily.ended", day=day)
+        self._logged_phases = phases
 
     def _advance(self, tx: Connection) -> list[NoticeRef] | None:
         return daily_ending.advance(tx, self._clock(), mint, self._tz, self._pacer.batch_size)

@@ -18,6 +18,7 @@ ADVICE = {
     "clock.jump_accepted": "If the new time is wrong, correct the clock. Only a backup has what retention deleted.",
     "clock.jumped": "If `system_time` is wrong, correct the clock within the hour. Otherwise no action is needed.",
     "clock.skew": "Run NTP.",
+    "daily.ending": "Nothing. `doctor` shows the progress, and a restart loses none of it.",
     "delay_notice.failed": _DATABASE,
     "delay_notice.sent": f"Enqueueing has failed for three seconds. {_QUEUE}",
     "emq.http.listener_full": "Limit connections at the proxy, or raise the [open-file limit](limits.md#listeners).",

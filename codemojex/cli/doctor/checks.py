@@ -14,6 +14,7 @@ from telegram import Bot, WebhookInfo
 from telegram.error import InvalidToken, TelegramError
 
 import emq
+from codemojex.cli.doctor.daily import ending_findings
 from codemojex.cli.doctor.findings import Finding, Level, blame_full_disk
 from codemojex.cli.doctor.findings import print_findings as print_findings
 from codemojex.cli.doctor.machine import check_files, check_public_addresses
@@ -75,10 +76,11 @@ async def _check_database(settings: Settings) -> list[Finding]:
             maintenance_at = await store.read(deployment.maintenance_at)
             free_connections = await store.read(deployment.free_connections)
             storage = await store.read(lambda tx: storage_findings(tx, settings, datetime.now(UTC)))
+            endings = await store.read(ending_findings)
             report = await connections.run_audit(store, settings, (await SharedClock.of(store))())
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))]
-    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *storage]
+    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *storage, *endings]
     if missing_indexes:
         findings.append(
             Finding("indexes", Level.FAILED, f"missing: {', '.join(missing_indexes)}", indexes.INDEX_ADVICE)

@@ -92,6 +92,15 @@ class _Progress:
         return sum(count for other, count in self.counted.items() if other > points)
 
 
+class EndingStatus(NamedTuple):
+    """How far a daily's ending has come. ``players`` is final only after `Phase.COUNT`."""
+
+    day: str
+    phase: Phase
+    recorded: int
+    players: int
+
+
 class ClosedDaily(NamedTuple):
     """The outcome of `close`. ``reason`` is None if the daily is still open."""
 
@@ -134,9 +143,12 @@ def close(tx: Connection, game: AnyRow, now: datetime, mint: Mint, tz: str) -> C
     return ClosedDaily(reason, crack and crack.player_id, refs)
 
 
-def any_in_progress(tx: Connection) -> bool:
-    """Return whether the ending of any daily has started and is not complete."""
-    return tx.execute(_SELECT_ENDINGS).first() is not None
+def in_progress(tx: Connection) -> list[EndingStatus]:
+    """Return the endings that have started and are not complete."""
+    endings = [(row.day, _Progress.load(row.ending)) for row in tx.execute(_SELECT_ENDINGS)]
+    return [
+        EndingStatus(day, each.phase, each.recorded.total(), each.counted.total()) for day, each in endings
+    ]
 
 
 def incomplete_results(tx: Connection) -> dict[int, int]:
@@ -262,7 +274,9 @@ _DAILIES = select(games, *rooms.c["kind", "chat_id", "thread_id", "day", "ending
     rooms, rooms.c.id == games.c.room_id
 )
 _SELECT_DAILY = _DAILIES.where(games.c.id == bindparam("game"))
-_SELECT_ENDINGS = _DAILIES.with_only_columns(games.c.id, rooms.c.ending).where(IS_ENDING, rooms.c.day > "")
+_SELECT_ENDINGS = _DAILIES.with_only_columns(games.c.id, rooms.c.day, rooms.c.ending).where(
+    IS_ENDING, rooms.c.day > ""
+)
 _LOCK_ENDINGS = _DAILIES.where(IS_ENDING, rooms.c.day > "").with_for_update(
     of=rooms, key_share=True, skip_locked=True
 )

@@ -112,7 +112,7 @@ async def test_crashes_and_a_second_process_leave_each_result_and_message_once(c
     assert await crowd.read(unsettled_points.find_stale_periods) == []
 
     messages = []
-    while await crowd.read(daily_ending.any_in_progress):
+    while await crowd.read(daily_ending.in_progress):
         crashed, *others = await asyncio.gather(
             crowd.transact(crash), advance(crowd), advance(crowd), return_exceptions=True
         )
@@ -235,7 +235,7 @@ async def test_the_sweep_ends_several_overdue_dailies_without_stale_messages(sto
     assert [(await board(store, today=day))[ADA.id] for day in (DAY, NEXT_DAY)] == [1_200, 1_200]
     endings = await rows(store, schema.notices, kind="ended")
     assert [(row.game_id, row.chat_id) for row in endings] == [(second.game.id, BO.id)]
-    assert not await store.read(daily_ending.any_in_progress)
+    assert not await store.read(daily_ending.in_progress)
 
 
 async def test_the_audit_reports_an_ending_only_when_it_has_stalled(store, in_batches):
@@ -309,7 +309,7 @@ async def test_no_transaction_of_an_ending_grows_with_the_players(sqlite_url, tm
         await store.transact(
             lambda tx: counted(tx, lambda tx: settlement.settle(tx, game_id, DUE, mint, tz="UTC"))
         )
-        while await store.read(daily_ending.any_in_progress):
+        while await store.read(daily_ending.in_progress):
             await store.transact(
                 lambda tx: counted(tx, lambda tx: daily_ending.advance(tx, DUE, mint, "UTC", 20))
             )
