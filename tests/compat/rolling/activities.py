@@ -111,12 +111,16 @@ async def compare_the_daily_with_a_friend(crowd: Crowd) -> None:
     for _ in BOTS:
         await ada.say("/share")
     tokens = re.findall(r"=daily_(\w+)", "\n".join(message.text for message in ada.received()))
+    cluster = crowd.observer.cluster
+    has_old_bot = OLD in {cluster.running[slot].launcher.release for slot in BOTS}
     if not tokens:
-        assert OLD in {crowd.observer.cluster.running[slot].launcher.release for slot in BOTS}
+        assert has_old_bot
         return
     bo = await crowd.player()
     for _ in BOTS:
         await bo.say(f"/start daily_{tokens[0]}")
+    if has_old_bot and not cluster.setup.webhook:
+        return  # polling bots take no turns: a standby polls now and then, so the old one may get both messages
     offer = f"/friends accept {tokens[0]}"
     message = await bo.sees("an offer to compare", lambda each: offer in callback_data(each))
     for _ in BOTS:
