@@ -171,7 +171,7 @@ class MiniAppServer:
             if not response.prepared and request.writer.output_size and request.transport is not None:
                 request.transport.close()  # the stream has begun, so it is too late for an error response
             return route.name, response
-        # Run the handler in its own task, so that neither a disconnection nor the timeout interrupts an action.
+        # Run the handler in its own task, so that neither a disconnection nor the timeout interrupts a write.
         task = asyncio.create_task(self._call_with_error_handling(handle, response_language))
         in_flight.add(task)
         task.add_done_callback(in_flight.discard)
