@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import shutil
 import uuid
 from collections.abc import Iterator
@@ -120,8 +121,14 @@ def _empty_through(connection: psycopg.Connection) -> None:
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
         "WHERE datname = current_database() AND pid <> pg_backend_pid()"
     )
-    for table in reversed(metadata.sorted_tables):
-        connection.execute(sql.SQL("DELETE FROM {}").format(sql.Identifier(table.name)))
+    connection.execute(_delete_all_rows())
+
+
+@functools.cache
+def _delete_all_rows() -> sql.Composed:
+    """Return one command that empties every table, starting with those that refer to others."""
+    names = (sql.Identifier(table.name) for table in reversed(metadata.sorted_tables))
+    return sql.SQL("; ").join(sql.SQL("DELETE FROM {}").format(name) for name in names)
 
 
 def queue_server() -> contextlib.AbstractContextManager[str]:
