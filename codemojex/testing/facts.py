@@ -5,12 +5,24 @@ from __future__ import annotations
 import json
 from dataclasses import dataclass
 from datetime import datetime
+from functools import cache
+from itertools import compress
 
-from sqlalchemy import BigInteger, Connection, String, exists, func, or_, select
+from sqlalchemy import BigInteger, ColumnElement, Connection, String, bindparam, exists, func, or_, select
 
 from codemojex.compat.transactions import awaitable_in_async
 from codemojex.store.predicates import is_crack, is_waiting
-from codemojex.store.schema import cards, coachings, finishes, games, guesses, metadata, players, rooms
+from codemojex.store.schema import (
+    AnySelect,
+    cards,
+    coachings,
+    finishes,
+    games,
+    guesses,
+    metadata,
+    players,
+    rooms,
+)
 
 _FINISH_COLUMNS = ("player_id", "points", "rank", "guesses", "hints", "won")
 
@@ -193,15 +205,20 @@ def board_of(tx: Connection, game_id: int) -> int | None:
 @awaitable_in_async
 def mentions_of(tx: Connection, telegram_id: int) -> list[str]:
     """Return each ``table.column`` that contains this Telegram id, as a value or inside text."""
-    columns = [column for table in metadata.sorted_tables for column in table.columns]
-    column_names = []
-    for column in columns:
-        if isinstance(column.type, BigInteger):
-            condition = column == telegram_id
-        elif isinstance(column.type, String):
-            condition = column.contains(str(telegram_id))
-        else:
-            continue
-        if tx.execute(select(exists().where(condition))).scalar_one():
-            column_names.append(f"{column.table.name}.{column.name}")
-    return column_names
+    names, query = _mention_search()
+    found = tx.execute(query, {"number": telegram_id, "digits": str(telegram_id)}).one()
+    return list(compress(names, found))
+
+
+@cache
+def _mention_search() -> tuple[list[str], AnySelect]:
+    """Return the names of the columns that can hold an id, and one query with a result for each of them."""
+    conditions: dict[str, ColumnElement[bool]] = {}
+    for table in metadata.sorted_tables:
+        for column in table.columns:
+            name = f"{table.name}.{column.name}"
+            if isinstance(column.type, BigInteger):
+                conditions[name] = column == bindparam("number")
+            elif isinstance(column.type, String):
+                conditions[name] = column.contains(bindparam("digits"))
+    return list(conditions), select(*(exists().where(condition) for condition in conditions.values()))
