@@ -21,18 +21,25 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 
 import psycopg  # noqa: F401
-import sqlalchemy.dialects.postgresql  # noqa: F401
+import sqlalchemy.dialects.postgresql
+import sqlalchemy.ext.asyncio  # noqa: F401
 import uvloop  # noqa: F401
 
-import codemojex.cli.players
 import codemojex.local.telegram.server
+import codemojex.monitoring.checks.public
+import codemojex.monitoring.listener
 import codemojex.process.bot
 import codemojex.process.run  # noqa: F401
+import emq.connection.topology  # noqa: F401
+from codemojex.bot.handlers import command_table
+from codemojex.cli import main as cli
 from codemojex.config.locales import LANGUAGES
 from codemojex.texts import texts_in
 
 for _language in LANGUAGES:
     texts_in(_language)  # parses its catalog
+command_table()  # imports every handler
+cli._cached_command(cli.app)  # builds the command line's parser
 
 _PR_SET_PDEATHSIG = 1
 

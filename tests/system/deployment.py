@@ -9,6 +9,7 @@ import os
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +17,7 @@ import httpx
 import pytest
 
 from codemojex.audit import AuditReport, audit
-from codemojex.store.engine import open_store
+from codemojex.store.engine import Store, open_store
 from tests.forks import Program
 
 on_sqlite = pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
@@ -46,6 +47,7 @@ class Deployment:
     telegram_url: str = ""
     control_url: str = ""
     http: httpx.AsyncClient = field(default_factory=lambda: httpx.AsyncClient(timeout=60, verify=False))
+    _stores: dict[str, Store] = field(default_factory=dict, init=False)
 
     @property
     def environment(self) -> dict[str, str]:
@@ -73,7 +75,7 @@ class Deployment:
 
     def start(self, command: str, *options: str) -> Program:
         """Start ``codemojex bot``, ``worker``, ``notifier`` or ``up``."""
-        return self.run(command, "codemojex.cli.main", command, *options)
+        return self.run(command, "codemojex", command, *options)
 
     async def start_telegram(self, *options: str) -> None:
         """Start the local Telegram in a process of its own, which outlives every bot."""
@@ -104,19 +106,18 @@ class Deployment:
 
     async def audit(self) -> AuditReport:
         """Audit the database, as `codemojex audit` does."""
-        from datetime import UTC, datetime
-
-        store = open_store(self.database_url)
-        try:
-            return await store.read(lambda tx: audit(tx, datetime.now(UTC)))
-        finally:
-            await store.aclose()
+        # Tests poll this, and a new store would have to connect and compile every query again.
+        if self.database_url not in self._stores:
+            self._stores[self.database_url] = open_store(self.database_url)
+        return await self._stores[self.database_url].read(lambda tx: audit(tx, datetime.now(UTC)))
 
     async def close(self) -> None:
         for process in self.processes:
             process.kill()
             # pytest shows this only if the test failed.
             print(f"--- {process.name}: {process.code}\n{process.output[-3000:]}")
+        for store in self._stores.values():
+            await store.aclose()
         with contextlib.suppress(RuntimeError):
             await self.http.aclose()
 

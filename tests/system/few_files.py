@@ -4,4 +4,4 @@ import resource
 import runpy
 
 resource.setrlimit(resource.RLIMIT_NOFILE, (256, 256))
-runpy.run_module("codemojex.cli.main", run_name="__main__", alter_sys=True)
+runpy.run_module("codemojex", run_name="__main__", alter_sys=True)

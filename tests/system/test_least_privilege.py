@@ -70,7 +70,7 @@ async def test_game_and_commands_run_with_least_privilege_accounts(
         await ada.send("🍌🍎🍇🍓🍒🍍")
         await ada.wait_for_message("/600")
         tools = {
-            words: deployment.run("tool", "codemojex.cli.main", *words.split())
+            words: deployment.run("tool", "codemojex", *words.split())
             for words in ("doctor", "audit", "player paused", f"queue stats {queue}", f"queue pause {queue}")
         }
 

@@ -17,7 +17,9 @@ from functools import partial
 _PR_SET_PDEATHSIG = 1
 _PRELOADED = (
     "psycopg",
+    "redis.asyncio",
     "sqlalchemy.dialects.postgresql",
+    "sqlalchemy.ext.asyncio",
     "uvloop",
     "PIL.ImageDraw",
     "codemojex.cli.main",
