@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
+import signal
 import sys
 from collections import Counter
 from datetime import UTC, datetime, timedelta
@@ -124,7 +125,7 @@ async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_ki
         # Each job completes once, even though another worker is killed.
         await mail.admin.resume()
         await until(lambda: bool(first.given or second.given))
-        (first if first.given else second).signal(9)
+        (first if first.given else second).signal(signal.SIGKILL)
         while (counts := await mail.counts()).completed < len(made):
             await asyncio.sleep(0.01)
     assert (counts.completed, counts.waiting, counts.active) == (len(made), 0, 0)

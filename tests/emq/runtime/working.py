@@ -7,7 +7,6 @@ import contextlib
 import json
 import os
 import signal
-import subprocess
 import sys
 import time
 from collections.abc import AsyncIterator
@@ -16,6 +15,7 @@ from types import TracebackType
 from typing import Any
 
 from emq.worker.worker import Worker
+from tests.forks import Program
 
 
 @contextlib.asynccontextmanager
@@ -39,9 +39,8 @@ class WorkerProcess:
     def __init__(self, url: str, queue: str, notes: Path, **how: Any) -> None:
         self.notes = notes
         notes.touch()
-        self._process = subprocess.Popen(
-            [sys.executable, "-m", "tests.emq.runtime.working", url, queue, str(notes), json.dumps(how)]
-        )
+        words = [__name__, url, queue, str(notes), json.dumps(how)]
+        self._program = Program.start("worker", words, dict(os.environ), Path.cwd(), Path(f"{notes}.log"))
 
     def __enter__(self) -> WorkerProcess:
         return self
@@ -49,17 +48,15 @@ class WorkerProcess:
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
-        self.signal(9)
-        self._process.wait(60)
+        self._program.kill()
+        print(self._program.output)  # pytest shows this only if the test failed
 
-    def signal(self, number: int) -> None:
-        if self._process.poll() is None:
-            os.kill(self._process.pid, number)
+    def signal(self, number: signal.Signals) -> None:
+        self._program.signal(number)
 
     def pause(self) -> None:
         """Send SIGSTOP and wait until every thread has stopped."""
-        self.signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, self._process.pid, os.WSTOPPED)
+        self._program.pause()
 
     @property
     def given(self) -> list[str]:
