@@ -16,9 +16,12 @@ from tests.emq.core.topologies import clustered
 from tests.servers import Kind, ServerProcess
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="package")
 def cluster_url() -> Iterator[str]:
-    """A Redis 7 cluster shared by this test process. Use unique queue names and never flush it."""
+    """A Redis 7 cluster shared by this package's tests. Use unique queue names and never flush it.
+
+    It does not last for the whole session, because idle nodes keep using CPU time.
+    """
     with clustered(Kind.REDIS7) as cluster:
         yield cluster.url
 
