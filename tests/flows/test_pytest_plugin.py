@@ -24,8 +24,16 @@ pytestmark = pytest.mark.timeout(300)
 
 PLUGIN = ("codemojex.testing.plugin",)
 
-# Plugins with process-wide state are left to the outer pytest run.
-DISABLED_PLUGINS = ("no:cacheprovider", "no:faulthandler", "no:timeout", "no:xdist", "no:codemojex")
+# Plugins with process-wide state are left to the outer pytest run. `unraisableexception` would also run two full
+# garbage collections at the end of each inner run.
+DISABLED_PLUGINS = (
+    "no:cacheprovider",
+    "no:faulthandler",
+    "no:timeout",
+    "no:unraisableexception",
+    "no:xdist",
+    "no:codemojex",
+)
 
 
 def run(

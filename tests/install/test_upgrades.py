@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import emq
+from tests.install.bytecode import copy_bytecode
 from tests.install.machine import ROOT, Machine
 
 ONE_PACKAGE, TWO_PACKAGES = "80f80da", "2272a5b"
@@ -26,6 +27,7 @@ def unpack(machine: Machine, release: str) -> Path:
 
 
 def assert_current(machine: Machine) -> None:
+    copy_bytecode(machine.venv)
     assert machine.run(machine.script("codemojex"), "--version") == f"{emq.__version__}\n"
     assert machine.run(machine.script("emq"), "--version").startswith(f"emq {emq.__version__},")
 

@@ -11,6 +11,7 @@ import pytest
 from sqlalchemy import delete, select, update
 
 import emq
+from codemojex.audit import NOTICE_GRACE_PERIOD
 from codemojex.config.settings import Settings
 from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.play.admission import enqueued
@@ -19,7 +20,7 @@ from codemojex.play.outbox import outbox
 from codemojex.play.outbox.outbox import ANSWER_LOST, NoticeRef
 from codemojex.process.connections import run_audit
 from codemojex.scoring.guess_lanes import GuessLanes
-from codemojex.store import schema
+from codemojex.store import deployment, schema
 from codemojex.store.engine import Store
 from codemojex.testing import queues
 from codemojex.upkeep.reconciler import Reconciler
@@ -32,6 +33,8 @@ from tests.system.test_pausing import running_worker
 
 guesses, notices, games = schema.guesses, schema.notices, schema.games
 LATER = T0 + timedelta(hours=3)
+CHECKPOINT = LATER - NOTICE_GRACE_PERIOD
+_SELECT_EACH_TABLE = [select(table).order_by(*table.primary_key) for table in schema.metadata.sorted_tables]
 
 
 @dataclass
@@ -64,6 +67,10 @@ class Harness:
         assert report.unasked is None
         return {bad.name for bad in report.violations}
 
+    async def save_checkpoint(self, verified_at: datetime | None) -> None:
+        """Set the time up to which the next audit may skip unchanged rows."""
+        await self.store.transact(lambda tx: deployment.set_verified(tx, verified_at))
+
     @property
     def reconciler(self) -> Reconciler:
         wakeups = self.conn.queue(self.settings.notify_queue)
@@ -82,7 +89,7 @@ class Harness:
 
     async def snapshot(self) -> tuple[object, ...]:
         """Return a snapshot of all rows and all queue keys."""
-        tables = [await rows(self.store, table) for table in schema.metadata.sorted_tables]
+        tables = await self.store.read(lambda tx: [tx.execute(query).all() for query in _SELECT_EACH_TABLE])
         keys = [pair async for pair in queues.contents(self.settings)]
         return str(tables), sorted(keys)
 
@@ -262,10 +269,20 @@ DAMAGE: dict[str, tuple[Callable[[Harness], Awaitable[None]], set[str]]] = {
 }
 
 
+async def test_audit_without_damage_passes_and_only_saves_a_checkpoint(harness: Harness) -> None:
+    await harness.save_checkpoint(CHECKPOINT)
+    expected = await harness.snapshot()
+    await harness.save_checkpoint(None)
+
+    assert await harness.audit() == set()
+
+    assert await harness.snapshot() == expected
+
+
 @pytest.mark.parametrize("damage", DAMAGE)
 async def test_audit_reports_damage_and_one_sweep_repairs_it(harness: Harness, damage: str) -> None:
     cause, violations = DAMAGE[damage]
-    assert await harness.audit() == set()
+    await harness.save_checkpoint(CHECKPOINT)  # the damage follows a clean audit; see the test above
     await cause(harness)
     assert await harness.audit() == violations
 
