@@ -66,13 +66,13 @@ play: $(VENV)/runs ## Play in this terminal, without a token or servers. ARGS=--
 # pytest rewrites test modules; without its bytecode cache, that costs each worker six seconds per run.
 unexport PYTHONDONTWRITEBYTECODE
 
-# tests/tiers.py sets the marks. Tests named in ARGS always run.
+# tests/levels.py gives each test its level. Tests named in ARGS always run.
 NAMED := $(findstring tests/,$(ARGS))
 PYTEST := -m pytest --dist worksteal
 TESTS_MARKED = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "$(1)")
-QUICK_TESTS_AND_FLOWS = $(call TESTS_MARKED,quick or not (matrix or process or browser or slow or again))
+QUICK_TESTS_AND_FLOWS = $(call TESTS_MARKED,not (matrix or slow or smoke or full))
 
-test: $(VENV)/tests style ## Install dependencies, check the style, and run the quick tests.
+test: $(VENV)/tests style ## Install dependencies, check the style, and run the quick tests, which include the core's.
 	@$(BIN)/python $(call TESTS_MARKED,quick) --durations 5 --durations-min 1 $(ARGS)
 
 test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,lint test) ## Lint, and run all tests, including each server and database, real processes and a browser.
@@ -133,10 +133,10 @@ audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabili
 freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
 
-test-release: $(VENV)/tests ## Run the public-API tests of release REF=<commit>, or of every frozen release, against this emq.
+test-release: $(VENV)/tests ## Run the public-API tests of release REF=<commit>, by default the previous one, against this emq.
 	@$(BIN)/python -m tests.compat.release_tests $(if $(REF),--ref $(REF)) $(ARGS)
 
-previous-release: $(VENV)/tests ## Unpack the previous release under build/, for the rolling upgrade tests.
+previous-release: $(VENV)/tests ## Unpack the previous release under build/, for the tests that run it.
 	@$(BIN)/python -m tests.compat.rolling.releases
 
 screenshots: $(VENV)/tests $(JS_TOOLS) ## Test the Mini App on two phones, light and dark, and save its screens in build/screenshots. Needs Chromium and Node.js.

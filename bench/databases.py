@@ -1,4 +1,4 @@
-"""Temporary databases for the benchmarks. `CODEMOJEX_TEST_POSTGRES` selects the PostgreSQL server, as in the tests."""
+"""Temporary databases for the benchmarks. `CODEMOJEX_TEST_POSTGRES` selects the PostgreSQL server."""
 
 from __future__ import annotations
 

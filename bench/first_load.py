@@ -82,7 +82,7 @@ async def compare(rounds: int, *, http2: bool) -> None:
 
     if reason := releases.unavailable():
         sys.exit(reason)
-    roots = {releases.PREVIOUS_COMMIT: releases.OLD.root, "current": releases.NEW.root}
+    roots = {releases.OLD.root.name: releases.OLD.root, "current": releases.NEW.root}
     results: dict[str, dict[str, list[Launch]]] = defaultdict(lambda: defaultdict(list))
     async with contextlib.AsyncExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))

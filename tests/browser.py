@@ -16,6 +16,7 @@ import pytest
 import pytest_asyncio
 
 from tests.chromium import CHROMIUM_FLAGS, find_chromium
+from tests.requirements import missing
 
 if TYPE_CHECKING:
     from playwright.async_api import Browser, Playwright
@@ -29,7 +30,7 @@ def _function_scoped_runner(request: pytest.FixtureRequest) -> Iterator[asyncio.
 
     This overrides a fixture of pytest-asyncio, whose ``loop_scope`` cannot vary by test for a shared fixture.
     """
-    if not request.node.get_closest_marker("browser"):
+    if "playwright_driver" not in request.node.fixturenames:
         yield request.getfixturevalue("_function_scoped_runner")
         return
     runner = request.getfixturevalue("_session_scoped_runner")
@@ -50,7 +51,7 @@ def chromium_address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Start a headless Chromium, and yield its DevTools address."""
     executable = find_chromium()
     if executable is None:
-        pytest.skip("no Chromium: set CHROMIUM, or put chromium or google-chrome on PATH")
+        missing("Chromium; set CHROMIUM, or put chromium or google-chrome on PATH")
     folder = tmp_path_factory.mktemp("chromium")
     command = [
         executable,

@@ -12,12 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.servers import ALL_KINDS, REAL_KINDS, Kind, ServerProcess, binary_of, require_server
 
 pytest_plugins = [
-    "tests.tiers",
+    "tests.levels",
     "tests.collection",
-    "tests.sampling",
     "tests.databases",
     "tests.browser",
     "codemojex.testing.plugin",
@@ -35,11 +34,6 @@ def pytest_configure() -> None:
             os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(_RAM_DISK))
 
 
-@pytest.fixture(scope="session")
-def starts_processes() -> None:
-    """Declare that a test starts processes of its own; see `tiers`."""
-
-
 @pytest.fixture
 def short_folder() -> Iterator[Path]:
     """An empty folder with a name short enough for a unix socket; deleted after the test."""
@@ -49,8 +43,7 @@ def short_folder() -> Iterator[Path]:
 
 
 def _shared_server(kind: Kind) -> Iterator[str]:
-    if binary_of(kind) is None:
-        pytest.skip(f"this machine has no {kind}")
+    require_server(kind)
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     server = ServerProcess(kind, folder).start()
     yield server.url
@@ -76,7 +69,7 @@ def fakeredis_url() -> Iterator[str]:
     yield from _shared_server(Kind.FAKEREDIS)
 
 
-@pytest.fixture(params=list(Kind), ids=str)
+@pytest.fixture(params=ALL_KINDS, ids=str)
 def server_kind(request: pytest.FixtureRequest) -> Kind:
     """Each kind of server in turn, for tests that start one of their own."""
     return Kind(request.param)
@@ -88,7 +81,7 @@ def server_url(server_kind: Kind, request: pytest.FixtureRequest) -> str:
     return str(request.getfixturevalue(f"{server_kind}_url"))
 
 
-@pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
+@pytest.fixture(params=REAL_KINDS, ids=str)
 def real_server_url(request: pytest.FixtureRequest) -> str:
     """The shared Redis 7, then the shared Valkey: for features that fakeredis lacks."""
     return str(request.getfixturevalue(f"{request.param}_url"))
@@ -101,23 +94,19 @@ def queue() -> str:
 
 
 @pytest.fixture
-def own_server(starts_processes: None, server_kind: Kind, short_folder: Path) -> Iterator[ServerProcess]:
+def own_server(server_kind: Kind, short_folder: Path) -> Iterator[ServerProcess]:
     """A server of each kind in turn that this test may kill, pause and restart."""
-    if binary_of(server_kind) is None:
-        pytest.skip(f"this machine has no {server_kind}")
+    require_server(server_kind)
     server = ServerProcess(server_kind, short_folder).start()
     yield server
     server.stop()
 
 
-@pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
-def own_real_server(
-    starts_processes: None, request: pytest.FixtureRequest, short_folder: Path
-) -> Iterator[ServerProcess]:
+@pytest.fixture(params=REAL_KINDS, ids=str)
+def own_real_server(request: pytest.FixtureRequest, short_folder: Path) -> Iterator[ServerProcess]:
     """A Redis 7, then a Valkey, that this test may kill, pause and restart."""
     kind = Kind(request.param)
-    if binary_of(kind) is None:
-        pytest.skip(f"this machine has no {kind}")
+    require_server(kind)
     server = ServerProcess(kind, short_folder).start()
     yield server
     server.stop()

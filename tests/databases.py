@@ -1,14 +1,10 @@
 """Fixtures that give each test an empty database, on SQLite and on PostgreSQL.
 
 The migrations run once for each test process. A test gets a copy of the result, or an emptied database.
-
-CODEMOJEX_TEST_POSTGRES is the server's URL, whose user must be allowed to create databases. The default is the user
-postgres on 127.0.0.1:5432. If that default is unavailable, the PostgreSQL tests are skipped.
 """
 
 from __future__ import annotations
 
-import os
 import shutil
 from collections.abc import AsyncIterator, Iterator
 from contextlib import ExitStack, suppress
@@ -23,11 +19,10 @@ from codemojex.store import revision
 from codemojex.store.engine import Store, open_store
 from codemojex.testing.servers import _empty_through, conninfo, postgres_database
 from tests import compiled
+from tests.postgres import postgres_server
+from tests.servers import in_matrix
 
 compiled.share()
-
-SERVER = "CODEMOJEX_TEST_POSTGRES"
-_DEFAULT_SERVER = "postgresql://postgres@127.0.0.1:5432/postgres"
 
 
 @pytest.fixture
@@ -64,19 +59,19 @@ def empty_postgres_url(request: pytest.FixtureRequest) -> Iterator[str]:
         yield url
 
 
-@pytest.fixture(params=["sqlite", "postgres"])
+@pytest.fixture(params=["sqlite", in_matrix("postgres")])
 def database_url(request: pytest.FixtureRequest) -> str:
     """A migrated database, once on each kind."""
     return str(request.getfixturevalue(f"{request.param}_url"))
 
 
-@pytest.fixture(params=["sqlite", "own_postgres"])
+@pytest.fixture(params=["sqlite", in_matrix("own_postgres")])
 def own_database_url(request: pytest.FixtureRequest) -> str:
     """A migrated database whose tables a test may change, once on each kind."""
     return str(request.getfixturevalue(f"{request.param}_url"))
 
 
-@pytest.fixture(params=["sqlite", "postgres"])
+@pytest.fixture(params=["sqlite", in_matrix("postgres")])
 def empty_database_url(request: pytest.FixtureRequest, tmp_path: Path) -> str:
     """A database without tables, once on each kind."""
     if request.param == "sqlite":
@@ -129,7 +124,7 @@ class _Postgres:
 
 # Kept in the stash rather than in fixtures, so that a conftest can import a fixture without its dependencies.
 _SQLITE_TEMPLATE = pytest.StashKey[Path]()
-_POSTGRES = pytest.StashKey[_Postgres | None]()
+_POSTGRES = pytest.StashKey[_Postgres]()
 
 
 def _sqlite_template(request: pytest.FixtureRequest) -> Path:
@@ -146,24 +141,8 @@ def _postgres(request: pytest.FixtureRequest) -> _Postgres:
     """Return this run's PostgreSQL databases. Creating one takes half a second, so most tests share one."""
     stash = request.config.stash
     if _POSTGRES not in stash:
-        server = postgres_server()
-        stash[_POSTGRES] = None if server is None else _prepared(server, request.config)
-    found = stash[_POSTGRES]
-    if found is None:
-        pytest.skip(f"no PostgreSQL answers on 127.0.0.1:5432, and {SERVER} names no other")
-    return found
-
-
-def postgres_server() -> URL | None:
-    """Return the PostgreSQL server for tests, or None if none is configured and the default is unavailable."""
-    url = make_url(os.environ.get(SERVER, _DEFAULT_SERVER))
-    try:
-        psycopg.connect(conninfo(url), connect_timeout=3).close()
-    except psycopg.OperationalError:
-        if SERVER in os.environ:
-            raise
-        return None
-    return url
+        stash[_POSTGRES] = _prepared(postgres_server(), request.config)
+    return stash[_POSTGRES]
 
 
 def _prepared(server: URL, config: pytest.Config) -> _Postgres:

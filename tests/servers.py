@@ -12,8 +12,11 @@ import sys
 import time
 from pathlib import Path
 
+import pytest
+
 import emq
 from emq.embedded.programs import bundled
+from tests.requirements import missing
 from tests.resp import packed
 
 LAUNCHER = Path(emq.__file__).parent / "embedded" / "launcher.py"
@@ -25,6 +28,16 @@ class Kind(enum.StrEnum):
     REDIS7 = "redis7"
     VALKEY = "valkey"
     FAKEREDIS = "fakeredis"
+
+
+def in_matrix(*values: object) -> object:
+    """Return the parameter of a repeat on another server or database, which `make test` leaves out."""
+    return pytest.param(*values, marks=pytest.mark.matrix)
+
+
+REAL_KINDS = (in_matrix(Kind.REDIS7), Kind.VALKEY)
+ALL_KINDS = (*REAL_KINDS, in_matrix(Kind.FAKEREDIS))
+"""Parameters for fixtures that repeat a test on each kind of server."""
 
 
 def binary_of(kind: Kind) -> str | None:
@@ -39,6 +52,12 @@ def binary_of(kind: Kind) -> str | None:
     except ImportError:
         return None
     return sys.executable
+
+
+def require_server(kind: Kind) -> str:
+    """Return the executable for ``kind``, or report it as missing."""
+    __tracebackhide__ = True
+    return binary_of(kind) or missing(f"a {kind} server")
 
 
 class ServerProcess:
@@ -122,8 +141,7 @@ class ServerProcess:
         return {name[8:]: int(stats.split("calls=")[1].split(",")[0]) for name, stats in rows}
 
     def _program(self) -> list[str]:
-        binary = binary_of(self.kind)
-        assert binary is not None, f"no {self.kind} on this machine"
+        binary = require_server(self.kind)
         if self.kind is Kind.FAKEREDIS:
             return [binary, "-P", str(FALLBACK), str(self.socket_path)]
         settings = {

@@ -432,6 +432,7 @@ async def test_game_ended_by_its_time_limit_has_no_violations(store):
     assert len(await rows(store, notices)) == 4
 
 
+@pytest.mark.slow
 async def test_audit_is_exempt_from_the_idle_transaction_timeout(store, monkeypatch):
     await group(store)
 

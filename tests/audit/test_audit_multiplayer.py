@@ -208,6 +208,7 @@ _SIDE_EFFECTS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", PLANTED)
 async def test_injected_violation_fails_only_the_matching_check(store, name):
     table, puzzle = await _play_games(store)

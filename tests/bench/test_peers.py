@@ -66,7 +66,6 @@ def test_every_package_is_pinned_to_a_version_not_a_url():
     assert [package for package in pinned if not EXACT.fullmatch(package)] == []
 
 
-@pytest.mark.usefixtures("starts_processes")
 async def test_driver_reports_timings_unsupported_operations_and_errors(tmp_path):
     (tmp_path / "drive.py").write_text(STUB)
     program = Program((sys.executable, str(tmp_path / "drive.py")), {"PYTHONPATH": str(DRIVERS)})
@@ -81,7 +80,6 @@ async def test_driver_reports_timings_unsupported_operations_and_errors(tmp_path
     assert "a library that chats" in (tmp_path / "log").read_text()
 
 
-@pytest.mark.usefixtures("starts_processes")
 async def test_a_driver_that_exits_reports_its_last_line_of_output(tmp_path):
     program = Program((sys.executable, "-c", "raise SystemExit('no such library')"), {})
 
@@ -100,7 +98,6 @@ def test_the_baselines_enqueue_and_complete_every_job(valkey_url, queue):
         assert (server.command("ZCARD", keys.pending), server.command("ZCARD", keys.active)) == (650, 0)
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("server_kind", [Kind.VALKEY])
 async def test_a_comparison_measures_the_baseline_and_every_variant_of_emq(own_server, tmp_path):
     program = Program((sys.executable, str(DRIVERS / EMQ.driver)), {"PYTHONPATH": str(installing.ROOT)})
@@ -115,7 +112,6 @@ async def test_a_comparison_measures_the_baseline_and_every_variant_of_emq(own_s
     ]
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("server_kind", [Kind.VALKEY])
 async def test_driver_ignores_broker_variables_and_must_use_the_benchmark_server(
     own_server, tmp_path, monkeypatch

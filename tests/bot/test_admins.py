@@ -71,6 +71,7 @@ async def test_admins_are_cached_for_a_minute(offline_harness):
     assert bot.calls == 2
 
 
+@pytest.mark.slow
 async def test_admin_lookups_are_concurrent_and_a_timeout_affects_only_the_slow_one(
     offline_harness, monkeypatch
 ):

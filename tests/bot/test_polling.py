@@ -130,6 +130,7 @@ async def test_stopping_during_a_database_outage_leaves_the_batch_at_telegram(te
     assert len(telegram.pending()) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "fault",
     [
@@ -224,6 +225,7 @@ class RepeatingSource:
         return [{"update_id": 7}]
 
 
+@pytest.mark.slow
 async def test_standby_poller_takes_over_when_the_leader_stops(telegram, valkey_url, monkeypatch):
     # The standby timer never fires, so only the handover signal can cause a takeover.
     monkeypatch.setattr(polling, "_STANDBY_RANGE_S", (1_000.0, 1_000.0))
@@ -244,6 +246,7 @@ async def test_standby_poller_takes_over_when_the_leader_stops(telegram, valkey_
                 assert not newcomer.standby
 
 
+@pytest.mark.slow
 async def test_standby_poller_takes_over_when_the_leaders_heartbeat_expires(
     telegram, valkey_url, monkeypatch
 ):
@@ -341,6 +344,7 @@ async def test_poller_raises_for_an_invalid_token(telegram):
     await source.close()
 
 
+@pytest.mark.slow
 async def test_one_of_two_pollers_stays_on_standby_until_the_leader_stops(telegram, monkeypatch):
     # Both start at once. The intervals leave the leader time to poll again after a conflict.
     monkeypatch.setattr(polling, "_LEADER_AFTER_S", 2.0)

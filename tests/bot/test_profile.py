@@ -92,6 +92,7 @@ async def test_normalized_webhook_url_counts_as_unchanged(telegram, bot):
         assert logs == []
 
 
+@pytest.mark.slow
 async def test_unreachable_webhook_is_not_ready_and_reports_pending_updates(telegram, bot):
     async with registered_webhook(bot, "http://127.0.0.1:9/hook") as (webhook, record):
         assert intake_readiness(webhook, time.monotonic()).ready

@@ -59,6 +59,7 @@ async def test_held_updates_are_processed_after_maintenance(
     assert await harness.guesses() == [NEAR]
 
 
+@pytest.mark.matrix
 async def test_an_update_is_not_quarantined_when_the_connection_keeps_breaking_at_commit(
     postgres_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -137,6 +137,7 @@ async def test_webhook_stays_registered_after_shutdown(telegram):
     assert telegram.world.webhook_pusher.webhook.url == address.url
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("headers", "status"),
     [
@@ -158,6 +159,7 @@ async def test_webhook_checks_the_secret_and_the_content_type(telegram, headers,
     assert intake.taken == ([7] if status == 200 else [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "status"),
     [
@@ -225,6 +227,7 @@ async def test_updates_that_arrive_during_a_commit_are_batched(telegram, monkeyp
     assert sorted(intake.taken) == list(range(7, 28))
 
 
+@pytest.mark.slow
 async def test_database_outage_returns_503_and_the_update_is_resent(telegram):
     ada, intake = telegram.person("Ada"), FakeIntake()
     intake.errors = [StoreDown("away")]
@@ -247,6 +250,7 @@ async def test_intake_error_returns_500_and_the_webhook_keeps_serving(telegram):
         assert (await post(address)).status_code == 200
 
 
+@pytest.mark.slow
 async def test_shutdown_commits_and_answers_requests_in_flight(telegram):
     intake = FakeIntake()
     intake.open.clear()
@@ -261,6 +265,7 @@ async def test_shutdown_commits_and_answers_requests_in_flight(telegram):
     assert intake.taken == [7]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", [{"status": 500}, {"status": 429, "retry_after": 1}], ids=str)
 async def test_webhook_registration_is_retried_after_telegram_errors(telegram, fault):
     telegram.fail_next("setWebhook", **fault)

@@ -12,11 +12,17 @@ from codemojex.store import schema
 from codemojex.texts import texts_in
 from codemojex.texts.markup import fits_in_message
 from tests.play.makers import rows
+from tests.servers import in_matrix
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("database_url", "filler"),
-    [*(("sqlite", each) for each in FILLERS), ("postgres", "a number"), ("postgres", "combining marks")],
+    [
+        *(("sqlite", each) for each in FILLERS),
+        in_matrix("postgres", "a number"),
+        in_matrix("postgres", "combining marks"),
+    ],
     indirect=["database_url"],
 )
 async def test_worst_case_text_is_never_quarantined_and_every_reply_fits_in_a_message(harness, filler):

@@ -62,6 +62,7 @@ async def test_before_the_first_start_the_chat_is_saved_and_no_update_is_consume
             assert len([update for update in await bot.get_updates() if update.message]) == 3
 
 
+@pytest.mark.slow
 @pytest.mark.game(privacy=True)
 async def test_a_running_bot_reports_the_chat_or_group_and_an_old_link_is_useless(game, payload, monkeypatch):
     await game.app.store.transact(lambda tx: heartbeats.record(tx, [heartbeat(heartbeats.Role.BOT)]))
@@ -86,6 +87,7 @@ async def test_a_running_bot_reports_the_chat_or_group_and_an_old_link_is_useles
             await alerts.choose_chat(game.app.settings, bot)
 
 
+@pytest.mark.slow
 async def test_doctor_notes_a_missing_blocked_or_moved_chat_and_alerts_follow_a_group(game):
     ada, group = await game.person("Ada"), await game.group("Operators", admins=["Bo"])
     await ada.starts()

@@ -82,7 +82,7 @@ async def test_text_from_standard_input_is_sent_with_the_yes_flag(cli, store):
     assert await store.read(broadcasts.is_running)
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "sent", "piped"),
     [(b"y\n", True, False), (b"\n", False, False), (b"y\n", True, True)],

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import shutil
 import ssl
 from collections.abc import AsyncIterator
 
@@ -21,6 +20,7 @@ from codemojex.store import heartbeats
 from codemojex.testing.game import Game
 from tests.emq.core.topologies import make_certificate
 from tests.monitoring.makers import heartbeat
+from tests.requirements import require_program
 
 URL = "https://play.example.org/"
 
@@ -73,6 +73,7 @@ async def proxy(game: Game) -> AsyncIterator[Proxy]:
             yield proxy
 
 
+@pytest.mark.slow
 @pytest.mark.game(miniapp=True)
 async def test_each_reverse_proxy_misconfiguration_is_identified(proxy, game, monkeypatch):
     assert (await proxy.check()).level is Level.OK
@@ -102,6 +103,7 @@ async def test_each_reverse_proxy_misconfiguration_is_identified(proxy, game, mo
     assert (buffering.level, "buffering" in buffering.cure) == (Level.FAILED, True)
 
 
+@pytest.mark.slow
 @pytest.mark.game(miniapp=True)
 async def test_unreachable_mini_app_fails_the_check_only_while_a_bot_is_running(proxy, game, unused_tcp_port):
     async def levels() -> set[Level]:
@@ -115,9 +117,9 @@ async def test_unreachable_mini_app_fails_the_check_only_while_a_bot_is_running(
     assert await levels() == {Level.FAILED}
 
 
-@pytest.mark.usefixtures("starts_processes")
-@pytest.mark.skipif(shutil.which("openssl") is None, reason="this machine has no openssl")
+@pytest.mark.slow
 async def test_a_self_signed_certificate_is_explained(tmp_path):
+    require_program("openssl")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*make_certificate(tmp_path))
     async with await asyncio.start_server(

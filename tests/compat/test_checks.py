@@ -86,13 +86,13 @@ def test_every_release_is_sealed():
     assert [(FOLDER / release / SEAL).read_text()[:7] for release in RELEASES] == RELEASES
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs the repository's history")
-@pytest.mark.usefixtures("starts_processes")
 def test_no_frozen_file_has_changed():
     assert changed_since_sealed() == []
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_deleting_a_release_and_freezing_it_again_is_detected(tmp_path):
     release = FOLDER.relative_to(ROOT) / "abc1234"
 

@@ -88,7 +88,7 @@ def test_classes_at_legacy_import_paths_keep_their_positional_argument_order():
     assert Options("a_bot", True, True).budgets
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_localtg_runs_as_a_module():
     command = [sys.executable, "-W", "error", "-m", "codemojex.localtg"]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as server:

@@ -4,8 +4,16 @@ import re
 
 import pytest
 
-from tests.compat.frozen import RELEASES, interface, missing
-from tests.compat.probes import declared, defaults, django_backend, environment, miniapp, operations
+from tests.compat.frozen import RELEASES, ROOT, interface, missing
+from tests.compat.probes import (
+    declared,
+    defaults,
+    django_backend,
+    environment,
+    miniapp,
+    operations,
+    python_api,
+)
 from tests.compat.signatures import breaks, defaults_of
 
 # 2272a5b inserted fields into these result types, so the two releases disagree and the later one stands.
@@ -25,6 +33,20 @@ def test_python_names_exist_and_accept_the_same_calls(release):
     found = {problem for line in interface(release, "python") for problem in breaks(line)}
 
     assert found == CONFLICTS.get(release, set())
+
+
+def test_the_manual_lists_the_public_modules():
+    section = (
+        (ROOT / "docs/operating/upgrade.md")
+        .read_text("utf-8")
+        .split("## Public interface")[1]
+        .split("\n## ")[0]
+    )
+    listed = matches(r"`((?:emq|codemojex)[a-z_.]*)`", re.findall(r"`[^`]+`", section))
+    whole_modules = {re.sub(r"(?<=codemojex\.testing)\..*", "", name) for name in python_api.MODULES}
+    former_names = {"emq.jobs", "emq.leases", "codemojex.localtg"}
+
+    assert whole_modules - former_names <= listed <= whole_modules | python_api.NAMES.keys()
 
 
 def test_python_defaults_match_earlier_releases():
@@ -48,8 +70,8 @@ def test_django_options_and_worker_flags_match_earlier_releases():
     assert "flag emq_worker --backend VALUE" in lines
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(900)  # about 150 commands, one after another
-@pytest.mark.usefixtures("starts_processes")
 async def test_commands_variables_and_metrics_behave_as_in_earlier_releases(game):
     probes = await operations.describe(game)
     lines = [line for each in probes.values() for line in each]

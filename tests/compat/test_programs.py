@@ -9,7 +9,8 @@ from tests.compat.frozen import FOLDER
 from tests.docs.test_pages import BLOCK, Reader
 from tests.docs.test_pages import PAGES as CURRENT_PAGES
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
+pytestmark = pytest.mark.slow
+
 
 PAGES = {
     f"{page.parents[1].name}/{page.name}": page.read_text("utf-8")

@@ -102,7 +102,7 @@ async def telegram():
 
 
 @pytest.fixture
-async def operator(starts_processes, short_folder, sqlite_url, telegram, valkey_url):
+async def operator(short_folder, sqlite_url, telegram, valkey_url):
     """An operator whose bot is set up and stopped. Ada has an open game with one scored guess."""
     store = open_store(sqlite_url)
     table = await open_table(store)
@@ -144,6 +144,7 @@ def is_costly_repeat(command: Command) -> bool:
     return command != next(other for other in scripts if other.words == command.words)
 
 
+@pytest.mark.slow
 @each_page
 async def test_shell_blocks_run(page, operator, sqlite_url, request):
     commands = [
@@ -159,6 +160,7 @@ async def test_shell_blocks_run(page, operator, sqlite_url, request):
         reset_database(operator, sqlite_url)
 
 
+@pytest.mark.slow
 async def test_complete_commands_in_the_text_run(operator, sqlite_url):
     commands = [command for page in PAGES for command in commands_of(page)]
     seen = {command.arguments for command in commands if command.in_script}
@@ -190,6 +192,7 @@ def rows(home: Path):
     return contents(f"sqlite:///{home / DATABASE}")
 
 
+@pytest.mark.slow
 async def test_backup_and_restore_recover_a_destroyed_database(operator):
     before = rows(operator.home)
     await follow(operator, section("Take a backup now"))
@@ -200,6 +203,7 @@ async def test_backup_and_restore_recover_a_destroyed_database(operator):
     assert rows(operator.home) == before
 
 
+@pytest.mark.slow
 async def test_open_game_is_won_after_moving_to_a_new_server(operator, telegram):
     old_home, before = operator.home, rows(operator.home)
 

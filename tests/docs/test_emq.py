@@ -148,7 +148,7 @@ def test_extras_match_the_docs(page: str) -> None:
     assert set(re.findall(r"\[(\w+)\]", table)) == set(project["optional-dependencies"])
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_api_reference_lists_every_name_with_the_core_first_and_needs_no_network(tmp_path: Path) -> None:
     subprocess.run(
         [sys.executable, "-W", "error", ROOT / ".ci/api_reference.py", tmp_path], check=True, timeout=200

@@ -21,7 +21,6 @@ CODE = re.compile(r"`([^`]+)`")
 
 @pytest.fixture
 async def families(
-    starts_processes,
     short_folder,
     sqlite_url,  # noqa: F811
     valkey_url,
@@ -40,6 +39,7 @@ async def families(
         await deployment.close()
 
 
+@pytest.mark.slow
 async def test_exported_metrics_match_the_reference(families):
     exported = {_name(family): family for family in families}
     rows = {name: rest for name, *rest in ROW.findall(PAGE)}

@@ -70,7 +70,7 @@ class Reader:
         return run.stdout
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize("page", [page for page in PAGES if "\nimport emq\n" in page.read_text()], ids=_name)
 def test_page_examples_run_and_print_the_documented_output(page, tmp_path, valkey_url, queue):
     reader = Reader(tmp_path, valkey_url, queue)

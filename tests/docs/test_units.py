@@ -11,6 +11,7 @@ import pytest
 
 from codemojex.cli import main
 from codemojex.config.settings import read_settings
+from tests.requirements import require_program
 
 ROOT = Path(__file__).parents[2]
 UNITS = sorted((ROOT / "deploy/systemd").iterdir())
@@ -34,10 +35,9 @@ def test_unit_environment_overrides_the_env_file(unit, monkeypatch, tmp_path):
     assert re.findall(r"^ExecStart=\S+/codemojex (\w+)$", text, re.MULTILINE)[0] in main._SECTION_BY_COMMAND
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_systemd_analyze_accepts_the_unit_files(tmp_path):
-    if shutil.which("systemd-analyze") is None:
-        pytest.skip("this machine has no systemd-analyze")
+    require_program("systemd-analyze")
     units = []
     for unit in UNITS:
         units.append(tmp_path / unit.name.replace("@", "@1"))

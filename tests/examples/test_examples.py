@@ -18,8 +18,6 @@ import pytest
 
 from tests.emq.runtime.processes import eventually
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
-
 EXAMPLES = Path(__file__).parents[2] / "examples"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+")
 

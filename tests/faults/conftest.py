@@ -25,7 +25,7 @@ Opens = Callable[[str, Kind], Awaitable[Stage]]
 
 
 @pytest.fixture(scope="session")
-def at_length(starts_processes: None) -> None:
+def at_length() -> None:
     """Skip the long tests outside `make faults`. A short selection in `test_short` always runs."""
     if not WHOLE:
         pytest.skip("a long fault test; run `make faults`")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import os
 import shutil
 import tempfile
 import threading
@@ -15,34 +14,25 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 import psycopg
-import pytest
 from psycopg import sql
-from sqlalchemy import make_url
 
 from codemojex.store import revision
 from codemojex.store.engine import Store, open_store
-from tests.databases import SERVER
 from tests.faults.stage import Stage
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.postgres import postgres_server
+from tests.servers import Kind, ServerProcess, require_server
 
 T = TypeVar("T")
 _migrating = threading.Lock()
 # Tests try each database with one of the queue servers; a long run tries it with both.
 PAIRS = {"sqlite": Kind.VALKEY, "postgres": Kind.REDIS7}
-POSTGRES = os.environ.get(SERVER, "postgresql://postgres@127.0.0.1:5432/postgres")
 
 
 def available(database: str) -> str:
-    """Return ``database``, or skip the test if this machine lacks a server that it needs."""
-    if binary_of(PAIRS[database]) is None:
-        pytest.skip(f"this machine has no {PAIRS[database]}")
+    """Return ``database``, once it is certain that this machine has the servers that it needs."""
+    require_server(PAIRS[database])
     if database == "postgres":
-        try:
-            psycopg.connect(POSTGRES, connect_timeout=3).close()
-        except psycopg.OperationalError:
-            if SERVER in os.environ:
-                raise
-            pytest.skip(f"no PostgreSQL answers on 127.0.0.1:5432, and {SERVER} names no other")
+        postgres_server()
     return database
 
 
@@ -55,7 +45,7 @@ def database(kind: str, folder: Path) -> Iterator[str]:
         yield f"sqlite:///{path}"
         return
     name = f"codemojex_faults_{uuid.uuid4().hex}"
-    server = make_url(POSTGRES)
+    server = postgres_server()
     conninfo = server.set(drivername="postgresql").render_as_string(hide_password=False)
     url = server.set(drivername="postgresql+psycopg", database=name).render_as_string(hide_password=False)
     with psycopg.connect(conninfo, autocommit=True) as connection:

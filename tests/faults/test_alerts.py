@@ -24,6 +24,7 @@ from codemojex.config.settings import read_settings
 from codemojex.monitoring.monitor import INTERVAL_S
 from tests.monitoring.makers import write_backup
 from tests.proxy import FaultProxy
+from tests.requirements import missing, require_program
 from tests.system.deployment import TOKEN, Deployment, SimulatedUser, until
 
 pytestmark = [pytest.mark.usefixtures("at_length"), pytest.mark.timeout(600)]
@@ -117,8 +118,8 @@ def caddy(folder: Path, port: int, upstream_port: int, path: str):
         process.wait()
 
 
-@pytest.mark.skipif(shutil.which("caddy") is None, reason="this machine has no caddy")
 async def test_caddy_swallows_the_webhook(operator, short_folder, unused_tcp_port_factory):
+    require_program("caddy")
     port, bot_port = unused_tcp_port_factory(), unused_tcp_port_factory()
     authority = short_folder / "caddy/pki/authorities/local/root.crt"
     operator.deployment.settings |= {
@@ -179,7 +180,7 @@ async def _rerun_with_private_mounts(request: pytest.FixtureRequest) -> None:
     if shutil.which("unshare") is None or await _run(
         *unshare, "mount", "-t", "tmpfs", "tmpfs", "/mnt", check=False
     ):
-        pytest.skip("this machine does not allow a private mount namespace")
+        missing("the right to create a mount namespace")
     await _run(
         *unshare, "env", "PRIVATE_MOUNTS=1", sys.executable, "-m", "pytest", "-q", "-rP", request.node.nodeid
     )

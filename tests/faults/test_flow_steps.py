@@ -105,7 +105,7 @@ async def test_child_results_reach_the_parent_if_the_connection_drops_at_any_com
 
 @pytest.mark.timeout(300)
 async def test_flows_complete_once_despite_killed_workers_and_cut_connections(
-    starts_processes: None, proxy: FaultProxy, real_server_url: str, queue: str, tmp_path: Path
+    proxy: FaultProxy, real_server_url: str, queue: str, tmp_path: Path
 ) -> None:
     # Each flow has ten children, half of them in another queue. Each queue has one worker.
     rng, count = random.Random(SEED), 1_000 if WHOLE else 100

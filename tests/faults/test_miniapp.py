@@ -31,7 +31,7 @@ async def check_audit(stage: Stage) -> None:
 
 
 @pytest.mark.skipif(WHOLE, reason="every fault is tried")
-async def test_a_guess_survives_one_fault_of_each_kind(starts_processes):
+async def test_a_guess_survives_one_fault_of_each_kind():
     async with app_stage("sqlite") as stage:
         for name in ONE_OF_EACH_KIND:
             print(name)  # shown if it fails

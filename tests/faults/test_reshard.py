@@ -13,6 +13,7 @@ import emq
 from emq.keys import slot
 from tests.emq.core.migrations import Workload
 from tests.emq.core.topologies import ClusterNode, TestCluster, clustered, wait_for
+from tests.requirements import require_program
 from tests.servers import Kind
 
 RESHARDS = 20
@@ -20,7 +21,7 @@ RESHARDS = 20
 
 def cli(cluster: TestCluster, command: str, *options: str) -> subprocess.CompletedProcess[str]:
     native = "valkey-cli" if cluster.spare.kind is Kind.VALKEY else "redis-cli"
-    program = shutil.which(native) or shutil.which("redis-cli") or pytest.skip(f"{native} is not installed")
+    program = shutil.which(native) or require_program("redis-cli")
     words = [program, "--cluster", command, f"127.0.0.1:{cluster.primaries[0].port}", *options]
     return subprocess.run(words, capture_output=True, text=True, timeout=120, check=False)
 

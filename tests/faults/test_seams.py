@@ -80,7 +80,6 @@ async def test_fault_hook_fires_before_or_after_the_wrapped_call(tmp_path, monke
     assert len(called) == calls
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_host_runs_a_program_with_the_hooks_installed(tmp_path):
     # --version exits at once, so only the startup is exercised.
     environment = {**os.environ, seams.ORDERS: str(tmp_path / "orders"), "CODEMOJEX_HOME": str(tmp_path)}

@@ -24,7 +24,7 @@ SECONDS = 5
 
 
 @pytest.mark.parametrize("index", range(len(places.PAIRS)), ids=list(places.PAIRS))
-async def test_killing_a_process_at_any_step_loses_no_guess(starts_processes, index):
+async def test_killing_a_process_at_any_step_loses_no_guess(index):
     database = places.available(list(places.PAIRS)[index])
     async with places.stage(database, places.PAIRS[database]) as stage:
         matrix = Matrix(stage, SEED)
@@ -39,7 +39,7 @@ async def test_killing_a_process_at_any_step_loses_no_guess(starts_processes, in
 
 
 @pytest.mark.parametrize("database", places.PAIRS)
-async def test_short_soak_loses_no_guess(starts_processes, database):
+async def test_short_soak_loses_no_guess(database):
     print(f"FAULTS_SEED={SEED}")
     async with places.stage(places.available(database), places.PAIRS[database], workers=2) as stage:
         soaked = await Soak(stage, SEED).run(SECONDS)

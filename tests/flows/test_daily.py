@@ -194,6 +194,7 @@ async def test_guesses_stay_with_the_daily_when_friends_start_a_room_game(game):
     assert room.winner_id == bo.id
 
 
+@pytest.mark.core
 async def test_consecutive_days_build_a_streak_and_two_missed_days_end_it(game):
     ada = await game.person("Ada")
     days = []

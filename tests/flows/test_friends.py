@@ -67,6 +67,7 @@ async def friend_names(game, player):
     return [friend.name for friend in friends]
 
 
+@pytest.mark.core
 async def test_friends_compare_after_following_a_shared_result(game):
     scan = LeakScan(game)
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]

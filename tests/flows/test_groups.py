@@ -92,6 +92,7 @@ async def test_timeout_ends_a_group_game_and_removes_its_keyboard(game):
     assert "✅" not in group.buttons
 
 
+@pytest.mark.core
 async def test_the_earliest_crack_wins_and_later_guesses_are_too_late(game):
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new")

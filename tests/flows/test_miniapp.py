@@ -271,6 +271,7 @@ async def test_an_open_app_keeps_playing_when_its_group_becomes_a_supergroup(gam
     assert (app.board.id, group.played.open) == (group.played.id, True)
 
 
+@pytest.mark.core
 async def test_a_game_moves_from_the_chat_to_the_app_and_back(game):
     ada = await game.person("Ada")
     await ada.says("/new easy", "/hint")

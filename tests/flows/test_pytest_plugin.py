@@ -11,13 +11,14 @@ from contextlib import chdir, redirect_stdout
 from pathlib import Path
 from unittest import mock
 
-import psycopg
 import pytest
 
 from codemojex.testing.miniapp import MiniApp
+from codemojex.testing.servers import conninfo
+from tests.postgres import postgres_server
 
 PAGE = Path(__file__).parents[2] / "docs" / "testing.md"
-POSTGRES = os.environ.get("CODEMOJEX_TEST_POSTGRES", "postgresql://postgres@127.0.0.1:5432/postgres")
+
 
 pytestmark = pytest.mark.timeout(300)
 
@@ -66,16 +67,12 @@ def example() -> str:
     return "\n".join(re.findall(r"```python\n(.*?)```", PAGE.read_text("utf-8"), re.DOTALL))
 
 
-@pytest.mark.usefixtures("starts_processes")
-@pytest.mark.parametrize("database", ["sqlite", POSTGRES], ids=["sqlite", "postgres"])
+@pytest.mark.slow
+@pytest.mark.parametrize("database", ["sqlite", "postgres"])
 def test_the_documented_examples_pass_on_each_database(tmp_path, database):
-    if database == POSTGRES:
-        try:
-            psycopg.connect(POSTGRES, connect_timeout=3).close()
-        except psycopg.OperationalError:
-            pytest.skip("no PostgreSQL answers")
+    server = conninfo(postgres_server()) if database == "postgres" else database
 
-    result = run(tmp_path, example(), "--codemojex-database", database)
+    result = run(tmp_path, example(), "--codemojex-database", server)
 
     assert "4 passed" in result.stdout, result.stdout
 
@@ -89,13 +86,13 @@ async def test_it(game):
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_the_plugin_works_with_pytest_asyncio_in_strict_mode(tmp_path):
     result = run(tmp_path, FLOW, "-o", "asyncio_mode=strict")
     assert "1 passed" in result.stdout, result.stdout
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_a_mismatched_event_loop_scope_fails_and_names_the_setting(tmp_path):
     result = run(tmp_path, FLOW, "-o", "asyncio_default_test_loop_scope=session")
     assert "1 failed" in result.stdout, result.stdout
@@ -107,7 +104,7 @@ def test_disabling_the_plugin_removes_the_game_fixture(tmp_path):
     assert "fixture 'game' not found" in result.stdout
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_a_failing_test_shows_the_chat_transcript(tmp_path):
     flow = """
     async def test_it(game):
@@ -125,7 +122,7 @@ def test_a_failing_test_shows_the_chat_transcript(tmp_path):
         assert words in output
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_a_logged_error_or_a_poison_update_fails_the_test(tmp_path):
     # One test logs an error, and the other injects an update that cannot be processed.
     flow = """
@@ -145,7 +142,7 @@ def test_a_logged_error_or_a_poison_update_fails_the_test(tmp_path):
     assert "an update could not be handled" in result.stdout
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_the_game_marker_rejects_unknown_keywords(tmp_path):
     flow = """
     import pytest

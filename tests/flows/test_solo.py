@@ -16,6 +16,7 @@ FAR = "🍍🍒🍓🍇🍌🍎"  # 240
 MISS = "🥝🍑🍋🍉🍈🍐"  # 0
 
 
+@pytest.mark.core
 async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -30,6 +31,7 @@ async def test_a_guess_is_answered_with_its_points_and_the_best_so_far(game):
     assert message_text("result-left", n=10) in ada.last
 
 
+@pytest.mark.core
 async def test_a_correct_guess_ends_the_game_and_reveals_the_secret(game):
     bo = await game.person("Bo")
     await bo.says("/new")
@@ -43,6 +45,7 @@ async def test_a_correct_guess_ends_the_game_and_reveals_the_secret(game):
     assert bo.chat.played.nonce not in bo.last
 
 
+@pytest.mark.core
 async def test_giveup_in_a_solo_game_asks_for_confirmation(game):
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -61,6 +64,7 @@ async def test_giveup_in_a_solo_game_asks_for_confirmation(game):
     assert ada.chat.secret in ada.last
 
 
+@pytest.mark.core
 async def test_a_game_ends_when_its_time_limit_expires(game):
     ada = await game.person("Ada")
     await ada.says("/new 15")
@@ -75,6 +79,7 @@ async def test_a_game_ends_when_its_time_limit_expires(game):
     assert message_text("ended-clock") in ada.last
 
 
+@pytest.mark.core
 async def test_a_guess_after_the_time_limit_is_refused(game):
     ada = await game.person("Ada")
     await ada.says("/new 1")
@@ -86,6 +91,7 @@ async def test_a_guess_after_the_time_limit_is_refused(game):
     assert await ada.chat.guessed() == []
 
 
+@pytest.mark.core
 async def test_a_solo_game_has_twelve_guesses_and_no_time_limit(game):
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -99,6 +105,7 @@ async def test_a_solo_game_has_twelve_guesses_and_no_time_limit(game):
     assert len(await ada.chat.guessed()) == 12
 
 
+@pytest.mark.core
 async def test_new_is_refused_while_a_game_is_open(game):
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -109,6 +116,7 @@ async def test_new_is_refused_while_a_game_is_open(game):
     assert len(ada.chat.games) == 1
 
 
+@pytest.mark.core
 async def test_the_initial_commitment_matches_the_revealed_secret_and_nonce(game):
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -125,7 +133,7 @@ async def test_the_initial_commitment_matches_the_revealed_secret_and_nonce(game
     assert shown[0].startswith(short[0])
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_verify_shows_a_shell_command_that_prints_the_commitment(game):
     ada = await game.person("Ada")
     await ada.says("/new", "/giveup yes")
@@ -138,6 +146,7 @@ async def test_verify_shows_a_shell_command_that_prints_the_commitment(game):
     assert ada.chat.played.commitment in printed
 
 
+@pytest.mark.core
 async def test_verify_shows_the_commitment_but_not_the_nonce_of_an_open_game(game):
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -148,6 +157,7 @@ async def test_verify_shows_the_commitment_but_not_the_nonce_of_an_open_game(gam
     assert ada.chat.played.commitment in ada.last
 
 
+@pytest.mark.core
 @pytest.mark.parametrize(
     ("text", "key", "values"),
     [
@@ -169,6 +179,7 @@ async def test_an_invalid_guess_is_refused_with_a_reason_and_uses_no_attempt(gam
     assert await ada.chat.guessed() == []
 
 
+@pytest.mark.core
 @pytest.mark.parametrize(
     "text", ["🍎 🍌 🍇 🍓 🍒 🍍", "🍎\ufe0f🍌\u200b🍇🍓🍒🍍\u2069", "/guess 🍎🍌🍇🍓🍒🍍"]
 )
@@ -181,6 +192,7 @@ async def test_a_guess_may_have_spaces_invisible_characters_or_a_command(game, t
     assert ada.chat.winner == "Ada"
 
 
+@pytest.mark.core
 @pytest.mark.game(guesses_per_second=1, guesses_burst=3)
 async def test_a_flood_of_guesses_is_rate_limited_with_one_warning(game):
     ada = await game.person("Ada")

@@ -31,6 +31,7 @@ def random_games(draw: st.DrawFn):
     return symbols, places, draw(code), draw(st.lists(code, max_size=4)), draw(st.sampled_from([Pegs, Total]))
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(random_games())
 def test_candidates_match_a_brute_force_search(case):

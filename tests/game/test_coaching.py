@@ -21,6 +21,7 @@ def holds(fact, code) -> bool:
     return len(set(fact.symbols) & set(code)) == fact.number
 
 
+@pytest.mark.slow
 @settings(max_examples=150, deadline=None)
 @given(random_games(), st.integers(0, 99))
 def test_a_deduction_holds_for_every_possible_code(case, seed):

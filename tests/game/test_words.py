@@ -210,6 +210,7 @@ def test_text_that_looks_like_a_guess_is_never_read_as_conversation(text: str) -
         assert read_text(text).kind is not TextKind.CONVERSATION
 
 
+@pytest.mark.slow
 @given(st.text(max_size=300))
 def test_read_classifies_any_text_without_raising(text: str) -> None:
     reading = read_text(text)

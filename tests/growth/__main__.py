@@ -9,10 +9,11 @@ import sys
 from bench.databases import POSTGRES, SQLITE, empty_database
 from codemojex.play.views import leaderboards, points
 from codemojex.store import revision
-from codemojex.testing.servers import queue_server
+from codemojex.testing.servers import postgres_database, queue_server
 from tests.growth import planners
 from tests.growth.comparison import EXEMPTIONS, MAX_RATIO, compare, describe_growing
 from tests.growth.system import Run, measure
+from tests.postgres import postgres_server
 
 _DATABASES = {
     "sqlite": (SQLITE, None),
@@ -64,7 +65,7 @@ def main() -> int:
 
 
 def _measure(kind: str, prepare: planners.Preparation | None, queue_url: str, players: int) -> Run:
-    with empty_database(kind) as url:
+    with empty_database(kind) if kind == SQLITE else postgres_database(postgres_server()) as url:
         revision.upgrade(url)
         return asyncio.run(measure(url, queue_url, players, prepare))
 

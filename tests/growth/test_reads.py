@@ -10,11 +10,11 @@ from sqlalchemy import make_url
 from codemojex.monitoring import console
 from codemojex.play.views import leaderboards, points
 from codemojex.testing.servers import postgres_database
-from tests.databases import postgres_server
 from tests.growth import planners
 from tests.growth.comparison import compare, describe_growing
 from tests.growth.meter import Meter, Reads
 from tests.growth.system import measure
+from tests.postgres import postgres_server
 
 SIZES = (200, 2_000)
 
@@ -41,6 +41,7 @@ async def test_reads_do_not_grow_on_sqlite_without_statistics(sqlite_url, valkey
     await check_growth([sqlite_url, f"{sqlite_url}.copy"], valkey_url)
 
 
+@pytest.mark.matrix
 async def test_reads_do_not_grow_on_postgresql(own_postgres_url, valkey_url):
     with postgres_database(postgres_server(), make_url(own_postgres_url).database) as copy_url:
         await check_growth([own_postgres_url, copy_url], valkey_url, planners.inflate_postgres_statistics)

@@ -12,6 +12,7 @@ from hatchling.build import build_sdist, build_wheel
 
 from tests.install.machine import ROOT, UV, Machine
 from tests.install.projects import requirements_on_our_names
+from tests.requirements import missing
 
 
 def _build(hook: Callable[[str], str], project: Path, folders: pytest.TempPathFactory) -> Path:
@@ -48,11 +49,11 @@ def registry() -> None:
         [UV, "pip", "compile", "--refresh", "-"], input="hiredis", capture_output=True, text=True, timeout=200
     )
     if probe.returncode:
-        pytest.skip(f"no package registry is reachable: {probe.stderr}")
+        missing(f"a reachable package registry: {probe.stderr}")
 
 
 @pytest.fixture
-def machine(starts_processes: None, registry: None, short_folder: Path) -> Machine:
+def machine(registry: None, short_folder: Path) -> Machine:
     return Machine(short_folder)
 
 

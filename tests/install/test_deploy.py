@@ -11,17 +11,18 @@ import pytest
 
 from tests.install import server
 from tests.install.machine import ROOT
+from tests.requirements import missing
 
 _ONLY_WITH_FAULTS = pytest.mark.skipif(not os.environ.get("FAULTS"), reason="set FAULTS=1 to run it")
 
 
 @pytest.fixture
-def can_create_a_server(starts_processes):
-    missing = [program for program in server.PROGRAMS if shutil.which(program) is None]
+def can_create_a_server():
+    lacking = [program for program in server.PROGRAMS if shutil.which(program) is None]
     if not missing and subprocess.run([*server.UNSHARE, "true"], check=False).returncode:
-        missing.append("the right to create namespaces")
-    if missing:
-        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(f"this machine lacks {missing}")
+        lacking.append("the right to create namespaces")
+    if lacking:
+        missing(", ".join(lacking))
 
 
 @pytest.mark.usefixtures("can_create_a_server")

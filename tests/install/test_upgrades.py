@@ -10,6 +10,7 @@ import pytest
 import emq
 from tests.install.bytecode import copy_bytecode
 from tests.install.machine import ROOT, Machine
+from tests.requirements import missing
 
 ONE_PACKAGE, TWO_PACKAGES = "80f80da", "2272a5b"
 PROJECTS = {ONE_PACKAGE: ["."], TWO_PACKAGES: ["packaging/emq", "."]}
@@ -19,7 +20,7 @@ INSTALL_SOURCES = ("install", "--no-deps", "--no-build-isolation")
 def unpack(machine: Machine, release: str) -> Path:
     """Return a folder with the sources of a release."""
     if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", release], capture_output=True).returncode:
-        pytest.skip(f"the Git history does not include {release}")
+        missing(f"the Git history of {release}")
     folder, archive = machine.folder / release, machine.folder / f"{release}.tar"
     machine.run("git", "-C", ROOT, "archive", f"--prefix={release}/", f"--output={archive}", release)
     machine.run("tar", "-xf", archive)

@@ -9,7 +9,7 @@ import pytest
 
 from tests.wording import message_text
 
-pytestmark = pytest.mark.game(secret=None, miniapp=True)
+pytestmark = [pytest.mark.slow, pytest.mark.game(secret=None, miniapp=True)]
 
 
 async def board_button(player):

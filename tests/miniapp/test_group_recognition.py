@@ -11,7 +11,7 @@ from codemojex.miniapp import groups, member_lookup
 from codemojex.store import schema
 from tests.play.makers import rows
 
-pytestmark = pytest.mark.game(secret="🍌🍓🍎🍇", miniapp=True)
+pytestmark = [pytest.mark.slow, pytest.mark.game(secret="🍌🍓🍎🍇", miniapp=True)]
 
 ADMITTED = "admitted"
 OUTSIDER = (403, "not_a_member")

@@ -13,7 +13,7 @@ from telegram import ChatMemberRestricted
 from codemojex.miniapp import groups
 from codemojex.play.rooms import group_links
 
-pytestmark = pytest.mark.game(secret="🍎🍌🍇🍓")
+pytestmark = [pytest.mark.slow, pytest.mark.game(secret="🍎🍌🍇🍓")]
 
 PERMISSIONS = [name for name in inspect.signature(ChatMemberRestricted).parameters if name.startswith("can_")]
 

@@ -49,6 +49,7 @@ def test_a_published_example_verifies_until_any_field_changes(key):
         assert verified_fields(urlencode(fields | {name: value + "0"}), key) is None
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("aiogram")
 def test_aiogram_accepts_and_rejects_the_same_init_data():
     from aiogram.utils.web_app import check_webapp_signature

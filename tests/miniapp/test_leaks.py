@@ -23,7 +23,10 @@ from codemojex.testing.setup import Servers, running_game
 from tests.flows.test_leaks import PLANTED, planted
 from tests.miniapp.scenes import KINDS, Request, error_of, requests, scene
 
-pytestmark = pytest.mark.game(secret=None, dice=7, usual="", at=datetime(2026, 12, 1, 12, tzinfo=UTC))
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.game(secret=None, dice=7, usual="", at=datetime(2026, 12, 1, 12, tzinfo=UTC)),
+]
 
 # The daily has one mode, and a player who is alone cannot play blind.
 GAMES = [

@@ -18,6 +18,9 @@ from codemojex.texts.catalog import Catalog
 from codemojex.texts.language import language
 from codemojex.texts.miniapp import export_strings
 
+pytestmark = pytest.mark.slow
+
+
 ORIGIN = "http://localhost/"  # every request is answered by `serve`, so nothing connects to it
 
 Run = Callable[..., Awaitable[Any]]

@@ -11,7 +11,7 @@ from codemojex.testing.participants import Participant
 from codemojex.texts.deep_links import game_payload
 from tests.miniapp.scenes import scene
 
-pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
+pytestmark = [pytest.mark.slow, pytest.mark.game(secret=None, dice=7, usual="")]
 
 
 def has_keys(message: Message, board: dict[str, Any]) -> bool:

@@ -16,6 +16,7 @@ from tests.wording import message_text
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="", at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 
 
+@pytest.mark.slow
 async def test_the_leaderboard_names_only_the_viewer_and_those_who_agreed(game, api):
     ada, bo, eve = [await game.person(name) for name in ("Ada", "Bo", "Eve")]
     for player in (ada, bo):
@@ -44,6 +45,7 @@ async def test_the_leaderboard_names_only_the_viewer_and_those_who_agreed(game, 
     assert (await api.ok(ada, "GET", "api/stats"))["games_until_rated"] == PROVISIONAL_GAMES - 1
 
 
+@pytest.mark.slow
 async def test_only_the_longer_periods_have_ratings(game, api):
     ada, empty = await game.person("Ada"), {"rows": [], "mine": None}
 
@@ -57,6 +59,7 @@ async def test_only_the_longer_periods_have_ratings(game, api):
         )
 
 
+@pytest.mark.slow
 async def test_a_player_below_the_top_rows_gets_their_own_row(game, api, monkeypatch):
     ada = await game.person("Ada")
     rival, mine = (
@@ -73,6 +76,7 @@ async def test_a_player_below_the_top_rows_gets_their_own_row(game, api, monkeyp
     }
 
 
+@pytest.mark.slow
 async def test_the_calendar_has_a_state_for_each_day_until_today(game, api):
     ada = await game.person("Ada")
     assert (await api.ok(ada, "GET", "api/stats"))["calendar"] == {

@@ -25,7 +25,7 @@ from tests.flows.test_gate import _change as change_gate
 from tests.miniapp.scenes import Request, assert_served, error_of, every_route, requests, scene
 from tests.wording import message_text
 
-pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
+pytestmark = [pytest.mark.slow, pytest.mark.game(secret=None, dice=7, usual="")]
 
 NOT_YOURS = {(403, "not_your_game"), (404, "no_such_game")}
 NOT_A_MEMBER = {(403, "not_a_member")}

@@ -9,6 +9,9 @@ from codemojex.play.people.players import is_known
 from codemojex.testing.game import Game
 from tests.miniapp.scenes import KINDS, Request, error_of, requests, scene
 
+pytestmark = pytest.mark.slow
+
+
 STARTS = {
     "POST api/games",
     "POST api/daily",

@@ -43,6 +43,7 @@ def test_every_listed_reason_is_raised_by_the_game_or_by_the_api():
     assert [reason for reason in own if f'"{reason}"' not in sources] == []
 
 
+@pytest.mark.slow
 async def test_a_session_describes_a_new_player_without_registering_them(game, api):
     ira = await game.person("<b>Ира</b>", language="ru")
     session = await api.ok(ira, "GET", "api/session")
@@ -63,6 +64,7 @@ async def test_a_session_describes_a_new_player_without_registering_them(game, a
         assert (await api.ok(ira, "GET", "api/session", start_param=start_param))["launch"] == launch
 
 
+@pytest.mark.slow
 async def test_game_can_be_played_from_start_to_finish_and_appears_in_the_stats(game, api):
     ada = await game.person("Ada")
     started = await play(api, ada, MISS)
@@ -87,6 +89,7 @@ async def test_game_can_be_played_from_start_to_finish_and_appears_in_the_stats(
     assert ada.chat.messages == []
 
 
+@pytest.mark.slow
 async def test_invalid_guess_is_explained_in_plain_text_and_uses_no_attempt(game, api):
     ada = await game.person("Ada")
     id = (await play(api, ada, MISS))["id"]
@@ -104,6 +107,7 @@ async def test_invalid_guess_is_explained_in_plain_text_and_uses_no_attempt(game
     assert len((await api.ok(ada, "GET", f"api/games/{id}"))["game"]["guesses"]) == 1
 
 
+@pytest.mark.slow
 async def test_hint_notes_and_give_up_requests_are_idempotent(game, api):
     ada = await game.person("Ada")
     started = (await api.ok(ada, "POST", "api/games", {"level": "hard", "mode": "classic"}))["game"]
@@ -125,6 +129,7 @@ async def test_hint_notes_and_give_up_requests_are_idempotent(game, api):
         assert (await api.ok(ada, "POST", f"{path}/give-up"))["game"]["ending"]["reason"] == "gave_up"
 
 
+@pytest.mark.slow
 async def test_the_daily_ends_with_a_streak_and_offers_a_reminder(game, api):
     ada = await game.person("Ada")
     id = (await api.ok(ada, "POST", "api/daily"))["game"]["id"]
@@ -144,6 +149,7 @@ async def test_the_daily_ends_with_a_streak_and_offers_a_reminder(game, api):
     assert (await api.ok(ada, "PUT", "api/reminder", {"enabled": False}))["enabled"] is False
 
 
+@pytest.mark.slow
 async def test_a_shared_result_matches_the_chat_and_starts_a_rivalry(game, api):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     id = (await play(api, ada, MISS, SECRET))["id"]
@@ -170,6 +176,7 @@ async def test_a_shared_result_matches_the_chat_and_starts_a_rivalry(game, api):
     assert (await api.request(bo, "POST", "api/challenges/NOPE")).error == (404, "no_such_challenge")
 
 
+@pytest.mark.slow
 async def test_links_open_the_chat_if_the_bot_has_no_main_mini_app(game, api):
     game.telegram.set_main_web_app(None)
     await game.app.watched.miniapp.services.bot.get_me()  # as the bot does periodically
@@ -179,6 +186,7 @@ async def test_links_open_the_chat_if_the_bot_has_no_main_mini_app(game, api):
     assert "?start=r_" in (await api.ok(ada, "PUT", "api/room"))["room"]["link"]
 
 
+@pytest.mark.slow
 async def test_sharing_falls_back_to_a_link_if_telegram_fails(game, api):
     ada = await game.person("Ada")
     id = (await play(api, ada, SECRET))["id"]
@@ -187,6 +195,7 @@ async def test_sharing_falls_back_to_a_link_if_telegram_fails(game, api):
     assert (shared["prepared_id"], "?startapp=c_" in shared["link"]) == (None, True)
 
 
+@pytest.mark.slow
 async def test_a_review_has_the_same_sentences_as_in_the_chat(game, api):
     ada = await game.person("Ada")
     id = (await play(api, ada, MISS, SECRET))["id"]
@@ -208,6 +217,7 @@ async def test_a_review_has_the_same_sentences_as_in_the_chat(game, api):
     assert 0 <= review["luck"] <= 99
 
 
+@pytest.mark.slow
 async def test_friends_join_a_room_play_and_leave(game, api):
     ada, blank = await game.person("Ada"), await game.person("\u3164")
     room = (await api.ok(ada, "PUT", "api/room"))["room"]

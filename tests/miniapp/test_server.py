@@ -56,6 +56,7 @@ def test_every_route_is_under_the_authenticated_prefix():
     assert len({route.name for route in ROUTES}) == len(ROUTES)
 
 
+@pytest.mark.slow
 async def test_bad_requests_get_a_json_error_and_no_log_line(game, api):
     ada = await game.person("Ada")
     logged = len(game.log.lines)
@@ -109,6 +110,7 @@ def short_body_timeout(monkeypatch):
     monkeypatch.setattr(bodies, "TIMEOUT_S", 0.02)
 
 
+@pytest.mark.slow
 async def test_malformed_http_is_answered_without_logging_the_launch_data(short_body_timeout, game, api):
     launch = api.init_data(await game.person("Ada")).encode()
     start = (
@@ -134,6 +136,7 @@ async def test_malformed_http_is_answered_without_logging_the_launch_data(short_
     assert game.log.lines[logged:] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "prefix",
     [
@@ -154,6 +157,7 @@ async def test_a_url_with_a_path_works_whether_or_not_the_proxy_strips_it(game, 
         assert (await api.request(ada, "GET", f"{root}api/session")).status == 200
 
 
+@pytest.mark.slow
 async def test_errors_use_accept_language_or_else_the_telegram_language(game, api):
     ira = await game.person("Ira", language="ru")
 
@@ -166,6 +170,7 @@ async def test_errors_use_accept_language_or_else_the_telegram_language(game, ap
     assert await message(None, "ru-RU,ru;q=0.9") == message_text("api-auth-missing", language="ru")
 
 
+@pytest.mark.slow
 async def test_a_database_outage_asks_the_client_to_retry(game, api, monkeypatch):
     ada = await game.person("Ada")
 
@@ -180,6 +185,7 @@ async def test_a_database_outage_asks_the_client_to_retry(game, api, monkeypatch
     assert (await api.request(ada, "GET", "api/session")).status == 200
 
 
+@pytest.mark.slow
 async def test_a_bug_is_logged_without_the_launch_data_and_not_shown_to_the_client(game, api, monkeypatch):
     ada = await game.person("Ada")
 
@@ -196,6 +202,7 @@ async def test_a_bug_is_logged_without_the_launch_data_and_not_shown_to_the_clie
     game.log.stream.truncate(game.log.stream.seek(0))  # the fixture fails a test that leaves errors
 
 
+@pytest.mark.slow
 async def test_a_bug_in_an_open_stream_ends_its_connection(game, api, monkeypatch):
     async def broken(*_):
         raise ZeroDivisionError
@@ -211,6 +218,7 @@ async def test_a_bug_in_an_open_stream_ends_its_connection(game, api, monkeypatc
     game.log.stream.truncate(game.log.stream.seek(0))
 
 
+@pytest.mark.slow
 async def test_an_action_finishes_after_its_client_disconnects(game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     request = asyncio.create_task(api.request(ada, "POST", "api/games"))
@@ -222,6 +230,7 @@ async def test_an_action_finishes_after_its_client_disconnects(game, api, monkey
     assert len(await game.played()) == 1
 
 
+@pytest.mark.slow
 async def test_a_client_is_asked_to_retry_while_the_database_hangs(game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     monkeypatch.setattr(server, "TIMEOUT_S", 0.01)
@@ -231,6 +240,7 @@ async def test_a_client_is_asked_to_retry_while_the_database_hangs(game, api, mo
     assert len(await game.played()) == 1
 
 
+@pytest.mark.slow
 async def test_requests_beyond_the_limit_are_refused_at_once(game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     monkeypatch.setattr(server, "MAX_IN_FLIGHT", 1)
@@ -241,6 +251,7 @@ async def test_requests_beyond_the_limit_are_refused_at_once(game, api, monkeypa
     assert (await first).status == 200
 
 
+@pytest.mark.slow
 async def test_waiting_reads_do_not_keep_a_player_from_acting(game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     monkeypatch.setattr(server, "MAX_IN_FLIGHT", 1)
@@ -252,6 +263,7 @@ async def test_waiting_reads_do_not_keep_a_player_from_acting(game, api, monkeyp
     assert (await read).status == 200
 
 
+@pytest.mark.slow
 async def test_a_read_that_times_out_makes_room_for_its_retry(game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     monkeypatch.setattr(server, "MAX_IN_FLIGHT", 1)
@@ -265,6 +277,7 @@ async def test_a_read_that_times_out_makes_room_for_its_retry(game, api, monkeyp
     assert (await retry).status == 200
 
 
+@pytest.mark.slow
 async def test_shutdown_refuses_connections_and_finishes_requests_in_flight(game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     request = asyncio.create_task(api.request(ada, "POST", "api/games"))
@@ -283,6 +296,7 @@ def short_grace(monkeypatch):
     monkeypatch.setattr(server, "_STOP_TIMEOUT_S", 0.02)
 
 
+@pytest.mark.slow
 async def test_shutdown_does_not_wait_for_a_stuck_request(short_grace, game, api, monkeypatch):
     ada, actions = await game.person("Ada"), HeldActions(api, monkeypatch)
     request = asyncio.create_task(api.request(ada, "POST", "api/games"))
@@ -292,6 +306,7 @@ async def test_shutdown_does_not_wait_for_a_stuck_request(short_grace, game, api
         await request
 
 
+@pytest.mark.slow
 async def test_a_port_in_use_is_a_startup_error(game, api):
     settings = game.app.settings.model_copy(update={"miniapp_listen": f"{api.host}:{api.port}"})
     async with contextlib.AsyncExitStack() as stack:
@@ -300,11 +315,13 @@ async def test_a_port_in_use_is_a_startup_error(game, api):
             await open_parts(stack, settings, ALL_ROLES, game.app.overrides)
 
 
+@pytest.mark.slow
 @pytest.mark.game(miniapp_url=None)
 async def test_mini_app_is_not_served_without_a_url(game):
     assert game.app.watched.miniapp is None
 
 
-def test_importing_the_bot_does_not_import_the_mini_app(starts_processes):
+@pytest.mark.slow
+def test_importing_the_bot_does_not_import_the_mini_app():
     probe = "import sys, codemojex.process.bot, codemojex.process.run; sys.exit('codemojex.miniapp' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", probe], check=False).returncode == 0

@@ -9,7 +9,7 @@ import pytest
 from codemojex.config.locales import LANGUAGES
 from tests.miniapp.scenes import scene
 
-pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
+pytestmark = [pytest.mark.slow, pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))]
 
 NO_REMINDER = {"enabled": False, "time": "19:00", "usual": True, "time_zone": "UTC"}
 

@@ -43,6 +43,7 @@ def test_each_payload_names_its_target_and_garbage_names_none():
         assert deep_links.parse_app_target(payload) == (target and deep_links.AppTarget(*target)), payload
 
 
+@pytest.mark.slow
 async def test_start_param_wins_over_the_query_which_cannot_select_a_group(game, api):
     group = await game.group("Fruit", "Ada")
     await group.ada.says("/new")
@@ -59,6 +60,7 @@ async def test_start_param_wins_over_the_query_which_cannot_select_a_group(game,
     assert signed["chat_link"] == group.app_link.partition("?")[0]
 
 
+@pytest.mark.slow
 async def test_choosing_a_theme_replaces_an_unplayed_game(game, api):
     ada = await game.person("Ada")
     session = await api.ok(ada, "GET", "api/session")
@@ -74,6 +76,7 @@ async def test_choosing_a_theme_replaces_an_unplayed_game(game, api):
         assert (await api.request(ada, "POST", "api/games", body)).error == (400, "bad_request")
 
 
+@pytest.mark.slow
 async def test_a_member_plays_solo_after_a_race_and_takes_part_in_the_next(game, api):
     playing = await scene(game, "room")
     ada, bo = playing.ada, await game.person("Bo")
@@ -92,6 +95,7 @@ async def test_a_member_plays_solo_after_a_race_and_takes_part_in_the_next(game,
     assert (await start(api, ada, solo=True))["id"] == solo["id"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way_back", [("POST", "api/room/games"), ("PUT", "api/room")], ids=" ".join)
 async def test_a_member_who_chooses_solo_during_a_race_can_return_to_it(game, api, way_back):
     playing = await scene(game, "room")

@@ -314,6 +314,7 @@ def _unknown(expression: str, samples: Samples) -> list[str]:
     return found
 
 
+@pytest.mark.slow
 async def test_every_alert_fires_on_its_failure_and_every_metric_can_be_nonzero(
     codemojex_queue: str, codemojex_databases: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

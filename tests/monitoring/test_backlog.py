@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from codemojex.monitoring.queries.backlog import Backlog, backlog
 from codemojex.play.admission import enqueued
 from codemojex.store.engine import open_store
@@ -32,6 +34,7 @@ async def test_backlog_counts_pending_work_and_reports_the_age_of_the_oldest_ite
     assert found.pending_since == min(row.created_at for row in waiting)
 
 
+@pytest.mark.matrix
 async def test_backlog_queries_do_not_scan_the_history(own_postgres_url):
     """With many delivered guesses and few pending ones, the planner must choose the partial indexes."""
     store = open_store(own_postgres_url)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import os
-import shutil
 import ssl
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -26,6 +25,7 @@ from codemojex.net.webhook_challenge import CHALLENGE_HEADER, PROOF_HEADER, SECR
 from codemojex.upkeep.backups.catalog import Failure
 from codemojex.upkeep.backups.status import BackupStatus
 from tests.emq.core.topologies import make_certificate
+from tests.requirements import require_program
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)
 TOKEN = "7:token"
@@ -88,9 +88,10 @@ async def test_a_failed_connection_is_a_problem_only_on_a_machine_that_has_conne
     assert await levels(PublicChecks(configured, None)) == {Level.NOTE}
 
 
-@pytest.mark.usefixtures("starts_processes")
-@pytest.mark.skipif(shutil.which("openssl") is None, reason="this machine has no openssl")
+@pytest.mark.slow
 async def test_certificate_is_verified_against_ssl_cert_file(tmp_path, monkeypatch):
+    require_program("openssl")
+
     async def answer(_: web.BaseRequest) -> web.Response:
         return web.Response(status=415, text="the content type must be JSON")
 

@@ -87,7 +87,7 @@ def test_charts_show_rate_depth_and_p90_latency() -> None:
     assert ">-<" in reply
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_console_command_serves_pages_while_the_database_is_unavailable(
     valkey_url, short_folder
 ) -> None:

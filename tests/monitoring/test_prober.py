@@ -13,6 +13,8 @@ from codemojex.store.engine import open_store
 from tests.databases import own_postgres_url, postgres_url  # noqa: F401  fixtures by import
 from tests.play.makers import T0
 
+pytestmark = pytest.mark.matrix
+
 
 def make_prober(store: Any) -> Prober:
     return Prober(SimpleNamespace(store=store, clock=lambda: T0))  # type: ignore[arg-type]

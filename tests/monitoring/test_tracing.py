@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import time
 
+import pytest
 from prometheus_client import CollectorRegistry
 
 from codemojex.monitoring.metrics import LatencyCollector
@@ -15,6 +16,7 @@ from tests.play.makers import NEAR
 from tests.system.deployment import until
 
 
+@pytest.mark.slow
 async def test_guess_is_logged_and_timed_at_every_stage(game: Game) -> None:
     ada = await game.person("Ada")
     await ada.says("/new")
@@ -51,6 +53,7 @@ async def test_guess_is_logged_and_timed_at_every_stage(game: Game) -> None:
     assert registry.get_sample_value("codemojex_send_seconds_count") == 2
 
 
+@pytest.mark.slow
 async def test_a_flow_step_waits_for_the_notifier_to_finish_after_its_commit(game, monkeypatch):
     monkeypatch.setattr(wal, "_fsync", lambda _: time.sleep(0.1))  # a commit is visible before it returns
     ada = await game.person("Ada")

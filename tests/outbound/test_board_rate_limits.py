@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from itertools import pairwise
 
+import pytest
+
 from codemojex.game.modes import Mode
 from codemojex.local.telegram.model import EventKind
 from codemojex.outbound.limits.rate_limits import Budgets
@@ -59,6 +61,7 @@ async def test_backlog_of_results_does_not_delay_other_messages_in_the_group(har
     assert len(match.requests(EDIT)) == 3
 
 
+@pytest.mark.slow
 async def test_sixty_guesses_are_coalesced_into_a_few_edits_without_delaying_other_chats(
     harness: Harness,
 ) -> None:

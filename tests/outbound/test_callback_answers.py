@@ -76,6 +76,7 @@ async def test_expired_tap_does_not_affect_other_answers(telegram: LocalTelegram
         await until(lambda: (answers.sent, answers.failed) == (1, 1))
 
 
+@pytest.mark.slow
 async def test_slow_answer_does_not_delay_others(telegram: LocalTelegram) -> None:
     ada = telegram.person("Ada", known=True)
     message = await send_button(telegram, ada)

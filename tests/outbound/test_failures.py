@@ -310,6 +310,7 @@ async def test_connection_that_breaks_before_the_response_uses_an_attempt(harnes
     assert (await harness.row(ref)).sends == 2
 
 
+@pytest.mark.slow
 async def test_response_that_times_out_counts_as_lost(harness: Harness) -> None:
     ada = await harness.person()
     harness.tg.hang("sendMessage", ada.id)
@@ -327,6 +328,7 @@ async def test_response_that_times_out_counts_as_lost(harness: Harness) -> None:
 PAGE = "<html><body>Please log in</body></html>"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("status", "body"),
     [

@@ -148,6 +148,7 @@ async def test_announce_enqueues_each_job_once_when_retried_after_a_cut(valkey_u
         assert await count_wakeups(conn, queue) == 801
 
 
+@pytest.mark.slow
 async def test_waker_retries_until_the_queue_is_available(own_real_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         lanes = CountedLanes(conn, queue)
@@ -196,6 +197,7 @@ async def test_waker_enqueues_only_the_latest_notice_of_a_chat(valkey_url: str, 
         assert await admin.job(later.id) is not None
 
 
+@pytest.mark.slow
 async def test_waker_flushes_on_stop_and_returns_even_if_the_queue_is_down(
     own_real_server: ServerProcess, queue: str
 ) -> None:

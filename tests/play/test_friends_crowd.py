@@ -29,6 +29,7 @@ from codemojex.store.engine import open_store
 from tests.clients import plain_http_bot
 from tests.play.actions.front_end import Dispatched, new_runner
 from tests.play.makers import T0, mint, rows
+from tests.servers import in_matrix
 from tests.statements import sent_by
 
 SENDER_ID, FIRST_CROWD_ID, FIRST_VISITOR_ID = 500, 1_000_000, 2_000_000
@@ -185,9 +186,10 @@ async def request_costs(front_ends, token, first_visitor_id):
     return costs
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("own_database_url", "is_analyzed_early"),
-    [("sqlite", False), ("own_postgres", False), ("own_postgres", True)],
+    [("sqlite", False), in_matrix("own_postgres", False), in_matrix("own_postgres", True)],
     indirect=["own_database_url"],
 )
 async def test_requests_cost_the_same_with_a_crowd_of_ten_thousand(
@@ -240,6 +242,7 @@ async def friend_ids(store, player_id):
     return {each.player_id for each in await store.read(lambda tx: friendships.friends_of(tx, player_id))}
 
 
+@pytest.mark.matrix
 async def test_concurrent_additions_never_exceed_the_limit(processes):
     """The sender accepts others' links while visitors accept the sender's. All compete for the last place."""
     first = processes[0]
@@ -279,6 +282,7 @@ def pause_first_additions(monkeypatch, pause):
     monkeypatch.setattr(friendships, "add", paused_add)
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("front_end", ["chat", "app"])
 async def test_players_who_accept_each_others_links_at_once_become_friends(processes, monkeypatch, front_end):
     one, other, *_ = processes
@@ -299,6 +303,7 @@ async def test_players_who_accept_each_others_links_at_once_become_friends(proce
     assert len(replies) == (2 if front_end == "chat" else 0)
 
 
+@pytest.mark.matrix
 async def test_a_link_is_unavailable_if_its_sender_is_forgotten_while_it_is_accepted(processes, monkeypatch):
     one, other, *_ = processes
     token, _ = [await one.register(id) for id in (1, 2)]

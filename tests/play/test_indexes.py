@@ -263,18 +263,21 @@ RUNS = [
 SMALL_TABLES = ("poison", "requests", "bans", "deployment")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("run", RUNS)
 async def test_no_runtime_query_scans_a_whole_table_on_sqlite(sqlite_url, run):
     """SQLite's plans do not depend on the number of rows."""
     assert await _full_scans(sqlite_url, run) == set()
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("run", RUNS)
 async def test_no_runtime_query_scans_a_whole_table_on_postgresql(own_postgres_url, run):
     """PostgreSQL's plans depend on the data, so the database is filled first."""
     assert await _full_scans(own_postgres_url, run, history_size=5_000) == set()
 
 
+@pytest.mark.matrix
 async def test_app_queries_use_indexes_when_planned_on_a_new_postgresql_database(own_postgres_url):
     """A prepared statement keeps its plan while the tables grow, until they are first analyzed."""
     store = open_store(own_postgres_url)

@@ -57,6 +57,7 @@ async def _assert_audit_passes(table):
     assert report.violations == []
 
 
+@pytest.mark.slow
 async def test_earliest_admitted_crack_is_the_only_winner_in_any_scoring_order(crowd):
     for round_ in range(ROUNDS[crowd.kind]):
         # Five guesses in random order, at least one of them a crack.
@@ -86,6 +87,7 @@ async def test_earliest_admitted_crack_is_the_only_winner_in_any_scoring_order(c
     await _assert_audit_passes(table)
 
 
+@pytest.mark.slow
 async def test_first_admitted_of_two_simultaneous_cracks_wins(crowd):
     """Their guesses are admitted at once, then scored by two workers at once, and by a third that got both."""
     people = [Person(7_300_000_000 + n, f"P{n}") for n in range(3)]

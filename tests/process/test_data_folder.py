@@ -84,7 +84,7 @@ async def test_process_that_needs_no_local_files_does_not_create_the_home_folder
 
 
 @pytest.fixture
-async def upgraded(starts_processes, short_folder, database_url, store):
+async def upgraded(short_folder, database_url, store):
     """The settings of bot 7, which has used its database and has no token in its environment."""
     await store.transact(lambda tx: deployment.claim_owner(tx, 7))
     return read_settings(
@@ -92,6 +92,7 @@ async def upgraded(starts_processes, short_folder, database_url, store):
     )
 
 
+@pytest.mark.slow
 @on_sqlite
 async def test_an_upgraded_deployment_keeps_its_jobs_dead_letters_and_paused_lanes(upgraded):
     async with open_queue_server(upgraded) as (conn, _):
@@ -112,6 +113,7 @@ async def test_an_upgraded_deployment_keeps_its_jobs_dead_letters_and_paused_lan
         assert await GuessLanes(guard.connections.queue, "cm").paused() == [5]
 
 
+@pytest.mark.slow
 @on_sqlite
 @pytest.mark.parametrize(("their_queue", "folder"), [("cm", "bots/7"), ("theirs", ".")])
 async def test_upgraded_bots_share_an_embedded_server_only_if_their_queue_names_differ(

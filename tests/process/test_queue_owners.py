@@ -61,6 +61,7 @@ async def test_one_of_two_simultaneous_bots_gets_all_queues(server_url, queue):
     await assert_one_owner(server_url, queue)
 
 
+@pytest.mark.matrix
 async def test_one_of_two_simultaneous_bots_gets_all_queues_on_a_cluster(cluster_url, queue):
     await assert_one_owner(cluster_url, queue)
 
@@ -195,6 +196,7 @@ async def test_a_process_without_a_bot_stops_when_another_bot_claims_its_queue(c
         await asyncio.wait_for(guard.run(), 30)
 
 
+@pytest.mark.slow
 @on_sqlite
 async def test_out_of_memory_server_does_not_stop_the_queue_owner(own_real_server, store, queue):
     await store.transact(lambda tx: deployment.claim_owner(tx, LIVE))

@@ -153,7 +153,7 @@ async def test_cancellation_is_not_lost_when_it_coincides_with_the_stop_event():
     assert working.cancelled()
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_server_guard_learns_of_an_exit_without_polling(tmp_path, monkeypatch):
     monkeypatch.setattr(server_guard, "_CHECK_INTERVAL_S", 3_600)
     server = await EmbeddedServer.start(tmp_path, persist=False)

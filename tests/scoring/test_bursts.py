@@ -22,6 +22,9 @@ from tests.play.makers import WRONG, Table, group, open_table, rows
 from tests.proxy import FaultProxy
 from tests.system.deployment import until
 
+pytestmark = pytest.mark.core
+
+
 FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
 
 

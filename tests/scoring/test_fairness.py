@@ -126,6 +126,7 @@ async def flood_then_others(store: Store, pipeline: Scoring, flood: int) -> int:
     return len(pipeline.batches)
 
 
+@pytest.mark.slow
 async def test_players_behind_a_flood_are_all_scored_in_the_next_batch(
     store: Store, valkey_url: str, queue: str
 ) -> None:
@@ -142,6 +143,7 @@ async def test_players_behind_a_flood_are_all_scored_in_the_next_batch(
         assert announced.count(ADA.id) == BATCH - len(OTHERS)
 
 
+@pytest.mark.slow
 async def test_without_lanes_players_wait_for_the_whole_flood(
     store: Store, valkey_url: str, queue: str
 ) -> None:

@@ -73,6 +73,7 @@ async def test_guess_that_cannot_be_scored_does_not_fail_its_batch(store, valkey
         assert (await conn.queue(queue).admin.counts()).dead == 1
 
 
+@pytest.mark.matrix
 async def test_locked_row_delays_only_its_own_guess(own_postgres_url, valkey_url, queue, monkeypatch):
     monkeypatch.setattr(postgres, "LOCK_TIMEOUT_S", 0.2)
     monkeypatch.setattr(scoring, "_LOCKED_RETRY_MS", 200)

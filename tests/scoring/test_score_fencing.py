@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 import emq
 from codemojex.play.lifecycle import scores
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, NEAR, group, rows
+
+pytestmark = pytest.mark.core
 
 
 async def test_guess_whose_lease_is_lost_during_the_transaction_is_not_written(

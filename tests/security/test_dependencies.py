@@ -107,7 +107,7 @@ def _audit(url: str, folder: Path) -> subprocess.CompletedProcess[str]:
 VULNERABILITY = {"id": "PYSEC-1", "fixed_in": ["9.9"], "withdrawn": None}
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_dependency_audit_fails_on_a_vulnerability_and_names_the_fixed_version(tmp_path):
     with _registry(
         200, {"vulnerabilities": [VULNERABILITY, {**VULNERABILITY, "id": "PYSEC-2", "withdrawn": "2026"}]}
@@ -125,7 +125,7 @@ def test_dependency_audit_fails_on_a_vulnerability_and_names_the_fixed_version(t
     assert "hush-hush" not in run.stdout + run.stderr
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_dependency_audit_passes_without_known_vulnerabilities(tmp_path):
     with _registry(200, {"vulnerabilities": []}) as (address, _):
         run = _audit(f"http://{address}", tmp_path)
@@ -133,7 +133,7 @@ def test_dependency_audit_passes_without_known_vulnerabilities(tmp_path):
     assert "2 pinned versions were looked up, 0 vulnerabilities" in run.stdout
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("status", "answer"), [(404, b""), (200, b"<html>"), (200, {"info": {}}), (200, []), (503, b"")]
 )
@@ -145,7 +145,7 @@ def test_dependency_audit_is_skipped_if_the_registry_has_no_vulnerability_data(t
     assert address.partition("/")[0] not in run.stdout
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize("url", ["http://127.0.0.1:1/simple", "file:///nowhere/simple"])
 def test_dependency_audit_is_skipped_if_the_registry_is_unreachable(tmp_path, url):
     run = _audit(url, tmp_path)

@@ -159,6 +159,7 @@ async def test_tls_is_refused_at_once(echo):
     assert await (await echo.connect(b"\x16\x03\x01")).status() == 400
 
 
+@pytest.mark.slow
 @served()
 async def test_slow_headers_get_408_and_a_silent_client_is_disconnected(echo, monkeypatch):
     reused = await echo.connect()

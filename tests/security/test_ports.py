@@ -70,7 +70,7 @@ def _send(port: int, request: bytes) -> bytes:
 
 
 @pytest.fixture
-def play_pid(starts_processes: None, short_folder: Path, request: pytest.FixtureRequest) -> Iterator[int]:
+def play_pid(short_folder: Path, request: pytest.FixtureRequest) -> Iterator[int]:
     """Run `codemojex play` in the terminal or with --web, and yield its pid."""
     words, settings = request.param
     output = short_folder / "said"
@@ -97,6 +97,7 @@ def play_pid(starts_processes: None, short_folder: Path, request: pytest.Fixture
         game.terminate()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("play_pid", "listening", "mini_apps"),
     [(((), {"EMQ_SERVER": "fakeredis"}), 1, 0), ((("--web",), {}), 3, 1)],

@@ -25,7 +25,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.play.makers import NONCE, SECRET, open_table
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.servers import Kind, ServerProcess, require_server
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
 HOOK_SECRET = "plantedWebhookSecret-0001"
@@ -149,8 +149,7 @@ def test_no_secret_is_printed_when_the_database_rejects_the_password(
 @pytest.fixture(scope="module")
 def wrong_password_url() -> Iterator[str]:
     """The URL of a queue server, with the wrong password."""
-    if binary_of(Kind.VALKEY) is None:
-        pytest.skip("this machine has no valkey")
+    require_server(Kind.VALKEY)
     with tempfile.TemporaryDirectory(prefix="emq-") as folder:
         server = ServerProcess(Kind.VALKEY, Path(folder)).start()
         server.command("CONFIG", "SET", "requirepass", "another")
@@ -158,7 +157,7 @@ def wrong_password_url() -> Iterator[str]:
         server.stop()
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize("words", CODEMOJEX, ids=" ".join)
 def test_no_secret_is_printed_when_the_queue_rejects_the_password(
     short_folder, monkeypatch, capfd, words, wrong_password_url, sqlite_url

@@ -9,6 +9,9 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
+
 ROOT = Path(__file__).parents[2]
 FILES = sorted(path for folder in ("codemojex", "emq", "alembic") for path in (ROOT / folder).rglob("*.py"))
 

@@ -12,6 +12,9 @@ from bench.worst_requests.cases import FILLERS, worst_case_variants
 from bench.worst_requests.listeners import ordinary_requests, send_request
 from codemojex.testing.setup import Setup
 
+pytestmark = pytest.mark.slow
+
+
 STRIDE = 19
 
 

@@ -28,6 +28,7 @@ def clock_ahead(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(clock, "machine_time", lambda: datetime.now(UTC) + timedelta(hours=2))
 
 
+@pytest.mark.matrix
 async def test_shared_clock_follows_the_server_and_warns_once_about_skew(
     postgres: Store, clock_ahead: None
 ) -> None:
@@ -53,6 +54,7 @@ async def test_shared_clock_uses_the_machine_time_on_sqlite(sqlite_url: str) -> 
     await store.aclose()
 
 
+@pytest.mark.matrix
 async def test_shared_clock_keeps_the_server_time_during_an_outage(
     postgres: Store, clock_ahead: None
 ) -> None:

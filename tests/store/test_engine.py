@@ -40,6 +40,7 @@ async def test_transact_and_read_return_the_functions_result(store):
     assert await store.transact(one) == await store.read(one) == 1
 
 
+@pytest.mark.matrix
 async def test_durable_flag_overrides_the_servers_synchronous_commit(own_postgres_url):
     """Telegram discards an update once it is acknowledged, so a server crash must not undo its commit."""
     # The database's own default is asynchronous commit.
@@ -58,6 +59,7 @@ async def test_durable_flag_overrides_the_servers_synchronous_commit(own_postgre
     assert found == ["off", "on"] * 2
 
 
+@pytest.mark.matrix
 async def test_url_can_turn_off_synchronous_commit(postgres_url):
     store = open_store(postgres_url)
     assert "synchronous_commit" in postgres_url
@@ -204,6 +206,7 @@ async def test_transact_raises_store_down_if_every_attempt_conflicts(store):
         await store.transact(conflict, attempts=3)
 
 
+@pytest.mark.matrix
 async def test_deadlocked_transactions_both_commit(postgres_url):
     """PostgreSQL resolves the deadlock by aborting one transaction, which is then retried."""
     store = open_store(postgres_url)
@@ -228,6 +231,7 @@ async def test_deadlocked_transactions_both_commit(postgres_url):
     await store.aclose()
 
 
+@pytest.mark.slow
 async def test_locked_sqlite_file_raises_store_down_after_the_last_attempt(sqlite_url, monkeypatch):
     monkeypatch.setattr("codemojex.store.sqlite.BUSY_TIMEOUT_MS", 20)
     store = open_store(sqlite_url)
@@ -271,6 +275,7 @@ async def test_file_that_is_not_a_database_raises_store_down(tmp_path: Path):
     await store.aclose()
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("option", ["colour=blue", "connect_timeout=soon", "sslmode=maybe", "keepalives=x"])
 async def test_invalid_driver_option_raises_malformed_url(postgres_url, option):
     store = open_store(f"{postgres_url}&{option}")
@@ -287,6 +292,7 @@ def _disconnect_all(postgres_url):
         )
 
 
+@pytest.mark.matrix
 async def test_transact_reconnects_if_an_idle_connection_was_closed(postgres_url):
     store = open_store(postgres_url)
     await store.transact(lambda tx: _add_players(tx, _person(1)))
@@ -296,6 +302,7 @@ async def test_transact_reconnects_if_an_idle_connection_was_closed(postgres_url
     await store.aclose()
 
 
+@pytest.mark.matrix
 async def test_disconnect_during_a_transaction_raises_store_down_and_rolls_back(postgres_url):
     store = open_store(postgres_url)
 
@@ -347,6 +354,7 @@ def test_open_store_does_not_connect_or_create_a_file(tmp_path):
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.matrix
 def test_store_works_on_uvloop(sqlite_url, postgres_url):
     uvloop = pytest.importorskip("uvloop")
 
@@ -364,7 +372,7 @@ def test_store_works_on_uvloop(sqlite_url, postgres_url):
         assert runner.run(both()) == [["Ada"], ["Ada"]]
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_commit_survives_a_killed_process(database_url, tmp_path):
     import os
     import sys
@@ -389,6 +397,7 @@ async def test_commit_survives_a_killed_process(database_url, tmp_path):
     await store.aclose()
 
 
+@pytest.mark.matrix
 async def test_a_reader_cannot_write_on_postgresql(postgres_url):
     store = open_store(postgres_url)
     with pytest.raises(StoreDown):

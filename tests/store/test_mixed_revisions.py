@@ -73,6 +73,7 @@ def test_migrations_after_the_oldest_compatible_revision_are_additive(oldest):
     assert list(incompatibilities(oldest, schema_at(revision.head()))) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "change",
     [
@@ -119,7 +120,7 @@ def test_upgrade_succeeds_after_a_downgrade_by_version_0_2(own_database_url):
         assert (version_table.read_revision(tx), revision.differences(tx)) == (revision.head(), [])
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_backup_of_an_upgraded_database_made_by_version_0_2_can_be_restored(
     oldest, postgres_url, empty_postgres_url, tmp_path
 ):
@@ -134,7 +135,7 @@ def test_backup_of_an_upgraded_database_made_by_version_0_2_can_be_restored(
         assert (version_table.read(tx), revision.differences(tx)) == ((revision.head(), "0030"), [])
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_backup_that_lacks_only_one_of_the_newer_tables_is_refused(
     oldest, postgres_url, empty_postgres_url, tmp_path
 ):
@@ -196,6 +197,7 @@ async def test_a_newer_revision_that_removed_something_is_refused(own_database_u
         await asyncio.to_thread(revision.upgrade, own_database_url)
 
 
+@pytest.mark.matrix
 def test_backup_refuses_a_newer_revision_rather_than_omit_its_tables(own_postgres_url, tmp_path):
     migrate_to_the_future(own_postgres_url, "0030")
 

@@ -57,6 +57,7 @@ def _libpq_url(url: str) -> str:
     return make_url(url).set(drivername="postgresql").render_as_string(hide_password=False)
 
 
+@pytest.mark.matrix
 async def test_transaction_continues_after_a_lock_timeout_in_a_savepoint(locked_url):
     store = open_store(locked_url)
 
@@ -74,6 +75,7 @@ async def test_transaction_continues_after_a_lock_timeout_in_a_savepoint(locked_
     await store.aclose()
 
 
+@pytest.mark.matrix
 async def test_lock_timeout_raises_store_locked_and_says_how_to_find_the_holder(locked_url):
     store = open_store(locked_url)
     with pytest.raises(StoreLocked) as locked:
@@ -97,18 +99,21 @@ def unprivileged_url(own_postgres_url: str) -> Iterator[str]:
             owner.execute(f"DROP ROLE {name}")
 
 
+@pytest.mark.matrix
 async def test_permission_error_says_which_privileges_to_grant(unprivileged_url):
     message = await _outage_message(unprivileged_url, "SELECT * FROM players")
     assert "Grant SELECT" in message
     assert "permission denied" in message
 
 
+@pytest.mark.matrix
 async def test_connection_limit_is_reported(unprivileged_url, own_postgres_url):
     with psycopg.connect(_libpq_url(own_postgres_url), autocommit=True) as owner:
         owner.execute(f"ALTER ROLE {make_url(unprivileged_url).username} CONNECTION LIMIT 0")
     assert "has no free connections. Find" in await _outage_message(unprivileged_url)
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     ("part", "expected"),
     [
@@ -121,12 +126,14 @@ async def test_rejected_connection_error_says_which_part_of_the_url_is_wrong(pos
     assert expected in await _outage_message(url.render_as_string(hide_password=False))
 
 
+@pytest.mark.matrix
 async def test_read_only_database_error_points_to_the_primary(postgres_url):
     url = make_url(postgres_url).update_query_dict({"options": "-c default_transaction_read_only=on"})
     message = await _outage_message(url.render_as_string(hide_password=False), "DELETE FROM players")
     assert "at the primary" in message
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     ("state", "expected"),
     [
@@ -170,6 +177,7 @@ async def test_read_only_sqlite_file_is_reported(sqlite_url):
     await store.aclose()
 
 
+@pytest.mark.slow
 async def test_locked_sqlite_file_error_says_how_to_find_the_holder(sqlite_url, monkeypatch):
     monkeypatch.setattr("codemojex.store.sqlite.BUSY_TIMEOUT_MS", 20)
     path = make_url(sqlite_url).database

@@ -9,6 +9,8 @@ from sqlalchemy.util import greenlet_spawn
 
 from codemojex.store.engine import open_store
 
+pytestmark = pytest.mark.matrix
+
 
 @pytest.fixture
 def pooler(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -10,6 +10,9 @@ from codemojex.store.engine import open_store
 from codemojex.store.schema import players, rooms
 from codemojex.store.statements import in_list
 
+pytestmark = pytest.mark.matrix
+
+
 _WITH_ROOMS = (
     select(players.c.id).join(rooms, rooms.c.chat_id == players.c.id).where(in_list(players.c.id, "ids"))
 )

@@ -220,6 +220,7 @@ async def test_upgrade_waits_for_a_writer_of_a_new_sqlite_file(tmp_path):
     other.close()
 
 
+@pytest.mark.matrix
 async def test_blocked_upgrade_does_not_block_other_writers_for_long(own_postgres_url):
     # The upgrade must create an index on a table that an open transaction has locked.
     server = conninfo(make_url(own_postgres_url))
@@ -242,6 +243,7 @@ async def test_blocked_upgrade_does_not_block_other_writers_for_long(own_postgre
         assert "ix_guesses_waiting" in await upgrade
 
 
+@pytest.mark.matrix
 def test_an_upgrade_waits_for_a_lock_until_postgresql_cancels_an_autovacuum(postgres_url):
     # The server cancels an autovacuum only when it has blocked another session for `deadlock_timeout`.
     query = text(

@@ -15,7 +15,7 @@ from tests.play.makers import T0, rows
 from tests.proxy import FaultProxy
 from tests.system.deployment import until
 
-pytestmark = pytest.mark.timeout(120)
+pytestmark = [pytest.mark.matrix, pytest.mark.timeout(120)]
 
 
 @pytest.fixture(autouse=True)

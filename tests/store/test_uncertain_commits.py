@@ -16,6 +16,7 @@ def add_player(tx: Connection) -> None:
     tx.execute(schema.players.insert().values(id=1, first_name="Ada", created_at=T0, seen_at=T0))
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("at_commit", [False, True], ids=["before COMMIT", "at COMMIT"])
 async def test_broken_connection_raises_uncertain_commit_only_during_the_commit(
     postgres_url: str, at_commit: bool

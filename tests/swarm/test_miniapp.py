@@ -130,7 +130,6 @@ async def test_latency_of_a_guess_that_waits_for_a_free_player_counts_from_its_d
     assert players.reviews == players.endings.total() > 0
 
 
-@pytest.mark.usefixtures("starts_processes")
 async def test_every_guess_is_pushed_once_and_no_chat_message_is_sent():
     options = SwarmOptions(miniapp=True, shares=Shares(1, 0, 1), players=4, rate=2, seconds=2, patience_s=200)
 

@@ -30,7 +30,6 @@ class RecordingDisplay:
         self.seconds.append(snapshot)
 
 
-@pytest.mark.usefixtures("starts_processes")
 async def test_every_guess_is_admitted_scored_delivered_and_seen(database_url):
     display = RecordingDisplay()
     options = SwarmOptions(
@@ -58,7 +57,6 @@ async def test_every_guess_is_admitted_scored_delivered_and_seen(database_url):
     assert display.seconds[-1].admitted is not None
 
 
-@pytest.mark.usefixtures("starts_processes")
 async def test_an_upgrade_replaces_every_process_while_people_play(database_url, short_folder):
     # A wrapper script, which the swarm takes for another installation.
     older = short_folder / "python"
@@ -108,7 +106,6 @@ def test_command_rejects_bad_options_without_a_traceback(words, expected, short_
     assert "Traceback" not in run.stderr
 
 
-@pytest.mark.usefixtures("starts_processes")
 async def test_the_command_prints_its_report_as_json():
     words = ("--rate", "5", "--seconds", "2", "--players", "6", "--daily", "0", "--groups", "0", "--json")
     words += ("--notifiers", "1", "--shards", "2", "--latency-ms", "50")

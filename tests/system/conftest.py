@@ -12,7 +12,6 @@ from tests.system.deployment import Deployment
 
 @pytest.fixture
 async def deployment(
-    starts_processes: None,
     short_folder: Path,
     database_url: str,
     valkey_url: str,
@@ -30,7 +29,7 @@ async def deployment(
 
 
 @pytest.fixture
-async def watched(starts_processes, short_folder, sqlite_url, redis7_url, queue) -> AsyncIterator[Deployment]:
+async def watched(short_folder, sqlite_url, redis7_url, queue) -> AsyncIterator[Deployment]:
     """A deployment on SQLite and Redis 7 whose processes serve /ready and /metrics."""
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify"}
     made = Deployment(short_folder, sqlite_url, redis7_url, names | {"OPS_LISTEN": "127.0.0.1:0"})

@@ -67,7 +67,6 @@ BAD_SETTINGS = [
 ]
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("command", ["worker", "bot"])
 @pytest.mark.parametrize(
     ("settings", "words"), BAD_SETTINGS, ids=[str(*one[0]) + str(n) for n, one in enumerate(BAD_SETTINGS)]
@@ -86,13 +85,11 @@ def test_a_bot_without_a_token_says_where_to_get_one(migrated, command):
     _assert_one_line_error(run_codemojex(command, home=migrated), "TELEGRAM_TOKEN", "@BotFather")
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("words", [("worker",), ("audit", "--json"), ("db", "check")])
 def test_database_without_tables_suggests_db_upgrade(short_folder, words):
     _assert_one_line_error(run_codemojex(*words, home=short_folder), "codemojex db upgrade")
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("words", [("worker",), ("audit",), ("db", "check")])
 def test_newer_schema_asks_for_a_newer_version(migrated, words):
     engine = create_engine(f"sqlite:///{migrated / 'codemojex.sqlite3'}")
@@ -177,7 +174,6 @@ def test_usage_error_is_one_line_with_exit_code_2(short_folder, words, expected)
     assert run.stdout == ""
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_help_lists_every_command_in_section_order(short_folder):
     run = codemojex("--help", home=short_folder)
 
@@ -216,7 +212,6 @@ def test_doctor_warns_about_a_world_readable_env_file(migrated):
     assert "chmod" not in closed.stdout
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_queue_command_uses_the_configured_server(migrated, valkey_url, queue):
     # With REDIS_URL in .env, which emq itself does not read, and then with the embedded server.
     (migrated / ".env").write_text(f"REDIS_URL={valkey_url}\n")
@@ -255,7 +250,6 @@ def test_home_folder_is_created_only_when_needed_and_is_reported(short_folder):
     assert str(short_folder / "tpyo" / "home") in deep.stderr
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_pausing_an_unknown_player_prints_a_warning(migrated, valkey_url, queue):
     engine = create_engine(f"sqlite:///{migrated / 'codemojex.sqlite3'}")
     with engine.begin() as tx:
@@ -279,7 +273,6 @@ def test_pausing_an_unknown_player_prints_a_warning(migrated, valkey_url, queue)
     assert "codemojex player resume 78" in unknown.stderr
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_bash_completes_queue_subcommands(short_folder):
     # The script that --install-completion installs for bash.
     script = run_codemojex(home=short_folder, _CODEMOJEX_COMPLETE="source_bash").stdout

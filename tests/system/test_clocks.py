@@ -28,7 +28,6 @@ async def deployment(
         await made.close()
 
 
-@pytest.mark.usefixtures("starts_processes")
 async def test_worker_with_a_fast_clock_does_not_end_games_early(deployment: Deployment) -> None:
     deployment.start("bot")
     ada = await deployment.person("Ada")

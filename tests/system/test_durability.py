@@ -12,6 +12,7 @@ import sys
 
 import pytest
 
+from tests.requirements import missing
 from tests.system.deployment import on_sqlite, until
 from tests.system.test_webhook import with_webhook
 
@@ -25,7 +26,7 @@ def traced_bot(deployment, trace):
     calls = "trace=pwrite64,fdatasync,write,writev,sendto,sendmsg"
     strace = ["strace", "--seccomp-bpf", "-f", "-y", "-s", "4096", "-e", calls, "-o", str(trace)]
     if not shutil.which("strace") or subprocess.run([*strace, "true"], check=False).returncode:
-        pytest.skip("strace is not available")
+        missing("a working strace")
     command = [*strace, sys.executable, "-m", "codemojex", "bot", "--no-notifier"]
     environment = deployment.environment | {"SWEEP_SECONDS": "60"}
     with subprocess.Popen(command, env=environment, cwd=deployment.folder, start_new_session=True) as bot:

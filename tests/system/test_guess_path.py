@@ -22,6 +22,7 @@ async def all_delivered(deployment: Deployment, guesses: int) -> bool:
     return counts["admitted"] == counts["told"] == guesses and await deployment.pending() == 0
 
 
+@pytest.mark.smoke
 async def test_a_guess_sent_to_the_bot_is_scored_by_the_worker_and_answered(deployment):
     bot, worker = deployment.start("bot"), deployment.start("worker")
     ada = await deployment.person("Ada")

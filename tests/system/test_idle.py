@@ -16,7 +16,6 @@ MAX_WAKEUPS_PER_S = 25
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
-@pytest.mark.usefixtures("starts_processes")
 async def test_an_idle_bot_rarely_wakes_up():
     app = {"MINIAPP_URL": "https://miniapp.invalid/", "MINIAPP_LISTEN": "127.0.0.1:0"}
     bot = Contender(OURS, (sys.executable, "-m", "codemojex", "up"), app)

@@ -42,7 +42,6 @@ FORBIDDEN_IMPORTS = {
 NOT_ON_MACOS = "os.sched_getaffinity, select.epoll, select.POLLRDHUP, time.CLOCK_BOOTTIME"
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("module", FORBIDDEN_IMPORTS)
 def test_entry_point_does_not_import_unneeded_libraries(module: str) -> None:
     code = f"import os, select, time; del {NOT_ON_MACOS}; import sys, {module}; print(*sys.modules)"

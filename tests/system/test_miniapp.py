@@ -12,7 +12,7 @@ from tests.system.deployment import TOKEN, Deployment, until
 
 
 async def test_app_link_from_a_separate_notifier_works_and_its_stream_ends_cleanly_at_shutdown(
-    starts_processes, short_folder, sqlite_url, valkey_url, queue
+    short_folder, sqlite_url, valkey_url, queue
 ):
     listen = f"127.0.0.1:{free_ports(1)[0]}"
     settings = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify"}

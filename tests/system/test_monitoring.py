@@ -59,7 +59,7 @@ async def test_the_bot_logs_maintenance_mode_once_per_change(deployment, store):
     assert bot.output.count("event_key=maintenance.") == 2
 
 
-def test_local_play_leaves_no_heartbeat(starts_processes, short_folder):
+def test_local_play_leaves_no_heartbeat(short_folder):
     assert run_codemojex("play", home=short_folder, stdin="/new\n").returncode == 0
 
     doctor = run_codemojex("doctor", "--json", home=short_folder / "play")

@@ -10,9 +10,7 @@ PEOPLE = 20
 BOTS = 4
 
 
-async def test_four_bots_with_one_token_never_get_a_429(
-    starts_processes, short_folder, own_postgres_url, valkey_url, queue
-):
+async def test_four_bots_with_one_token_never_get_a_429(short_folder, own_postgres_url, valkey_url, queue):
     # This Telegram answers 429 beyond its limits. One bot polls; the others are on standby but also send.
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify", "ACTS_PER_SECOND": "0"}
     deployment = Deployment(short_folder, own_postgres_url, valkey_url, names)

@@ -65,7 +65,7 @@ async def wait_until_running(process: Program) -> None:
 
 
 @pytest.fixture
-async def sqlite_deployment(starts_processes, short_folder, sqlite_url, redis7_url, queue):
+async def sqlite_deployment(short_folder, sqlite_url, redis7_url, queue):
     """One deployment on SQLite and Redis 7."""
     names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify"}
     made = Deployment(short_folder, sqlite_url, redis7_url, names)

@@ -17,8 +17,6 @@ from codemojex.play.daily.daily import local_day, theme_of
 from tests.commands import run_codemojex
 from tests.system.test_cli import codemojex
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
-
 SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR = "🍌🍎🍇🍓🍒🍍"
 CLASSIC = ("play", "--mode", "classic", "--secret", SECRET)

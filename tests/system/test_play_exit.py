@@ -12,8 +12,6 @@ import pytest
 from tests.commands import run_codemojex
 from tests.system.messages import english
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
-
 UNRESPONSIVE_PLAY = """
 import sys
 from codemojex.cli import main

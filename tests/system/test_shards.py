@@ -90,7 +90,7 @@ async def test_flood_in_one_shard_does_not_starve_another(store: Store, valkey_u
 
 
 async def test_games_are_spread_over_cluster_primaries_and_survive_killed_processes(
-    starts_processes: None, short_folder: Path, sqlite_url: str, queue: str
+    short_folder: Path, sqlite_url: str, queue: str
 ) -> None:
     with clustered(Kind.REDIS7) as cluster:
         names = {"GUESS_QUEUE": queue, "NOTIFY_QUEUE": f"{queue}.notify", "GUESSES_PER_SECOND": "0"}

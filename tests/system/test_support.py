@@ -29,7 +29,6 @@ def doctor(tmp_path):
     return findings
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_running_on_windows_gives_a_one_line_error():
     program = """
 import platform, runpy, sys
@@ -45,7 +44,6 @@ runpy.run_module("codemojex", run_name="__main__")
     assert re.fullmatch(r"codemojex: Windows is not supported: .+\n", done.stderr)
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize("command", ["db upgrade", "play --ephemeral", "worker"])
 def test_old_sqlite_gives_a_one_line_error(command, short_folder, monkeypatch):
     monkeypatch.setattr(sqlite3, "sqlite_version", "3.34.1")

@@ -62,7 +62,7 @@ async def logs(process: Program, event_key: str) -> None:
 
 
 @pytest.fixture
-async def bots(starts_processes: None, short_folder: Path) -> AsyncIterator[tuple[Bot, Bot]]:
+async def bots(short_folder: Path) -> AsyncIterator[tuple[Bot, Bot]]:
     """The live bot and the test bot."""
     live, test = (
         Bot(short_folder / name, "", "", {"TELEGRAM_TOKEN": token, "LOG_FORMAT": "json"})

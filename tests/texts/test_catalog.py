@@ -143,7 +143,7 @@ print(texts.setting_word("language", "de"), *offered)
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_adding_a_folder_adds_a_language(tmp_path: Path) -> None:
     package = shutil.copytree(Path(codemojex.__file__).parent, tmp_path / "codemojex")
     (package / "texts/locales/de").mkdir()

@@ -6,6 +6,8 @@ import random
 from collections import Counter
 from itertools import pairwise, permutations
 
+import pytest
+
 from codemojex.coach.replies import _review_data
 from codemojex.game.candidates import Pegs
 from codemojex.game.coaching import GuessResult
@@ -69,6 +71,7 @@ def test_every_coach_lesson_is_consistent_with_the_game() -> None:
     assert covered >= {"solvable", "almost", "impossible", "consistent", "lucky", "narrowed"}
 
 
+@pytest.mark.slow
 def test_advice_is_rare_for_consistent_play_and_always_justified() -> None:
     rng, covered = random.Random(3), Counter[str]()
     for game in range(30):

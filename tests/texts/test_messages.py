@@ -166,7 +166,7 @@ def test_verify_raises_for_an_open_game() -> None:
         TEXTS.verify(makers.game())
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_the_verify_command_prints_the_commitment_in_bash_and_sh() -> None:
     for shell in ("bash", "sh"):
         line = verify_command(makers.SECRET, makers.NONCE)

@@ -75,6 +75,7 @@ async def test_coach_answers_exactly_once_despite_uncertain_commits(
     assert await notice_kinds(store) == ["answer"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("script", SCRIPTS)
 async def test_an_export_is_written_once(store, script):
     await open_table(store)

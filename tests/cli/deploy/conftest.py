@@ -17,6 +17,7 @@ from codemojex.cli.deploy.machine import Machine, UnitState
 from codemojex.cli.doctor import checks, roles
 from codemojex.store.heartbeats import Heartbeat
 from tests.commands import run_codemojex
+from tests.requirements import require_program
 
 DOMAIN = "play.example.test"
 OTHER_SITES = '# Mine\r\n:80 {\r\n\trespond "It works"\r\n}'
@@ -94,7 +95,7 @@ class Server:
 
 
 @pytest.fixture
-def server(short_folder, monkeypatch, starts_processes):
+def server(short_folder, monkeypatch):
     """A bot whose checks pass, on a machine with Caddy. `tests/install` covers the real checks and a real start."""
     fake = FakeMachine(folder=short_folder / "machine", ports={80})
     fake.units["caddy"] = replace(RUNNING, command=f"caddy run --config {CADDYFILE} ;")
@@ -131,5 +132,4 @@ def server(short_folder, monkeypatch, starts_processes):
 
 @pytest.fixture
 def needs_caddy():
-    if shutil.which("caddy") is None:
-        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)("this machine has no caddy")
+    require_program("caddy")

@@ -27,7 +27,7 @@ UNIT = Path("/etc/systemd/system/codemojex.service")
 PUBLIC = ("--yes", "--domain", DOMAIN)
 MANUAL_UNIT = (Path(__file__).parents[3] / "deploy/systemd/codemojex.service").read_text()
 
-pytestmark = pytest.mark.usefixtures("needs_caddy")
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("needs_caddy")]
 
 
 def test_deploy_keeps_other_sites_and_is_safe_to_repeat(server):
@@ -165,6 +165,21 @@ def test_an_obstacle_is_named_and_changes_nothing(server, monkeypatch, cause):
 
     assert cause in server.deploy(*PUBLIC, code=1)
     assert server.snapshot() == before
+
+
+@pytest.mark.parametrize(
+    "not_ready", [{"state": "starting"}, {"pid": 2}], ids=["starting", "another process"]
+)
+def test_deploy_succeeds_only_once_the_services_bot_is_running(server, monkeypatch, not_ready):
+    [running] = install.local_bots(None)
+    reports = [replace(running, **not_ready)]
+    monkeypatch.setattr(install, "local_bots", lambda _: reports)
+    monkeypatch.setattr(install, "START_TIMEOUT_S", 0)
+
+    assert "did not start" in server.deploy("--yes", code=1)
+
+    reports.append(running)
+    server.deploy("--yes")
 
 
 def test_bad_arguments_and_variables_change_nothing(server):

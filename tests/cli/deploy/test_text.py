@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -17,6 +16,7 @@ from codemojex.cli.deploy.unit import render_unit
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings
+from tests.requirements import require_program
 
 
 @pytest.mark.parametrize(
@@ -62,10 +62,9 @@ def test_the_documented_caddy_site_is_the_one_that_deploy_writes():
     assert site in (Path(__file__).parents[3] / "docs/operating/deploy.md").read_text("utf-8")
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_systemd_reads_back_unusual_paths(tmp_path):
-    if shutil.which("systemd-analyze") is None:
-        pytest.skip("this machine has no systemd-analyze")
+    require_program("systemd-analyze")
     folder = Path("""/home/ada/Ada's "бот": 100%h \\n; """)
     unit = tmp_path / "odd.service"
     unit.write_text(

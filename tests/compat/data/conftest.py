@@ -9,11 +9,12 @@ from sqlalchemy import NullPool, create_engine, text
 
 from codemojex.testing.game import Game
 from tests.compat.data.installation import Installation
-from tests.compat.data.recordings import RELEASES
+from tests.compat.data.recordings import as_parameters
+from tests.compat.frozen import RELEASES
 from tests.databases import empty_database_url, empty_postgres_url  # fixtures by import
 
 
-@pytest.fixture(params=RELEASES)
+@pytest.fixture(params=as_parameters(RELEASES))
 def release(request: pytest.FixtureRequest) -> str:
     """Each release in turn."""
     return str(request.param)

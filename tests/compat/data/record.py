@@ -14,7 +14,7 @@
         report.json       their results
     play/                 CODEMOJEX_HOME after `codemojex play` and `play --web`, each file compressed
 
-Recording works for 0.3.0 and later. It needs pg_dump, PgBouncer and the PostgreSQL server that the tests use.
+Recording works for 0.3.0 and later. It needs PostgreSQL and PgBouncer.
 """
 
 from __future__ import annotations
@@ -44,8 +44,8 @@ from tests.compat.data import completeness, database_dump, queue_dump
 from tests.compat.data.recordings import DOWNTIME, read, read_json
 from tests.compat.data.rows import as_text, losses, read_tables
 from tests.compat.data.scrub import scrub, scrub_tracebacks, traces
-from tests.databases import SERVER, postgres_server
 from tests.pooler import PGBOUNCER, pooler
+from tests.postgres import postgres_server
 
 PLAY_SECRET = "🍎🍌🍇🍓🍒🍍"
 PLAY_MISS = "🍌🍎🍇🍓🍒🍍"
@@ -70,8 +70,6 @@ def record(python: Path, source: Path, target: Path) -> None:
         RuntimeError: a server is unavailable, one of the release's programs failed, or the recording is incomplete.
     """
     server = postgres_server()
-    if server is None:
-        raise RuntimeError(f"recording needs PostgreSQL: start it on 127.0.0.1:5432 or set {SERVER}")
     if PGBOUNCER is None:
         raise RuntimeError("recording needs PgBouncer: install it")
     with tempfile.TemporaryDirectory(prefix="record-") as folder:

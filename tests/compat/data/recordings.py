@@ -5,7 +5,7 @@ from __future__ import annotations
 import gzip
 import json
 import sqlite3
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import closing
 from datetime import timedelta
 from pathlib import Path
@@ -13,9 +13,7 @@ from typing import Any
 
 import pytest
 
-_FOLDER = Path(__file__).parent.parent / "releases"
-
-RELEASES = sorted(folder.name for folder in _FOLDER.glob("[0-9a-f]*") if folder.is_dir())
+from tests.compat.frozen import FOLDER, PREVIOUS_COMMIT, RELEASES
 
 DOWNTIME = timedelta(minutes=5)
 """How long after a recorded game system stopped the tests start it again."""
@@ -23,14 +21,22 @@ DOWNTIME = timedelta(minutes=5)
 
 def data_of(release: str) -> Path:
     """Return the folder with a release's recorded data."""
-    return _FOLDER / release / "data"
+    return FOLDER / release / "data"
+
+
+def as_parameters(releases: Iterable[str]) -> list[Any]:
+    """Return releases as test parameters. The previous release's data is checked at every landing."""
+    return [
+        pytest.param(release, marks=[pytest.mark.smoke] if PREVIOUS_COMMIT.startswith(release) else [])
+        for release in releases
+    ]
 
 
 def for_releases(has_scene: Callable[[str], bool]) -> Callable[[Any], Any]:
     """Run a test once for each release that recorded its scene. Until one has, the test is not collected."""
 
     def decorate(test: Any) -> Any:
-        releases = list(filter(has_scene, RELEASES))
+        releases = as_parameters(filter(has_scene, RELEASES))
         test.__test__ = bool(releases)
         return pytest.mark.parametrize("release", releases)(test)
 

@@ -9,8 +9,6 @@ import sys
 from datetime import timedelta
 from pathlib import Path
 
-import pytest
-
 import emq
 from tests.compat.data import queue_dump
 from tests.compat.data.recordings import data_of, for_releases, read_json
@@ -19,7 +17,6 @@ DOWNTIME = timedelta(hours=1)  # the retry is due, and no result has expired
 
 
 @for_releases(lambda release: (data_of(release) / "django").exists())
-@pytest.mark.usefixtures("starts_processes")
 async def test_results_are_unchanged_and_unfinished_tasks_run(release, emq_server):
     files = data_of(release) / "django"
     queue_dump.load(files / "queue.json", emq_server, age=DOWNTIME)

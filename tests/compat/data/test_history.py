@@ -17,10 +17,8 @@ from codemojex.testing.miniapp import ApiError
 from tests.compat.data import changes, leaderboards
 from tests.compat.data.changes import STREAK_COLUMNS
 from tests.compat.data.recorders.restart import ask_the_api, chat_text
-from tests.compat.data.recordings import RELEASES, data_of, read
+from tests.compat.data.recordings import data_of, for_releases, read
 from tests.compat.data.rows import Tables, losses, read_tables
-
-WITH_BACKUPS = [release for release in RELEASES if (data_of(release) / "sqlite/backup.gz").exists()]
 
 
 def proof_in(reply: str) -> list[str]:
@@ -271,8 +269,7 @@ def check_open_daily_counts_once(before, after, daily_id):
     assert {row["unsettled_points"] for row in after["points"]} == {0}
 
 
-@pytest.mark.usefixtures("starts_processes")
-@pytest.mark.parametrize("release", WITH_BACKUPS)
+@for_releases(lambda release: (data_of(release) / "sqlite/backup.gz").exists())
 def test_backup_restores_over_an_upgraded_database(upgraded, tmp_path):
     backup = tmp_path / "old.backup"
     before = read_tables(upgraded.database_url)

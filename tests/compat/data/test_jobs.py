@@ -24,8 +24,9 @@ from tests.compat.data.recorders.jobs import (
     Order,
     print_order,
 )
-from tests.compat.data.recordings import RELEASES, data_of, for_releases, read_json
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.compat.data.recordings import data_of, for_releases, read_json
+from tests.compat.frozen import RELEASES
+from tests.servers import REAL_KINDS, ServerProcess, require_server
 
 # Everything recorded for a minute has expired or is due; everything recorded for a day is still in force.
 DOWNTIME = timedelta(hours=1)
@@ -36,11 +37,10 @@ def releases_with(feature: str):
     return for_releases(lambda release: feature in IDS[release])
 
 
-@pytest.fixture(scope="module", params=[Kind.REDIS7, Kind.VALKEY], ids=str)
+@pytest.fixture(scope="module", params=REAL_KINDS, ids=str)
 def server(request):
     """A server for this module only, because the recorded queues have fixed names."""
-    if binary_of(request.param) is None:
-        pytest.skip(f"this machine has no {request.param}")
+    require_server(request.param)
     with tempfile.TemporaryDirectory(prefix="emq-") as folder:
         server = ServerProcess(request.param, Path(folder)).start()
         yield server

@@ -42,7 +42,7 @@ def test_read_options_rejects_a_secret_that_no_release_accepted(keyboard, secret
 
 
 @pytest.mark.parametrize("option", [("--keyboard", "easy"), ("--mode", "blind")], ids=" ".join)
-def test_play_with_options_of_the_first_release_reaches_a_win(option, short_folder, starts_processes):
+def test_play_with_options_of_the_first_release_reaches_a_win(option, short_folder):
     run = run_codemojex(
         "play", *option, "--secret", SECRET, home=short_folder, stdin=f"/new\n{SECRET}\n/verify"
     )

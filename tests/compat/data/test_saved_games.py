@@ -59,7 +59,7 @@ def win_the_open_game(home: Path, **settings: str) -> str:
     return run.stderr
 
 
-def test_play_continues_saved_games(release, short_folder, starts_processes):
+def test_play_continues_saved_games(release, short_folder):
     unpack_saved_games(release, short_folder)
     [database] = short_folder.rglob(DATABASE)
     saved = migrated(release, read_tables(f"sqlite:///{database}"))
@@ -87,7 +87,7 @@ async def test_web_page_keeps_its_address_people_and_messages(release, tmp_path)
     assert load_address(tmp_path / "play/page.key").key == address["key"]
 
 
-def test_play_finds_saved_games_that_predate_xdg_data_home(short_folder, starts_processes):
+def test_play_finds_saved_games_that_predate_xdg_data_home(short_folder):
     unpack_saved_games("80f80da", short_folder / ".local/share/codemojex")
     (short_folder / "codemojex").mkdir()
 
@@ -95,7 +95,7 @@ def test_play_finds_saved_games_that_predate_xdg_data_home(short_folder, starts_
     win_the_open_game(short_folder / "codemojex", CODEMOJEX_HOME="", **folders)
 
 
-def test_saved_games_in_both_the_old_and_new_home_folders_stay_playable(home, starts_processes):
+def test_saved_games_in_both_the_old_and_new_home_folders_stay_playable(home):
     unpack_saved_games("2272a5b", home)
 
     notice = win_the_open_game(home)

@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 
 import emq
-from tests.compat.frozen import RELEASES, ROOT, git
+from tests.compat.frozen import PREVIOUS_COMMIT, ROOT, git
 from tests.compat.probes.python_api import MODULES, NAMES
 from tests.compat.release_tests.conflicts import reason_for
 from tests.compat.release_tests.selection import RELEASED, Api, adapt
@@ -30,19 +30,16 @@ def main():
     parser = argparse.ArgumentParser(
         prog="make test-release", usage="%(prog)s [REF=<commit>] [ARGS=<pytest options>]"
     )
-    parser.add_argument("--ref")
+    parser.add_argument("--ref", default=PREVIOUS_COMMIT)
     given, options = parser.parse_known_args()
-    broken = []
-    for ref in [given.ref] if given.ref else RELEASES:
-        try:
-            commit = git("rev-parse", "--verify", f"{ref}^{{commit}}")
-        except subprocess.CalledProcessError:
-            sys.exit(f"REF must be a commit in this clone's history, but it is {ref!r}.")
-        with tempfile.TemporaryDirectory(prefix="emq-release-") as folder:
-            failed = check(commit[:7], Path(folder), prepare(commit, Path(folder)), options)
-        broken += [f"{commit[:7]} {test}" for test in failed]
-    if broken:
-        sys.exit("\n  ".join(["These tests of earlier releases fail, and are not known conflicts:", *broken]))
+    try:
+        commit = git("rev-parse", "--verify", f"{given.ref}^{{commit}}")
+    except subprocess.CalledProcessError:
+        sys.exit(f"REF must be a commit in this clone's history, but it is {given.ref!r}.")
+    with tempfile.TemporaryDirectory(prefix="emq-release-") as folder:
+        failed = check(commit[:7], Path(folder), prepare(commit, Path(folder)), options)
+    if failed:
+        sys.exit("\n  ".join([f"These tests of {commit[:7]} fail, and are not known conflicts:", *failed]))
     print("No new failures.")
 
 

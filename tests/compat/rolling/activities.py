@@ -17,7 +17,6 @@ from codemojex.local.telegram import Group, Message
 from codemojex.miniapp.routes import ROUTES
 from tests.compat.rolling.cluster import BOTS
 from tests.compat.rolling.players import Crowd, Player, callback_data
-from tests.compat.rolling.releases import OLD
 
 Activity = Callable[[Crowd], Awaitable[None]]
 ACTIVITIES: list[Activity] = []
@@ -104,23 +103,16 @@ async def play_the_daily(crowd: Crowd) -> None:
 
 @activity
 async def compare_the_daily_with_a_friend(crowd: Crowd) -> None:
-    """Version 0.2.0 has no friends, and must only respond. Each step that needs them is sent to both bots."""
+    """Each step is sent twice, so that both bots handle it."""
     ada = await crowd.player()
     await ada.say("/daily")
     await ada.win()
     for _ in BOTS:
         await ada.say("/share")
     tokens = re.findall(r"=daily_(\w+)", "\n".join(message.text for message in ada.received()))
-    cluster = crowd.observer.cluster
-    has_old_bot = OLD in {cluster.running[slot].launcher.release for slot in BOTS}
-    if not tokens:
-        assert has_old_bot
-        return
     bo = await crowd.player()
     for _ in BOTS:
         await bo.say(f"/start daily_{tokens[0]}")
-    if has_old_bot and not cluster.setup.webhook:
-        return  # polling bots take no turns: a standby polls now and then, so the old one may get both messages
     offer = f"/friends accept {tokens[0]}"
     message = await bo.sees("an offer to compare", lambda each: offer in callback_data(each))
     for _ in BOTS:

@@ -1,4 +1,4 @@
-"""Call the previous release's functions on request. Each input line is JSON: a database URL, a name, a time, arguments.
+"""Call the functions of version 0.2.0 on request. Each input line is JSON: a database URL, a name, a time, arguments.
 
 This file runs with that release on the import path, so it uses that release's names.
 """

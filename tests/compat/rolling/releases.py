@@ -1,4 +1,4 @@
-"""The two releases of a rolling upgrade. ``make previous-release`` runs this module to unpack the older one."""
+"""The releases that tests run side by side. ``make previous-release`` runs this module to unpack the earlier ones."""
 
 from __future__ import annotations
 
@@ -15,10 +15,8 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
 import emq
-from tests.compat.frozen import ROOT, git
-
-PREVIOUS_COMMIT, PREVIOUS_VERSION = "71dd5f3e", "0.2.0"
-"""The release that the working tree must be able to run beside."""
+from tests.compat.frozen import PREVIOUS_COMMIT, PREVIOUS_VERSION, ROOT, git
+from tests.requirements import missing
 
 
 @dataclass(frozen=True)
@@ -31,44 +29,53 @@ class Release:
 
 
 NEW = Release("new", emq.__version__, ROOT.resolve())
-OLD = Release("old", PREVIOUS_VERSION, NEW.root / "build" / "previous-release" / PREVIOUS_COMMIT)
+_UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
+OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
+VERSION_0_2 = Release("0.2.0", "0.2.0", _UNPACKED / "71dd5f3e")
+"""For the tests of the code that corrects what this version leaves in a shared database."""
 
 
-def has_history() -> bool:
-    """Return whether git has the previous release. A shallow clone or a source archive does not."""
+def has_history(release: Release) -> bool:
+    """Return whether git has the release. A shallow clone or a source archive does not."""
     try:
-        git("cat-file", "-e", f"{PREVIOUS_COMMIT}^{{commit}}")
+        git("cat-file", "-e", f"{release.root.name}^{{commit}}")
     except (subprocess.CalledProcessError, FileNotFoundError):
         return False
     return True
 
 
-def unavailable() -> str | None:
-    """Return why the previous release cannot run, or None if it can."""
-    if OLD.root.is_dir() and not _missing_pins():
+def unavailable(release: Release = OLD) -> str | None:
+    """Return why an earlier release cannot run, or None if it can."""
+    if release.root.is_dir() and not _missing_pins(release):
         return None
-    if not has_history():
-        return f"release {PREVIOUS_COMMIT} is not in the git history; use a full clone"
-    return f"release {PREVIOUS_COMMIT} is not prepared; run `make previous-release`"
+    if not has_history(release):
+        return f"release {release.version} is not in the git history; use a full clone"
+    return f"release {release.version} is not prepared; run `make previous-release`"
 
 
-def prepare() -> None:
-    """Unpack the previous release, and install into its folder the dependencies that this environment lacks."""
-    if not OLD.root.is_dir():
-        OLD.root.parent.mkdir(parents=True, exist_ok=True)
-        with tempfile.TemporaryDirectory(dir=OLD.root.parent) as folder:
+def require(release: Release = OLD) -> None:
+    """Report an earlier release as missing, unless it is ready to run."""
+    if reason := unavailable(release):
+        missing(f"an earlier release: {reason}")
+
+
+def prepare(release: Release) -> None:
+    """Unpack a release, and install into its folder the dependencies that this environment lacks."""
+    if not release.root.is_dir():
+        _UNPACKED.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=_UNPACKED) as folder:
             archive, tree = Path(folder, "release.zip"), Path(folder, "tree")
-            git("archive", f"--output={archive}", PREVIOUS_COMMIT, "--", ".", ":!tests", ":!docs")
+            git("archive", f"--output={archive}", release.root.name, "--", ".", ":!tests", ":!docs")
             shutil.unpack_archive(archive, tree)
-            os.rename(tree, OLD.root)  # an interrupted run leaves no partial tree
-    if pins := _missing_pins():
+            os.rename(tree, release.root)  # an interrupted run leaves no partial tree
+    if pins := _missing_pins(release):
         pip = [sys.executable, "-m", "pip", "install", "--disable-pip-version-check", "-q", "--no-deps"]
-        subprocess.run([*pip, "--target", OLD.root, *pins], check=True)
+        subprocess.run([*pip, "--target", release.root, *pins], check=True)
 
 
-def _missing_pins() -> list[str]:
-    installed = {canonicalize_name(each.name) for each in distributions(path=[str(OLD.root), *sys.path])}
-    lines = (OLD.root / "requirements.txt").read_text("utf-8").splitlines()
+def _missing_pins(release: Release) -> list[str]:
+    installed = {canonicalize_name(each.name) for each in distributions(path=[str(release.root), *sys.path])}
+    lines = (release.root / "requirements.txt").read_text("utf-8").splitlines()
     pins = [Requirement(line) for line in lines if line.strip() and not line.lstrip().startswith("#")]
     return [
         f"{pin.name}{pin.specifier}"
@@ -78,7 +85,8 @@ def _missing_pins() -> list[str]:
 
 
 if __name__ == "__main__":
-    if has_history():
-        prepare()
-    elif reason := unavailable():
-        print(f"The rolling upgrade tests cannot run: {reason}.", file=sys.stderr)
+    for earlier in (OLD, VERSION_0_2):
+        if has_history(earlier):
+            prepare(earlier)
+        elif reason := unavailable(earlier):
+            print(f"The tests of mixed versions cannot run: {reason}.", file=sys.stderr)

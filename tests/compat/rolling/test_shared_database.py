@@ -1,7 +1,6 @@
-"""The previous release scores, settles, audits and forgets in a database that this release also writes to."""
+"""Version 0.2.0 scores, settles, audits and forgets in a database that this release also writes to."""
 
 import json
-import os
 import subprocess
 import sys
 from datetime import timedelta
@@ -31,19 +30,18 @@ from tests.system.test_pausing import NoOpReconciler, UnreachableLanes
 
 @pytest.fixture(scope="module")
 def old_process():
-    if reason := releases.unavailable():
-        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(reason)
+    releases.require(releases.VERSION_0_2)
     command = [sys.executable, "-P", Path(__file__).with_name("old_calls.py")]
-    environment = {"PYTHONPATH": str(releases.OLD.root), "PYTHONUTF8": "1"}
+    environment = {"PYTHONPATH": str(releases.VERSION_0_2.root), "PYTHONUTF8": "1"}
     with subprocess.Popen(
         command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
     ) as process:
-        assert json.loads(process.stdout.readline()) == releases.OLD.version
+        assert json.loads(process.stdout.readline()) == releases.VERSION_0_2.version
         yield process
 
 
 @pytest.fixture
-def old(starts_processes, old_process, store):
+def old(old_process, store):
     """Call a function of `old_calls` on the test's database."""
 
     def call(name, *arguments, seconds=5):
@@ -105,7 +103,7 @@ async def test_a_rollback_during_an_ending_loses_and_doubles_no_result(store, ol
     assert old("audit") == await points_violations(store) == []
 
 
-async def test_the_previous_release_forgets_friendships_and_unsettled_points(store, old):
+async def test_version_0_2_forgets_friendships_and_unsettled_points(store, old):
     await crack(await puzzle(store), ADA)
     pairs = [(ADA.id, BO.id), (BO.id, ADA.id), (BO.id, CY.id)]
     await execute(

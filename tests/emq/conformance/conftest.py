@@ -8,20 +8,19 @@ from pathlib import Path
 import pytest
 
 import emq
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.servers import ALL_KINDS, Kind, ServerProcess, binary_of, in_matrix, require_server
 
 
-@pytest.fixture(params=[*Kind, "cluster"], ids=str)
+@pytest.fixture(params=[*ALL_KINDS, in_matrix("cluster")], ids=str)
 def anywhere_url(request: pytest.FixtureRequest) -> str:
     """The shared server of each kind in turn, then the shared cluster."""
     return str(request.getfixturevalue(f"{request.param}_url"))
 
 
 @pytest.fixture
-def own_server_of_redis(starts_processes: None, short_folder: Path) -> Iterator[ServerProcess]:
+def own_server_of_redis(short_folder: Path) -> Iterator[ServerProcess]:
     """A private Redis 7 server, so that the test can create ACL users."""
-    if binary_of(Kind.REDIS7) is None:
-        pytest.skip("this machine has no redis7")
+    require_server(Kind.REDIS7)
     server = ServerProcess(Kind.REDIS7, short_folder).start()
     yield server
     server.stop()

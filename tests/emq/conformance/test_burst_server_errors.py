@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 import emq
 from emq.connection.delivery import Delivery
 from emq.connection.resp import pack, pack_script
@@ -9,6 +11,8 @@ from emq.keys import Keyspace, slot
 from emq.scripts import script
 from tests.emq.core.makers import Maker, as_strings, ids
 from tests.servers import ServerProcess
+
+pytestmark = pytest.mark.slow
 
 
 async def test_enqueue_many_reloads_a_flushed_script(own_server: ServerProcess, queue: str) -> None:

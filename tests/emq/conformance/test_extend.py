@@ -11,6 +11,9 @@ from emq.scripts import script
 from tests.emq.conformance import sends_nothing
 from tests.emq.core.makers import Maker, ids
 
+pytestmark = pytest.mark.core
+
+
 TABLE = [
     ("active", None),
     ("gone", emq.Gone),

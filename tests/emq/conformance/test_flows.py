@@ -352,6 +352,7 @@ async def test_malformed_flows_are_refused_before_anything_is_sent(here: emq.Que
     assert isinstance(here.flows, Flows)
 
 
+@pytest.mark.slow
 async def test_child_completion_interrupted_by_an_acl_error_counts_once(
     own_real_server: ServerProcess, queue: str
 ) -> None:

@@ -14,6 +14,7 @@ from tests.emq.core.makers import pairs
 from tests.servers import ServerProcess
 
 
+@pytest.mark.slow
 async def test_first_connection_sets_the_version_and_later_ones_verify_it(
     own_server: ServerProcess,
 ) -> None:
@@ -22,6 +23,7 @@ async def test_first_connection_sets_the_version_and_later_ones_verify_it(
             assert await conn.command("GET", VERSION_KEY) == b"echomq:3.0.0"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("other", ["echomq:2.4.2", "echomq:3.0.1", "x"])
 async def test_connect_refuses_a_server_with_another_version(own_server: ServerProcess, other: str) -> None:
     own_server.command("SET", VERSION_KEY, other)
@@ -33,6 +35,7 @@ async def test_connect_refuses_a_server_with_another_version(own_server: ServerP
     assert other.encode() in own_server.command("GET", VERSION_KEY)
 
 
+@pytest.mark.slow
 async def test_every_new_connection_checks_the_version(own_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_server.url) as conn:
         own_server.command("SET", VERSION_KEY, "echomq:9.0.0")
@@ -43,6 +46,7 @@ async def test_every_new_connection_checks_the_version(own_server: ServerProcess
     assert any(isinstance(outcome, VersionMismatch) for outcome in outcomes)
 
 
+@pytest.mark.slow
 async def test_server_error_during_the_version_check_is_raised_as_not_sent(own_server: ServerProcess) -> None:
     own_server.command("LPUSH", VERSION_KEY, "x")
 
@@ -53,6 +57,7 @@ async def test_server_error_during_the_version_check_is_raised_as_not_sent(own_s
     assert isinstance(refused.value, emq.NotSent)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", [2, 3])
 async def test_wrong_credentials_are_reported_without_the_password(
     own_real_server: ServerProcess, protocol: int
@@ -71,6 +76,7 @@ async def test_wrong_credentials_are_reported_without_the_password(
     assert isinstance(refused.value, emq.NotSent)
 
 
+@pytest.mark.slow
 async def test_missing_password_raises_noauth(own_real_server: ServerProcess) -> None:
     own_real_server.command("CONFIG", "SET", "requirepass", "hunter2")
 
@@ -80,6 +86,7 @@ async def test_missing_password_raises_noauth(own_real_server: ServerProcess) ->
         assert refused.value.code == "NOAUTH"
 
 
+@pytest.mark.slow
 async def test_user_without_permissions_is_refused_per_item_and_nothing_is_written(
     own_real_server: ServerProcess, queue: str
 ) -> None:
@@ -100,6 +107,7 @@ async def test_unreachable_error_names_the_address(short_folder: object) -> None
         assert url in str(unreachable.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("db", ["99999", "17"])
 async def test_connect_refuses_an_out_of_range_database_number(
     own_real_server: ServerProcess, db: str

@@ -80,6 +80,7 @@ async def test_concurrent_lane_claims_never_return_the_same_job(lanes: emq.Lanes
     assert await find_inconsistencies(make.conn, lanes.name) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verb", ["claim_batch", "claim_any"])
 @pytest.mark.parametrize("size", [1, 2, 7, 100])
 async def test_weights_apply_for_any_claim_size(lanes: emq.Lanes, make: Maker, verb: str, size: int) -> None:

@@ -12,6 +12,9 @@ from tests.emq.lanes.consistency import METRICS, QueueSnapshot, groups, keys_of
 from tests.emq.lanes.random_walk import RandomWalk
 from tests.servers import ServerProcess
 
+pytestmark = pytest.mark.slow
+
+
 WRITES = [
     "zadd", "zrem", "hset", "hdel", "hincrby", "del", "rpush", "lpush", "lpop", "lrem", "sadd", "srem", "set", "persist"
 ]  # fmt: skip

@@ -23,6 +23,7 @@ async def login(own_real_server: ServerProcess, without: str) -> emq.Connector:
     return await emq.connect(own_real_server.url + "&username=w&password=p")
 
 
+@pytest.mark.slow
 async def test_enqueue_interrupted_by_an_acl_error_succeeds_on_resend(
     own_real_server: ServerProcess, queue: str
 ) -> None:
@@ -40,6 +41,7 @@ async def test_enqueue_interrupted_by_an_acl_error_succeeds_on_resend(
         assert (str(verdict), await jobs.pending_size()) == ("enqueued", 1)
 
 
+@pytest.mark.slow
 async def test_repeat_refused_by_an_acl_creates_no_job_and_stays_due(
     own_real_server: ServerProcess, queue: str
 ) -> None:
@@ -58,6 +60,7 @@ async def test_repeat_refused_by_an_acl_creates_no_job_and_stays_due(
         assert len(await jobs.claim_batch(10)) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("without", ["-zadd", "-hset", "-hmget"])
 async def test_claim_refused_by_an_acl_loses_no_job(
     own_real_server: ServerProcess, queue: str, without: str
@@ -125,6 +128,7 @@ async def test_corrupt_lane_does_not_block_promote_or_reap_for_other_jobs(
     assert await make.members(make.keys.pending) == [held[1].id, held[2].id]
 
 
+@pytest.mark.slow
 async def test_queue_can_be_paused_when_the_server_is_out_of_memory(
     own_real_server: ServerProcess, queue: str
 ) -> None:
@@ -174,6 +178,7 @@ async def arrange_job(conn: emq.Connector, make: Maker, step: str) -> emq.Claim:
     return claim
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("without", ["-zadd", "-zrem", "-hset", "-del", "-hincrby", "-lpush", "-rpush"])
 @pytest.mark.parametrize("step", STEPS)
 async def test_no_operation_interrupted_by_an_acl_error_orphans_a_job(

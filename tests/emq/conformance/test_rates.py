@@ -73,6 +73,7 @@ async def test_rate_limited_lane_waits_while_other_lanes_are_served(make: Maker,
     assert len(await lanes.claim_batch(9)) == 2
 
 
+@pytest.mark.slow
 async def test_claims_never_exceed_the_rate_in_any_window(make: Maker, admin: Admin) -> None:
     await make.jobs.enqueue_many(pairs(200))
     await admin.rate(10, per_ms=200)
@@ -90,6 +91,7 @@ async def test_claims_never_exceed_the_rate_in_any_window(make: Maker, admin: Ad
     assert all(late[1] - early[0] >= 200 for early, late in zip(claimed, claimed[10:], strict=False))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("rated", ["queue", "lane"])
 async def test_worker_processes_rate_limited_jobs_without_busy_polling(
     rated: str, make: Maker, admin: Admin, lanes: emq.Lanes, monkeypatch: pytest.MonkeyPatch

@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.servers import Kind, ServerProcess
+
+pytestmark = pytest.mark.slow
 
 
 def test_a_server_answers_and_survives_a_kill_with_its_data(own_server: ServerProcess) -> None:

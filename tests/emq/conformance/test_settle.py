@@ -35,6 +35,7 @@ async def test_settling_a_completed_job_raises_gone(jobs: emq.Jobs, make: Maker)
     assert (await jobs.counts()).completed == 1
 
 
+@pytest.mark.core
 async def test_stale_token_cannot_settle_a_job(jobs: emq.Jobs, make: Maker) -> None:
     claim = await make.stale()
 

@@ -195,7 +195,7 @@ async def test_slow_lane_does_not_block_other_lanes(conn: emq.Connector, lanes: 
         assert await lanes.depths() == {A: 49}
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_lane_limits_hold_across_processes_when_one_is_killed(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:

@@ -31,6 +31,6 @@ def letters(conn: emq.Connector, queue: str) -> DeadLetters:
 
 
 @pytest.fixture
-async def work(starts_processes: None, tmp_path: Path, valkey_url: str, queue: str) -> AsyncIterator[Work]:
+async def work(tmp_path: Path, valkey_url: str, queue: str) -> AsyncIterator[Work]:
     async with work_command(tmp_path, valkey_url, queue) as work:
         yield work

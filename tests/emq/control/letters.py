@@ -27,6 +27,11 @@ async def count(jobs):
     say("counted", len(jobs))
 
 
+async def print_pids(jobs):
+    for _ in jobs:
+        say(os.getpid())
+
+
 async def fail(job):
     raise RuntimeError("no address")
 

@@ -231,6 +231,7 @@ async def test_lane_option_accepts_a_text_group_key(emq_: Run, made: Maker, queu
     assert await lanes.depths() == {}
 
 
+@pytest.mark.slow
 async def test_queues_command_lists_queues_and_browse_paginates_their_jobs(
     emq_: Run, made: Maker, queue: str
 ) -> None:
@@ -579,7 +580,7 @@ def test_version_prints_the_package_and_protocol_versions() -> None:
     assert run_here(("--version",), "", 0).stdout == f"emq {emq.__version__}, wire protocol echomq:3.0.0\n"
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_invalid_queue_name_is_refused(valkey_url: str) -> None:
     done = subprocess.run(
         [sys.executable, "-c", "from emq.cli.main import main; main()", "stats", "no such queue", "--url", valkey_url],
@@ -590,7 +591,7 @@ def test_invalid_queue_name_is_refused(valkey_url: str) -> None:
     assert "not a valid queue name" in done.stderr
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_help_lists_the_commands_and_shell_completion() -> None:
     help = subprocess.run(
         [sys.executable, "-c", "from emq.cli.main import main; main()", "--help"],

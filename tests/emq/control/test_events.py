@@ -227,6 +227,7 @@ async def test_listener_reconnects_after_a_disconnect(valkey_url: str, queue: st
     assert [event.job for event in listener.received] == [one, two]
 
 
+@pytest.mark.slow
 async def test_listener_reconnects_after_a_server_restart(own_real_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_real_server.url) as conn, listening(conn, queue) as listener:
         listener.ready.clear()
@@ -259,6 +260,7 @@ async def test_listener_raises_closed_on_another_event_loop_than_its_connector(
         await asyncio.to_thread(lambda: asyncio.run(asyncio.wait_for(listener.run(), 10)))
 
 
+@pytest.mark.slow
 async def test_subscription_heartbeat_detects_a_frozen_server(
     own_real_server: ServerProcess, queue: str
 ) -> None:
@@ -275,6 +277,7 @@ async def test_subscription_heartbeat_detects_a_frozen_server(
             await subscription.aclose()
 
 
+@pytest.mark.slow
 async def test_heartbeat_replies_are_not_delivered_as_events(
     own_real_server: ServerProcess, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -319,6 +322,7 @@ async def test_slow_listener_drops_the_oldest_events_from_a_bounded_buffer(
     assert first.job > many[0].job
 
 
+@pytest.mark.slow
 async def test_publish_ignores_an_unavailable_server(own_real_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_real_server.url) as conn:
         events = conn.queue(queue).events

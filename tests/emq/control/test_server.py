@@ -17,7 +17,7 @@ import emq
 from tests.emq.core.topologies import free_ports
 from tests.emq.runtime.processes import alive
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture

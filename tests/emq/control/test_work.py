@@ -25,6 +25,7 @@ from tests.emq.core.makers import pairs
 from tests.proxy import FaultProxy
 
 
+@pytest.mark.slow
 async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.Jobs, queue: str) -> None:
     await jobs.enqueue_many([(id, f"letter {n}") for n, (id, _) in enumerate(pairs(3))])
     await jobs.enqueue_in(*pairs(1)[0], delay_ms=600_000)
@@ -37,6 +38,7 @@ async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.
     assert (await jobs.counts()).scheduled == 1
 
 
+@pytest.mark.slow
 async def test_until_empty_processes_jobs_that_handlers_enqueue_in_other_queues(
     work: Work, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -52,6 +54,7 @@ async def test_until_empty_processes_jobs_that_handlers_enqueue_in_other_queues(
     ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("handler", ["letters:hang_in_thread", "letters:ignore_cancellation"])
 async def test_until_empty_exits_although_a_timed_out_handler_never_returns(
     work: Work, jobs: emq.Jobs, handler: str
@@ -62,6 +65,7 @@ async def test_until_empty_exits_although_a_timed_out_handler_never_returns(
     assert (code, (await jobs.counts()).dead) == (0, 1)
 
 
+@pytest.mark.slow
 async def test_process_forked_by_a_handler_exits_on_its_first_signal(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     code, lines, _ = await work("letters:compute", "--until-empty")
@@ -69,6 +73,7 @@ async def test_process_forked_by_a_handler_exits_on_its_first_signal(work: Work,
     assert (code, lines) == (0, [f"ended by {signal.SIGTERM.value}"])
 
 
+@pytest.mark.slow
 async def test_batch_calls_the_handler_with_lists(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(3))
     code, lines, _ = await work("letters:count", "--until-empty", "--batch", "2")
@@ -76,6 +81,7 @@ async def test_batch_calls_the_handler_with_lists(work: Work, jobs: emq.Jobs) ->
     assert (code, lines) == (0, ["counted 2", "counted 1"])
 
 
+@pytest.mark.slow
 async def test_job_that_exhausts_its_attempts_is_dead_lettered(
     work: Work, conn: emq.Connector, queue: str
 ) -> None:
@@ -88,6 +94,7 @@ async def test_job_that_exhausts_its_attempts_is_dead_lettered(
     assert "no address" in letter.reason
 
 
+@pytest.mark.slow
 async def test_middleware_runs_outermost_first_and_the_log_level_applies(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue(emq.mint("JOB"), "it")
     middleware = ("--middleware", "letters:outer", "--middleware", "letters:inner")
@@ -97,6 +104,7 @@ async def test_middleware_runs_outermost_first_and_the_log_level_applies(work: W
     assert " INFO " not in log
 
 
+@pytest.mark.slow
 async def test_the_lifespan_is_entered_once_and_shared_by_all_queues(
     work: Work, conn: emq.Connector, queue: str
 ) -> None:
@@ -113,6 +121,7 @@ async def test_the_lifespan_is_entered_once_and_shared_by_all_queues(
     assert sorted(handled) == [f"{name} {pid}" for name in queues]
 
 
+@pytest.mark.slow
 async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     (work.folder / "broken").touch()
@@ -123,6 +132,7 @@ async def test_a_failed_startup_claims_nothing(work: Work, jobs: emq.Jobs) -> No
     assert log.endswith("emq: the lifespan failed during startup: ConnectionRefusedError: no database\n")
 
 
+@pytest.mark.slow
 async def test_signal_interrupts_worker_startup(work: Work) -> None:
     running = await work.start("letters:send", "--lifespan", "letters:endless_startup")
     assert await running.line() == "begun"
@@ -130,6 +140,7 @@ async def test_signal_interrupts_worker_startup(work: Work) -> None:
     assert await running.ended(signal.SIGTERM) == (0, [], "")
 
 
+@pytest.mark.slow
 async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:wait_for_file", "--grace", "60")
@@ -143,6 +154,7 @@ async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Jobs) ->
     assert "jobs done: 1" in log
 
 
+@pytest.mark.slow
 async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:hang", "--grace", "0", "--attempts", "1", "--rerun-interrupted")
@@ -153,6 +165,7 @@ async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs
     assert (code, (await jobs.claim()).attempt) == (0, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("handler", ["letters:hang", "letters:block"])
 async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Jobs, handler: str) -> None:
     await jobs.enqueue_many(pairs(1))
@@ -165,6 +178,7 @@ async def test_a_second_signal_exits_at_once(work: Work, jobs: emq.Jobs, handler
     assert (code, (await jobs.counts()).active) == (-signal.SIGTERM, 1)
 
 
+@pytest.mark.slow
 async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:block", "--grace", "0")
@@ -176,6 +190,7 @@ async def test_a_handler_that_blocks_the_loop_does_not_prevent_the_exit(work: Wo
     assert "exiting anyway" in log
 
 
+@pytest.mark.slow
 async def test_work_waits_for_an_unavailable_server(work: Work, valkey_url: str, jobs: emq.Jobs) -> None:
     await jobs.enqueue(emq.mint("JOB"), "a letter")
     async with FaultProxy(valkey_url) as proxy:
@@ -188,6 +203,7 @@ async def test_work_waits_for_an_unavailable_server(work: Work, valkey_url: str,
     assert (code, lines) == (0, ["sent a letter"])
 
 
+@pytest.mark.slow
 async def test_signal_interrupts_waiting_for_the_server(work: Work) -> None:
     running = await work.start("letters:send", "--url", f"unix://{work.folder}/none")
     await running.logged("retrying")
@@ -195,6 +211,7 @@ async def test_signal_interrupts_waiting_for_the_server(work: Work) -> None:
     assert await running.ended(signal.SIGTERM) == (0, [], "")
 
 
+@pytest.mark.slow
 async def test_metrics_cover_every_queue(work: Work, queue: str) -> None:
     running = await work.start("letters:send", f"{queue}.other", "--metrics", "0")
     port = int((await running.logged("on port")).split()[-1])
@@ -209,6 +226,7 @@ async def test_metrics_cover_every_queue(work: Work, queue: str) -> None:
         assert f'emq_worker_held{{queue="{name}"}} 0.0' in text
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("more", [(), ("--processes", "3")])
 async def test_missing_handler_gives_a_one_line_usage_error(work: Work, more: tuple[str, ...]) -> None:
     code, lines, log = await work("lettres:send", *more)

@@ -8,11 +8,16 @@ import signal
 from urllib.error import HTTPError
 from urllib.request import ProxyHandler, build_opener
 
+import pytest
+
 import emq
 from emq.keys import Keyspace
 from tests.emq.control.work_command import Running, Work
 from tests.emq.runtime.processes import alive
 from tests.proxy import FaultProxy
+
+pytestmark = pytest.mark.slow
+
 
 QUICK = ("--lease", "1.5", "--backoff", "0")
 LANE = emq.group("USR", 1)
@@ -163,6 +168,14 @@ async def test_max_jobs_replaces_the_process_after_exactly_that_many_jobs(
     assert set(attempts) == {"1"}
     assert [pids.count(pid) for pid in dict.fromkeys(pids)] == [3, 2]
     assert (code, json.loads(lines[-1])["completed"], "ERROR" in log) == (0, 5, False)
+
+
+async def test_max_jobs_counts_each_job_of_a_batch(work: Work, jobs: emq.Queue) -> None:
+    await jobs.enqueue_many([(emq.mint("JOB"), "") for _ in range(6)])
+
+    code, pids, _ = await work("letters:print_pids", "--max-jobs", "4", "--batch", "2", "--until-empty")
+
+    assert (code, [pids.count(pid) for pid in dict.fromkeys(pids)]) == (0, [4, 2])
 
 
 async def test_a_shutdown_that_meets_a_retired_process_as_it_exits_succeeds(

@@ -9,10 +9,15 @@ import signal
 import socket
 from urllib.request import urlopen
 
+import pytest
+
 import emq
 from tests.emq.control.work_command import Running, Work
 from tests.emq.core.makers import pairs
 from tests.emq.runtime.processes import alive, eventually
+
+pytestmark = pytest.mark.slow
+
 
 LIFESPAN = ("--lifespan", "letters:lifespan")
 

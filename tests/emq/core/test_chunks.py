@@ -126,6 +126,7 @@ async def test_chunked_calls_match_single_item_calls(
     assert await dump_queue(conn, together) == await dump_queue(conn, alone)
 
 
+@pytest.mark.slow
 async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
     own_real_server: ServerProcess, queue: str
 ) -> None:
@@ -152,6 +153,7 @@ async def test_out_of_memory_server_refuses_only_the_new_items_of_a_chunk(
         assert settled[0] == settled[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("send", SENDS)
 @pytest.mark.parametrize("without", ["-zadd", "-hset", "-del", "-zrem", "-exists", "-hmget", "-zmscore"])
 async def test_acl_errors_in_a_chunk_match_those_of_single_item_calls(
@@ -173,6 +175,7 @@ async def test_acl_errors_in_a_chunk_match_those_of_single_item_calls(
         assert await dump_queue(conn, together) == await dump_queue(conn, alone)
 
 
+@pytest.mark.slow
 async def test_acl_error_on_one_job_log_does_not_affect_the_rest_of_the_chunk(
     own_real_server: ServerProcess, queue: str
 ) -> None:
@@ -200,6 +203,7 @@ async def test_acl_error_on_one_job_log_does_not_affect_the_rest_of_the_chunk(
         assert describe(settled[1]) == describe(settled[0])
 
 
+@pytest.mark.slow
 async def test_read_only_replica_refuses_each_item_of_a_chunk_as_transient(
     replica_url: str, queue: str
 ) -> None:
@@ -234,6 +238,7 @@ async def test_disconnect_between_chunks_keeps_the_verdicts_already_read(server_
         assert (again.count("duplicate"), again.count("enqueued")) == (10, 10)
 
 
+@pytest.mark.slow
 async def test_chunked_enqueue_reloads_a_flushed_script(own_server: ServerProcess, queue: str) -> None:
     async with await emq.connect(own_server.url) as conn:
         await enqueue(conn, queue, 200, pairs(2))
@@ -242,6 +247,7 @@ async def test_chunked_enqueue_reloads_a_flushed_script(own_server: ServerProces
         assert await enqueue(conn, queue, 50, pairs(500)) == [emq.ENQUEUED] * 500
 
 
+@pytest.mark.slow
 async def test_large_payloads_are_split_into_smaller_chunks(
     own_real_server: ServerProcess, queue: str
 ) -> None:

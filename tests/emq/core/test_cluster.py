@@ -15,18 +15,20 @@ from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_admin_methods, exercise_job_methods, ids
 from tests.emq.core.topologies import ClusterNode, TestCluster, clustered, wait_for
 from tests.emq.runtime.conftest import until
-from tests.servers import Kind
+from tests.servers import REAL_KINDS, Kind
+
+pytestmark = pytest.mark.slow
 
 
-@pytest.fixture(scope="module", params=[Kind.REDIS7, Kind.VALKEY], ids=str)
-def cluster(starts_processes: None, request: pytest.FixtureRequest) -> Iterator[TestCluster]:
+@pytest.fixture(scope="module", params=REAL_KINDS, ids=str)
+def cluster(request: pytest.FixtureRequest) -> Iterator[TestCluster]:
     """Three primaries and a spare node, of each kind in turn; each test has queues of its own."""
     with clustered(Kind(request.param)) as cluster:
         yield cluster
 
 
-@pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
-def disposable_cluster(starts_processes: None, request: pytest.FixtureRequest) -> Iterator[TestCluster]:
+@pytest.fixture(params=REAL_KINDS, ids=str)
+def disposable_cluster(request: pytest.FixtureRequest) -> Iterator[TestCluster]:
     """A cluster for one test only, which may fail over or kill its nodes."""
     with clustered(Kind(request.param)) as cluster:
         yield cluster

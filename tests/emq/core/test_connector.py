@@ -19,6 +19,7 @@ from emq.scripts import script
 from tests.emq.core.makers import exercise_job_methods, pairs
 
 
+@pytest.mark.slow
 async def test_block_pop_outlasts_the_socket_timeout(server_url: str, queue: str) -> None:
     keys = Keyspace(queue)
     async with await emq.connect(server_url + "&socket_timeout=2") as conn:

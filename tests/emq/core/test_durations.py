@@ -51,6 +51,7 @@ EXEMPT = {
 INSTANTS = {"at_ms", "due_ms", "next_ms", "now_ms", "unix_ms", "until_ms"}
 
 
+@pytest.mark.slow
 def test_every_public_duration_parameter_is_declared_to_accept_a_timedelta():
     checked, offenders = 0, []
     for path, value in public_values():

@@ -10,6 +10,8 @@ from tests.emq.control.test_cli import run_here
 from tests.log_events import records
 from tests.servers import ServerProcess
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("denied", "protocol", "warns"),

@@ -25,7 +25,7 @@ def test_every_public_name_is_importable_and_listed_by_dir(name: str) -> None:
     assert name in dir(emq)
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_server_and_admin_modules_are_imported_lazily() -> None:
     program = f"import sys, emq; print([name for name in {LAZY_MODULES} if 'emq.' + name in sys.modules])"
 
@@ -33,7 +33,7 @@ def test_server_and_admin_modules_are_imported_lazily() -> None:
     assert run("from emq import *; print(metrics.__name__)") == "emq.metrics"
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_importing_emq_does_not_import_redis() -> None:
     assert run("import sys, emq; print('redis' in sys.modules)") == "False"
 
@@ -72,7 +72,7 @@ for ask in (lambda: EmbeddedServer.start("nowhere").send(None), lambda: parse_ur
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_every_module_imports_without_linux_only_apis() -> None:
     count, embedded, unix = run(NON_LINUX_PROGRAM).splitlines()
 
@@ -81,7 +81,7 @@ def test_every_module_imports_without_linux_only_apis() -> None:
     assert unix.endswith("use redis://host:port")
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_example_in_the_package_docstring_runs(valkey_url: str, queue: str) -> None:
     (program,) = re.findall(r":\n\n((?:    .*\n|\n)+)", emq.__doc__ or "")
     program = re.sub("^    ", "", program, flags=re.MULTILINE)
@@ -90,7 +90,7 @@ def test_example_in_the_package_docstring_runs(valkey_url: str, queue: str) -> N
     assert run(program) in re.findall(r"print\(.*\) +# (.+)", program)
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_without_pytest_asyncio_only_the_async_fixture_fails() -> None:
     program = """
 import sys

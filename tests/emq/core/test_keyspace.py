@@ -29,6 +29,7 @@ def test_invalid_queue_name_is_refused(name: str) -> None:
         Keyspace(name)
 
 
+@pytest.mark.slow
 @given(st.text(max_size=20))
 def test_only_a_valid_branded_id_can_be_used_in_a_key(text: str) -> None:
     keys = Keyspace("cm")

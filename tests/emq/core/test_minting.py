@@ -208,7 +208,7 @@ print(len(mine), len(theirs), len(set(mine) | set(theirs)))
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")
 @pytest.mark.parametrize("node", ["", "7"])
 def test_a_forked_child_never_repeats_its_parents_ids(node: str) -> None:
@@ -219,7 +219,7 @@ def test_a_forked_child_never_repeats_its_parents_ids(node: str) -> None:
     assert ran.stdout.split() == ["400", "400", "800"], ran.stderr
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize(("text", "expected"), [("17", "17"), ("1024", "EMQ_NODE"), ("x", "EMQ_NODE")])
 def test_emq_node_sets_the_node_id_or_raises_an_error_naming_it(text: str, expected: str) -> None:
     program = "import emq\ntry: print(emq.parse(emq.mint('JOB')).node)\nexcept emq.EmqError as e: print(e)"

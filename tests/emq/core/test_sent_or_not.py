@@ -129,6 +129,7 @@ async def test_unreachable_server_raises_not_sent(
             await jobs.enqueue_many(burst)
 
 
+@pytest.mark.slow
 async def test_connection_closed_while_idle_is_replaced_silently(
     own_server: ServerProcess, queue: str
 ) -> None:
@@ -139,6 +140,7 @@ async def test_connection_closed_while_idle_is_replaced_silently(
             assert await jobs.enqueue(emq.mint("JOB"), b"") is emq.ENQUEUED
 
 
+@pytest.mark.slow
 async def test_unresponsive_server_raises_uncertain_and_the_connection_is_dropped(
     own_real_server: ServerProcess, queue: str
 ) -> None:
@@ -155,6 +157,7 @@ async def test_unresponsive_server_raises_uncertain_and_the_connection_is_droppe
         assert await jobs.enqueue_many(burst) == [emq.DUPLICATE] * 5
 
 
+@pytest.mark.slow
 async def test_unanswered_handshake_raises_not_sent(own_real_server: ServerProcess, queue: str) -> None:
     url = own_real_server.url + "&socket_timeout=0.2&socket_connect_timeout=0.2&protocol=2"
     own_real_server.pause()
@@ -165,6 +168,7 @@ async def test_unanswered_handshake_raises_not_sent(own_real_server: ServerProce
         own_real_server.resume()
 
 
+@pytest.mark.slow
 async def test_a_cancelled_call_drops_its_connection_and_the_next_reads_its_own_reply(
     own_real_server: ServerProcess, queue: str
 ) -> None:

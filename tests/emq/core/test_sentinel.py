@@ -14,15 +14,14 @@ from emq.errors import Unreachable
 from emq.keys import Keyspace
 from tests.emq.core.makers import exercise_job_methods, ids
 from tests.emq.core.topologies import SentinelGroup, wait_for
-from tests.servers import Kind, binary_of
+from tests.servers import Kind, require_server
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture
 def watched() -> Iterator[SentinelGroup]:
-    if binary_of(Kind.REDIS7) is None:
-        pytest.skip("this machine has no redis-server, which is also the sentinel")
+    require_server(Kind.REDIS7)
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     watched = SentinelGroup(folder)
     try:

@@ -26,11 +26,13 @@ from tests.emq.core.makers import ids
 from tests.emq.core.migrations import Migration, Workload, migration_of, until, working
 from tests.emq.core.test_scripts import COROUTINES, VERBS, Recorder, header
 from tests.emq.core.topologies import TestCluster, clustered
-from tests.servers import Kind
+from tests.servers import REAL_KINDS, Kind
+
+pytestmark = pytest.mark.slow
 
 
-@pytest.fixture(scope="module", params=[Kind.REDIS7, Kind.VALKEY], ids=str)
-def cluster(starts_processes: None, request: pytest.FixtureRequest) -> Iterator[TestCluster]:
+@pytest.fixture(scope="module", params=REAL_KINDS, ids=str)
+def cluster(request: pytest.FixtureRequest) -> Iterator[TestCluster]:
     with clustered(Kind(request.param)) as cluster:
         yield cluster
 

@@ -15,14 +15,16 @@ import emq
 from emq.errors import Unreachable
 from tests.emq.core.makers import exercise_job_methods
 from tests.emq.core.topologies import free_ports, make_certificate
+from tests.requirements import require_program
 from tests.servers import Kind, ServerProcess
+
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")
-def tls(starts_processes: None) -> Iterator[tuple[str, Path]]:
+def tls() -> Iterator[tuple[str, Path]]:
     """Run a TLS server, and yield its URL without options and the certificate to trust."""
-    if shutil.which("openssl") is None:
-        pytest.skip("this machine has no openssl to make a certificate with")
+    require_program("openssl")
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     certificate, key = make_certificate(folder)
     (port,) = free_ports(1)

@@ -19,11 +19,14 @@ from tests.emq.core.topologies import TestCluster, clustered
 from tests.emq.flows import job
 from tests.servers import Kind
 
+pytestmark = pytest.mark.slow
+
+
 TIMEOUT_S = 30
 
 
 @pytest.fixture(scope="module")
-def cluster(starts_processes: None) -> Iterator[TestCluster]:
+def cluster() -> Iterator[TestCluster]:
     with clustered(Kind.VALKEY) as cluster:
         yield cluster
 

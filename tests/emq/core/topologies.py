@@ -14,9 +14,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-import pytest
-
-from tests.servers import LAUNCHER, Kind, ServerProcess, binary_of
+from tests.servers import LAUNCHER, Kind, ServerProcess, binary_of, require_server
 
 
 def free_ports(count: int) -> list[int]:
@@ -140,9 +138,8 @@ def _replication_info(node: ClusterNode, name: str) -> int:
 
 @contextlib.contextmanager
 def clustered(kind: Kind, *options: str) -> Iterator[TestCluster]:
-    """Run a cluster in a temporary folder, or skip the test if that kind of server is not installed."""
-    if binary_of(kind) is None:
-        pytest.skip(f"this machine has no {kind}")
+    """Run a cluster in a temporary folder."""
+    require_server(kind)
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     cluster = TestCluster(kind, folder, *options)
     try:

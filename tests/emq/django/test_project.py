@@ -16,7 +16,8 @@ import emq
 from codemojex.testing.servers import conninfo
 from tests.emq.runtime.processes import alive, eventually
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
+pytestmark = pytest.mark.slow
+
 
 PROJECT = Path(__file__).with_name("project")
 

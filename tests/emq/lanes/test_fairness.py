@@ -11,7 +11,10 @@ from tests.emq.lanes.consistency import A, B, C, fill, groups
 from tests.servers import Kind
 
 # Scheduling uses the same scripts on every server, and the conformance suite runs them on each.
-pytestmark = pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str)
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str),
+]
 
 FLOOD = 100_000
 LATE_LANES, JOBS_PER_LANE = 50, 10

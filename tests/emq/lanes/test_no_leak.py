@@ -27,6 +27,7 @@ EMQ_ONLY = {
 }  # fmt: skip
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(max(120, STEPS // 100))
 async def test_random_operations_keep_the_queue_consistent_and_readable_by_echomq(
     real: emq.Connector, queue: str
@@ -50,6 +51,7 @@ async def test_random_operations_keep_the_queue_consistent_and_readable_by_echom
     assert (await real.queue(queue).admin.counts()).completed > STEPS // 20
 
 
+@pytest.mark.slow
 async def test_consistency_checkers_detect_injected_faults(real: emq.Connector, queue: str) -> None:
     keys, walk = Keyspace(queue), RandomWalk(real, queue, 1)
     while walk.steps < 200:

@@ -1,4 +1,4 @@
-"""Servers with the native module. These tests are skipped if there is no C compiler."""
+"""Servers with the native module. Building it needs a C compiler."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ import emq
 from emq.cli import native
 from emq.errors import NoNative
 from tests.emq.native.raw import Raw
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.requirements import missing
+from tests.servers import REAL_KINDS, Kind, ServerProcess, binary_of, require_server
 
 
 @pytest.fixture(scope="session")
@@ -22,7 +23,7 @@ def module() -> Iterator[Path]:
     try:
         native.find_compiler()
     except NoNative as reason:
-        pytest.skip(str(reason))
+        missing(f"a C compiler ({reason})")
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     native.compile_module(folder / "emq.so")
     yield folder / "emq.so"
@@ -31,14 +32,13 @@ def module() -> Iterator[Path]:
 
 def server_with(kind: Kind, folder: Path, module: Path, *options: str) -> ServerProcess:
     """Return an unstarted server that loads the module and allows MODULE LOAD and UNLOAD."""
-    if binary_of(kind) is None:
-        pytest.skip(f"this machine has no {kind}")
+    require_server(kind)
     return ServerProcess(
         kind, folder, "--loadmodule", str(module), "--enable-module-command", "yes", *options
     )
 
 
-@pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
+@pytest.fixture(params=REAL_KINDS, ids=str)
 def kind(request: pytest.FixtureRequest) -> Kind:
     """Each kind of server that can load modules, in turn."""
     return Kind(request.param)
@@ -77,7 +77,7 @@ def raw(shared: ServerProcess) -> Iterator[Raw]:
 
 
 @pytest.fixture
-def own(starts_processes: None, kind: Kind, module: Path, short_folder: Path) -> Iterator[ServerProcess]:
+def own(kind: Kind, module: Path, short_folder: Path) -> Iterator[ServerProcess]:
     """A server with the module, of each kind in turn, that this test may change and restart."""
     server = server_with(kind, short_folder / "p", module).start()
     yield server

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ctypes
 import os
-import shutil
 import stat
 import subprocess
 import sys
@@ -14,7 +13,8 @@ import pytest
 
 from emq.cli import native
 from emq.errors import NoNative
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.requirements import missing, require_program
+from tests.servers import Kind, ServerProcess, require_server
 
 EMQ = [sys.executable, "-W", "error", "-c", "from emq.cli.main import main; main()", "native"]
 
@@ -26,7 +26,6 @@ def emq_native(*words: str, **env: str) -> subprocess.CompletedProcess[str]:
     )
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.usefixtures("module")
 def test_build_prints_the_path_last_and_makes_the_file_executable(tmp_path: Path) -> None:
     # Build under a restrictive umask.
@@ -51,7 +50,6 @@ def test_build_prints_the_path_last_and_makes_the_file_executable(tmp_path: Path
     assert list(path.parent.iterdir()) == [path]
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.usefixtures("module")
 def test_path_builds_a_missing_module(tmp_path: Path) -> None:
     asked = emq_native("path", XDG_CACHE_HOME=str(tmp_path))
@@ -59,7 +57,6 @@ def test_path_builds_a_missing_module(tmp_path: Path) -> None:
     assert Path(asked.stdout.splitlines()[-1]).is_file()
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.parametrize(
     ("env", "sentence"),
     [
@@ -77,7 +74,6 @@ def test_build_failure_is_a_clear_error(tmp_path: Path, env: dict[str, str], sen
     assert not list(tmp_path.rglob("*.so"))
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_unwritable_cache_directory_is_a_clear_error(module: Path) -> None:
     built = emq_native("build", XDG_CACHE_HOME=str(module))
 
@@ -85,12 +81,10 @@ def test_unwritable_cache_directory_is_a_clear_error(module: Path) -> None:
     assert "XDG_CACHE_HOME" in built.stderr
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_load_adds_the_module_to_a_running_server(
     kind: Kind, module: Path, short_folder: Path, tmp_path: Path
 ) -> None:
-    if binary_of(kind) is None:
-        pytest.skip(f"this machine has no {kind}")
+    require_server(kind)
     server = ServerProcess(kind, short_folder / "p", "--enable-module-command", "local").start()
     cache = {"XDG_CACHE_HOME": str(tmp_path)}
 
@@ -110,19 +104,17 @@ def test_load_adds_the_module_to_a_running_server(
     server.stop()
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_load_explains_how_to_enable_the_module_command(real_server_url: str, tmp_path: Path) -> None:
     try:
         native.find_compiler()
     except NoNative as reason:
-        pytest.skip(str(reason))
+        missing(f"a C compiler ({reason})")
     loaded = emq_native("load", real_server_url, XDG_CACHE_HOME=str(tmp_path))
 
     assert loaded.returncode == 1
     assert "enable-module-command local" in loaded.stdout
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_check_reports_an_unreachable_server_in_one_line() -> None:
     found = emq_native("check", "redis://127.0.0.1:1")
 
@@ -131,11 +123,8 @@ def test_check_reports_an_unreachable_server_in_one_line() -> None:
     assert found.stderr.count("\n") == 1
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_module_imports_no_symbols_and_exports_two(module: Path) -> None:
-    nm = shutil.which("nm")
-    if nm is None:
-        pytest.skip("this machine has no nm")
+    nm = require_program("nm")
     lines = subprocess.run(
         [nm, "-D", str(module)], capture_output=True, text=True, check=True
     ).stdout.splitlines()

@@ -21,7 +21,8 @@ from emq.connection.resp import ServerError
 from tests.emq.native import fuzz
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.requirements import missing
+from tests.servers import Kind, ServerProcess, require_server
 
 CALLS = int(os.environ.get("EMQ_CALLS", "100000"))
 SANITISED = (
@@ -64,7 +65,7 @@ def runtimes(module: Path) -> str:
         )
         path = Path(asked.stdout.strip())
         if not path.is_absolute() or not path.exists():
-            pytest.skip(f"{compiler[0]} has no {name}: no sanitised build here")
+            missing(f"{name} for {compiler[0]}")
         found.append(str(path.resolve()))
     return " ".join(found)
 
@@ -72,9 +73,7 @@ def runtimes(module: Path) -> str:
 @pytest.fixture
 def seen_by_sanitiser(runtimes: str) -> None:
     """Skip the test unless redis-server uses a shared allocator, which the sanitiser can replace."""
-    binary = binary_of(Kind.REDIS7)
-    if binary is None:
-        pytest.skip("this machine has no redis7")
+    binary = require_server(Kind.REDIS7)
     if b"mallctl" in Path(binary).read_bytes() and b"libjemalloc.so" not in Path(binary).read_bytes():
         pytest.skip("this redis-server carries its allocator in itself: the sanitiser cannot see its memory")
 
@@ -93,7 +92,6 @@ def reports(folder: Path) -> str:
     return "".join(path.read_text(errors="replace") for path in folder.glob("report*"))
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.timeout(600)
 @pytest.mark.usefixtures("seen_by_sanitiser")
 def test_fuzzing_a_sanitised_build_reports_no_errors(runtimes: str, short_folder: Path) -> None:
@@ -112,7 +110,6 @@ def test_fuzzing_a_sanitised_build_reports_no_errors(runtimes: str, short_folder
     assert seen.keys() >= {*KNOWN, "list", "1", "-1"}
 
 
-@pytest.mark.usefixtures("starts_processes")
 @pytest.mark.usefixtures("seen_by_sanitiser")
 def test_sanitiser_detects_an_injected_buffer_overflow(
     runtimes: str, short_folder: Path, monkeypatch: pytest.MonkeyPatch

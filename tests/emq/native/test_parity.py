@@ -281,7 +281,6 @@ def _compare_reader(case: Case, script: Outcome, native_outcome: Outcome, run_id
     return "NOPERM for the command"
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_both_executors_refuse_to_extend_on_a_replica(
     kind: Kind, module: Path, short_folder: Path, queue: str
 ) -> None:

@@ -50,7 +50,6 @@ def wait_for_replica(primary: Raw, replica: Raw) -> None:
     wait_for(lambda: replica.ask("GET", "mark") == primary.ask("GET", "mark"))
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_replica_without_the_module_matches_the_primary(pair: tuple[Raw, Raw]) -> None:
     primary, replica = pair
     k = Keyspace("q")
@@ -67,7 +66,6 @@ def test_replica_without_the_module_matches_the_primary(pair: tuple[Raw, Raw]) -
     assert replica.ask("HGET", k.job(ONE), "lease_epoch") == primary.run_id()
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_replica_matches_the_primary_after_thousands_of_random_calls(pair: tuple[Raw, Raw]) -> None:
     primary, replica = pair
     for burst in fuzz.commands(3, 5_000):
@@ -79,7 +77,6 @@ def test_replica_matches_the_primary_after_thousands_of_random_calls(pair: tuple
     assert dump_server(replica) == dump_server(primary)
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_unchanged_lease_epoch_is_not_replicated_again(pair: tuple[Raw, Raw]) -> None:
     primary, _ = pair
     k = Keyspace("q")
@@ -109,7 +106,6 @@ def _replicated_bytes(primary: Raw, words: Any) -> int:
     return offset() - before
 
 
-@pytest.mark.usefixtures("starts_processes")
 def test_aof_reload_gives_the_same_data_with_and_without_the_module(
     kind: Kind, module: Path, short_folder: Path
 ) -> None:

@@ -20,21 +20,19 @@ from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_job_methods
 from tests.emq.core.test_cluster import queues_by_node, until_retried
 from tests.emq.core.topologies import ClusterNode, SentinelGroup, TestCluster, wait_for
-from tests.servers import Kind, binary_of
-
-pytestmark = pytest.mark.usefixtures("starts_processes")
+from tests.servers import REAL_KINDS, Kind, require_server
 
 MAY_LOAD = ("--enable-module-command", "yes")
 
 
-@pytest.fixture(scope="module", params=[Kind.REDIS7, Kind.VALKEY], ids=str)
+@pytest.fixture(scope="module", params=REAL_KINDS, ids=str)
 def cluster(request: pytest.FixtureRequest, module: Path) -> Iterator[TestCluster]:
     """Three primaries that have the module and a spare node that has not, of each kind in turn."""
     with _native(Kind(request.param), module) as cluster:
         yield cluster
 
 
-@pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
+@pytest.fixture(params=REAL_KINDS, ids=str)
 def disposable_cluster(request: pytest.FixtureRequest, module: Path) -> Iterator[TestCluster]:
     """A cluster for one test only, which may fail over."""
     with _native(Kind(request.param), module) as cluster:
@@ -43,8 +41,7 @@ def disposable_cluster(request: pytest.FixtureRequest, module: Path) -> Iterator
 
 @contextlib.contextmanager
 def _native(kind: Kind, module: Path) -> Iterator[TestCluster]:
-    if binary_of(kind) is None:
-        pytest.skip(f"this machine has no {kind}")
+    require_server(kind)
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     cluster = TestCluster(kind, folder, *MAY_LOAD)
     try:
@@ -265,8 +262,7 @@ def _offset(node: ClusterNode, name: str) -> int:
 
 
 async def test_native_support_is_probed_again_after_a_sentinel_failover(module: Path, queue: str) -> None:
-    if binary_of(Kind.REDIS7) is None:
-        pytest.skip("this machine has no redis-server, which is also the sentinel")
+    require_server(Kind.REDIS7)
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     watched = SentinelGroup(folder, *MAY_LOAD)
     try:

@@ -24,23 +24,22 @@ from tests.emq.runtime.host import Host, owned
 from tests.emq.runtime.processes import alive, children, eventually
 from tests.log_events import records
 from tests.resp import packed
-from tests.servers import LAUNCHER, Kind, binary_of
+from tests.servers import LAUNCHER, REAL_KINDS, Kind, binary_of, require_server
+
+pytestmark = pytest.mark.slow
+
 
 REDIS7 = binary_of(Kind.REDIS7)
 VALKEY = binary_of(Kind.VALKEY)
-needs_redis7 = pytest.mark.skipif(REDIS7 is None, reason="no redis-server on PATH")
 
 
-@pytest.fixture(params=[Kind.REDIS7, Kind.VALKEY], ids=str)
+@pytest.fixture(params=REAL_KINDS, ids=str)
 def binary(request: pytest.FixtureRequest) -> str:
-    path = binary_of(request.param)
-    if path is None:
-        pytest.skip(f"this machine has no {request.param}")
-    return path
+    return require_server(request.param)
 
 
 @pytest.fixture(autouse=True)
-def unconfigured(starts_processes: None, monkeypatch: pytest.MonkeyPatch) -> None:
+def unconfigured(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("EMQ_SERVER", raising=False)
 
 
@@ -588,8 +587,8 @@ def test_launcher_in_watch_mode_stops_the_server_when_the_parent_dies() -> None:
     eventually(lambda: not alive(server) and not alive(watcher))
 
 
-@needs_redis7
 def test_emq_server_variable_selects_the_binary(short_folder: Path) -> None:
+    require_server(Kind.REDIS7)
     with Host(short_folder, environment={"EMQ_SERVER": "redis-server"}) as host:
         server = host.ask("ensure")
 

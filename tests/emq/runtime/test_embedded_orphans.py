@@ -14,7 +14,8 @@ import pytest
 from emq.embedded.programs import ServerStatus, ping
 from emq.embedded.server import EmbeddedServer
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
+pytestmark = pytest.mark.slow
+
 
 OWNER = """
 import asyncio, multiprocessing, pathlib, sys, time

@@ -46,6 +46,7 @@ async def claim_new_jobs(
     return await jobs.claim_batch(count, lease_ms=lease_ms), leased_at
 
 
+@pytest.mark.slow
 async def test_keeper_holds_201_leases_for_five_lease_periods(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -94,6 +95,7 @@ async def test_lease_extension_is_timed_from_the_request_rather_than_the_reply(
     assert lease.until <= requested_at[0] + lease_s
 
 
+@pytest.mark.core
 async def test_blocked_event_loop_does_not_lose_a_lease(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -109,6 +111,7 @@ async def test_blocked_event_loop_does_not_lose_a_lease(
     await jobs.complete(claim.id, claim.token)
 
 
+@pytest.mark.core
 async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -126,6 +129,7 @@ async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
         assert time.monotonic() - leased_at >= answered * LEASE_MS / 3000
 
 
+@pytest.mark.slow
 async def test_keeper_sends_nothing_while_it_tracks_no_lease(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -145,6 +149,7 @@ async def test_keeper_sends_nothing_while_it_tracks_no_lease(
         assert not lease.held
 
 
+@pytest.mark.core
 async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -197,6 +202,7 @@ async def test_without_a_loop_the_callback_runs_on_the_keepers_thread(
     assert reported == ["emq-leases"]
 
 
+@pytest.mark.slow
 async def test_keeper_survives_system_exit_in_a_callback(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -255,6 +261,7 @@ async def test_only_the_lease_with_the_older_token_is_lost_when_a_job_is_reclaim
         assert not older.held
 
 
+@pytest.mark.slow
 async def test_failed_renewal_is_retried_before_the_lease_expires(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -275,6 +282,7 @@ async def test_failed_renewal_is_retried_before_the_lease_expires(
     await direct_jobs.complete(claim.id, claim.token)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["refused", "silent", "cut"])
 async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a_lease(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
@@ -303,6 +311,7 @@ async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a
         proxy.heal()
 
 
+@pytest.mark.slow
 async def test_late_renewal_reply_does_not_revive_an_expired_lease(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -322,6 +331,7 @@ async def test_late_renewal_reply_does_not_revive_an_expired_lease(
         assert keeper.lost == 1
 
 
+@pytest.mark.slow
 async def test_job_settled_during_a_renewal_is_not_reported_lost(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -343,6 +353,7 @@ async def test_job_settled_during_a_renewal_is_not_reported_lost(
         assert lease.held
 
 
+@pytest.mark.slow
 async def test_tracking_from_many_threads_loses_no_lease(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -363,6 +374,7 @@ async def test_tracking_from_many_threads_loses_no_lease(
         assert keeper.lost == 0
 
 
+@pytest.mark.slow
 async def test_stopping_ends_the_thread_and_closes_the_connection(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -425,7 +437,7 @@ keeper.stop()
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_process_frozen_for_longer_than_a_lease_detects_the_loss_on_resuming(
     valkey_url: str, queue: str
 ) -> None:

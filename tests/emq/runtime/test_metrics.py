@@ -6,6 +6,8 @@ import asyncio
 import re
 from collections.abc import Sequence
 
+import pytest
+
 import emq
 from emq.queue import metrics
 from emq.queue.metrics import Metric
@@ -52,6 +54,7 @@ async def test_empty_paused_queue_reports_paused_and_no_ages(conn: emq.Connector
     assert {metric.name: metric.samples for metric in found}["emq_oldest_job_seconds"] == {}
 
 
+@pytest.mark.slow
 async def test_worker_metrics_report_held_jobs_and_lease_extensions_by_executor(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -81,6 +84,7 @@ async def test_worker_metrics_report_held_jobs_and_lease_extensions_by_executor(
     assert value(after, "emq_leases_lost", queue) == 0
 
 
+@pytest.mark.slow
 async def test_worker_metrics_count_lost_leases_and_reaped_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:

@@ -144,7 +144,7 @@ sys.exit(sum(os.waitpid(child, 0)[1] != 0 for child in children))
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")
 async def test_forked_producers_never_mint_colliding_ids(
     own: emq.Connector, own_url: str, queue: str
@@ -168,6 +168,7 @@ async def test_default_echomq_node_id_is_never_leased(own: emq.Connector, own_ur
         assert not has_exclusive_node(emq.mint("JOB"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("why", ["NOPERM", "READONLY", "leased by other processes"])
 async def test_failure_to_lease_a_node_id_logs_one_warning_and_minting_continues(
     own_real_server: ServerProcess, caplog: pytest.LogCaptureFixture, why: str
@@ -191,6 +192,7 @@ async def test_failure_to_lease_a_node_id_logs_one_warning_and_minting_continues
     assert "EMQ_NODE" in line
 
 
+@pytest.mark.slow
 async def test_out_of_memory_server_still_leases_node_ids(own_real_server: ServerProcess) -> None:
     own_real_server.command("SET", "{emq}:version", "echomq:3.0.0")
     own_real_server.command("CONFIG", "SET", "maxmemory", "1")
@@ -259,6 +261,7 @@ async def test_minting_continues_in_the_shared_range_after_the_node_lease_expire
         await until(lambda: not has_exclusive_node(emq.mint("JOB")))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["gone", "silent"])
 async def test_close_is_prompt_when_the_server_is_unavailable(proxy: FaultProxy, fault: str) -> None:
     conn = await emq.connect(proxy.url + "&socket_timeout=600")

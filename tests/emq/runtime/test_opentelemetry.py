@@ -138,7 +138,7 @@ def test_enveloped_leaves_the_payload_unchanged_outside_a_trace() -> None:
     assert enveloped("ä letter") == "ä letter".encode()
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_importing_emq_does_not_import_opentelemetry() -> None:
     # redis-py imports it if it is installed, but not until the first connection.
     program = "import sys, emq, emq.cli.main; print('opentelemetry' in sys.modules)"

@@ -64,6 +64,7 @@ class CrashingConnector:
         return reply
 
 
+@pytest.mark.slow
 async def test_cron_fires_each_occurrence_once_over_a_year_in_three_zones_despite_crashes(
     conn: emq.Connector, queue: str
 ) -> None:
@@ -91,8 +92,9 @@ async def test_cron_fires_each_occurrence_once_over_a_year_in_three_zones_despit
     assert made == times
 
 
+@pytest.mark.slow
 async def test_each_occurrence_creates_one_job_even_if_the_firing_workers_are_killed(
-    starts_processes: None, conn: emq.Connector, valkey_url: str, queue: str, tmp_path: Path
+    conn: emq.Connector, valkey_url: str, queue: str, tmp_path: Path
 ) -> None:
     # More repeats than one step handles. The queue is paused so that their jobs can be counted.
     mail, keys, rng, rounds = conn.queue(queue), Keyspace(queue), random.Random(7), 3

@@ -31,6 +31,7 @@ class ScriptedQueue:
         return answer
 
 
+@pytest.mark.core
 async def test_only_unresolved_items_are_resent_and_verdicts_keep_their_order() -> None:
     queue = ScriptedQueue(
         emq.Uncertain("cut", verdicts=[emq.ENQUEUED, None, FOREIGN, None, None]),
@@ -45,6 +46,7 @@ async def test_only_unresolved_items_are_resent_and_verdicts_keep_their_order() 
     assert as_strings(verdicts) == ["enqueued", "duplicate", "refused:WRONGTYPE", "enqueued", "enqueued"]
 
 
+@pytest.mark.core
 async def test_burst_with_lost_replies_is_enqueued_once(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -126,6 +128,7 @@ async def test_empty_or_malformed_burst_raises_at_once(jobs: emq.Jobs) -> None:
         await emq.send_until_landed(jobs, ["abc"])  # type: ignore[list-item]
 
 
+@pytest.mark.slow
 async def test_outage_and_recovery_are_each_logged_once(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level("INFO", "emq.sending")
     queue = ScriptedQueue(*[emq.NotSent("nobody there")] * 3, [emq.ENQUEUED])

@@ -104,6 +104,7 @@ async def relay(valkey_url: str) -> AsyncIterator[Relay]:
         yield relay
 
 
+@pytest.mark.slow
 async def test_one_timeout_discards_all_idle_connections(relay: Relay, queue: str) -> None:
     async with await emq.connect(relay.url + "?socket_timeout=2") as conn:
         jobs = emq.Jobs(conn, queue)
@@ -121,6 +122,7 @@ async def test_one_timeout_discards_all_idle_connections(relay: Relay, queue: st
     assert failures <= 2
 
 
+@pytest.mark.slow
 async def test_slow_upload_does_not_trigger_the_socket_timeout(valkey_url: str, queue: str) -> None:
     # The upload takes 4 s, longer than the timeout. The sender makes progress throughout, except while the buffers
     # drain at the end, which takes half a second or more.
@@ -133,6 +135,7 @@ async def test_slow_upload_does_not_trigger_the_socket_timeout(valkey_url: str, 
     assert verdict is emq.ENQUEUED
 
 
+@pytest.mark.slow
 async def test_a_large_burst_is_handed_to_the_transport_in_slices(
     valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -159,6 +162,7 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
         assert [(claim.id, claim.payload) for claim in claims] == burst
 
 
+@pytest.mark.slow
 async def test_worker_outage_log_omits_the_advice_meant_for_callers(
     relay: Relay, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -192,6 +196,7 @@ async def test_call_waiting_for_a_connection_raises_not_sent_after_close(
     assert await jobs.pending_size() == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("lease_ms", "cut"), [(2_000, False), (3_000, True)], ids=["whole", "cut once"])
 async def test_leases_are_kept_over_a_slow_connection(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, lease_ms: int, cut: bool

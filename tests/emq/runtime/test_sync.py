@@ -104,7 +104,7 @@ atexit.register(lambda: print(mail.enqueue(emq.mint("JOB"), "")))
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_enqueue_works_in_an_atexit_handler(proxy: FaultProxy, queue: str) -> None:
     """It has to resolve a host name when thread pools no longer accept work."""
     url = proxy.url.replace("127.0.0.1", "localhost")
@@ -177,7 +177,7 @@ print(mail.enqueue(emq.mint("JOB"), "of the parent again"))
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_producer_works_in_parent_and_children_after_a_fork(
     valkey_url: str, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -278,7 +278,7 @@ print(left_open.queue(queue).counts().pending)
 """
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize("patch", ["first", "after the import", "after the fork"])
 def test_under_gevent_the_event_loop_stays_hidden_and_greenlets_do_not_block_each_other(
     valkey_url: str, queue: str, patch: str

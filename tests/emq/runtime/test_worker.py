@@ -210,6 +210,7 @@ async def test_one_burst_wakes_as_many_idle_workers_as_needed(
         release.set()
 
 
+@pytest.mark.slow
 async def test_idle_worker_sends_a_bounded_number_of_commands_per_tick(
     own_real_server: ServerProcess, queue: str
 ) -> None:

@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 import redis
 
 import emq
@@ -113,6 +114,7 @@ async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_one
     assert worker.stats.released >= 4
 
 
+@pytest.mark.slow
 async def test_jobs_that_block_the_loop_one_after_another_each_complete_once(jobs: emq.Jobs) -> None:
     ids, done, together = await enqueued(jobs, 8), list[str](), asyncio.Barrier(8)
 
@@ -128,6 +130,7 @@ async def test_jobs_that_block_the_loop_one_after_another_each_complete_once(job
     assert sorted(done) == ids
 
 
+@pytest.mark.slow
 async def test_a_job_does_not_time_out_while_another_blocks_the_loop(jobs: emq.Jobs) -> None:
     innocent, _ = await enqueued(jobs, 2)
     unblocked = asyncio.Event()

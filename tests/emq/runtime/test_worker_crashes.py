@@ -63,7 +63,7 @@ async def suspects(make: Maker, count: int, expiries: int = 2) -> list[str]:
     return ids
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize(("attempts", "crashes"), [(1, 3), (4, 4)])
 async def test_only_the_crashing_job_dies(valkey_url: str, queue: str, attempts: int, crashes: int) -> None:
     async with emq.connect(valkey_url) as conn:
@@ -204,6 +204,7 @@ async def test_suspect_that_crashed_in_its_trial_waits_until_the_process_is_idle
     assert company == [1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("lease_ms", "outcome"), [(600, "delayed"), (600_000, "released")])
 async def test_suspect_job_that_cannot_be_isolated_is_returned_without_using_an_attempt(
     make: Maker, conn: emq.Connector, queue: str, lease_ms: int, outcome: str

@@ -33,6 +33,7 @@ def worker(conn: emq.Connector, queue: str, given: list[str]) -> emq.Worker:
     return emq.Worker(conn.queue(queue), each, options=NO_BEAT)
 
 
+@pytest.mark.slow
 async def test_job_scheduled_while_the_worker_is_idle_starts_when_due(
     jobs: emq.Jobs, worker: emq.Worker, given: list[str]
 ) -> None:

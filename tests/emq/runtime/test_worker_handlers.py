@@ -343,6 +343,7 @@ async def test_batch_is_cancelled_when_all_its_leases_are_lost(
         await until(lambda: worker.stats.lost == 3)
 
 
+@pytest.mark.slow
 async def test_handler_that_blocks_the_loop_for_over_a_lease_keeps_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -358,6 +359,7 @@ async def test_handler_that_blocks_the_loop_for_over_a_lease_keeps_its_jobs(
     assert (worker.stats.lost, worker.stats.retried) == (0, 0)
 
 
+@pytest.mark.core
 async def test_worker_holds_201_jobs_for_five_lease_periods(valkey_url: str, queue: str) -> None:
     options = WorkerOptions(lease_ms=600, concurrency=201, batch=201)
     async with await emq.connect(valkey_url) as conn:

@@ -25,6 +25,7 @@ def stuck_soon(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(module, "STUCK_AFTER_LEASES", 0.01)
 
 
+@pytest.mark.slow
 async def test_a_worker_is_stuck_only_while_a_timed_out_thread_runs(jobs: emq.Queue) -> None:
     long, cancelled, hung = await enqueued(jobs, 3)
     ends = {id: threading.Event() for id in (long, cancelled, hung)}

@@ -48,6 +48,7 @@ def failures(worker: Worker, operation: str) -> int:
     return worker._outage._failures.get(operation, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("forget", [False, True], ids=["keeps its data", "forgets everything"])
 @pytest.mark.parametrize("when", ["parked", "working"])
 async def test_worker_survives_a_server_restart(
@@ -80,6 +81,7 @@ async def test_worker_survives_a_server_restart(
             assert (await jobs.counts()).active == 0
 
 
+@pytest.mark.slow
 async def test_outage_and_recovery_are_each_logged_once(
     proxy: FaultProxy, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -119,6 +121,7 @@ async def test_worker_started_during_an_outage_begins_when_the_server_returns(
             await until(lambda: worker.stats.completed == 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["nothing applied", "some applied", "all applied", "not sent"])
 async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
@@ -166,6 +169,7 @@ async def test_retry_with_a_lost_reply_is_applied_once(
     assert await direct_jobs.counts() == Counts(0, 0, 3, 0)
 
 
+@pytest.mark.slow
 async def test_claim_after_a_lost_reply_asks_for_only_one_job(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -189,6 +193,7 @@ async def test_claim_after_a_lost_reply_asks_for_only_one_job(
     assert worker.stats.reaped == 6
 
 
+@pytest.mark.slow
 async def test_worker_replaces_an_unresponsive_connection(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -208,7 +213,7 @@ async def test_worker_replaces_an_unresponsive_connection(
         await until(lambda: worker.stats.completed == 2)
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_server_frozen_for_longer_than_a_lease_loses_no_job(short_folder: Path, queue: str) -> None:
     server = ServerProcess(Kind.VALKEY, short_folder).start()
     given: list[HeldJob] = []
@@ -236,7 +241,7 @@ async def test_server_frozen_for_longer_than_a_lease_loses_no_job(short_folder: 
     server.stop()
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_a_killed_workers_batch_is_finished_by_another(
     real_server_url: str, queue: str, tmp_path: Path
 ) -> None:
@@ -260,7 +265,7 @@ async def test_a_killed_workers_batch_is_finished_by_another(
         assert await jobs.counts() == Counts(0, 0, 0, 0, completed=20)
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_worker_frozen_past_its_lease_does_not_settle_reclaimed_jobs(
     valkey_url: str, queue: str, tmp_path: Path
 ) -> None:

@@ -86,6 +86,7 @@ async def test_timed_out_handler_keeps_its_ordered_lane(
     assert (worker.stats.retried + worker.stats.dead, worker._dispatcher.overdue) == (1, [])
 
 
+@pytest.mark.slow
 async def test_timed_out_thread_keeps_its_lease_and_is_charged_at_shutdown(
     make: Maker, handler: Overrun
 ) -> None:
@@ -101,6 +102,7 @@ async def test_timed_out_thread_keeps_its_lease_and_is_charged_at_shutdown(
     assert await make.field(id, "last_error") == b"the handler took longer than 100 ms"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("noticed", [True, False])
 async def test_cancelled_job_keeps_its_place_in_the_lane(
     make: Maker, handler: Overrun, noticed: bool

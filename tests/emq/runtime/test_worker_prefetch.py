@@ -27,6 +27,7 @@ class PausingHandler:
             await self.go.wait()
 
 
+@pytest.mark.slow
 async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     await enqueued(jobs, 20)
     peak = ended = 0

@@ -49,6 +49,7 @@ async def test_stop_releases_unstarted_jobs_while_running_ones_finish(
     assert len(handler.started) == worker.stats.completed == 102
 
 
+@pytest.mark.slow
 async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.Jobs) -> None:
     await enqueued(jobs, 160)
     slow, fast = FastThenWaitingHandler(100), FastThenWaitingHandler(1_000)
@@ -125,6 +126,7 @@ async def test_an_interrupted_job_is_released_and_its_token_fenced(
     assert await attempts_of_waiting(jobs) == {id: 1}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("remember_ms", [60_000, 0])
 async def test_cancelling_stops_a_running_job_without_waiting_for_a_lease_extension(
     conn: emq.Connector, queue: str, remember_ms: int

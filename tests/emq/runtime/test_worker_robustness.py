@@ -39,6 +39,7 @@ async def test_stop_does_not_wait_for_busy_handler_threads(
     assert not late
 
 
+@pytest.mark.slow
 async def test_failing_backoff_function_neither_stops_the_worker_nor_strands_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -75,6 +76,7 @@ async def test_backoff_may_return_a_float(conn: emq.Connector, jobs: emq.Jobs, q
     assert (worker.stats.refused, (await jobs.counts()).scheduled) == (0, 1)
 
 
+@pytest.mark.slow
 async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -152,6 +154,7 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
     await until(lambda: not left())
 
 
+@pytest.mark.slow
 async def test_stop_is_bounded_by_the_grace_period_when_the_server_hangs(
     own_real_server: ServerProcess, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

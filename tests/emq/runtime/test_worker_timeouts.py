@@ -137,6 +137,7 @@ async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
     assert (worker.stats.completed, worker.stats.retried, worker.stats.held) == (2, 1, 0)
 
 
+@pytest.mark.slow
 async def test_handler_that_ignores_cancellation_frees_its_slot_when_its_lease_is_lost(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -226,7 +227,7 @@ async def test_batch_timeout_is_the_longest_of_its_jobs(
     assert reasons == {"the handler took longer than 60 ms"}
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["hangs", "blocks"])
 async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path, fault: str
@@ -260,7 +261,7 @@ async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
     assert expected_reason in letter.history[0].reason
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_blocked_loop_without_a_timeout_fails_its_jobs_after_three_leases(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path
 ) -> None:
@@ -279,6 +280,7 @@ async def test_blocked_loop_without_a_timeout_fails_its_jobs_after_three_leases(
     assert "time.sleep(seconds)" in letter.traceback
 
 
+@pytest.mark.slow
 async def test_loop_blocked_for_one_lease_is_logged_and_keeps_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:

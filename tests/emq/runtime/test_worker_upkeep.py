@@ -66,6 +66,7 @@ async def test_lane_sweep_unblocks_many_lanes_in_bounded_steps(jobs: emq.Queue) 
     assert {claim.id for claim in await jobs.lanes.claim_any(99)} == {second for _, second in lanes}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("own_real_server", [Kind.VALKEY], indirect=True, ids=str)
 async def test_repeats_resume_after_the_server_loses_its_data(
     own_real_server: ServerProcess, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch

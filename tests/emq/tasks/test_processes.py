@@ -20,7 +20,8 @@ from tests.emq.runtime.processes import alive, children
 from tests.emq.tasks import process_tasks
 from tests.emq.tasks.process_tasks import hang, misbehave, overrun, whoami
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
+pytestmark = pytest.mark.slow
+
 
 DAY = date(2026, 12, 21)
 ROOT = Path(__file__).parents[3]

@@ -352,6 +352,7 @@ def types_with_values(draw: st.DrawFn, wrong: bool) -> tuple[Any, object]:
     return annotation, draw(values)
 
 
+@pytest.mark.slow
 @SEEDED
 @given(types_with_values(wrong=False))
 def test_any_value_of_the_annotated_type_round_trips(case: tuple[Any, object]) -> None:
@@ -360,6 +361,7 @@ def test_any_value_of_the_annotated_type_round_trips(case: tuple[Any, object]) -
     assert as_result(annotation, value) == value
 
 
+@pytest.mark.slow
 @SEEDED
 @given(types_with_values(wrong=True))
 def test_arbitrary_value_round_trips_or_is_refused_by_the_sender(case: tuple[Any, object]) -> None:

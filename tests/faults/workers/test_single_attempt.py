@@ -16,8 +16,6 @@ from tests.faults.workers import charges
 from tests.faults.workers.fleet import ROOT, WITHIN_S
 from tests.proxy import FaultProxy
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
-
 
 @pytest.mark.parametrize("fault", ["kill", "grace", "connection"])
 async def test_a_task_with_one_attempt_is_never_called_twice(

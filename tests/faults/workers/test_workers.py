@@ -11,8 +11,6 @@ import pytest
 from tests.faults.lengths import SEED, WHOLE
 from tests.faults.workers.rounds import Round, play
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
-
 ONE_ATTEMPT = Round(SEED, restarts=20, attempts=1, concurrency=4, lease_s=10, healthy=True)
 
 

@@ -91,6 +91,7 @@ async def test_long_poll_returns_as_soon_as_an_update_arrives(
     assert update.message.text == "now"
 
 
+@pytest.mark.slow
 async def test_long_poll_returns_no_updates_on_timeout(bot: telegram.Bot) -> None:
     started = asyncio.get_running_loop().time()
     assert await bot.get_updates(timeout=1) == ()

@@ -172,6 +172,7 @@ async def _exercise_account(bot: telegram.Bot) -> None:
     await bot.delete_webhook()
 
 
+@pytest.mark.slow
 async def test_every_update_and_response_validates_against_aiogram_types(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot, aiogram: Any
 ) -> None:
@@ -198,6 +199,7 @@ async def test_every_update_and_response_validates_against_aiogram_types(
     assert len(tg.pending()) == len(await bot.get_updates(timeout=0))
 
 
+@pytest.mark.slow
 async def test_group_upgrade_updates_parse_in_both_client_libraries(
     tg: LocalTelegram, ada: Person, aiogram: Any
 ) -> None:
@@ -222,6 +224,7 @@ async def test_html_rendered_from_a_sent_message_gives_the_same_entities(
     assert (again.text, again.entities) == (sent.text, sent.entities)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("raw", [{"x": 1}, {"id": "not a number"}])
 def test_validation_rejects_an_unknown_field_or_a_wrong_type(raw: dict[str, Any], aiogram: Any) -> None:
     with pytest.raises((AssertionError, ValueError)):

@@ -61,6 +61,7 @@ async def test_each_line_is_a_message_and_each_answer_is_printed(
     assert await chat_over_pipe(echo, you, typed, tmp_path) == (0, printed)
 
 
+@pytest.mark.slow
 async def test_an_answer_is_printed_before_the_next_line_is_sent(
     echo: EchoBot, you: Person, tmp_path: Path
 ) -> None:

@@ -217,6 +217,7 @@ async def test_control_c_clears_the_line_and_quits_when_pressed_twice(echo: Echo
         assert echo.received == ["hi"]
 
 
+@pytest.mark.slow
 async def test_the_control_c_hint_disappears_on_typing_or_after_a_timeout(
     echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:

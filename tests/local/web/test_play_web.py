@@ -11,13 +11,9 @@ import sys
 import time
 import urllib.request
 
-import pytest
-
 from codemojex.config.locales import LANGUAGES
 from tests.commands import run_codemojex
 from tests.ports import held
-
-pytestmark = pytest.mark.usefixtures("starts_processes")
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
 # A deployment's settings, which local play must ignore.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import cache
 from pathlib import Path
 
-import pytest
+from tests.requirements import missing
 
 _MODULES = Path(__file__).parents[3] / ".ci/js/node_modules"
 AXE = "axe-core/axe.min.js"
@@ -14,7 +14,7 @@ TELEGRAM = "@twa-dev/sdk/dist/telegram-web-apps.js"
 
 @cache
 def source(script: str) -> str:
-    """Return the text of a script, or skip the test if it is not installed."""
+    """Return the text of a script."""
     if not (_MODULES / script).exists():
-        pytest.skip(f"{script} is not installed: install Node.js, then run `make lint-js`")
+        missing(f"{script}; install Node.js, then run `make lint-js`")
     return (_MODULES / script).read_text("utf-8")

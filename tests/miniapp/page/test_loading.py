@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import os
 from datetime import UTC, datetime
 
 import pytest
@@ -170,10 +169,13 @@ async def test_a_page_whose_version_is_gone_reloads_once(game, gateway, visitor,
     assert len(loads) == 2
 
 
-async def test_an_open_page_survives_upgrades_with_its_draft(game, gateway, visitor, tmp_path, monkeypatch):
-    if reason := releases.unavailable():
-        (pytest.fail if os.environ.get("CI") == "true" else pytest.skip)(reason)
-    released = releases.OLD.root / "codemojex/miniapp/static"
+@pytest.mark.parametrize("release", [releases.OLD, releases.VERSION_0_2], ids=lambda release: release.version)
+async def test_an_open_page_survives_upgrades_with_its_draft(
+    game, gateway, visitor, tmp_path, monkeypatch, release
+):
+    releases.require(release)
+    released, server = release.root / "codemojex/miniapp/static", game.app.watched.miniapp
+    current_site = server.site
 
     async def released_file(request: web.BaseRequest) -> web.StreamResponse:
         if request.path != "/":
@@ -181,9 +183,15 @@ async def test_an_open_page_survives_upgrades_with_its_draft(game, gateway, visi
         page = (released / "index.html").read_text("utf-8").replace('src="{{telegram_script}}"', "")
         return web.Response(text=page, content_type="text/html")
 
-    gateway.fail("^/($|static/)", released_file)
+    if release is releases.VERSION_0_2:  # it served its files as they are
+        gateway.fail("^/($|static/)", released_file)
+    else:
+        with monkeypatch.context() as patch:
+            patch.setattr(site, "STATIC_DIR", released)
+            server.site = site.Site(gateway.url)
     app = await visitor.opens()
     await app.composes(FAR[:2])
+    server.site = current_site
     gateway.restart()
     await app.composes(FAR[2:])
     await app.submit.tap()
@@ -195,7 +203,7 @@ async def test_an_open_page_survives_upgrades_with_its_draft(game, gateway, visi
 
     # The next upgrade removes this page's assets, including the texts of the languages that it has not loaded.
     monkeypatch.setattr(site, "STATIC_DIR", upgraded_page(tmp_path))
-    game.app.watched.miniapp.site = site.Site(gateway.url)
+    server.site = site.Site(gateway.url)
     gateway.restart()
     await app.taps(message_text("app-menu"), message_text("app-settings"), "Español")
     await app.taps(message_text("app-close", language="es"))

@@ -14,6 +14,7 @@ from tests.wording import level_name, message_text
 pytestmark = pytest.mark.game(secret=SECRET)
 
 
+@pytest.mark.smoke
 @on(SMALL_LIGHT)
 async def test_a_first_game_teaches_the_rules_and_sends_no_chat_message(game, phones):
     app = await (await phones.of("Ada", reduced_motion="no-preference")).launches()

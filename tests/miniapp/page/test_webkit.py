@@ -11,7 +11,7 @@ from tests.miniapp.page.devices import SCREENSHOTS
 from tests.miniapp.page.webkit import start_webkit
 from tests.wording import message_text
 
-pytestmark = [pytest.mark.game(secret=SECRET), pytest.mark.browser]
+pytestmark = pytest.mark.game(secret=SECRET)
 
 # The browser's window has a minimum size, so the frame gets the size of the smallest phone instead.
 RESIZE = "document.querySelector('iframe').style.cssText = 'flex: none; width: 320px; height: 520px'"

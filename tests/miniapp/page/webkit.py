@@ -20,6 +20,7 @@ import pytest
 
 from codemojex.local.web.listener import free_address
 from tests.miniapp.page.devices import SCREENSHOTS
+from tests.requirements import missing
 
 _TIMEOUT_S = 90
 
@@ -56,9 +57,9 @@ class WebKit:
 
 @contextlib.asynccontextmanager
 async def start_webkit(home: Path) -> AsyncIterator[WebKit]:
-    """Start a browser on a virtual display, or skip the test if the programs are missing."""
+    """Start a browser on a virtual display."""
     if not all(map(shutil.which, ("WebKitWebDriver", "xvfb-run"))):
-        pytest.skip("no WebKit: install webkit2gtk-driver, xvfb and xauth")
+        missing("WebKit; install webkit2gtk-driver, xvfb and xauth")
     address = free_address()
     host, port = address.split(":")
     environment = {

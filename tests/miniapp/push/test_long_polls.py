@@ -7,6 +7,8 @@ import json
 import re
 from typing import Any
 
+import pytest
+
 from codemojex.miniapp.routes import events
 from codemojex.testing.participants import Participant
 from tests.miniapp.raw import Api
@@ -21,6 +23,7 @@ async def poll(api: Api, who: Participant, game_id: int, cursor: str) -> dict[st
     }
 
 
+@pytest.mark.slow
 async def test_a_long_poll_ends_at_the_first_change_after_its_cursor(game, api, monkeypatch):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     game_id = (await api.ok(ada, "POST", "api/games"))["game"]["id"]

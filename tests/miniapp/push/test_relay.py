@@ -60,14 +60,14 @@ async def test_changes_are_coalesced_and_reach_only_other_processes(server_url, 
     await check_delivery(server_url, queue)
 
 
-async def test_changes_are_relayed_through_a_cluster(starts_processes, queue):
+@pytest.mark.slow
+async def test_changes_are_relayed_through_a_cluster(queue):
     with clustered(Kind.REDIS7) as cluster:
         await check_delivery(cluster.url, queue)
 
 
-async def test_changes_are_relayed_through_a_server_discovered_by_sentinel(
-    starts_processes, short_folder, queue
-):
+@pytest.mark.slow
+async def test_changes_are_relayed_through_a_server_discovered_by_sentinel(short_folder, queue):
     watched = SentinelGroup(short_folder)
     try:
         watched.start()
@@ -128,7 +128,7 @@ async def test_relay_without_subscribers_pauses_and_buffers_new_topics(valkey_ur
             assert await bot.next() == {game(2), game(3)}
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 async def test_a_refused_subscription_is_logged_and_retried(short_folder):
     server = ServerProcess(Kind.VALKEY, short_folder).start()
     try:

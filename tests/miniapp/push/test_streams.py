@@ -29,7 +29,7 @@ from tests.miniapp.raw import Api
 from tests.system.deployment import until
 
 SECRET, MISS, OTHER_MISS = "🍎🍌🍇🍓", "🍌🍎🍇🍒", "🍒🍎🍇🍌"
-pytestmark = pytest.mark.game(secret=SECRET)
+pytestmark = [pytest.mark.slow, pytest.mark.game(secret=SECRET)]
 
 
 @pytest.fixture(autouse=True)

@@ -103,6 +103,7 @@ class Table:
         return result
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "level"), [("solo", Level.EASY), ("room", Level.EASY), ("room", Level.FIRST), ("daily", None)]
 )

@@ -176,6 +176,7 @@ async def test_result_counts_the_finishers_and_the_players_who_did_better(store)
     assert (again.players, again.ahead) == (11, 1)
 
 
+@pytest.mark.slow
 async def test_concurrent_scoring_always_detects_that_a_player_has_finished(crowd):
     """Each worker sees only committed scores, so the last of them must see all the others."""
     table = await puzzle(crowd, limits=Limits(daily=4, per_second=0))

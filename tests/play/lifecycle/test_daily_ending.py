@@ -91,6 +91,7 @@ class Crash(Exception):
     pass
 
 
+@pytest.mark.slow
 async def test_crashes_and_a_second_process_leave_each_result_and_message_once(crowd, monkeypatch):
     monkeypatch.setattr(outbox, "MAX_PENDING_BULK", 24)
     game_id = await crowded_daily(crowd)
@@ -293,6 +294,7 @@ async def test_the_sweep_does_not_read_a_daily_whose_finishers_all_have_points(s
     assert await board(store) == {ADA.id: 600}
 
 
+@pytest.mark.slow
 async def test_no_transaction_of_an_ending_grows_with_the_players(sqlite_url, tmp_path):
     async def most_steps(store, player_count):
         game_id, step_counts = await crowded_daily(store, player_count), []

@@ -8,6 +8,7 @@ import pytest
 
 from codemojex.store.backups import access
 from tests.pooler import PGBOUNCER, pooler
+from tests.requirements import missing
 from tests.system.conftest import deployment  # a fixture
 
 
@@ -29,9 +30,9 @@ def impatient(patient, monkeypatch):
 
 
 @pytest.fixture
-def pooled(starts_processes, postgres_url, short_folder) -> Iterator:
+def pooled(postgres_url, short_folder) -> Iterator:
     """Start PgBouncer in transaction mode, and yield a function that routes a database URL through it."""
     if PGBOUNCER is None:
-        pytest.skip("PgBouncer is not installed")
+        missing("PgBouncer")
     with pooler(postgres_url, short_folder) as route:
         yield route

@@ -19,6 +19,7 @@ def run(sqlite_url, tmp_path):
     return lambda line: run_codemojex(*line.split(), home=tmp_path)
 
 
+@pytest.mark.slow
 def test_json_output_names_the_database_and_settings_file(run, sqlite_url, tmp_path):
     add_player(sqlite_url, 1)
     common = {"database": sqlite_url, "settings_file": str(tmp_path / ".env"), "revision": revision.head()}

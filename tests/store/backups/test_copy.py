@@ -33,6 +33,7 @@ def new_url(tmp_path):
     return f"sqlite:///{tmp_path / 'new.sqlite3'}"
 
 
+@pytest.mark.matrix
 def test_round_trip_copy_preserves_every_value(sqlite_url, empty_postgres_url, new_url, monkeypatch):
     monkeypatch.setattr(transfer, "BATCH_ROWS", 7)
     monkeypatch.setenv("PGTZ", "Asia/Kathmandu")
@@ -52,6 +53,7 @@ def test_round_trip_copy_preserves_every_value(sqlite_url, empty_postgres_url, n
             assert revision.differences(tx) == []
 
 
+@pytest.mark.slow
 @on_sqlite
 async def test_open_and_new_games_work_after_a_copy(own_postgres_url, deployment):
     bot = deployment.start("up")
@@ -136,6 +138,7 @@ def test_copy_is_rolled_back_only_for_violations_that_are_not_in_the_source(sqli
     assert contents(new_url) == before
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize(
     ("change", "named"),
     [
@@ -154,7 +157,8 @@ def test_data_that_does_not_fit_rolls_the_copy_back(sqlite_url, empty_postgres_u
     assert revision.is_new(empty_postgres_url)
 
 
-def test_killed_copy_changes_nothing(starts_processes, sqlite_url, own_postgres_url, tmp_path):
+@pytest.mark.slow
+def test_killed_copy_changes_nothing(sqlite_url, own_postgres_url, tmp_path):
     add_history(sqlite_url)
     add_player(own_postgres_url, 1)
     before = contents(sqlite_url), contents(own_postgres_url)

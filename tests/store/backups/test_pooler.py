@@ -15,6 +15,8 @@ from tests.store.backups.support import (
 )
 from tests.system.messages import HARD_GAME_STARTED
 
+pytestmark = pytest.mark.slow
+
 
 def session_state(url):
     """Return the settings and prepared statements that earlier clients left on the pool's four connections."""

@@ -37,7 +37,7 @@ def test_backup_replaces_empty_files_and_damaged_backups(sqlite_url, file):
         assert backups.back_up(sqlite_url, file, replace=True).size_bytes == len(intact)
 
 
-@pytest.mark.usefixtures("starts_processes")
+@pytest.mark.slow
 def test_restore_reports_replaced_data_and_maintenance_mode(own_database_url, tmp_path):
     def run(command):
         done = run_codemojex(*command.split(), "--json", home=tmp_path, DATABASE_URL=own_database_url)

@@ -26,7 +26,8 @@ from tests.store.backups.support import (
     released_backup,
 )
 
-pytestmark = pytest.mark.usefixtures("starts_processes")
+pytestmark = pytest.mark.slow
+
 
 KEEP_OPEN = """
 import sqlite3, sys

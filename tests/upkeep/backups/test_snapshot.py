@@ -23,7 +23,7 @@ from tests.store.backups.support import add_player, contents
 
 
 @pytest.fixture
-def children(starts_processes, monkeypatch):
+def children(monkeypatch):
     """A queue that receives each child process."""
     started, create = asyncio.Queue(), asyncio.create_subprocess_exec
 
@@ -35,8 +35,9 @@ def children(starts_processes, monkeypatch):
     return started
 
 
+@pytest.mark.slow
 async def test_postgresql_backup_needs_no_pg_dump_and_can_be_restored(
-    starts_processes, start, own_postgres_url, tmp_path, monkeypatch
+    start, own_postgres_url, tmp_path, monkeypatch
 ):
     add_player(own_postgres_url, 1)
     monkeypatch.setenv("PATH", str(tmp_path))
@@ -50,7 +51,8 @@ async def test_postgresql_backup_needs_no_pg_dump_and_can_be_restored(
     assert contents(restored_url) == contents(own_postgres_url)
 
 
-async def test_backup_stops_when_the_disk_runs_low(starts_processes, start, sqlite_url, monkeypatch):
+@pytest.mark.slow
+async def test_backup_stops_when_the_disk_runs_low(start, sqlite_url, monkeypatch):
     monkeypatch.setattr(snapshot, "RESERVE_BYTES", 2**62)
     monkeypatch.setattr(snapshot, "require_space", lambda *_: None)  # there was room at the start
     bot = start(database_url=sqlite_url)
@@ -61,6 +63,7 @@ async def test_backup_stops_when_the_disk_runs_low(starts_processes, start, sqli
     assert sorted(file.suffix for file in bot.folder.iterdir()) == [".json", ".lock"]
 
 
+@pytest.mark.slow
 async def test_stop_kills_a_backup_that_hangs(children, start, sqlite_url, monkeypatch):
     monkeypatch.setattr(scheduler, "STARTUP_DELAY_S", 0)
     bot = start(database_url=sqlite_url)
@@ -76,6 +79,7 @@ async def test_stop_kills_a_backup_that_hangs(children, start, sqlite_url, monke
     assert sorted(file.suffix for file in bot.folder.iterdir()) == [".json", ".lock"]
 
 
+@pytest.mark.slow
 async def test_child_does_not_outlive_the_bot(children, start, sqlite_url):
     bot = start(database_url=sqlite_url)
     checking = asyncio.create_task(bot.check())
@@ -87,6 +91,7 @@ async def test_child_does_not_outlive_the_bot(children, start, sqlite_url):
     assert (child.returncode, bot.files) == (-signal.SIGKILL, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
 async def test_only_a_real_bot_with_a_backup_folder_takes_backups(deployment, tmp_path):
     async def has_part(roles, overrides, **options):

@@ -6,6 +6,8 @@ import asyncio
 import json
 from datetime import timedelta
 
+import pytest
+
 import emq
 from codemojex.audit import audit
 from codemojex.game.notes import Notes
@@ -48,6 +50,7 @@ async def violations(app):
     return (await app.store.read(lambda tx: audit(tx, T0 + timedelta(minutes=14)))).violations
 
 
+@pytest.mark.slow
 async def test_app_games_pass_the_audit_need_no_sweep_and_are_folded_by_retention(app):
     solo, daily = await populate(app)
     assert await violations(app) == []
@@ -65,6 +68,7 @@ async def test_app_games_pass_the_audit_need_no_sweep_and_are_folded_by_retentio
     assert await rows(app.store, schema.notes, game_id=solo) == await rows(app.store, schema.coachings) == []
 
 
+@pytest.mark.slow
 async def test_app_data_is_exported_and_forgotten(app):
     _, daily = await populate(app)
 
@@ -87,6 +91,7 @@ async def test_app_data_is_exported_and_forgotten(app):
     assert len((await app.run(ADA, games.daily)).guesses) == 1  # being forgotten grants no new guesses
 
 
+@pytest.mark.slow
 async def test_app_data_survives_a_copy_and_its_games_survive_a_downgrade(
     own_database_url, dispatched, tmp_path
 ):

@@ -64,6 +64,7 @@ async def test_finishing_the_daily_in_the_app_updates_its_card_in_the_chat(app):
     assert await app.deliver() == {ADA.id: ["card"]}  # it loses its buttons
 
 
+@pytest.mark.slow
 async def test_player_who_becomes_ranked_in_the_app_gets_the_name_consent_prompt_in_the_chat(app):
     for _ in range(PROVISIONAL_GAMES):
         await app.guess(ADA, await app.solo(), SECRET)

@@ -217,6 +217,7 @@ async def test_session_reflects_settings_and_earlier_games(app):
     assert together.game.game.id == group
 
 
+@pytest.mark.slow
 async def test_snapshots_take_a_constant_number_of_statements(app, statements):
     watched = []
     for actor in (Actor.for_app(Person(id, "Player")) for id in range(1, 4)):

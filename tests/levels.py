@@ -1,0 +1,74 @@
+"""Give each test one level, from its folder and its markers. ``pytest -m LEVEL`` selects it."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from pathlib import Path
+
+import pytest
+
+LEVELS = {
+    "quick": "runs in `make test`",
+    "landing": "runs in `.ci/run`, after the quick tests",
+    "full": "runs only in `.ci/run full` and `make test-all`",
+}
+
+MARKERS = {
+    "core": "checks what the product is for, so it runs in `make test` however long it takes",
+    "slow": "starts processes or takes over half a second, so `make test` leaves it to `.ci/run`",
+    "matrix": "needs a server other than Valkey, or PostgreSQL, so `make test` leaves it to `.ci/run`",
+    "smoke": "stands in for its whole-system folder in `.ci/run`",
+}
+
+# The level of a test without markers. In all other folders, it is "quick".
+FOLDERS = {
+    "tests/bench": "full",
+    "tests/compat": "landing",
+    "tests/compat/data": "full",
+    "tests/compat/rolling": "full",
+    "tests/emq/native": "full",
+    "tests/examples": "full",
+    "tests/faults": "full",
+    "tests/flows": "landing",
+    "tests/growth": "landing",
+    "tests/install": "full",
+    "tests/limits": "full",
+    "tests/local/web": "full",
+    "tests/miniapp/page": "full",
+    "tests/swarm": "full",
+    "tests/system": "full",
+}
+
+
+def level_of(path: Path, markers: Collection[str] = ()) -> str:
+    """Return the level of a test with these markers, given its path in the repository."""
+    if "core" in markers:
+        return "landing" if "matrix" in markers else "quick"
+    folders = (folder.as_posix() for folder in (path, *path.parents))
+    level = next((FOLDERS[folder] for folder in folders if folder in FOLDERS), "quick")
+    if level == "full":
+        return "landing" if "smoke" in markers else "full"
+    return "landing" if "slow" in markers or "matrix" in markers else level
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    for name, meaning in (LEVELS | MARKERS).items():
+        config.addinivalue_line("markers", f"{name}: {meaning}")
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    for item in items:
+        markers = {marker.name for marker in item.iter_markers()}
+        item.add_marker(level_of(Path(item.nodeid.partition("::")[0]), markers))
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Save `make test` from importing the files and folders that cannot have a quick test."""
+    if config.option.markexpr != "quick" or not collection_path.is_relative_to(config.rootpath):
+        return None
+    if level_of(collection_path.relative_to(config.rootpath)) == "quick":
+        return None
+    files = collection_path.rglob("*") if collection_path.is_dir() else [collection_path]
+    return (
+        None if any(file.match("test_*.py") and b"mark.core" in file.read_bytes() for file in files) else True
+    )

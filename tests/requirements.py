@@ -1,0 +1,23 @@
+"""What happens to a test whose server, browser or other program is missing."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from typing import NoReturn
+
+import pytest
+
+
+def missing(what: str) -> NoReturn:
+    """Skip the test. In CI, fail it instead, so that a run cannot pass by leaving tests out."""
+    __tracebackhide__ = True  # report the caller's line
+    if os.environ.get("CI") == "true":
+        pytest.fail(f"CI must run every test, but this machine lacks {what}", pytrace=False)
+    pytest.skip(f"this machine lacks {what}")
+
+
+def require_program(name: str) -> str:
+    """Return the path of a program on PATH, or report it as `missing`."""
+    __tracebackhide__ = True
+    return shutil.which(name) or missing(name)
