@@ -3,13 +3,17 @@ name: CI
 on:
   push:
     branches: [main]
+    tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "17 3 * * *"
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -20,14 +24,15 @@ jobs:
       image: node:20-bookworm
       # The deployment test creates namespaces and mounts, which needs privileges.
       options: --init --shm-size 2g --privileged
-    timeout-minutes: 40
+    timeout-minutes: 90
+    env:
+      # Every check runs nightly, for a release's tag, and on request.
+      LEVEL: ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag') && 'full' || '' }}
     steps:
       - name: Install Python and the servers
         run: |
           apt-get update -qq
           DEBIAN_FRONTEND=noninteractive apt-get install -qq -y python3-venv postgresql redis-server
-          # The tests connect as postgres, without a password, from this container only.
-          sed -i 's/scram-sha-256$/trust/' /etc/postgresql/*/main/pg_hba.conf
 
       - uses: actions/checkout@v4
         with:
@@ -37,4 +42,4 @@ jobs:
       - name: Run the checks
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          bash .ci/run
+          bash .ci/run ${LEVEL:+"$LEVEL"}
