@@ -199,6 +199,24 @@ async def test_single_attempt_jobs_are_not_prefetched_by_default(
     assert (max(held) > 2) == prefetches
 
 
+async def test_single_attempt_jobs_are_not_prefetched_in_a_mixed_queue(
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("emq.worker.prefetch.PREFETCH_WINDOW_S", 600)
+    # Each claim has both kinds: a batch handler with one slot claims two jobs at a time.
+    await jobs.enqueue_many([(emq.mint("JOB"), attempts) for attempts in ["1", "5"] * 15])
+    held: list[int] = []
+
+    async def handle(batch: Sequence[emq.HeldJob]) -> None:
+        held.append(worker.stats.held)
+
+    options = emq.WorkerOptions(max_attempts=lambda claim: int(claim.payload), batch=2)
+    worker = emq.Worker(jobs, batch=handle, options=options)
+    await worker.run(until_empty=True)
+
+    assert (worker.stats.completed, max(held)) == (30, 2)
+
+
 def test_rerun_interrupted_must_be_a_boolean() -> None:
     with pytest.raises(emq.MalformedArgument, match="rerun_interrupted"):
         emq.WorkerOptions(rerun_interrupted="false")
