@@ -12,8 +12,9 @@ from codemojex.play.people.pseudonyms import is_pseudonym
 from codemojex.store.schema import hints
 from codemojex.testing.facts import StoredGame
 
-# In every language, a hint is a line with this icon. A board joins several hints with the separator.
-_HINT_LINE_PATTERN = re.compile(r"^💡.*", re.MULTILINE)
+# In every language, a hint is a line that starts with this icon and a space. The icon is also a symbol of one theme,
+# so it is not captured. A board joins several hints with the separator.
+_HINT_LINE_PATTERN = re.compile(r"^💡 (.*)", re.MULTILINE)
 _SEPARATOR = " · "
 
 

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import httpx
 import pytest
 
+from codemojex.testing.hint_leaks import HintLeakScan
 from codemojex.testing.leaks import LeakScan
 from tests.miniapp.scenes import scene
 from tests.miniapp.test_leaks import plant
@@ -45,3 +48,18 @@ async def test_scan_reports_the_hint_of_another_player_in_a_snapshot(game, monke
 
     assert [leak.game_id for leak in await scan.look()] == [other_board.id]
     game.miniapps.leaks.clear()
+
+
+@pytest.mark.parametrize(
+    ("text", "is_leak"),
+    [
+        ("💡 🔑 is in spot 4.", False),  # the icon is not the hinted symbol
+        ("💡📷🎈🔑 4 ✅", False),  # a guess that starts with the bulb
+        ("💡 💡 is in spot 4.", True),
+        ("💡 🔑 in spot 4 · 📷 in spot 2", True),
+    ],
+)
+def test_scan_tells_the_light_bulb_in_a_code_from_the_icon_of_a_hint(text, is_leak):
+    played = SimpleNamespace(secret="🔑📷🎈💡")
+
+    assert bool(list(HintLeakScan().in_message(played, 7, text))) == is_leak
