@@ -40,6 +40,7 @@ from .worker.handlers import BatchHandler, EachHandler
 from .worker.job import HeldJob, JobRecords
 from .worker.lease import Lease, now
 from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
+from .worker.tasks.handler import is_only_worker
 from .worker.worker import Worker
 
 Stats = TypeVar("Stats", WorkerStats, LeaseStats)
@@ -118,7 +119,8 @@ async def run_until_empty(
 ) -> WorkerStats:
     """Run a real worker until no job can be claimed, and return its totals, such as ``completed`` and ``dead``.
 
-    A failed job is retried immediately, unless ``options`` or the job's task sets a backoff.
+    A failed job is retried immediately, unless ``options`` or the job's task sets a backoff. A job with an
+    unknown task or mismatched arguments fails too, because there is no other worker to wait for.
 
     Args:
         queue, handler, batch, options: as for `emq.Worker`.
@@ -129,6 +131,21 @@ async def run_until_empty(
     Raises:
         EmqError: ``skip_delays`` is ``True`` and a job keeps postponing itself.
     """
+    token = is_only_worker.set(True)
+    try:
+        return await _run_workers(queue, handler, batch=batch, options=options, skip_delays=skip_delays)
+    finally:
+        is_only_worker.reset(token)
+
+
+async def _run_workers(
+    queue: Queue,
+    handler: EachHandler | None,
+    *,
+    batch: BatchHandler | None = None,
+    options: WorkerOptions | None = None,
+    skip_delays: bool | Duration = False,
+) -> WorkerStats:
     remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
     options = options or WorkerOptions(backoff=fixed(0))
     total, idle_skips = WorkerStats(), 0

@@ -7,10 +7,11 @@ from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
 
-from ..results import Result, Unrunnable
+from ..results import Result
 from ..worker.handlers import EachHandler
 from ..worker.job import HeldJob
 from ..worker.tasks import Task, tasks
+from ..worker.tasks.handler import cannot_run
 from ..worker.tasks.threads import run_in_thread
 from .calls import Call
 from .declarations import check_arguments, discover, options_of
@@ -39,7 +40,7 @@ def adapt(declared: Any, run_blocking: RunBlocking = run_in_thread) -> Task[...,
             InvalidTask,
             ImproperlyConfigured,
         ) as error:  # a newer worker may be able to run it
-            raise Unrunnable(str(error)) from None
+            raise cannot_run(str(error)) from None
         return await Execution(job, task, call).run(run_blocking)
 
     options = options_of(declared)

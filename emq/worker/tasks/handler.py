@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterable, Iterator, Mapping
+from contextvars import ContextVar
+from datetime import timedelta
 from types import ModuleType
 from typing import Any
 
@@ -24,6 +26,14 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 _MAX_LOGGED_PROBLEMS = 100  # the maximum number of distinct problems that one handler logs
 
+is_only_worker: ContextVar[bool] = ContextVar("emq_is_only_worker", default=False)
+"""Set by the test helpers, whose jobs have no other worker to wait for."""
+
+
+def cannot_run(reason: str, wait_ms: int | timedelta = WAIT_FOR_WORKER) -> Again:
+    """Return the outcome of a job that this worker cannot run: it waits for another worker, or fails its attempt."""
+    return Unrunnable(reason, wait_ms) if wait_ms and not is_only_worker.get() else Again(error=reason)
+
 
 def tasks(
     *known: Task[..., ..., Any] | ModuleType, wait_for_worker: Duration = WAIT_FOR_WORKER
@@ -35,7 +45,7 @@ def tasks(
 
     Args:
         wait_for_worker: how long such a job waits before it is dead-lettered. With 0, it does not wait: each claim by
-            this worker is a failed attempt.
+            this worker is a failed attempt. It never waits under the helpers of `emq.testing`.
 
     Raises:
         MalformedArgument: an item is not a task, two tasks have the same name, the type of an argument is not
@@ -70,8 +80,12 @@ def tasks(
             log.error("task error: %s. %s", problem, consequence, extra={"event_key": "emq.tasks.error"})
 
     def refuse(reason: str) -> Again:
-        log_once(reason, "Such jobs return to the queue, because another worker may be able to run them")
-        return Unrunnable(reason, wait_ms) if wait_ms else Again(error=reason)
+        outcome = cannot_run(reason, wait_ms)
+        if isinstance(outcome, Unrunnable):
+            log_once(reason, "Such jobs return to the queue, because another worker may be able to run them")
+        else:
+            log_once(reason, "Such jobs fail their attempts")
+        return outcome
 
     def read_call(payload: bytes) -> tuple[str, Mapping[str, object]]:
         name, arguments = parse_payload(payload)

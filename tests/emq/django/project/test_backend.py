@@ -19,6 +19,7 @@ from django.utils import timezone
 import emq
 from emq.django import EmqBackend, options, report_progress
 from emq.django.declarations import Options
+from emq.django.handler import build_handler
 from emq.django.schedules import Schedules, keeping_schedules
 from emq.errors import Died, MalformedArgument
 from emq.worker.tasks.django_connections import fresh_connections
@@ -280,14 +281,20 @@ def test_an_enqueue_whose_reply_is_lost_creates_one_job(run_tasks, producer, mon
     ],
     ids=["import path", "plain function", "changed signature", "unknown backend"],
 )
-def test_a_job_that_this_worker_cannot_run_waits_uncharged(path, changes, run_tasks, producer, sent):
+def test_a_job_that_this_worker_cannot_run_waits_uncharged_but_fails_in_run_tasks(
+    path, changes, run_tasks, producer, sent
+):
     call = {"backend": "default", "args": [1], "secret": "x" * 15, **changes}
     queue, id = producer.queue("default"), emq.mint("JOB")
-    queue.enqueue(id, json.dumps({"task": path, "arguments": {"call": call}}))
+    payload = json.dumps({"task": path, "arguments": {"call": call}})
+    queue.enqueue(id, payload)
 
-    run_tasks()
-
+    queue.call(lambda queue: emq.Worker(queue, build_handler()).run(until_empty=True))
     assert (queue.status(id), sent) == ("scheduled", [])
+
+    queue.enqueue(id := emq.mint("JOB"), payload)
+    run_tasks()
+    assert queue.status(id) == "dead"
     assert "this" not in sys.modules
 
 
