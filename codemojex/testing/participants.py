@@ -7,7 +7,6 @@ from datetime import datetime
 from typing import Protocol
 
 from codemojex.local.telegram import (
-    CannotDo,
     Channel,
     Group,
     InlineAnswer,
@@ -16,6 +15,7 @@ from codemojex.local.telegram import (
     Person,
     Topic,
 )
+from codemojex.testing._buttons import find_button
 from codemojex.testing.chats import Chat
 from codemojex.testing.host import Host
 from codemojex.testing.miniapp import MiniApp
@@ -127,18 +127,20 @@ class Participant:
         """Press a button and return the bot's answer, which may be empty.
 
         Args:
-            button: its label, or its callback data.
+            button: its command, such as ``/share``, its label, or its callback data. Labels may change between
+                releases. A command may leave out its last words, if that fits only one button of the message.
             on: the version of the message that the person saw. The default is the last message with this button.
             inaccessible: simulate a message that is too old for the bot to access.
             expired: simulate a press that expires before the bot answers.
 
         Raises:
-            CannotDo: no message has this button.
+            CannotDo: no message has this button, or the command fits several.
         """
         self._game.transcript.did(self.chat.title, self.name, f"presses [{button}]")
+        message, data = find_button(button, [on] if on else self.chat.messages, self.chat.title)
         query_id = await self.person.press(
-            on or self._message_with(button),
-            button,
+            message,
+            data,
             where=self._group,
             inaccessible=inaccessible,
             expired=expired,
@@ -241,11 +243,3 @@ class Participant:
         self._game.waits_for(query_id, self)
         await self._game.rest()
         return self.toast
-
-    def _message_with(self, button: str) -> Message:
-        for message in reversed(self.chat.messages):
-            if message.callback_data(button) is not None:
-                return message
-        raise CannotDo(
-            f"no message in {self.chat.title} has a button {button!r}; there are {self.chat.buttons}"
-        )

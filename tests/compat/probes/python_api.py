@@ -29,7 +29,11 @@ MODULES = (
     "emq.testing",
     "codemojex.local.telegram",
     "codemojex.localtg",
-    *(found.name for found in pkgutil.iter_modules(codemojex.testing.__path__, "codemojex.testing.")),
+    *(
+        f"codemojex.testing.{found.name}"
+        for found in pkgutil.iter_modules(codemojex.testing.__path__)
+        if not found.name.startswith("_")
+    ),
 )
 
 # Public names in modules that are otherwise internal.
