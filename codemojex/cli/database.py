@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -44,28 +45,40 @@ def db_downgrade(
     ] = False,
     as_json: Json = False,
     to: Annotated[
-        str, typer.Option("--to", metavar="VERSION", help="The version to return to: 0.2.0 or 0.1.0.")
+        str, typer.Option("--to", metavar="VERSION", help="The version to return to: 0.3.0, 0.2.0 or 0.1.0.")
     ] = "0.1.0",
+    yes: Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")] = False,
 ) -> None:
     """Roll back the schema to an earlier version, keeping every game. Stop all processes first.
 
-    Version 0.2.0 also runs without this. Returning to 0.1.0 deletes points and the Mini App's notes.
+    In a terminal, the command lists what it will delete and asks for confirmation. It then saves a backup in
+    BACKUP_DIR, or else beside a SQLite database or in the data folder. Version 0.3.0 also runs without a downgrade.
     """
+    from codemojex.cli import downgrade
     from codemojex.store import backups, revision
 
     if to not in revision.RELEASE_REVISIONS:
-        versions = " or ".join(reversed(revision.RELEASE_REVISIONS))
-        raise typer.BadParameter(f"must be {versions}, not {to!r}", param_hint="--to")
+        versions = ", ".join(reversed(revision.RELEASE_REVISIONS))
+        raise typer.BadParameter(f"must be one of {versions}, not {to!r}", param_hint="--to")
     settings, target_revision = load_admin_settings(), revision.RELEASE_REVISIONS[to]
     backups.require_unused(settings.store_url)
+    current_revision = revision.check_downgrade(settings.store_url, to=target_revision, force=force)
+    backup_file = None
+    if current_revision != target_revision:
+        if not yes and sys.stdin.isatty():
+            downgrade.confirm(_display_name(settings.store_url), current_revision, to)
+        backup_file = downgrade.back_up(settings, current_revision)
+        backups.require_unused(settings.store_url)  # a bot may have started in the meantime
     lines = [revision.downgrade(settings.store_url, to=target_revision, force=force)]
+    if backup_file is not None:
+        lines.append(f"To undo this, run `codemojex restore --replace {shlex.quote(str(backup_file))}`.")
     if to == "0.1.0":
         lines += [
             "This is the schema of version 0.1.0, without points or the Mini App's notes. For a later version, "
             "run its `codemojex db upgrade`, which rebuilds the points.",
             "Version 0.1.0 deletes old data by default. To keep it, set NOTICES_KEPT_DAYS=0 and GAMES_KEPT_DAYS=0.",
         ]
-    _print_result(settings, as_json, lines, {"revision": target_revision})
+    _print_result(settings, as_json, lines, {"revision": target_revision, "backup": backup_file})
 
 
 @db.command("check")

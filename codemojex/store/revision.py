@@ -47,6 +47,7 @@ __all__ = [
     "SchemaError",
     "SchemaMissing",
     "check",
+    "check_downgrade",
     "check_indexes",
     "check_tables",
     "create_omitted_tables",
@@ -65,7 +66,7 @@ __all__ = [
 # The newest migration. It is repeated here so that startup need not load the migrations.
 _HEAD = "0037"
 
-RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030"}
+RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030", "0.3.0": "0037"}
 """The versions that `downgrade` can return to, with their revisions."""
 _FIRST_REVISION_WITH_POINTS = "0025"
 
@@ -236,8 +237,16 @@ def upgrade(url: str, tz: str = "UTC") -> str:
     return _with_migration_lock(target, lambda connection: _upgrade(connection, target, tz))
 
 
+def check_downgrade(url: str, *, to: str, force: bool) -> str:
+    """Return the database's revision, if `downgrade` can start from it. Raises the same errors."""
+    target = _existing_database(url)
+    return _with_migration_lock(target, lambda connection: _check_downgrade(connection, target, to, force))
+
+
 def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
     """Downgrade the schema to an earlier release's revision, keeping every game, and describe the result.
+
+    This deletes the data that the earlier release has no place for, so make a backup first.
 
     Args:
         to: one of `RELEASE_REVISIONS`.
@@ -247,32 +256,41 @@ def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
         SchemaError: the database is older than ``to`` or newer than this version, or ``force`` is required.
         StoreDown: the database is unavailable.
     """
+    target = _existing_database(url)
+    return _with_migration_lock(target, lambda connection: _downgrade(connection, target, to, force))
+
+
+def _existing_database(url: str) -> URL:
     target = database_url(url)
     if is_missing(target):
         raise SchemaMissing(f"The database at {display_url(target)} does not exist. Check DATABASE_URL.")
-    return _with_migration_lock(target, lambda connection: _downgrade(connection, target, to, force))
+    return target
+
+
+def _check_downgrade(connection: Connection, target: URL, to: str, force: bool) -> str:
+    current_revision = read_revision(connection)
+    if current_revision is None or not to <= current_revision <= head():
+        raise SchemaError(
+            f"The database at {display_url(target)} must be at a revision from {to} to {head()} to downgrade, "
+            f"found {current_revision or 'no tables'}."
+        )
+    if to < _FIRST_REVISION_WITH_POINTS <= current_revision and not force and has_deleted_games(connection):
+        raise SchemaError(
+            "Downgrading drops points and totals. Retention has deleted games, so a later upgrade could only estimate "
+            "them. To downgrade anyway, add --force."
+        )
+    return current_revision
 
 
 def _downgrade(connection: Connection, target: URL, to: str, force: bool) -> str:
     from alembic import command
 
-    current_revision = read_revision(connection)
+    current_revision = _check_downgrade(connection, target, to, force)
     if current_revision == to:
         return f"The database at {display_url(target)} is at revision {current_revision} already."
-    if current_revision is None or not to < current_revision <= head():
-        raise SchemaError(
-            f"The database at {display_url(target)} must be at a revision from {to} to {head()} to downgrade, "
-            f"found {current_revision or 'no tables'}."
-        )
-    if to < _FIRST_REVISION_WITH_POINTS and not force and has_deleted_games(connection):
-        raise SchemaError(
-            "Downgrading drops points and totals. Retention has deleted games, so a later upgrade could only estimate "
-            "them. Run `codemojex backup FILE`, then add --force."
-        )
-    copy_note = _copy_before_change(target, current_revision)
     with version_table.plain_alembic_version(connection):
         command.downgrade(_alembic_config(connection=connection), to)
-    return f"The database at {display_url(target)} went from {current_revision} to revision {to}.{copy_note}"
+    return f"The database at {display_url(target)} went from {current_revision} to revision {to}."
 
 
 def _with_migration_lock(target: URL, work: Callable[[Connection], T]) -> T:

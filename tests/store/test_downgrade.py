@@ -30,6 +30,7 @@ async def store(own_database_url):
     await opened.aclose()
 
 
+@pytest.mark.slow
 async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url):
     # This history crosses New Year in ISO week 53.
     await store.transact(lambda tx: play_history(tx, 2, 30))
@@ -103,6 +104,7 @@ async def test_downgrade_raises_schema_error_if_the_database_is_newer_than_the_c
         await asyncio.to_thread(revision.downgrade, own_database_url)
 
 
+@pytest.mark.slow
 def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path):
     def downgrade():
         return run_codemojex("db", "downgrade", home=tmp_path, DATABASE_URL=own_database_url)
@@ -122,8 +124,8 @@ def test_downgrade_command_refuses_a_database_in_use(own_database_url, tmp_path)
 
 
 def test_an_interrupted_migration_leaves_no_partial_copy_under_the_documented_name(sqlite_url, monkeypatch):
-    database = sqlite_url.removeprefix("sqlite:///")
-    kept_copy = Path(f"{database}.{revision.head()}")
+    revision.downgrade(sqlite_url, to="0030")
+    kept_copy = Path(f"{sqlite_url.removeprefix('sqlite:///')}.0030")
 
     def interrupted_copy(source, target):
         Path(target).write_bytes(Path(source).read_bytes()[:5_000])
@@ -132,12 +134,12 @@ def test_an_interrupted_migration_leaves_no_partial_copy_under_the_documented_na
     with monkeypatch.context() as patch:
         patch.setattr(revision, "copy", interrupted_copy)
         with pytest.raises(KeyboardInterrupt):
-            revision.downgrade(sqlite_url, to="0030")
+            revision.upgrade(sqlite_url)
     assert not list(kept_copy.parent.glob(f"{kept_copy.name}*"))
 
     for left_by_a_kill in (".partial", ".partial-journal", "-journal"):
         Path(f"{kept_copy}{left_by_a_kill}").write_bytes(b"x" * 5_000)
-    revision.downgrade(sqlite_url, to="0030")
+    revision.upgrade(sqlite_url)
 
     assert list(kept_copy.parent.glob(f"{kept_copy.name}*")) == [kept_copy]
-    assert revision.revision_at(f"sqlite:///{kept_copy}") == revision.head()
+    assert revision.revision_at(f"sqlite:///{kept_copy}") == "0030"

@@ -1,0 +1,104 @@
+"""`db downgrade` asks in a terminal, and backs up the database before it deletes anything."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from sqlalchemy import NullPool, create_engine, text
+
+from codemojex.store import revision
+from tests.commands import run_codemojex
+from tests.store.backups.support import add_player
+
+ADD_A_LINK = "INSERT INTO friend_links (token, player_id, created_at) VALUES ('a', 1, '2026-01-01 00:00:00')"
+
+
+def execute(url, statement):
+    with create_engine(url, poolclass=NullPool).begin() as tx:
+        result = tx.execute(text(statement))
+        return result.all() if result.returns_rows else None
+
+
+def in_a_terminal(folder, url, typed, *words):
+    """Run the command with a terminal as its input, and return its exit code and its prompt."""
+    ours, theirs = os.openpty()
+    with open(ours, "wb", buffering=0) as keyboard, open(theirs, "rb") as terminal:
+        keyboard.write(typed)
+        done = subprocess.run(
+            [sys.executable, "-m", "codemojex", "db", "downgrade", *words],
+            env={"DATABASE_URL": url, "CODEMOJEX_HOME": str(folder)},
+            cwd=folder,
+            stdin=terminal,
+            capture_output=True,
+            text=True,
+            timeout=100,
+        )
+    return done.returncode, done.stderr
+
+
+@pytest.mark.slow
+def test_the_backup_restores_what_a_downgrade_deleted_even_after_a_second_one(own_database_url, tmp_path):
+    def run(*words):
+        done = run_codemojex(*words, "--json", home=tmp_path, DATABASE_URL=own_database_url)
+        assert done.returncode == 0, done.stderr
+        return json.loads(done.stdout)
+
+    add_player(own_database_url, 1)
+    execute(own_database_url, ADD_A_LINK)
+
+    backup = run("db", "downgrade", "--to", "0.2.0")["backup"]
+    run("db", "upgrade")
+    assert execute(own_database_url, "SELECT token FROM friend_links") == []
+    run("db", "downgrade", "--to", "0.2.0")
+
+    run("restore", "--replace", backup)
+    assert execute(own_database_url, "SELECT token FROM friend_links") == [("a",)]
+
+
+def test_a_downgrade_changes_nothing_if_its_backup_fails(own_database_url, tmp_path):
+    def downgrade():
+        settings = {"DATABASE_URL": own_database_url, "BACKUP_DIR": str(tmp_path / "disk/backups")}
+        return run_codemojex("db", "downgrade", "--to", "0.2.0", "--json", home=tmp_path, **settings)
+
+    refused = downgrade()
+    assert (refused.returncode, revision.revision_at(own_database_url)) == (1, revision.head())
+    assert "BACKUP_DIR" in refused.stderr
+
+    (tmp_path / "disk").mkdir()
+    assert Path(json.loads(downgrade().stdout)["backup"]).parent == tmp_path / "disk/backups"
+
+
+def test_a_downgrade_that_has_nothing_to_do_makes_no_backup(sqlite_url, tmp_path):
+    revision.downgrade(sqlite_url, to="0030")
+
+    for version, code in (("0.2.0", 0), ("0.3.0", 1)):
+        done = run_codemojex("db", "downgrade", "--to", version, home=tmp_path, DATABASE_URL=sqlite_url)
+        assert (done.returncode, list(tmp_path.rglob("*.backup"))) == (code, [])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("typed", [b"\n", b"no\n", b"\x04"], ids=["enter", "no", "end of input"])
+def test_in_a_terminal_a_downgrade_lists_its_losses_and_needs_a_yes(sqlite_url, tmp_path, typed):
+    code, prompt = in_a_terminal(tmp_path, sqlite_url, typed)
+
+    assert (code, revision.revision_at(sqlite_url)) == (130, revision.head())
+    assert [word for word in ("0.1.0", "friendships", "points", "notes") if word not in prompt] == []
+    assert list(tmp_path.rglob("*.backup")) == []
+
+
+@pytest.mark.slow
+def test_the_prompt_lists_only_the_losses_of_this_downgrade_and_yes_skips_it(sqlite_url, tmp_path):
+    code, prompt = in_a_terminal(tmp_path, sqlite_url, b"y\n", "--to", "0.2.0")
+    assert (code, revision.revision_at(sqlite_url)) == (0, "0030")
+    assert ("friendships" in prompt, "notes" in prompt) == (True, False)
+
+    _, prompt = in_a_terminal(tmp_path, sqlite_url, b"n\n")
+    assert ("friendships" in prompt, "notes" in prompt) == (False, True)
+
+    assert in_a_terminal(tmp_path, sqlite_url, b"", "--yes") == (0, "")
+    assert revision.revision_at(sqlite_url) == "0024"
