@@ -13,16 +13,15 @@ import pytest
 from codemojex.net.open_files import FileShares
 from emq import prometheus
 from emq.console import server as console
+from tests.limits.constants import ROWS
 from tests.servers import Kind, ServerProcess
 
 ROOT = Path(__file__).parents[2]
 SIZES, LISTENERS, *_ = (ROOT / "docs/reference/limits.md").read_text("utf-8").split("\n## ")
 UNITS = {"": 1, "bytes": 1, "characters": 1, "days": 1, "KiB": 2**10, "MiB": 2**20}
 DOCUMENTED = {
-    constant: int(number.replace(",", "")) * UNITS[unit]
-    for number, unit, constant in re.findall(
-        r"^\|[^|]+\| ([\d,]+) ?(\w*) \|.+\| `(.+)` \|$", SIZES, re.MULTILINE
-    )
+    subject: int(number.replace(",", "")) * UNITS[unit]
+    for subject, number, unit in re.findall(r"^\| ([^|]+) \| ([\d,]+) ?(\w*) \|", SIZES, re.MULTILINE)
 }
 
 
@@ -30,7 +29,7 @@ def test_table_matches_the_constants() -> None:
     rows = re.findall(r"^\| (?!\*\*|Input \|)", SIZES, re.MULTILINE)
 
     assert len(DOCUMENTED) == len(rows)
-    assert {constant: resolve_name(constant) for constant in DOCUMENTED} == DOCUMENTED
+    assert {subject: resolve_name(constant) for constant, subject in ROWS.items()} == DOCUMENTED
 
 
 def test_connection_table_matches_the_code() -> None:
@@ -49,7 +48,6 @@ def test_connection_table_matches_the_code() -> None:
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux applies RLIMIT_DATA to all allocations")
-@pytest.mark.usefixtures("starts_processes")
 def test_every_limit_holds_under_a_memory_cap(short_folder: Path) -> None:
     server = ServerProcess(Kind.VALKEY, short_folder).start()
     try:
@@ -60,4 +58,4 @@ def test_every_limit_holds_under_a_memory_cap(short_folder: Path) -> None:
 
     print(run.stdout)  # `pytest -s` shows how long each probe took
     assert run.returncode == 0, run.stderr[-5_000:]
-    assert {line.split()[0] for line in run.stdout.splitlines()} == set(DOCUMENTED)
+    assert {line.split()[0] for line in run.stdout.splitlines()} == set(ROWS)
