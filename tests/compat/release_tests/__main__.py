@@ -24,6 +24,7 @@ from tests.compat.release_tests.conflicts import reason_for
 from tests.compat.release_tests.selection import RELEASED, Api, adapt
 
 ONLY_VALKEY = "not (redis7 or fakeredis or cluster)"
+DJANGO_PROJECT = "tests/emq/django/project"  # another test runs its tests in a process of their own
 
 
 def main():
@@ -62,7 +63,8 @@ def prepare(commit, folder):
         path.write_text(source, "utf-8")
         if path.is_relative_to(folder / "tests/emq"):
             kept_count, removed_count = kept_count + len(kept), removed_count + len(removed)
-            files += [str(path.relative_to(folder))] if kept else []
+            if kept and not path.is_relative_to(folder / DJANGO_PROJECT):
+                files.append(str(path.relative_to(folder)))
     print(
         f"{commit[:7]}: {kept_count} test functions use only the public API; {removed_count} do not.",
         flush=True,

@@ -11,6 +11,16 @@ _EARLY = Path(__file__).with_name("80f80da.txt").read_text("utf-8").splitlines()
 # The releases whose tests fail, the reason, and a part of each test's id.
 CONFLICTS = [
     (
+        ["e6a0543"],
+        "The test helpers fail a job with an unknown task, instead of leaving it to wait.",
+        [
+            "test_job_that_no_worker_can_run_dies_with_the_reason",
+            "test_job_waits_uncharged_at_the_head_of_its_lane",
+            "test_worker_does_not_apply_its_own_attempt_limit",
+            "test_backend_follows_the_contract_of_the_tasks_framework",
+        ],
+    ),
+    (
         ["71dd5f3"],
         "A job with one attempt runs at most once, unless the worker has rerun_interrupted=True.",
         [

@@ -27,6 +27,7 @@ _RENAMED = {
 }
 # A helper's script recognizes a finished job's marker by counting its fields, and a marker may now have one more.
 _HAS_RESULT, _HAS_HOLDER = (f"redis.call('HEXISTS', key, '{field}')" for field in ("result", "folded_into"))
+_GAME_FIXTURES = {"empty_postgres_url"}  # their plugin needs the release's codemojex
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 _SENTENCE = re.compile(r"\w[,.:;]? +\S*\w|[a-z] $|^ [a-z]")
 _PRIVATE = re.compile(r"_(?!_|(asdict|fields|replace)$)")
@@ -56,7 +57,10 @@ class Api:
 
 def adapt(source, api):
     """Return a module's new source, the names of the tests that remain, and the names of the removed tests."""
-    tree = ast.parse(source.replace(_HAS_RESULT, f"{_HAS_RESULT} + {_HAS_HOLDER}"))
+    if _HAS_HOLDER not in source:
+        source = source.replace(_HAS_RESULT, f"{_HAS_RESULT} + {_HAS_HOLDER}")
+    tree = ast.parse(source)
+    _remove_game_set_up(tree)
     tests = [
         node.name for node in tree.body if isinstance(node, _FUNCTIONS) and node.name.startswith("test_")
     ]
@@ -68,6 +72,22 @@ def adapt(source, api):
             tree.body += ast.parse(f"{node.name}.__test__ = False").body
     adapted = ast.unparse(ast.fix_missing_locations(_Adapter(api).visit(tree)))
     return adapted, [name for name in tests if name not in removed], removed
+
+
+def _remove_game_set_up(tree):
+    """Remove the top-level calls and loops that use a name of codemojex, as a helper's preloading does."""
+    game_names = {
+        alias.asname or alias.name
+        for node in tree.body
+        if isinstance(node, ast.ImportFrom) and (node.module or "").startswith("codemojex")
+        for alias in node.names
+    }
+    tree.body = [
+        statement
+        for statement in tree.body
+        if not isinstance(statement, ast.Expr | ast.For)
+        or not any(isinstance(node, ast.Name) and node.id in game_names for node in ast.walk(statement))
+    ]
 
 
 def _is_ours(module):
@@ -83,6 +103,7 @@ def _internal_definitions(tree, api):
         for alias in node.names
         if not api.is_public(node.module, alias.name)
     }
+    internal |= _GAME_FIXTURES
     own = {node.attr for node in ast.walk(tree) if _is_attribute_of(node, "self")}
     own |= {node.name for node in ast.walk(tree) if isinstance(node, _FUNCTIONS)}
     uses = {}
