@@ -39,7 +39,9 @@ def confirm(database: str, current_revision: str, to: str) -> None:
             for loss in losses:
                 echo(f"  - {loss}", err=True)
     echo("A backup is saved first. To choose another version, use --to.", err=True)
-    typer.confirm("Downgrade?", abort=True, err=True)
+    if not typer.confirm("Downgrade?", err=True):
+        echo("Nothing was changed.", err=True)
+        raise typer.Abort
 
 
 def back_up(settings: Settings, current_revision: str) -> Path:
