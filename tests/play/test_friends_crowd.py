@@ -148,6 +148,13 @@ def add_crowd(tx, first, end):
         )
 
 
+def disable_autovacuum(tx):
+    """Let only the test decide when PostgreSQL gathers statistics."""
+    if tx.dialect.name == "postgresql":
+        for table in schema.metadata.tables:
+            tx.exec_driver_sql(f"ALTER TABLE {table} SET (autovacuum_enabled = false)")
+
+
 def accept_requests(tx, count):
     for player_id in range(FIRST_CROWD_ID, FIRST_CROWD_ID + count):
         friendships.add(tx, SENDER_ID, player_id, T0)
@@ -198,6 +205,7 @@ async def test_requests_cost_the_same_with_a_crowd_of_ten_thousand(
     """SQLite has no statistics. PostgreSQL's may be missing, or date from before the crowd came."""
     monkeypatch.setattr(postgres, "PLAN_MAX_AGE_S", math.inf)  # no timer may add a statement
     async with aclosing(open_store(own_database_url, connections=1)) as store:
+        await store.transact(disable_autovacuum)
         front_ends = FrontEnds(store)
         token = await front_ends.register(SENDER_ID)
         await front_ends.say(SENDER_ID, "/start")
