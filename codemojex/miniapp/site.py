@@ -69,8 +69,8 @@ def _build_page(assets: Assets, base: str, host: str | None, chat_link: str) -> 
     page = re.sub(r"\{\{(\w+)\}\}", lambda placeholder: values[placeholder[1]], template)
     policy = {
         "default-src": "'none'",
-        "script-src": f"'self' {_csp_hash(inlined['transport'])} {_csp_hash(inlined['boot_script'])}",
-        "style-src": f"'self' {_csp_hash(inlined['boot_style'])}",
+        "script-src": f"'self' {csp_hash(inlined['transport'])} {csp_hash(inlined['boot_script'])}",
+        "style-src": f"'self' {csp_hash(inlined['boot_style'])}",
         "img-src": "'self' data:",
         "connect-src": "'self'",
         "base-uri": "'self'",
@@ -99,7 +99,8 @@ def _compact(text: str) -> str:
     return "\n".join(filter(None, map(str.strip, text.splitlines())))
 
 
-def _csp_hash(source: str) -> str:
+def csp_hash(source: str) -> str:
+    """Return the expression by which a Content-Security-Policy allows an inline script or style."""
     return f"'sha256-{base64.b64encode(hashlib.sha256(source.encode()).digest()).decode()}'"
 
 

@@ -34,6 +34,7 @@ class Proxy:
 
     def __init__(self, game: Game, http: aiohttp.ClientSession) -> None:
         self.fault = ""
+        self.rewrite: tuple[str, str] | None = None
         self.url = ""
         self._game, self._http = game, http
 
@@ -50,6 +51,11 @@ class Proxy:
                 status=int(self.fault), headers={"Location": URL} if self.fault == "301" else {}
             )
         sent = {} if self.fault == "drops Authorization" else request.headers
+        if self.rewrite and request.path == "/":
+            async with aiohttp.request("GET", self._game.miniapps.url) as page:
+                text, policy = await page.text(), page.headers["Content-Security-Policy"]
+            assert self.rewrite[0] in text
+            return web.Response(text=text.replace(*self.rewrite), headers={"Content-Security-Policy": policy})
         async with self._http.get(
             self._game.miniapps.url.rstrip("/") + request.path, headers=sent
         ) as upstream:
@@ -101,6 +107,20 @@ async def test_each_reverse_proxy_misconfiguration_is_identified(proxy, game, mo
     monkeypatch.setattr(miniapp_checks, "STREAM_TIMEOUT_S", 0.05)
     buffering = await proxy.check("buffers")
     assert (buffering.level, "buffering" in buffering.cure) == (Level.FAILED, True)
+
+
+@pytest.mark.slow
+@pytest.mark.game(miniapp=True)
+async def test_a_rewritten_page_fails_the_check_only_if_its_scripts_cannot_run(proxy):
+    for proxy.rewrite, level in {
+        ("<script>", '<script type="4f1c-text/javascript">'): Level.FAILED,
+        ("<script>", '<script defer src="data:text/javascript;base64,">'): Level.FAILED,
+        ("STALL_MS = 8000", "STALL_MS=8e3"): Level.FAILED,
+        ("<script>", '<script type="text/javascript" nonce="1">'): Level.OK,
+        ("</body>", '<script src="/analytics.js"></script></body>'): Level.OK,
+    }.items():
+        finding = await proxy.check()
+        assert (finding.level, "rewrites" in finding.seen) == (level, level is Level.FAILED), proxy.rewrite
 
 
 @pytest.mark.slow

@@ -68,6 +68,15 @@
   }
 
   /**
+   * Show the failure screen if an error comes from the app's files. Clients and extensions also run scripts here.
+   * @param {any} error
+   * @param {string} file
+   */
+  function showIfOurs(error, file = "") {
+    if (`${file} ${Object(error).stack}`.includes(root)) show("broken");
+  }
+
+  /**
    * Fetch files at the same time, and return the status of each, or 0 if it did not arrive whole.
    * @param {string[]} urls
    * @param {number} stallMs The remaining requests are aborted once none has finished for this long.
@@ -175,8 +184,8 @@
   }
 
   function prepareScreen() {
-    const theme = parseObject(launch.get("tgWebAppThemeParams"));
-    if (theme.bg_color && theme.text_color)
+    const theme = readTelegramTheme(parseObject(launch.get("tgWebAppThemeParams"))) || {};
+    if (theme.text_color)
       Object.assign(screen.style, { backgroundColor: theme.bg_color, color: theme.text_color });
     document.documentElement.lang = language;
     screen.dataset.problem = "";
@@ -210,8 +219,8 @@
     if (!("HTMLDialogElement" in window && "showModal" in HTMLDialogElement.prototype && "hasOwn" in Object))
       return show("old-browser");
     addEventListener("online", () => endWait());
-    addEventListener("error", () => show("broken"));
-    addEventListener("unhandledrejection", () => show("broken"));
+    addEventListener("error", ({ filename, error }) => showIfOurs(error, filename));
+    addEventListener("unhandledrejection", ({ reason }) => showIfOurs(reason));
     setTimeout(() => screen.dataset.problem || show("slow"), STALL_MS);
 
     if (initData) requestSession();
@@ -224,5 +233,8 @@
     await run(urls).catch(reloadOnce);
   }
 
-  start();
+  start().catch((error) => {
+    show("broken");
+    throw error;
+  });
 })();

@@ -38,6 +38,25 @@ ANDROID = Bridge(_PROXY, "Telegram.WebView.receiveEvent")
 IOS = Bridge(_PROXY, "TelegramGameProxy.receiveEvent")
 WINDOWS_PHONE = Bridge(_NOTIFY, "TelegramGameProxy_receiveEvent")
 
+# Android evaluates a call of the receiver in the page, without checking that it exists. It answers `web_app_expand`
+# too, which the page sends before it has loaded anything.
+_ANDROID_ANSWERS = f"""{{
+  const viewport = () => ["viewport_changed", {{ height: innerHeight, is_state_stable: true, is_expanded: true }}];
+  const insets = {{ left: 0, top: 0, right: 0, bottom: 0 }};
+  const answers = {{
+    web_app_expand: viewport,
+    web_app_request_viewport: viewport,
+    web_app_request_theme: () => ["theme_changed", {{ theme_params: {json.dumps(THEME)} }}],
+    web_app_request_safe_area: () => ["safe_area_changed", insets],
+    web_app_request_content_safe_area: () => ["content_safe_area_changed", insets],
+  }};
+  const record = TelegramWebviewProxy.postEvent;
+  TelegramWebviewProxy.postEvent = (eventType, json) => {{
+    record(eventType, json);
+    if (eventType in answers) setTimeout(() => window.{ANDROID.receiver}(...answers[eventType]()));
+  }};
+}}"""
+
 
 def fragment(init_data: str, version: str) -> str:
     """Return the launch parameters that a client appends to the app's URL."""
@@ -46,11 +65,11 @@ def fragment(init_data: str, version: str) -> str:
 
 
 class NativePhone(Phone):
-    """Telegram for Android. It answers nothing by itself: the test sends its events."""
+    """Telegram for Android. It reports its theme, size and safe areas by itself; the test sends other events."""
 
     async def loads(self, launch: Launch, screen: str | None = "board") -> App:
         """Open the app, and wait for the end of loading and for ``screen``, if one is given."""
-        await self.page.add_init_script(ANDROID.script)
+        await self.page.add_init_script(ANDROID.script + _ANDROID_ANSWERS)
         await self.page.goto(launch.url + fragment(launch.init_data, "8.0"))
         app = App(self.page.main_frame, self._screenshots)
         if screen:

@@ -123,12 +123,12 @@ async def test_sharing_falls_back_to_the_link_unless_the_player_declined(page):
         (events,) = await events_of(page, f"{SHARE}; {answer}")
         return [each["eventType"].removeprefix("web_app_") for each in events]
 
-    for error in ("UNSUPPORTED", "MESSAGE_EXPIRED", "MESSAGE_SEND_FAILED", "UNKNOWN_ERROR", None):
-        failure = f"client('prepared_message_failed', {json.dumps(error and {'error': error})})"
+    for error in ("UNSUPPORTED", "MESSAGE_EXPIRED", "MESSAGE_SEND_FAILED", "UNKNOWN_ERROR"):
+        failure = f"client('prepared_message_failed', {json.dumps({'error': error})})"
         assert await share(f"{failure}; {failure}") == ["send_prepared_message", "open_tg_link"]
-    assert await share("client('prepared_message_failed', { error: 'USER_DECLINED' })") == [
-        "send_prepared_message"
-    ]
+    # Telegram for macOS reports a closed dialog as a failure without data.
+    for declined in ("{ error: 'USER_DECLINED' }", "null", "undefined", "{}", "{ error: '' }"):
+        assert await share(f"client('prepared_message_failed', {declined})") == ["send_prepared_message"]
     assert await share("client('prepared_message_sent')") == ["send_prepared_message"]
 
     # The client never answers, so the player taps Share again.

@@ -2,7 +2,7 @@
  * Keep the CSS custom properties in sync with Telegram's theme, viewport and safe areas.
  *
  * Clients sometimes report values that cannot be right. For example, Android can report a height of 62 pixels after
- * the app is restored. The page ignores such values and uses the window's own size and the default colours.
+ * the app is restored. The page ignores such values and uses the window's own size and the last usable theme.
  */
 
 import { palette } from "../logic/palette.js";
@@ -13,7 +13,7 @@ const prefersDark = matchMedia("(prefers-color-scheme: dark)");
 
 /** @type {Record<string, any>} What the client reported last. */
 const reported = {
-  theme: parseObject(parameters.get("tgWebAppThemeParams")),
+  theme: readTelegramTheme(parseObject(parameters.get("tgWebAppThemeParams"))) ?? {},
   viewport: 0,
   safe_area: {},
   content_safe_area: {},
@@ -24,7 +24,7 @@ export function followAppearance() {
   apply();
   prefersDark.addEventListener("change", apply);
   addEventListener("resize", apply);
-  follow("theme", (data) => data.theme_params);
+  follow("theme", (data) => readTelegramTheme(data.theme_params));
   follow("viewport", (data) => data.is_state_stable && data.height);
   if (supports("8.0")) {
     follow("safe_area", (data) => data);
@@ -48,8 +48,7 @@ function follow(name, read) {
 }
 
 function apply() {
-  const theme = Object.entries(reported.theme).filter(([, color]) => /^#[\da-f]{6}$/i.test(color));
-  const { dark, colors } = palette(Object.fromEntries(theme), prefersDark.matches);
+  const { dark, colors } = palette(reported.theme, prefersDark.matches);
   root.dataset.scheme = dark ? "dark" : "light";
   for (const [name, color] of Object.entries(colors)) root.style.setProperty(`--${name}`, color);
   paintFrame(colors.background);

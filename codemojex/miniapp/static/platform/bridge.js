@@ -1,7 +1,7 @@
 /**
  * Exchange events with the Telegram client.
  *
- * This replaces Telegram's own script, whose host is blocked in some countries. transport.js does the sending.
+ * This replaces Telegram's own script, whose host is blocked in some countries. transport.js connects it to the client.
  */
 
 /** @typedef {(data: Record<string, any>) => void} Listener */
@@ -42,26 +42,13 @@ export function parseObject(json) {
   }
 }
 
-/**
- * @param {string} type
- * @param {unknown} [data]
- */
-function receiveEvent(type, data) {
-  listeners.get(type)?.(Object(data));
-}
-
-// A native client calls one of these by name: Android the first, iOS the second, and Windows Phone the third.
-Object.assign(window, {
-  Telegram: { WebView: { receiveEvent } },
-  TelegramGameProxy: { receiveEvent },
-  TelegramGameProxy_receiveEvent: receiveEvent,
-});
+window.onTelegramEvent = (type, data) => listeners.get(type)?.(Object(data));
 
 if (isFramed) {
   addEventListener("message", ({ source, data }) => {
     if (source !== parent) return;
     const { eventType, eventData } = parseObject(data);
-    receiveEvent(eventType, eventData);
+    onTelegramEvent(eventType, eventData);
   });
   on("reload_iframe", () => {
     postToTelegram("iframe_will_reload");

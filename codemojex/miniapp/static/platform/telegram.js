@@ -48,7 +48,8 @@ on("prepared_message_sent", () => {
   fallbackLink = "";
 });
 on("prepared_message_failed", ({ error }) => {
-  if (fallbackLink && error !== "USER_DECLINED") openLink(fallbackLink);
+  // Telegram for macOS names no error when the player closes the dialog.
+  if (fallbackLink && error && error !== "USER_DECLINED") openLink(fallbackLink);
   fallbackLink = "";
 });
 
