@@ -7,7 +7,14 @@ from collections.abc import Awaitable, Sequence
 from datetime import datetime
 
 import structlog
-from telegram import Bot, BotCommand, BotCommandScope, BotCommandScopeAllGroupChats
+from telegram import (
+    Bot,
+    BotCommand,
+    BotCommandScope,
+    BotCommandScopeAllChatAdministrators,
+    BotCommandScopeAllGroupChats,
+    BotCommandScopeAllPrivateChats,
+)
 from telegram.error import InvalidToken, TelegramError
 
 from codemojex.bot.descriptions import publish_description, publish_short_description
@@ -21,6 +28,9 @@ from codemojex.store.engine import Store, StoreDown
 from codemojex.texts import texts_in
 
 log = structlog.get_logger(__name__)
+
+# Telegram shows a menu of these scopes instead of the game's. An earlier program with the same token may have set one.
+_OVERRIDING_SCOPES = (BotCommandScopeAllPrivateChats(), BotCommandScopeAllChatAdministrators())
 
 
 async def publish_profile(bot: Bot, store: Store, *, polls: bool, app_url: str | None = None) -> None:
@@ -66,6 +76,7 @@ async def _publish_menus(bot: Bot, code: str) -> None:
     await asyncio.gather(
         _best_effort(_publish_commands(bot, default_commands, None, language)),
         _best_effort(_publish_commands(bot, group_commands, BotCommandScopeAllGroupChats(), language)),
+        *(_best_effort(_delete_commands(bot, scope, language)) for scope in _OVERRIDING_SCOPES),
     )
 
 
@@ -85,6 +96,17 @@ async def _publish_commands(
     desired_commands = tuple(BotCommand(name, description) for name, description in descriptions)
     if await bot.get_my_commands(scope, language) != desired_commands:
         await bot.set_my_commands(desired_commands, scope, language)
+
+
+async def _delete_commands(bot: Bot, scope: BotCommandScope, language: str | None) -> None:
+    if commands := await bot.get_my_commands(scope, language):
+        await bot.delete_my_commands(scope, language)
+        log.warning(
+            "deleted a command menu that hid the game's",
+            event_key="bot.menu_deleted",
+            scope=str(scope.type),
+            commands=[each.command for each in commands],
+        )
 
 
 _CHECK_INTERVAL_S = 20.0

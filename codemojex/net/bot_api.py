@@ -6,6 +6,7 @@ knows whether a retry is safe. A response that is not in Telegram's format is tr
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import json
 import os
@@ -46,6 +47,15 @@ class NotTelegram(NetworkError):
 class GatewayError(NotTelegram):
     """A 5xx response from a gateway, which may have passed the request on to Telegram."""
 
+
+class TokenNotConfirmed(NetworkError):
+    """Telegram refused a request as if the token were wrong, but a check did not confirm that. Nothing was done."""
+
+
+# python-telegram-bot raises `InvalidToken` for these statuses, which stops the bot.
+_TOKEN_REFUSALS = (401, 404)
+# The pauses before each check of a refused token. A token that has never been accepted gets only the first check.
+_TOKEN_CHECK_DELAYS_S = (0.2, 1.0, 3.0)
 
 # An idle connection stays open for long enough that a player's next guess finds it, and for less time than servers and
 # proxies commonly allow, which is a minute or more.
@@ -105,6 +115,7 @@ class AiohttpRequest(BaseRequest):
         self._read_timeout_s = read_s
         self._session: aiohttp.ClientSession | None = None
         self._last_attempt_session: aiohttp.ClientSession | None = None
+        self._was_accepted = False
 
     @property
     def read_timeout(self) -> float:
@@ -153,8 +164,37 @@ class AiohttpRequest(BaseRequest):
 
         Raises:
             NotTelegram: the response is not in Telegram's format, so its status says nothing about the chat or token.
+            TokenNotConfirmed: the status blames the token, but `getMe` does not.
             TimedOut, NetworkError: there was no response.
         """
+        status, body = await self._send(url, method, request_data, read_timeout, connect_timeout)
+        if status not in _TOKEN_REFUSALS:
+            self._was_accepted = True
+        elif not await self._is_token_rejected(url):
+            raise TokenNotConfirmed(f"HTTP {status} from {self._describe_route(url)} for one request")
+        return status, body
+
+    async def _is_token_rejected(self, url: str) -> bool:
+        """Return whether `getMe` keeps rejecting the token in ``url``. Telegram sometimes refuses a valid one."""
+        check_url = f"{url.partition('?')[0].rpartition('/')[0]}/getMe"
+        for delay_s in _TOKEN_CHECK_DELAYS_S if self._was_accepted else _TOKEN_CHECK_DELAYS_S[:1]:
+            await asyncio.sleep(delay_s)
+            try:
+                status, _ = await self._send(check_url, "POST")
+            except NetworkError:
+                return False
+            if status not in _TOKEN_REFUSALS:
+                return False
+        return True
+
+    async def _send(
+        self,
+        url: str,
+        method: str,
+        request_data: RequestData | None = None,
+        read_timeout: ODVInput[float] = BaseRequest.DEFAULT_NONE,
+        connect_timeout: ODVInput[float] = BaseRequest.DEFAULT_NONE,
+    ) -> tuple[int, bytes]:
         session = self._last_attempt_session if _is_last_attempt.get() else self._session
         if session is None:
             raise RuntimeError("the client is not open: call initialize() before making requests")

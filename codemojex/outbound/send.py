@@ -39,6 +39,7 @@ from codemojex.net.bot_api import (
     NOT_SENT_ERRORS,
     GatewayError,
     NotTelegram,
+    TokenNotConfirmed,
     describe_error,
     last_attempt,
     wait_s,
@@ -186,7 +187,7 @@ async def remove_old_card(bot: Bot, chat_id: int, message_id: int, *, read_timeo
             await bot.request.post(f"{bot.base_url}/editMessageReplyMarkup", data, read_timeout=read_timeout)
 
 
-_TOPIC_UNAVAILABLE_ERRORS = ("topic_closed", "message thread not found")
+_TOPIC_UNAVAILABLE_ERRORS = ("topic_closed", "topic_deleted", "topic_id_invalid", "message thread not found")
 _MEDIA_FORBIDDEN_ERRORS = ("rights to send photos", "send_photos_forbidden", "send_media_forbidden")
 _TARGET_MISSING_ERRORS = (
     *_TOPIC_UNAVAILABLE_ERRORS,  # the card is then sent again outside the topic
@@ -301,7 +302,7 @@ def _classify_error(error: TelegramError) -> SendFailure:
         return Blocked(error.message)
     if isinstance(error, RetryAfter):
         return Unsent(wait_s(error), unreachable=False, reason="flood wait")
-    if isinstance(error.__cause__, NOT_SENT_ERRORS):
+    if isinstance(error, TokenNotConfirmed) or isinstance(error.__cause__, NOT_SENT_ERRORS):
         return Unsent(None, unreachable=True, reason=describe_error(error))
     if isinstance(error, Conflict):
         return Unsent(None, unreachable=False, reason=error.message[:200])

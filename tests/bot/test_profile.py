@@ -111,7 +111,7 @@ async def test_unreachable_webhook_is_not_ready_and_reports_pending_updates(tele
         assert record.pending == 1
 
 
-async def test_profile_check_raises_only_for_a_revoked_token(telegram, bot):
+async def test_profile_check_raises_only_for_a_revoked_token(telegram, bot, monkeypatch):
     record = ProfileMonitor(bot, None)
     telegram.fail_next("getMe", status=502)
     running = asyncio.create_task(record.run())
@@ -119,7 +119,8 @@ async def test_profile_check_raises_only_for_a_revoked_token(telegram, bot):
     record.stop()
     await running
 
-    telegram.fail_next("getMe", status=401)
+    monkeypatch.setattr("codemojex.net.bot_api._TOKEN_CHECK_DELAYS_S", (0,))
+    telegram.fail_next("getMe", status=401, times=2)
 
     with pytest.raises(InvalidToken):
         await ProfileMonitor(bot, None).run()

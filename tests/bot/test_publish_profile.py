@@ -6,7 +6,13 @@ from collections.abc import AsyncIterator
 
 import pytest
 from structlog.testing import capture_logs
-from telegram import Bot, BotCommandScopeAllGroupChats, MenuButtonCommands
+from telegram import (
+    Bot,
+    BotCommandScopeAllChatAdministrators,
+    BotCommandScopeAllGroupChats,
+    BotCommandScopeAllPrivateChats,
+    MenuButtonCommands,
+)
 from telegram.error import InvalidToken
 
 from codemojex.bot.commands import Menu
@@ -41,6 +47,18 @@ async def test_command_menu_is_published_in_each_language(telegram, bot, store):
     assert shown["ru"] == commands("ru")
     assert shown["de"] == commands("en")
     assert shown["ru"] != shown["en"]
+
+
+@pytest.mark.parametrize("language", [None, "ru"])
+async def test_menus_of_the_tokens_earlier_program_do_not_hide_the_games(telegram, bot, store, language):
+    admins = BotCommandScopeAllChatAdministrators()
+    for scope in (BotCommandScopeAllPrivateChats(), admins):
+        await bot.set_my_commands([("weather", "Today's forecast")], scope, language)
+
+    await publish_profile(bot, store, polls=True)
+
+    assert telegram.person("P", language_code="ru").commands == commands("ru")
+    assert await bot.get_my_commands(admins, language) == ()
 
 
 async def test_descriptions_and_the_group_menu_are_published_in_each_language(telegram, bot, store):

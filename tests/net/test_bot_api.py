@@ -60,6 +60,28 @@ async def test_api_errors_raise_the_librarys_exceptions(telegram):
             pass
 
 
+@pytest.mark.parametrize("status", [401, 404])
+@pytest.mark.parametrize("method", ["getUpdates", "getMe", "deleteWebhook"])
+async def test_one_refusal_of_a_valid_token_is_a_network_error(telegram, method, status):
+    async with bot_at(telegram.url) as bot:
+        telegram.fail_next(method, status=status)
+
+        with pytest.raises(NetworkError, match=f"HTTP {status}"):
+            await bot.request.post(f"{bot.base_url}/{method}")
+
+
+async def test_a_token_that_worked_is_given_up_only_after_every_check(telegram, monkeypatch):
+    monkeypatch.setattr("codemojex.net.bot_api._TOKEN_CHECK_DELAYS_S", (0, 0, 0))
+    async with bot_at(telegram.url) as bot:
+        telegram.fail_next(status=401, times=3)
+        with pytest.raises(NetworkError):
+            await bot.get_webhook_info()
+
+        telegram.fail_next(status=401, times=4)
+        with pytest.raises(InvalidToken):
+            await bot.get_webhook_info()
+
+
 async def test_request_is_not_resent_after_a_lost_connection(telegram):
     # Telegram accepts the second message, then closes the connection without responding.
     ada = telegram.person("Ada", known=True)
