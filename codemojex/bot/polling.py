@@ -24,7 +24,7 @@ from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate
-from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
+from codemojex.concurrency.retry import Retry, database_backoff, should_log, sleep_unless_stopped
 from codemojex.config.proxy import Proxy
 from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
 from codemojex.store.engine import StoreDown
@@ -202,7 +202,7 @@ class Poller:
 
     async def _commit(self, batch: list[RawUpdate]) -> None:
         """Commit the batch, retrying for as long as the database is unavailable."""
-        retry = Retry(_INITIAL_BACKOFF_S, _MAX_BACKOFF_S)
+        retry = database_backoff()
         while True:
             try:
                 with self.commits.attempt():

@@ -61,3 +61,8 @@ class Retry:
     def succeeded(self) -> None:
         """Record a success, which resets the delay."""
         self.failures = 0
+
+
+def database_backoff(rng: Callable[[], float] = random.random) -> Retry:
+    """Return the backoff for a database outage. It stays short, because a try is cheap and players are waiting."""
+    return Retry(0.5, 3.0, rng)

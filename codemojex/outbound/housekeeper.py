@@ -7,7 +7,6 @@ restart can leave a board unpinned or an old one in the chat, but never loses a 
 from __future__ import annotations
 
 import asyncio
-import random
 from collections.abc import Awaitable, Callable, Coroutine, Hashable, Sequence
 from contextlib import suppress
 from functools import partial
@@ -18,9 +17,9 @@ from telegram import Bot
 from telegram.constants import ParseMode
 from telegram.error import BadRequest, NetworkError, RetryAfter, TelegramError
 
+from codemojex.concurrency.retry import database_backoff
 from codemojex.net.bot_api import describe_error, wait_s
 from codemojex.outbound.messages import CatchUp, Outgoing, Reaction
-from codemojex.outbound.outage import send_backoff
 from codemojex.outbound.send import remove_old_card
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
@@ -150,7 +149,7 @@ class Housekeeper:
 
     async def _update_board(self, chat_id: int, update: CatchUp) -> None:
         await self._sleep(update.after_s)
-        notice_id, backoff = mint("JOB"), send_backoff(random.random)
+        notice_id, backoff = mint("JOB"), database_backoff()
         while True:
             try:
                 return await self._catch_up(chat_id, update, notice_id)

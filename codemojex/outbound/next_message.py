@@ -35,7 +35,7 @@ log = structlog.get_logger(__name__)
 
 MAX_GROUP_SIZE = 50  # the maximum number of a group's notices to consider for one message
 
-_READ_BATCH_SIZE = 2_000  # notices per query
+_NOTICES_PER_CHAT = 3  # the average that a query for many chats allows for
 _RECHECK_AFTER = timedelta(seconds=1)
 _RELEASE = release_number(emq.__version__)
 
@@ -63,14 +63,18 @@ class MessageGroup(NamedTuple):
 
 def message_groups(tx: Connection, chat_ids: Collection[int]) -> dict[int, list[MessageGroup]]:
     """Return each chat's non-empty groups, ordered by priority and then by age."""
-    pending = cards.pending_by_chat(tx, chat_ids, _READ_BATCH_SIZE)
-    groups = {id: _group_by_card(pending[id]) if id in pending else _read_groups(tx, id) for id in chat_ids}
+    groups: dict[int, list[MessageGroup]] = {}
+    while unread_ids := sorted(id for id in chat_ids if id not in groups):
+        pending = cards.pending_by_chat(tx, unread_ids, MAX_GROUP_SIZE + _NOTICES_PER_CHAT * len(unread_ids))
+        groups |= {id: _group_by_card(notices) for id, notices in pending.items()}
+        if not pending:  # the first chat's backlog alone reached the limit
+            groups[unread_ids[0]] = _read_groups(tx, unread_ids[0])
     return {
         id: sorted(
-            (group for group in chat_groups if group.notices),
+            (group for group in groups[id] if group.notices),
             key=lambda group: (group.priority, group.notices[0].id),
         )
-        for id, chat_groups in groups.items()
+        for id in chat_ids
     }
 
 

@@ -18,6 +18,7 @@ import structlog
 from structlog.contextvars import bind_contextvars
 from telegram import Bot
 
+from codemojex.concurrency.retry import database_backoff
 from codemojex.outbound.claims import Outbox, TextsByLanguage
 from codemojex.outbound.housekeeper import Housekeeper
 from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
@@ -37,7 +38,7 @@ from codemojex.outbound.messages import (
     Vanished,
 )
 from codemojex.outbound.options import NotifierOptions
-from codemojex.outbound.outage import Outage
+from codemojex.outbound.outage import Outage, send_backoff
 from codemojex.outbound.schedule import ChatSchedule
 from codemojex.outbound.send import MessageSender, SendResult, TokenRefused
 from codemojex.play.outbox.priority import Priority
@@ -168,8 +169,8 @@ class Notifier:
         self._options = options
         self._clock = clock = clock or Clock()
         self._schedule = ChatSchedule(options.budgets, options.max_chats, rng=options.rng)
-        self._telegram_outage = Outage("Telegram", options.rng)
-        self._database_outage = Outage("database", options.rng)
+        self._telegram_outage = Outage("Telegram", send_backoff(options.rng))
+        self._database_outage = Outage("database", database_backoff(options.rng))
         self._outbox = Outbox(store, texts_for, clock, options)
         self.throttle = Throttle(self._schedule.overall, clock, shared)
         self._sender = MessageSender(

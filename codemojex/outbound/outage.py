@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 from collections.abc import Callable
 
 import structlog
@@ -27,18 +26,18 @@ class Outage:
 
     Args:
         server: the server's name in the log.
-        rng: returns a random number from 0 to 1, for backoff jitter.
+        backoff: gives the delay after each failure.
 
     Attributes:
         since: when the outage began, or None if there is none.
         retry_at: when to try again.
     """
 
-    def __init__(self, server: str, rng: Callable[[], float] = random.random) -> None:
+    def __init__(self, server: str, backoff: Retry) -> None:
         self.since: float | None = None
         self.retry_at = float("-inf")
         self._server = server
-        self._retry = send_backoff(rng)
+        self._retry = backoff
         self._is_suspected = False
 
     @property

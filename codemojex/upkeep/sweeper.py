@@ -18,6 +18,7 @@ from functools import partial
 from typing import TypeVar
 
 import structlog
+from sqlalchemy import Connection
 
 import emq
 from codemojex.concurrency.outages import OutageLog
@@ -25,7 +26,7 @@ from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders
-from codemojex.play.lifecycle import migration, schedules, settlement
+from codemojex.play.lifecycle import daily_ending, migration, schedules, settlement
 from codemojex.play.lifecycle.schedules import AutoStartConfig, ScheduledStart
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
 from codemojex.play.results import points
@@ -256,8 +257,12 @@ class Sweeper:
         await self._fill_outbox(partial(reminders.any_due, now=now), remind)
 
     async def _broadcast(self, now: datetime) -> None:
-        """Queue the next messages of the running broadcast."""
-        await self._fill_outbox(broadcasts.is_due, partial(broadcasts.queue_batch, mint=mint, now=now))
+        """Queue the next messages of the running broadcast. It waits for a daily's closing messages, which expire."""
+
+        def is_due(tx: Connection) -> bool:
+            return broadcasts.is_due(tx) and not daily_ending.is_announcing(tx)
+
+        await self._fill_outbox(is_due, partial(broadcasts.queue_batch, mint=mint, now=now))
 
     async def _fill_outbox(self, is_due: Work[bool], queue_batch: Work[list[NoticeRef]]) -> None:
         """Queue batches of bulk messages while the outbox has room for them, up to the limit of one sweep."""

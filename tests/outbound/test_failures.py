@@ -234,6 +234,20 @@ async def test_message_for_a_closed_or_deleted_topic_is_sent_to_the_group(
     assert [line for line in logs if line["log_level"] == "error"] == []
 
 
+@pytest.mark.parametrize("error", ["TOPIC_DELETED", "TOPIC_ID_INVALID"])
+async def test_message_for_a_topic_that_was_just_deleted_is_sent_to_the_group(
+    harness: Harness, error
+) -> None:
+    forum = harness.tg.group("Forum", forum=True, known=True)
+    ref = await harness.write(forum.id, "text", {"text": "hello"}, thread_id=forum.topic("Fruit").id)
+    harness.tg.fail_next("sendMessage", status=400, description=f"Bad Request: {error}")
+
+    async with harness.running():
+        await harness.wait_settled(ref)
+
+    assert harness.sent_to(forum.id) == ["hello"]
+
+
 async def test_not_modified_error_counts_as_delivered(harness: Harness) -> None:
     ada = await harness.person()
     harness.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is not modified")
@@ -475,6 +489,40 @@ async def test_rejected_token_stops_the_notifier_and_keeps_messages_pending(harn
     assert (row.sends, row.sending_at, row.failure) == (0, None, None)
     assert "TELEGRAM_TOKEN" in str(caught.value)
     assert "Wrong" not in repr(caught.value)
+
+
+async def test_one_refusal_of_a_valid_token_only_delays_the_message(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    harness.tg.fail_next("sendMessage", status=401)
+
+    async with harness.running() as notifier:
+        await until(lambda: notifier.counts.unsent == 1)
+        harness.clock.advance(60.0)
+        await harness.wait_settled(ref)
+
+    assert harness.sent_to(ada.id) == ["hello"]
+    assert (await harness.row(ref)).sends == 1
+
+
+async def test_sending_resumes_within_three_seconds_of_a_long_database_outage(harness: Harness) -> None:
+    ada = await harness.person()
+    ref = await harness.write_text(ada.id, "hello")
+    harness.store.down = True
+
+    def retried_ten_times() -> bool:
+        harness.clock.advance(60.0)
+        return harness.store.refused_transactions > 10
+
+    async with harness.running() as notifier:
+        notifier.wake([ada.id])
+        await until(retried_ten_times)
+        outage = notifier._database_outage
+        await until(lambda: outage.retry_at > harness.clock.monotonic())
+        assert outage.retry_at - harness.clock.monotonic() <= 3
+        harness.store.down = False
+        harness.clock.advance(3.0)
+        await harness.wait_settled(ref)
 
 
 async def test_nothing_is_sent_until_the_database_is_available(harness: Harness) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import emq
+from codemojex.outbound.next_message import MAX_GROUP_SIZE, message_groups
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
 from codemojex.play.aids import drafts
@@ -76,3 +77,29 @@ async def test_claim_returns_the_most_urgent_message_and_none_below_the_given_pr
     assert first.message.card_id == match.card_id
     assert second.message is not None
     assert second.message.ids == (news.id,)
+
+
+async def test_a_chats_backlog_does_not_raise_the_cost_of_choosing_messages(
+    harness: Harness, monkeypatch
+) -> None:
+    crowded, others = -100, list(range(1, 21))
+    await harness.write_texts([(chat_id, "hello") for chat_id in others])
+    fetch, row_counts = cards.fetch, []
+
+    def count_rows(*arguments):
+        rows = fetch(*arguments)
+        row_counts.append(len(rows))
+        return rows
+
+    monkeypatch.setattr(cards, "fetch", count_rows)
+    costs = []
+    for added in (200, 1_500):
+        await harness.write_texts([(crowded, "hello")] * added)
+        row_counts.clear()
+        groups = await harness.store.read(lambda tx: message_groups(tx, [crowded, *others]))
+        sizes = {chat_id: len(group.notices) for chat_id, (group,) in groups.items()}
+        assert sizes == {crowded: MAX_GROUP_SIZE} | dict.fromkeys(others, 1)
+        costs.append(list(row_counts))
+
+    assert costs[0] == costs[1]
+    assert len(costs[0]) == 2  # the other chats are still read together

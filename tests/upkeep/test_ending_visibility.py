@@ -13,10 +13,13 @@ from codemojex.config.settings import read_settings
 from codemojex.play.lifecycle import daily_ending
 from codemojex.store.engine import open_store
 from codemojex.upkeep import pacing
+from codemojex.upkeep.queries import broadcasts
 from tests.play.lifecycle.test_daily_ending import (
+    DUE,
     advance,
     advance_until_recorded,
     close,
+    crowded_daily,
     make_sweeper,
     record_results,
 )
@@ -65,3 +68,18 @@ async def test_doctor_shows_the_progress_of_an_ending(half_ended, sqlite_url, tm
     assert "1 of 3" in recording
     assert "messages" in announcing
     assert await notes() == []
+
+
+async def test_a_broadcast_waits_for_the_closing_messages(store, monkeypatch):
+    monkeypatch.setattr(daily_ending, "SMALL_DAILY_GUESSES", 0)
+    await close(store, await crowded_daily(store))
+    await record_results(store, 100)
+    await store.transact(lambda tx: broadcasts.begin(tx, {"en": "News"}, DUE))
+    sweeper = make_sweeper(store)
+
+    await sweeper.once()
+    assert not await store.read(daily_ending.in_progress)
+    assert (await store.read(broadcasts.latest)).queued == 0
+
+    await sweeper.once()
+    assert (await store.read(broadcasts.latest)).queued > 0

@@ -11,7 +11,7 @@ from codemojex.play.lifecycle.daily_ending import Phase
 _DETAIL_BY_PHASE = {
     Phase.COUNT: "its players are being counted",
     Phase.RECORD: "{recorded:,} of {players:,} results are recorded",
-    Phase.ANNOUNCE: "its results are recorded, and its messages follow any reminders and broadcasts",
+    Phase.ANNOUNCE: "its results are recorded, and its closing messages are being sent",
 }
 
 

@@ -151,6 +151,11 @@ def in_progress(tx: Connection) -> list[EndingStatus]:
     ]
 
 
+def is_announcing(tx: Connection) -> bool:
+    """Return whether a daily has closing messages that wait for room in the outbox."""
+    return any(ending.phase is Phase.ANNOUNCE for ending in in_progress(tx))
+
+
 def incomplete_results(tx: Connection) -> dict[int, int]:
     """Return the closed dailies that still lack results: the number of players recorded so far, by game id."""
     endings = {row.id: _Progress.load(row.ending) for row in tx.execute(_SELECT_ENDINGS)}
