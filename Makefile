@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python coverage faults soak soak-workers style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play test test-all test-lowest test-python coverage faults test-systemd soak soak-workers style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -49,16 +49,21 @@ $(JS_TOOLS): $(JS)/package.json $(JS)/package-lock.json
 PREFIX ?= $(HOME)/.local
 # A separate environment, unaffected by this checkout and by other programs.
 INSTALLED = $(PREFIX)/lib/codemojex
+WAS_INSTALLED := $(wildcard $(INSTALLED)/bin/codemojex)
 
 install: ## Install or upgrade the codemojex command under PREFIX=~/.local.
 	@$(HAVE_PYTHON)
 	@echo "Installing codemojex in $(INSTALLED); it takes a minute or two ..."
 	@$(PYTHON) -m venv $(INSTALLED)
 	@$(call NEW_PIP,$(INSTALLED)/bin/python)
-	@$(INSTALLED)/bin/python packaging/install.py
+	@$(INSTALLED)/bin/python packaging/install.py --keep-old
 	@mkdir -p $(PREFIX)/bin && ln -sf $(INSTALLED)/bin/codemojex $(PREFIX)/bin/codemojex
-	@test "$$(command -v codemojex)" = $(PREFIX)/bin/codemojex || echo "$(PREFIX)/bin is not on your PATH, or another codemojex comes first. Add it, or run $(PREFIX)/bin/codemojex"
+	@test "$$(command -v codemojex)" = $(PREFIX)/bin/codemojex || echo 'Put the command first on your PATH: export PATH="$(PREFIX)/bin:$$PATH"'
+ifeq ($(WAS_INSTALLED),)
 	@echo "Next, run this in the folder that will hold the bot's settings: codemojex init"
+else
+	@echo "A running bot still has the old code. To upgrade its service, run this in its folder: codemojex deploy"
+endif
 
 play: $(VENV)/runs ## Play in this terminal, without a token or servers. ARGS=--help lists the options.
 	@$(BIN)/codemojex play $(ARGS)
@@ -99,6 +104,9 @@ coverage: $(VENV)/tests ## Measure the coverage of the quick tests and flows, an
 
 faults: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) ## Run fault injection: kill processes and drop connections at every step.
 	@FAULTS=1 $(BIN)/python -m pytest -n 2 tests/faults $(ARGS)
+
+test-systemd: $(VENV)/tests ## Deploy, upgrade and break a bot in a Debian guest with real systemd. Needs root, debootstrap and systemd-nspawn.
+	@$(BIN)/python -m tests.systemd $(ARGS)
 
 soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
 	@$(BIN)/python -m tests.faults --minutes $(or $(MINUTES),10)

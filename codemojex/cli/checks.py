@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
@@ -33,6 +33,14 @@ def doctor(
             "and compare Telegram's responses with what the game assumes.",
         ),
     ] = False,
+    full: Annotated[
+        bool,
+        typer.Option(
+            "--full",
+            help="Check the database's file and audit its data now, instead of reporting the bot's daily check. "
+            "This takes minutes on a large database.",
+        ),
+    ] = False,
 ) -> None:
     """Check the settings, disk, backups, servers, public addresses and running processes, and suggest fixes.
 
@@ -44,39 +52,32 @@ def doctor(
 
         run_live(settings, as_json=as_json)
         return
-    from codemojex.cli.doctor.checks import run_checks
+    from codemojex.cli.deploy.status import check_processes
+    from codemojex.cli.doctor.checks import examine
     from codemojex.cli.doctor.findings import Level, blame_full_disk, print_findings
-    from codemojex.cli.doctor.roles import check_roles
     from emq.cli.shell import print_json
 
-    findings = runtime.run(lambda: run_checks(settings))
+    findings: list[Finding] = []
     roles: dict[str, Any] = {}
-    if not preflight and any(
-        finding.what == "database" and finding.level is Level.OK for finding in findings
-    ):
-        role_findings, roles = runtime.run(lambda: check_roles(settings))
-        findings = blame_full_disk([*findings, *_with_service_commands(role_findings, settings)])
+
+    async def check_running_processes(settings: Settings) -> list[Finding]:
+        has_database = any(each.what == "database" and each.level is Level.OK for each in findings)
+        process_findings, found_roles = await check_processes(settings, has_database=has_database)
+        roles.update(found_roles)
+        return process_findings
+
+    async def run_and_print() -> None:
+        async for finding in examine(settings, None if preflight else check_running_processes, full=full):
+            findings.append(blame_full_disk([*findings, finding])[-1])
+            if not as_json:
+                print_findings(findings[-1:])
+
+    runtime.run(run_and_print)
+    ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
-        ok = all(finding.level is not Level.FAILED for finding in findings)
         print_json({"ok": ok, "findings": [asdict(finding) for finding in findings], "roles": roles})
-    else:
-        ok = print_findings(findings)
     if not ok:
         raise SystemExit(1)
-
-
-def _with_service_commands(findings: list[Finding], settings: Settings) -> list[Finding]:
-    """If the bot runs as a service, make that the fix for each role that has failed."""
-    from codemojex.cli.deploy.machine import Machine
-    from codemojex.cli.deploy.service import find_service
-    from codemojex.store.heartbeats import Role
-
-    if (service := find_service(Machine(None), settings)) is None:
-        return findings
-    fix = f"read `sudo journalctl -eu {service}`, then run `sudo systemctl restart {service}`"
-    return [
-        replace(each, cure=fix) if each.is_problem and each.what in tuple(Role) else each for each in findings
-    ]
 
 
 def audit(

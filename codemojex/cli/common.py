@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import shlex
+import shutil
+import sys
 from functools import cache
 from pathlib import Path
 from typing import Annotated
@@ -61,6 +64,20 @@ def read_admin_settings() -> Settings:
     settings = read_settings()
     _warn_about_default_database(settings)
     return settings
+
+
+def command_line(*words: str | Path, program: Path | None = None) -> str:
+    """Return a command for the operator to paste, which uses the same settings file as this one.
+
+    Args:
+        program: the default is this installation's, by its name if PATH leads to it.
+    """
+    program = program or Path(sys.executable).with_name("codemojex")
+    on_path = shutil.which("codemojex")
+    is_name_enough = not program.exists() or (on_path is not None and program.samefile(on_path))
+    file = settings_file()
+    options = () if file in (None, Path(".env").absolute()) else ("--env-file", file)
+    return shlex.join(map(str, ("codemojex" if is_name_enough else program, *options, *words)))
 
 
 @cache

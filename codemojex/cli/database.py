@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
@@ -14,7 +13,7 @@ from typing import TYPE_CHECKING, Annotated
 import typer
 
 from codemojex.cli import echo
-from codemojex.cli.common import Json, load_admin_settings
+from codemojex.cli.common import Json, command_line, load_admin_settings
 from codemojex.concurrency import runtime
 from codemojex.config.settings import Settings, settings_file
 
@@ -71,7 +70,7 @@ def db_downgrade(
         backups.require_unused(settings.store_url)  # a bot may have started in the meantime
     lines = [revision.downgrade(settings.store_url, to=target_revision, force=force)]
     if backup_file is not None:
-        lines.append(f"To undo this, run `codemojex restore --replace {shlex.quote(str(backup_file))}`.")
+        lines.append(f"To undo this, run `{command_line('restore', '--replace', backup_file)}`.")
     if to == "0.1.0":
         lines += [
             "This is the schema of version 0.1.0, without points or the Mini App's notes. For a later version, "

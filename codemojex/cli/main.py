@@ -253,9 +253,13 @@ def _options(
 
 
 def _run(*, upgrade: bool = False, **roles: bool) -> None:
-    settings = load_settings()
+    from codemojex.process.alerts import load_with_alerts
     from codemojex.process.run import Roles, run
 
+    try:
+        settings = load_settings()
+    except CommandError:
+        settings = runtime.run(lambda: load_with_alerts(load_settings, Roles(**roles).main))
     upgrade = upgrade and settings.database_url is None  # never auto-upgrade a database that may be shared
     runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade))
 

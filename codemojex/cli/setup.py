@@ -63,8 +63,8 @@ def init(
     Existing lines are kept. Daily backups are turned on and, for a new database, retention periods are added.
     If another bot uses the default data folder, this bot gets its own.
     """
-    from codemojex.cli.doctor.checks import print_findings, run_checks
-    from codemojex.cli.doctor.findings import Level
+    from codemojex.cli.doctor.checks import run_checks
+    from codemojex.cli.doctor.findings import Level, print_findings
     from codemojex.store import revision
     from codemojex.store.errors import StoreError
     from codemojex.telemetry.logs import start_logs

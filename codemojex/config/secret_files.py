@@ -60,6 +60,8 @@ def _problem(name: str, data: bytes, value: str) -> str | None:
         return "is empty"
     if "\n" in value or re.match(rf"(export\s+)?{name}\s*=", value):
         return f"must contain only the value, on one line and without {name}="
+    if name != "CONSOLE_TOKEN" and not value.startswith("sqlite") and re.search(r"\s#", value):
+        return "must contain only the value, without a # comment after it"
     return None
 
 

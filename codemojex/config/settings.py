@@ -50,6 +50,7 @@ _ALL_INTERFACES = ("0.0.0.0", "::")  # noqa: S104
 _QUEUE_NAME_PATTERN = re.compile(r"[A-Za-z0-9._-]{1,128}")
 WEBHOOK_SECRET_PATTERN = re.compile(r"[A-Za-z0-9_-]{1,256}")
 _BOT_ID_PATTERN = re.compile(r"\s*([0-9]{1,18}):")
+_TOKEN_PATTERN = re.compile(r"(?<![0-9])[0-9]+:[A-Za-z0-9_-]")
 _URL_WITH_USER = re.compile(r"https?://[^/?#@\[\]\s]*@[^/?#@\s]+([/?#][^@\s]*)?")
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\.{0,2}\\")
 _SQLITE_URL = re.compile(r"sqlite[+\w]*:///(?P<path>[^?]+)")
@@ -190,6 +191,15 @@ def _check_optional_address(value: str | None) -> str | None:
     return None if value is None else _check_address(value)
 
 
+def _check_token(value: SecretStr | None) -> SecretStr | None:
+    """Reject a token that was pasted together with other text. Telegram judges any other value."""
+    text = "" if value is None else value.get_secret_value().strip()
+    if (token := _TOKEN_PATTERN.search(text)) and (token.start() or re.search(r"[\s#]", text)):
+        extra = 'a prefix such as "bot"' if token.start() else "a comment or other text after it"
+        raise ValueError(f"must be only the token, like 123456789:AAHdqTcv, without {extra}")
+    return value
+
+
 def _check_webhook_secret(value: SecretStr | None) -> SecretStr | None:
     if value is not None and not WEBHOOK_SECRET_PATTERN.fullmatch(value.get_secret_value()):
         raise ValueError("must be 1 to 256 characters from A-Z a-z 0-9 _ -")
@@ -261,7 +271,7 @@ class Settings(BaseSettings):
 
     _proxy_variables: dict[str, str] = PrivateAttr(default_factory=dict)
 
-    telegram_token: SecretStr | None = None
+    telegram_token: Annotated[SecretStr | None, AfterValidator(_check_token)] = None
     telegram_api_url: Annotated[
         str, BeforeValidator(_strip_trailing_slash), AfterValidator(_check_http_url)
     ] = _TELEGRAM_API
@@ -493,7 +503,13 @@ def _describe_error(error: ErrorDetails, lines: Mapping[str, str]) -> str:
     """Describe an invalid setting without its value. ``lines`` locates the settings that came from a file."""
     message = error["msg"].removeprefix("Value error, ").replace("Input should", "must")
     if error["loc"]:
-        message = f"{str(error['loc'][0]).upper()}: {message}"
+        name = str(error["loc"][0])
+        if error["type"] == "float_parsing":
+            message = "must be a number like 2 or 1.5, with a decimal point and without a unit or comment"
+        elif error["type"] == "int_parsing":
+            example = Settings.model_fields[name].default or 10
+            message = f"must be a whole number like {example}, without separators, a unit or a comment"
+        message = f"{name.upper()}: {message}"
     location = next((f"{lines[name]}: " for name in re.findall(r"\w+", message) if name in lines), "")
     return f"{location}{message} (see `codemojex settings`)"
 

@@ -51,7 +51,8 @@ CAUSES: dict[str, tuple[str, ...]] = {
     "backup disk": (),
     "database": ("disk",),
     "queue": ("disk",),
-    "backups": ("disk", "backup disk", "database"),
+    "integrity": (),
+    "backups": ("disk", "backup disk", "database", "integrity"),
     # A bot stalls when Telegram cannot reach its webhook, and the webhook check fails when a bot cannot listen.
     "webhook": ("disk", "database", "bot"),
     "bot": ("disk", "database", "webhook"),

@@ -12,6 +12,7 @@ from codemojex.config.settings import Settings
 from codemojex.monitoring import readiness
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.alerts.copies import Copy, DatabaseCopy, QueueCopy
+from codemojex.monitoring.checks.data import data_findings
 from codemojex.monitoring.checks.machine import MachineChecks
 from codemojex.monitoring.checks.progress import check_oldest_guesses, role_finding
 from codemojex.monitoring.findings import Finding, Level
@@ -116,10 +117,10 @@ class Monitor:
             await sleep_unless_stopped(self._stop, INTERVAL_S if has_problem else _HEALTHY_INTERVAL_S)
 
     def _check_database(self, tx: Connection) -> list[Finding]:
-        """Check that the database accepts writes, and return the findings about the roles and the backlog."""
+        """Check that the database accepts writes, and return the findings about roles, backlog and data."""
         now = self._parts.clock()
         deployment.record_write_check(tx, now)
-        return [*map(role_finding, read_roles(tx)), *check_oldest_guesses(tx, now)]
+        return [*map(role_finding, read_roles(tx)), *check_oldest_guesses(tx, now), *data_findings(tx, now)]
 
     def _log_changes(self, findings: list[Finding]) -> None:
         for finding in findings:

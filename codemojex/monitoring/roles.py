@@ -37,7 +37,6 @@ class RoleState(StrEnum):
 
 _EXPLANATIONS = {
     RoleState.STANDBY: "a process without a heartbeat is polling with this token",
-    RoleState.RESTARTING: "its last process has just stopped",
     RoleState.UNKNOWN: "no heartbeat since the upgrade or restore",
 }
 
@@ -82,7 +81,8 @@ class RoleStatus:
     @property
     def summary(self) -> str:
         """The state, its cause, the versions and the last heartbeat, on one line."""
-        parts: list[str] = [self.state]
+        # Nothing shows whether a process that has just stopped will be back.
+        parts = ["just stopped" if self.state is RoleState.RESTARTING else self.state.value]
         if self.state in _EXPLANATIONS:
             parts.append(_EXPLANATIONS[self.state])
         if self.state is RoleState.STALLED:

@@ -6,11 +6,13 @@ import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable
 from functools import partial
+from typing import TypeVar
 
 import structlog
 
 import emq
 from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.config.errors import CommandError
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.alerts.alerter import Alerter
 from codemojex.monitoring.alerts.copies import Copy, DatabaseCopy, FileCopy, QueueCopy
@@ -21,11 +23,16 @@ from codemojex.monitoring.roles import RoleState, read_roles
 from codemojex.process.connections import make_bot, open_database, open_queue
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import Role
+from codemojex.telemetry.logs import start_logs
 from codemojex.telemetry.redaction import collect_secrets
 
 log = structlog.get_logger(__name__)
 
-_EXPECTED_ERRORS = (StoreError, emq.EmqError, BadSettings, OSError)
+T = TypeVar("T")
+
+_SENDING_SETTINGS = ("telegram_token", "operator_chat_id", "telegram_api_url", "telegram_proxy")
+_LEDGER_SETTINGS = ("codemojex_home", "database_url", "redis_url")
+_EXPECTED_ERRORS = (StoreError, emq.EmqError, CommandError, OSError, ImportError)
 _CONNECT_TIMEOUT_S = 5.0
 _SEND_TIMEOUT_S = 20.0  # shorter than the ledger's first retry delay, after which another process may send
 
@@ -57,14 +64,37 @@ async def _send(settings: Settings, chat_id: int, text: str) -> bool:
     return True
 
 
+async def load_with_alerts(load: Callable[[], Settings], role: Role) -> Settings:
+    """Call ``load``, and alert about invalid settings if those that an alert needs are valid."""
+
+    async def load_again() -> Settings:
+        return load()
+
+    settings = _read_valid_settings()
+    if settings is None or (alerter := make_alerter(settings)) is None:
+        return load()
+    start_logs(settings)
+    return await run_with_alerts(load_again, alerter, settings, role, asyncio.Event())
+
+
+def _read_valid_settings() -> Settings | None:
+    """Return the settings that an alert needs, and as many as possible of those that locate the ledger."""
+    for count in range(len(_LEDGER_SETTINGS), -1, -1):
+        kept = (*_SENDING_SETTINGS, *_LEDGER_SETTINGS[:count])
+        defaults = {name: field.default for name, field in Settings.model_fields.items() if name not in kept}
+        with contextlib.suppress(BadSettings):
+            return Settings(**defaults)
+    return None
+
+
 async def run_with_alerts(
-    run: Callable[[], Awaitable[None]],
+    run: Callable[[], Awaitable[T]],
     alerter: Alerter,
     settings: Settings,
     role: Role,
     stopping: asyncio.Event,
-) -> None:
-    """Call ``run``. If it raises an error that the operator must fix, send an alert and raise the error again.
+) -> T:
+    """Call ``run``. If it raises an error, send an alert and raise the error again.
 
     If the alert cannot be recorded anywhere, call ``run`` again instead, because each restart would repeat the alert.
 
@@ -74,14 +104,18 @@ async def run_with_alerts(
     while True:
         try:
             return await run()
-        except _EXPECTED_ERRORS as error:
+        except Exception as error:
+            from telegram.error import InvalidToken
+
+            if isinstance(error, InvalidToken):
+                raise  # no alert can be sent
             await _report(error, alerter, settings, role)
             if alerter.is_saved:
                 raise
             log.warning(
                 "cannot start, and cannot record the alert; retrying",
                 event_key="startup.alert_unsaved",
-                error=str(error),
+                error=_describe_cause(error),
             )
             await sleep_unless_stopped(stopping, INTERVAL_S)
             if stopping.is_set():
@@ -113,4 +147,13 @@ def _describe(error: Exception, role: Role) -> Finding:
     is_queue_error = isinstance(error, emq.EmqError) or isinstance(error.__cause__, emq.EmqError)
     name = "database" if isinstance(error, StoreError) else "queue" if is_queue_error else role
     fix = f"correct that, then start the {role} again unless a service manager does"
-    return Finding(name, Level.FAILED, f"the {role} cannot run: {error}", fix)
+    return Finding(name, Level.FAILED, f"the {role} cannot run: {_describe_cause(error)}", fix)
+
+
+def _describe_cause(error: Exception) -> str:
+    # The text of an unexpected error may quote a player.
+    return (
+        str(error)
+        if isinstance(error, _EXPECTED_ERRORS)
+        else f"{type(error).__name__}; the log has the traceback"
+    )

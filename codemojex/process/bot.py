@@ -44,6 +44,7 @@ from codemojex.texts import texts_in
 from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.lease import BackupLease
 from codemojex.upkeep.backups.scheduler import BackupScheduler
+from codemojex.upkeep.daily_check.scheduler import DailyCheck
 from codemojex.upkeep.outage_notices import OutageNotifier
 from codemojex.upkeep.privacy_requests import PrivacyWorker
 from emq import mint
@@ -84,7 +85,7 @@ async def open_telegram_parts(
 
         # The Mini App stops first, so that `Bursts` can still enqueue the guesses from its last requests.
         parts = [*await open_miniapp(stack, app, runner, telegram), *parts]
-    return [*_backup_parts(app, telegram.id), *parts], outbound
+    return [*_daily_parts(app, telegram.id), *parts], outbound
 
 
 async def check_owner(store: Store, bot: Bot) -> None:
@@ -178,16 +179,20 @@ def _bot_parts(app: App, bot: Bot, source: UpdateSource | None) -> tuple[Runner,
     ]
 
 
-def _backup_parts(app: App, bot_id: int) -> list[Part]:
-    """Build the part that takes daily backups, if they are on."""
+def _daily_parts(app: App, bot_id: int) -> list[Part]:
+    """Build the parts that check the data and, if backups are on, take them."""
     settings, database_file = app.settings, app.store.file
-    if settings.backup_folder is None or app.overrides.simulated:
+    if app.overrides.simulated:
         return []
+    check = DailyCheck(settings, app.store, app.clock)
+    parts = [Part("daily check", check.run, check.stop)]
+    if settings.backup_folder is None:
+        return parts
     may_span_machines = database_file is None and settings.redis_url is not None
     lease = BackupLease(app.queue.command, bot_id) if may_span_machines else None
     folder = BackupFolder(settings.backup_folder, bot_id)
     scheduler = BackupScheduler(settings, folder, database_file, app.clock, lease)
-    return [Part("backups", scheduler.run, scheduler.stop)]
+    return [*parts, Part("backups", scheduler.run, scheduler.stop)]
 
 
 def _build_rules(app: App) -> Rules:

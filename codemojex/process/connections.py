@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import emq
-from codemojex.audit import NOTICE_GRACE_PERIOD, AuditReport, audit_store
+from codemojex.audit import AuditReport
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.net.open_files import file_shares
 from codemojex.process import data_folder
@@ -24,6 +24,7 @@ from codemojex.store.engine import Store, StoreDown, open_store
 from codemojex.store.errors import StoreError
 from codemojex.store.usage import Usage, read_usage
 from codemojex.upkeep import queue_audit
+from codemojex.upkeep.daily_check.inspection import audit_and_record
 
 if TYPE_CHECKING:
     from telegram import Bot
@@ -78,7 +79,7 @@ async def open_database(
 
 
 async def read_database_usage(url: str, ignored_players: Collection[int] = ()) -> Usage:
-    """Return the `Usage` of the database at ``url``. A missing SQLite file counts as unused and is not created.
+    """Return the `Usage` of the database at ``url``, counting at most one player. A missing SQLite file is unused.
 
     Raises:
         StoreError: The database cannot be read.
@@ -86,7 +87,7 @@ async def read_database_usage(url: str, ignored_players: Collection[int] = ()) -
     async with contextlib.aclosing(open_store(url)) as store:
         if revision.is_missing(store.url):
             return Usage()
-        return await store.read(lambda tx: read_usage(tx, ignored_players))
+        return await store.read(lambda tx: read_usage(tx, ignored_players, count_up_to=1))
 
 
 async def load_claimant(settings: Settings) -> Claimant:
@@ -248,7 +249,7 @@ _QUEUE_TIMEOUT_S = 5.0
 async def run_audit(
     store: Store, settings: Settings, now: datetime, *, everything: bool = False
 ) -> AuditReport:
-    """Audit the database and compare the queue with it. The only write is the checkpoint for the next audit.
+    """Audit the database and compare the queue with it. It writes only its result and the next one's checkpoint.
 
     Data that passed an earlier audit and cannot have changed is skipped, unless ``everything`` is set. Pending guesses
     of paused players are not violations. An embedded queue is started and checked only if the database has a
@@ -261,7 +262,7 @@ async def run_audit(
 
 
 async def _audit_all(store: Store, settings: Settings, now: datetime, since: datetime | None) -> AuditReport:
-    report = await _audit_database(store, now, since)
+    report = await audit_and_record(store, now, since)
     settings = await with_own_folder(settings, create=False)
     if settings.redis_url is None and (report.holds or not (settings.home / "queue").exists()):
         return replace(
@@ -276,22 +277,6 @@ async def _audit_all(store: Store, settings: Settings, now: datetime, since: dat
         return replace(report, unasked=f"no answer within {_QUEUE_TIMEOUT_S:g} s")
 
 
-async def _audit_database(
-    store: Store, now: datetime, since: datetime | None, paused_players: Collection[int] = ()
-) -> AuditReport:
-    """Audit the database and, if it is consistent, save a checkpoint for the next audit.
-
-    The checkpoint is `NOTICE_GRACE_PERIOD` before ``now``, because newer rows may still change.
-    """
-    report = await audit_store(store, now, paused_players, since)
-    if report.holds or since is None:
-        verified_at = now - NOTICE_GRACE_PERIOD if report.holds else None
-        # If the checkpoint cannot be saved (a read-only account or a full disk), the next audit just checks more rows.
-        with contextlib.suppress(StoreError):
-            await store.transact(lambda tx: deployment.set_verified(tx, verified_at))
-    return report
-
-
 async def _audit_queue(store: Store, settings: Settings, now: datetime, report: AuditReport) -> AuditReport:
     async with contextlib.AsyncExitStack() as stack:
         async with asyncio.timeout(_QUEUE_TIMEOUT_S):
@@ -300,7 +285,7 @@ async def _audit_queue(store: Store, settings: Settings, now: datetime, report: 
             lanes = await GuessLanes.of(queue, settings)
             paused_players = await lanes.paused()
         if paused_players and not report.holds:
-            report = await _audit_database(store, now, report.since, paused_players)
+            report = await audit_and_record(store, now, report.since, paused_players)
         queue_report = await queue_audit.compare(
             store, lanes, queue.queue(settings.notify_queue), now, paused_players
         )

@@ -49,6 +49,11 @@ class Roles:
     worker: bool = False
     notifier: bool = False
 
+    @property
+    def main(self) -> Role:
+        """The role under which the process's failure is reported."""
+        return Role.BOT if self.bot else Role.WORKER if self.worker else Role.NOTIFIER
+
 
 ALL_ROLES = Roles(bot=True, worker=True, notifier=True)
 
@@ -81,8 +86,7 @@ async def run(
     if alerter is None:
         await run_once()
     else:
-        main_role = Role.BOT if roles.bot else Role.WORKER if roles.worker else Role.NOTIFIER
-        await run_with_alerts(run_once, alerter, settings, main_role, stopping)
+        await run_with_alerts(run_once, alerter, settings, roles.main, stopping)
 
 
 async def _run_once(

@@ -13,6 +13,14 @@ WEBHOOK_FAILURE = "webhook failure"
 """How and since when the check of WEBHOOK_URL has been failing."""
 INVITATION = "invitation"
 """The payload of the link that chooses the operator's chat. Once the link is opened, the chat's id follows it."""
+DAMAGE = "damage"
+"""What the last integrity check found wrong with the SQLite file."""
+AUDIT = "audit"
+"""The time of the last audit, and the violations in stored data that it found."""
+DAILY_CHECK = "daily check"
+"""When the next daily check is due."""
+GUESS_COUNTS = "guess counts"
+"""The numbers of stored and of recent guesses at the last daily check."""
 
 
 def read(tx: Connection, name: str) -> str:
@@ -29,9 +37,15 @@ def replace(tx: Connection, name: str, old_value: str, new_value: str) -> bool:
     return tx.execute(statement.returning(monitor_state.c.name)).first() is not None
 
 
+def write(tx: Connection, name: str, value: str) -> None:
+    """Store a value, whatever it was before."""
+    insert = upsert(tx.dialect.name, monitor_state).values(name=name, value=value)
+    tx.execute(insert.on_conflict_do_update(index_elements=["name"], set_={"value": value}))
+
+
 def open_invitation(tx: Connection, payload: str) -> None:
     """Make ``payload`` the only valid invitation. An empty payload leaves none."""
-    replace(tx, INVITATION, read(tx, INVITATION), payload)
+    write(tx, INVITATION, payload)
 
 
 def accept_invitation(tx: Connection, payload: str, chat_id: int) -> None:

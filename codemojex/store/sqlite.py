@@ -12,10 +12,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import errno
 import os
 import sqlite3
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any, TypeVar
 
@@ -113,15 +114,47 @@ def prepare(connection: Any, _record: object, *, busy_ms: int = 0) -> None:
 
 
 def copy(source: str, target: str) -> None:
-    """Copy the database at ``source``, which may be in use, to a plain file at ``target``."""
+    """Copy the database at ``source``, which may be in use, to a plain file at ``target``.
+
+    Raises:
+        OSError: the target cannot be written.
+    """
     with (
         contextlib.closing(sqlite3.connect(source)) as source_connection,
+        writing_to(target),
         contextlib.closing(sqlite3.connect(target)) as target_connection,
     ):
         source_connection.backup(
             target_connection
         )  # in one step, because an incremental backup restarts after every write
         target_connection.execute("PRAGMA journal_mode = DELETE")
+
+
+@contextlib.contextmanager
+def writing_to(file: str) -> Iterator[None]:
+    """Turn SQLite's write errors into an `OSError` that names ``file``, the only file that the block writes.
+
+    Otherwise they would be blamed on the game's database.
+    """
+    try:
+        yield
+    except Exception as error:
+        cause: BaseException | None = error
+        while cause is not None and not isinstance(cause, sqlite3.Error):
+            cause = cause.__context__
+        name = getattr(cause, "sqlite_errorname", "")
+        for prefix, number in _ERRNO_BY_WRITE_ERROR.items():
+            if name.startswith(prefix) and not name.endswith("_READ"):
+                raise OSError(number, os.strerror(number), file) from None
+        raise
+
+
+_ERRNO_BY_WRITE_ERROR = {
+    "SQLITE_FULL": errno.ENOSPC,
+    "SQLITE_IOERR": errno.EIO,
+    "SQLITE_READONLY": errno.EROFS,
+    "SQLITE_CANTOPEN": errno.EACCES,
+}
 
 
 class FileReplacementDetector:

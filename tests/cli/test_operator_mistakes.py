@@ -56,3 +56,32 @@ def test_effective_settings_are_shown_without_sentry_sdk(tmp_path, monkeypatch):
     assert "SENTRY_DSN" in done.stdout
     assert "sentry-sdk" in done.stderr
     assert "hush" not in done.stdout + done.stderr
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "advice"),
+    [
+        ("TELEGRAM_TOKEN", "bot7:hunter2", 'prefix such as "bot"'),
+        ("TELEGRAM_TOKEN", "Token: 7:hunter2", "prefix"),
+        ("TELEGRAM_TOKEN", "https://api.telegram.org/bot7:hunter2/getMe", "prefix"),
+        ("TELEGRAM_TOKEN", "7:hunter2 # prod", "comment"),
+        ("TELEGRAM_TOKEN", "7:hunter2#prod", "comment"),
+        ("GUESSES_PER_SECOND", "1,5", "like 2 or 1.5"),
+        ("WORKER_LEASE_MS", "30 s", "whole number like 30000"),
+        ("GAMES_KEPT_DAYS", "1,000", "whole number like 10"),
+    ],
+)
+def test_a_pasted_value_is_refused_with_its_cause(tmp_path, name, value, advice):
+    (tmp_path / "token").write_text(value)
+    forms = [{name: value}, *([{f"{name}_FILE": "token"}] if name == "TELEGRAM_TOKEN" else [])]
+
+    for form in forms:
+        done = run_codemojex("settings", "--effective", home=tmp_path, **form)
+        assert (done.returncode, name in done.stderr, advice in done.stderr) == (1, True, True), done
+        assert "hunter2" not in done.stderr
+
+
+def test_a_token_of_telegrams_test_environment_is_accepted(tmp_path):
+    assert (
+        run_codemojex("settings", "--effective", home=tmp_path, TELEGRAM_TOKEN="7:token/test").returncode == 0
+    )

@@ -141,7 +141,8 @@ class Service:
             (Path(path), os.open(path, os.O_PATH), flags)
             for key, flags in (("BindPaths", 0), ("BindReadOnlyPaths", _MS_RDONLY))
             for value in self.values[key]
-            for path in shlex.split(value)
+            for path in (word.removeprefix("-") for word in shlex.split(value))
+            if os.path.exists(path)
         )
         for folder in ("/home", "/root", "/tmp"):
             _mount("tmpfs", folder, "tmpfs", 0, "mode=1777" if folder == "/tmp" else "mode=755")

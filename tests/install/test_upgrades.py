@@ -65,6 +65,7 @@ def test_make_install_upgrades_the_two_package_layout_to_a_single_package(machin
 
     assert "emq" not in machine.distributions()
     assert_current(machine)
+    assert machine.run(f"{machine.venv}-0.1.0/bin/codemojex", "--version") == "0.1.0\n"
 
 
 @pytest.mark.parametrize("release", PROJECTS)

@@ -230,6 +230,7 @@ def _update(outcome: UpdateOutcome) -> Trigger:
 _NO_JOBS = Counts(0, 0, 0, 0)
 # Triggers for the metrics that no alert covers, by metric name and label.
 METRIC_TRIGGERS: dict[tuple[str, ...], Trigger] = {
+    ("codemojex_burst_held",): _set("bursts.held", lambda: lambda: 1),
     ("codemojex_chats_waiting",): _set("outbound.notifier.waiting", lambda: lambda: 1),
     ("codemojex_database_repeats_total",): _set("store.counts.repeated", 1),
     ("codemojex_games_settled_total",): _set("worker.counts.settled", 1),

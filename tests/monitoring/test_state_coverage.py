@@ -86,7 +86,7 @@ def test_every_readiness_state_is_covered(uncovered_lines):
 async def _run_doctor(**settings: Any) -> dict[str, list[doctor.Finding]]:
     """Run `doctor` and return its findings by subject."""
     found: dict[str, list[doctor.Finding]] = {}
-    for finding in await doctor.run_checks(read_settings(_env_file=None, **settings)):
+    async for finding in doctor.examine(read_settings(_env_file=None, **settings), full=True):
         found.setdefault(finding.what, []).append(finding)
     return found
 

@@ -510,15 +510,12 @@ async def test_sending_resumes_within_three_seconds_of_a_long_database_outage(ha
     ref = await harness.write_text(ada.id, "hello")
     harness.store.down = True
 
-    def retried_ten_times() -> bool:
-        harness.clock.advance(60.0)
-        return harness.store.refused_transactions > 10
-
     async with harness.running() as notifier:
         notifier.wake([ada.id])
-        await until(retried_ten_times)
         outage = notifier._database_outage
-        await until(lambda: outage.retry_at > harness.clock.monotonic())
+        for _ in range(10):
+            harness.clock.advance(60.0)
+            await until(lambda: outage.retry_at > harness.clock.monotonic())
         assert outage.retry_at - harness.clock.monotonic() <= 3
         harness.store.down = False
         harness.clock.advance(3.0)

@@ -8,6 +8,8 @@ import socket
 from collections.abc import Iterator
 from pathlib import Path
 
+from sqlalchemy import inspect
+
 from codemojex.cli.deploy.sandbox import SYSTEM_ACCOUNT, account_name
 from codemojex.cli.doctor.checks import run_checks
 from codemojex.cli.doctor.findings import Level
@@ -17,12 +19,12 @@ from codemojex.config.errors import CommandError
 from codemojex.config.settings import SETTING_NAMES, Settings, read_settings
 from codemojex.config.sources import current_file
 from codemojex.process.connections import open_database, with_own_folder
-from codemojex.store import heartbeats
+from codemojex.store import heartbeats, schema
 from codemojex.store.heartbeats import Heartbeat, Role
 from emq.embedded.folder import MAX_SOCKET_PATH_BYTES
 
 # The doctor's checks that a service cannot start without. Deploying may be the fix for the others.
-_PREREQUISITES = ("database", "owner", "queue", "queue owner", "telegram")
+_PREREQUISITES = ("database", "integrity", "owner", "queue", "queue owner", "telegram")
 _HARMLESS_DIFFERENCES = ("log_level", "log_format", "codemojex_home")
 
 
@@ -77,9 +79,11 @@ def settings_to_pin(file: EnvFile, settings: Settings) -> dict[str, str]:
     return {} if file_home == settings.home else {"CODEMOJEX_HOME": str(settings.home.absolute())}
 
 
-def require_working_bot(settings: Settings) -> None:
+def require_working_bot(settings: Settings, *, will_migrate: bool) -> None:
     """Raise `CommandError` if the doctor finds a problem that would stop the service from starting."""
     for finding in runtime.run(lambda: run_checks(settings)):
+        if will_migrate and finding.what == "database":
+            continue  # its schema is too old for the check
         if finding.level is Level.FAILED and finding.what in _PREREQUISITES:
             raise CommandError(f"{finding.what}: {'; '.join(filter(None, (finding.seen, finding.cure)))}")
     home = runtime.run(lambda: with_own_folder(settings, create=False)).home.absolute()
@@ -92,8 +96,9 @@ def local_bots(settings: Settings) -> list[Heartbeat]:
     """Return the heartbeats of the processes on this machine that receive this bot's updates."""
 
     async def read() -> list[Heartbeat]:
-        async with open_database(settings) as store:
-            return await store.read(heartbeats.read_live)
+        async with open_database(settings, any_revision=True) as store:
+            has_table = await store.read(lambda tx: inspect(tx).has_table(schema.heartbeats.name))
+            return await store.read(heartbeats.read_live) if has_table else []
 
     return [
         process

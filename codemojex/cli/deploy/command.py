@@ -13,7 +13,7 @@ import typer
 
 from codemojex.cli import echo
 from codemojex.cli.arguments import Yes
-from codemojex.cli.common import Json, load_settings
+from codemojex.cli.common import Json, command_line, load_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
 from codemojex.config.errors import CommandError
@@ -39,7 +39,8 @@ def deploy(
 
     The settings and data stay where they are. Run it without sudo; it calls sudo itself.
     It shows its plan first, and undoes its changes if a step fails.
-    Run it again after an upgrade or a change of settings.
+    Run it again after a change of settings, or after installing a new version: it then also backs up the database
+    and migrates it.
     """
     from codemojex.cli.doctor.findings import Level
     from emq.cli.shell import print_json
@@ -68,7 +69,7 @@ def _deploy(domain: str | None, root: Path | None, *, yes: bool) -> tuple[Plan, 
     from codemojex.cli.deploy.install import handling_stop_signals
     from codemojex.cli.deploy.machine import Machine
     from codemojex.cli.deploy.plan import make_plan
-    from codemojex.cli.doctor.checks import print_findings
+    from codemojex.cli.doctor.findings import print_findings
 
     domain = None if domain is None else parse_domain(domain)
     machine = Machine(root and root.expanduser().absolute())
@@ -83,7 +84,7 @@ def _deploy(domain: str | None, root: Path | None, *, yes: bool) -> tuple[Plan, 
             plan = make_plan(machine, file, domain)
             if root is None:
                 echo("\n".join(["", *report.describe_plan(plan), ""]))
-                _confirm(yes)
+                _confirm(plan, yes)
         except (KeyboardInterrupt, typer.Abort):
             echo("\ncodemojex: Interrupted. Nothing was changed.", err=True)
             raise typer.Abort from None
@@ -102,7 +103,17 @@ def _deploy(domain: str | None, root: Path | None, *, yes: bool) -> tuple[Plan, 
     return plan, findings
 
 
-def _confirm(yes: bool) -> None:
+def _confirm(plan: Plan, yes: bool) -> None:
+    if plan.upgrade and plan.upgrade.migrates and plan.upgrade.is_shared:
+        question = (
+            "Other machines may use this database, and their writes wait while it is migrated. Migrate it?"
+        )
+        if yes or not sys.stdin.isatty() or not typer.confirm(question):
+            raise CommandError(
+                "Nothing was changed. Other machines may use this database, so --yes does not cover its migration. "
+                f"Agree to it in a terminal, or first run `{command_line('backup', plan.upgrade.backup_file)}` "
+                f"and `{command_line('db', 'upgrade')}`."
+            )
     if yes:
         return
     if not sys.stdin.isatty():
@@ -113,9 +124,11 @@ def _confirm(yes: bool) -> None:
 
 def _apply(machine: Machine, plan: Plan) -> list[Finding]:
     """Apply the plan and return the doctor's findings. Roll back after an error or an interruption."""
+    from codemojex.cli.deploy import report
     from codemojex.cli.deploy.install import Installation
     from codemojex.cli.doctor.checks import run_checks
     from codemojex.cli.doctor.roles import check_roles
+    from codemojex.store.errors import StoreError
 
     installation = Installation(machine, plan)
     try:
@@ -129,15 +142,16 @@ def _apply(machine: Machine, plan: Plan) -> list[Finding]:
         )
     except BaseException as error:
         errors = installation.roll_back()
-        outcome = (
-            "\n".join(["Some changes could not be undone:", *errors])
-            if errors
-            else "All changes were undone."
-        )
+        lines = ["Some changes could not be undone:", *errors] if errors else []
+        if plan.upgrade and installation.has_stopped_service:
+            lines += report.describe_way_back(plan.upgrade, plan.service)
+        outcome = "\n".join(lines) or "All changes were undone."
         if isinstance(error, KeyboardInterrupt):
             echo(f"\ncodemojex: Interrupted. {outcome}", err=True)
             raise typer.Abort from None
-        if isinstance(error, CommandError | EnvFileError | OSError):
-            raise CommandError(f"{error}\n{outcome}") from None
+        if isinstance(error, CommandError | EnvFileError | OSError | StoreError):
+            # Printed here, so that the commands in it are not prefixed with the program's name.
+            echo(f"codemojex: {error}\n{outcome}", err=True)
+            raise SystemExit(1) from None
         echo(f"codemojex: {outcome}", err=True)
         raise

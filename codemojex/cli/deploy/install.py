@@ -18,6 +18,7 @@ from codemojex.cli.deploy.machine import CommandFailed, Machine
 from codemojex.cli.deploy.plan import Plan, Site
 from codemojex.config.env_file import EnvFileError, replace_settings_file
 from codemojex.config.errors import CommandError
+from codemojex.store import backups, revision
 from codemojex.store.heartbeats import ProcessState
 
 CERTIFICATE_TIMEOUT_S = START_TIMEOUT_S = 90.0
@@ -26,9 +27,14 @@ _STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 class Installation:
-    """The steps of one deployment, and the steps that undo those taken so far."""
+    """The steps of one deployment, and the steps that undo those taken so far.
+
+    Attributes:
+        has_stopped_service: the old process is gone, so undoing the steps does not bring back an old version.
+    """
 
     def __init__(self, machine: Machine, plan: Plan) -> None:
+        self.has_stopped_service = False
         self._machine = machine
         self._plan = plan
         self._undo_steps: list[Callable[[], object]] = []
@@ -44,8 +50,11 @@ class Installation:
         replace_settings_file(settings_copy, plan.file.with_values(plan.new_values))
 
     def install(self) -> None:
-        """Configure Caddy, then install and start the service."""
+        """Back up before an upgrade, configure Caddy, then install and start the service."""
         plan = self._plan
+        if plan.upgrade:
+            echo(f"Backing up the database to {plan.upgrade.backup_file} …")
+            backups.back_up(plan.settings.store_url, plan.upgrade.backup_file, require_pg_dump=False)
         # The certificate comes first. It proves the DNS record and the firewall before players see any button.
         if plan.site:
             self._serve_site(plan.site)
@@ -57,6 +66,10 @@ class Installation:
             self._prepare_account()
         self._write(plan.unit_file, plan.unit_text)
         self._machine.run("systemctl", "daemon-reload")
+        self._stop_service()
+        if plan.upgrade and plan.upgrade.migrates:
+            echo("Migrating the database …")
+            echo(revision.upgrade(plan.settings.store_url, plan.settings.daily_tz))
         self._start_service()
 
     def roll_back(self) -> list[str]:
@@ -107,10 +120,9 @@ class Installation:
 
     def _prepare_files(self) -> None:
         plan = self._plan
-        for folder in plan.sandbox.writable:
-            if not folder.exists():  # systemd cannot mount a missing folder
-                self._undo_steps.append(partial(_remove_if_empty, folder))
-                folder.mkdir(mode=0o700, parents=True)
+        for folder in plan.new_folders:  # the service cannot create them
+            self._undo_steps.append(partial(_remove_if_empty, folder))
+            folder.resolve().mkdir(mode=0o700, parents=True, exist_ok=True)
         if plan.new_values:
             self._undo_steps.append(partial(_restore_settings, plan.file.path, plan.file.path.read_bytes()))
             plan.file.update(plan.new_values)
@@ -124,19 +136,22 @@ class Installation:
             )
             options = ("--system", "--user-group", "--home-dir=/nonexistent", "--shell=/usr/sbin/nologin")
             self._machine.run("useradd", *options, account)
-            for folder in self._plan.sandbox.writable:
+            for folder in filter(Path.exists, self._plan.sandbox.writable):
                 self._undo_with("chown", "-hR", f"--from={account}", _owner(folder), folder.resolve())
         for file in self._plan.sandbox.private_files:
             self._undo_with("chown", _owner(file), file)
             self._machine.run("chown", f"{account}:", file)
+
+    def _stop_service(self) -> None:
+        self._undo_with("systemctl", "stop", self._plan.service)
+        self.has_stopped_service = True
+        self._machine.run("systemctl", "stop", self._plan.service)
 
     def _start_service(self) -> None:
         machine, plan = self._machine, self._plan
         echo(f"Starting {plan.service}.service …")
         if not plan.state.is_enabled:
             self._enable(plan.service)
-        self._undo_with("systemctl", "stop", plan.service)
-        machine.run("systemctl", "stop", plan.service)
         if machine.state_of(plan.service).has_failed:  # or an earlier failure would be taken for a new one
             machine.run("systemctl", "reset-failed", plan.service)
         # The unit has no start timeout, because the bot waits for Telegram, so a blocking start might never return.

@@ -50,6 +50,8 @@ class UnitState:
     has_failed: bool = False
     pid: int = 0
     command: str = ""
+    exit_status: int = 0
+    restarts: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,14 +82,14 @@ class Machine:
                 "To write the files for an administrator instead, add --root DIR."
             ) from None
 
-    def run(self, *command: str | Path, stdin: bytes = b"") -> str:
-        """Run a command as root, and return its output.
+    def run(self, *command: str | Path, stdin: bytes = b"", as_root: bool = True) -> str:
+        """Run a command, and return its output.
 
         Raises:
             CommandError: it is not installed or it failed.
         """
         words = [_require_program(str(command[0])), *map(str, command[1:])]
-        sudo = [_require_program("sudo")] if self.root is None and os.geteuid() != 0 else []
+        sudo = [_require_program("sudo")] if as_root and self.root is None and os.geteuid() != 0 else []
         pipe = subprocess.PIPE
         with subprocess.Popen([*sudo, *words], stdin=pipe, stdout=pipe, stderr=pipe) as process:
             try:
@@ -121,21 +123,24 @@ class Machine:
         except CommandFailed as error:
             raise CommandError(f"Cannot write {file}: {error.reason}") from None
 
-    def state_of(self, unit: str) -> UnitState:
-        """Ask systemd about a service."""
+    def state_of(self, unit: str, *, as_root: bool = True) -> UnitState:
+        """Ask systemd about a service. Other users than root can do so only through D-Bus, which a server may lack."""
         if self.root is not None:
             return UnitState()
-        names = "LoadState,UnitFileState,ActiveState,SubState,MainPID,ExecStart"
-        lines = self.run("systemctl", "show", unit, f"--property={names}").splitlines()
+        names = "LoadState,UnitFileState,ActiveState,SubState,MainPID,ExecStart,ExecMainStatus,NRestarts"
+        lines = self.run("systemctl", "show", unit, f"--property={names}", as_root=as_root).splitlines()
         values = {name: value for name, _, value in (line.partition("=") for line in lines)}
         return UnitState(
             exists=values.get("LoadState") == "loaded",
             is_enabled=values.get("UnitFileState") == "enabled",
             is_started=values.get("ActiveState") in ("active", "activating", "reloading"),
             is_ready=values.get("ActiveState") == "active",
-            has_failed=values.get("ActiveState") == "failed" or values.get("SubState") == "auto-restart",
+            has_failed=values.get("ActiveState") == "failed"
+            or values.get("SubState", "").startswith("auto-restart"),
             pid=int(values.get("MainPID") or 0),
             command=values.get("ExecStart", ""),
+            exit_status=int(values.get("ExecMainStatus") or 0),
+            restarts=int(values.get("NRestarts") or 0),
         )
 
     def recent_log(self, unit: str) -> str:

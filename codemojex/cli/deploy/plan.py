@@ -10,13 +10,23 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from codemojex.cli.common import command_line
 from codemojex.cli.deploy import bot, caddy
 from codemojex.cli.deploy.caddy import CADDYFILE, Caddyfile
 from codemojex.cli.deploy.domain import HTTP_PORT, HTTPS_PORT, is_own_address, resolve
 from codemojex.cli.deploy.machine import Machine, UnitState, find_program
 from codemojex.cli.deploy.sandbox import Sandbox, design_sandbox
 from codemojex.cli.deploy.service import service_names
-from codemojex.cli.deploy.unit import is_unit_of, is_written_by_deploy, render_unit, unit_path
+from codemojex.cli.deploy.unit import (
+    deployed_version,
+    is_unit_of,
+    is_written_by_deploy,
+    render_unit,
+    runs_in,
+    unit_path,
+    writes_to,
+)
+from codemojex.cli.deploy.upgrade import Upgrade, plan_upgrade
 from codemojex.cli.setup import backup_setting
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
@@ -41,6 +51,7 @@ class Plan:
     Attributes:
         state: the service's state before the change.
         settings: the settings after ``new_values`` are written to ``file``.
+        new_folders: the writable folders to create.
         notes: what the operator should know before agreeing.
     """
 
@@ -52,6 +63,8 @@ class Plan:
     new_values: dict[str, str]
     settings: Settings
     site: Site | None
+    upgrade: Upgrade | None
+    new_folders: list[Path]
     notes: list[str]
 
     @property
@@ -72,9 +85,11 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None) -> Plan:
     new_values = bot.settings_to_pin(file, current) | backup_setting(file, current)
     manual_units = _manual_units(machine, file)
     service = _choose_service_name(machine, bot_id, file.path)
-    state = machine.state_of(service)
+    state, old_unit_text = machine.state_of(service), machine.read(unit_path(service)) or ""
+    upgrade = None
     if machine.root is None:
-        bot.require_working_bot(current)
+        upgrade = plan_upgrade(current, deployed_version(old_unit_text))
+        bot.require_working_bot(current, will_migrate=upgrade is not None and upgrade.migrates)
         _require_no_other_process(current, state)
 
     # A running service is assumed to hold its own ports. If it does not, it fails to start, and is rolled back.
@@ -96,8 +111,14 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None) -> Plan:
     sandbox = design_sandbox(file, settings)
     unit_text = render_unit(bot_id, file.path, sandbox)
     site = _plan_site(machine, domain, settings, caddyfile) if domain else None
-    notes = list(_notes(machine, settings, domain, manual_units))
-    return Plan(service, state, unit_text, sandbox, file, new_values, settings, site, notes)
+    missing_folders = [folder for folder in sandbox.writable if not os.path.exists(folder)]
+    # A folder that has disappeared is probably on a disk that is not mounted. A new one would be on the wrong disk.
+    lost_folders = [folder for folder in missing_folders if writes_to(old_unit_text, folder)]
+    new_folders = [folder for folder in missing_folders if folder not in lost_folders]
+    notes = list(_notes(machine, settings, domain, manual_units, lost_folders))
+    return Plan(
+        service, state, unit_text, sandbox, file, new_values, settings, site, upgrade, new_folders, notes
+    )
 
 
 def _manual_units(machine: Machine, file: EnvFile) -> list[str]:
@@ -110,10 +131,13 @@ def _manual_units(machine: Machine, file: EnvFile) -> list[str]:
     for name in (_DEFAULT_SERVICE, f"{_DEFAULT_SERVICE}-bot"):
         text, state = machine.read(unit_path(name)), machine.state_of(name)
         if text and not is_written_by_deploy(text) and (state.is_enabled or state.is_started):
-            if re.search(rf"^WorkingDirectory={re.escape(str(file.path.parent))}/?$", text, re.MULTILINE):
+            if runs_in(text, file.path.parent):
+                units = name if name == _DEFAULT_SERVICE else f"{name} 'codemojex-*@*' codemojex-console"
                 raise CommandError(
-                    f"This bot already runs from {unit_path(name)}, which was installed by hand and keeps working. "
-                    f"To replace it, run `sudo systemctl disable --now {name}` and delete that file."
+                    f"This bot runs from {unit_path(name)}, which was installed by hand, so nothing was changed.\n"
+                    f"To apply an upgrade or new settings, run `{command_line('db', 'upgrade')}`, "
+                    f"then `sudo systemctl try-restart {units}`.\n"
+                    f"To let `deploy` manage it, run `sudo systemctl disable --now {name}` and delete that file."
                 )
             names.append(name)
     return names
@@ -223,8 +247,17 @@ def _require_caddy_service(state: UnitState) -> None:
 
 
 def _notes(
-    machine: Machine, settings: Settings, domain: str | None, manual_units: list[str]
+    machine: Machine,
+    settings: Settings,
+    domain: str | None,
+    manual_units: list[str],
+    lost_folders: list[Path],
 ) -> Iterator[str]:
+    for folder in lost_folders:
+        yield (
+            f"{folder} has disappeared, and is not created again. The service cannot write there until you mount "
+            "its disk or create it, and then run this command again."
+        )
     for name in manual_units:
         yield (
             f"{name}.service was installed by hand, and is left alone. If it has the same token, stop it first with "

@@ -6,7 +6,7 @@ import contextlib
 import re
 
 from codemojex.cli.deploy.machine import Machine
-from codemojex.cli.deploy.unit import UNIT_FOLDER, is_unit_of, unit_path
+from codemojex.cli.deploy.unit import UNIT_FOLDER, is_unit_of, runs_in, unit_path
 from codemojex.config.settings import Settings
 from codemojex.config.sources import settings_file
 
@@ -25,6 +25,6 @@ def find_service(machine: Machine, settings: Settings) -> str | None:
     for name in service_names(machine):
         with contextlib.suppress(OSError):
             text = machine.locate(unit_path(name)).read_text("utf-8", "replace")
-            if is_unit_of(text, settings.bot_id, file):
+            if is_unit_of(text, settings.bot_id, file) or runs_in(text, file.parent):
                 return name
     return None

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from importlib.resources import files
 from pathlib import Path
 
+import emq
 from codemojex.cli.deploy.sandbox import Sandbox
 from codemojex.config.errors import CommandError
 
@@ -20,6 +21,8 @@ _REPLACED_LINES = re.compile(
 )
 _OWNER_LINE = re.compile(r"^# Written by `codemojex deploy` for bot ([0-9]+)\.", re.MULTILINE)
 _SETTINGS_FILE_LINE = re.compile(r"^# Settings: (.+)$", re.MULTILINE)
+_VERSION_LINE = re.compile(r"^# Version: (\S+)$", re.MULTILINE)
+_VERSION_WITHOUT_LINE = "0.3.0"
 # An operator's account can often become root through these.
 _CONTROL_SOCKETS = ("/run/dbus", "/run/docker.sock", "/var/snap/lxd", "/var/lib/incus")
 
@@ -54,10 +57,10 @@ def render_unit(bot_id: int, settings_file: Path, sandbox: Sandbox) -> str:
         ]
     lines += [
         f"ExecStart={_command_line(command)}",
-        "# Home folders appear empty, except for these paths.",
+        "# Home folders appear empty, except for these paths. If one is missing, the program starts and reports it.",
         "ProtectHome=tmpfs",
-        *(f"BindReadOnlyPaths={_quote(path)}" for path in sandbox.readable),
-        *(f"BindPaths={_quote(path)}" for path in sandbox.writable),
+        *(f"BindReadOnlyPaths={_quote(f'-{path}')}" for path in sandbox.readable),
+        *(f"BindPaths={_quote(f'-{path}')}" for path in sandbox.writable),
         "# Otherwise the account's other processes would offer a way out of the sandbox, through /proc.",
         "PrivateUsers=yes",
         f"InaccessiblePaths={' '.join(f'-{path}' for path in _CONTROL_SOCKETS)}",
@@ -66,7 +69,7 @@ def render_unit(bot_id: int, settings_file: Path, sandbox: Sandbox) -> str:
     body = _REPLACED_LINES.sub("", template[template.index("[Unit]") :])
     return (
         f"# Written by `codemojex deploy` for bot {bot_id}. Make your own changes with `systemctl edit`.\n"
-        f"# Settings: {_escape(settings_file)}\n\n"
+        f"# Settings: {_escape(settings_file)}\n# Version: {emq.__version__}\n\n"
         + body.replace("[Service]\n", "\n".join(["[Service]", *lines, "", ""]))
     )
 
@@ -80,6 +83,23 @@ def is_unit_of(text: str, bot_id: int, settings_file: Path) -> bool:
 def is_written_by_deploy(text: str) -> bool:
     """Return whether `deploy` wrote a unit, for any bot."""
     return _OWNER_LINE.search(text) is not None
+
+
+def deployed_version(text: str) -> str | None:
+    """Return the version whose `deploy` wrote a unit, or None if it has another author."""
+    if not is_written_by_deploy(text):
+        return None
+    return line[1] if (line := _VERSION_LINE.search(text)) else _VERSION_WITHOUT_LINE
+
+
+def runs_in(text: str, folder: Path) -> bool:
+    """Return whether a unit that was installed by hand runs the bot in this folder."""
+    return re.search(rf"^WorkingDirectory={re.escape(str(folder))}/?$", text, re.MULTILINE) is not None
+
+
+def writes_to(text: str, folder: Path) -> bool:
+    """Return whether a unit that `deploy` wrote lets its service write to a folder."""
+    return any(f"BindPaths={_quote(f'{flag}{folder}')}" in text.splitlines() for flag in ("", "-"))
 
 
 def _escape(value: str | Path) -> str:

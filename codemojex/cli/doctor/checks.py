@@ -5,8 +5,9 @@ from __future__ import annotations
 import os
 import shlex
 import stat
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -16,10 +17,9 @@ from telegram.error import InvalidToken, TelegramError
 import emq
 from codemojex.cli.doctor.daily import ending_findings
 from codemojex.cli.doctor.findings import Finding, Level, blame_full_disk
-from codemojex.cli.doctor.findings import print_findings as print_findings
 from codemojex.cli.doctor.machine import check_files, check_public_addresses
 from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
-from codemojex.cli.doctor.storage import check_previous_database, storage_findings
+from codemojex.cli.doctor.storage import check_data, check_previous_database
 from codemojex.cli.doctor.support import check_queue_version, check_support
 from codemojex.config.settings import (
     BadSettings,
@@ -36,51 +36,65 @@ from codemojex.process import connections
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment, indexes, revision
-from codemojex.store.clock import SharedClock
 from codemojex.store.engine import DEFAULT_POOL_SIZE
 from codemojex.store.errors import StoreError
-from codemojex.store.integrity import check_integrity
+from codemojex.store.integrity import read_every_table
 from emq.embedded.programs import find_programs
+
+Check = Callable[[Settings], Awaitable[list[Finding]]]
 
 _MAX_LISTED_PLAYERS = 5
 _WEBHOOK_PORTS = {443, 80, 88, 8443}  # the webhook ports that the Bot API supports
 
 
 async def run_checks(settings: Settings) -> list[Finding]:
-    """Run every check that does not need the game to be running. A failure does not stop the other checks."""
-    findings: list[Finding] = []
-    checks: list[Callable[[Settings], Awaitable[list[Finding]]]] = [
+    """Return the findings of every check that does not need the game to be running."""
+    return blame_full_disk([finding async for finding in examine(settings)])
+
+
+async def examine(
+    settings: Settings, check_processes: Check | None = None, *, full: bool = False
+) -> AsyncIterator[Finding]:
+    """Yield each finding as soon as it is known, starting with those that explain an outage.
+
+    A failure does not stop the other checks.
+
+    Args:
+        check_processes: reports on the running processes.
+        full: read the whole database, instead of reporting the latest daily check. No other work grows with the data.
+    """
+    checks: list[Check | None] = [
         check_support,
         _check_env_file,
         check_files,
         _check_database,
-        check_previous_database,
+        check_processes,
         _check_queues,
         _check_telegram,
         check_miniapp,
         check_public_addresses,
+        partial(check_data, full=full),
+        check_previous_database,
         _check_daily_date,
     ]
-    for check in checks:
-        findings += await check(settings)
-    return blame_full_disk(findings)
+    for check in filter(None, checks):
+        for finding in await check(settings):
+            yield finding
 
 
 async def _check_database(settings: Settings) -> list[Finding]:
     try:
         async with connections.open_database(settings) as store:
-            await check_integrity(store, quick=True)
+            await store.read(read_every_table)
             schema = await revision.current(store)
             missing_indexes = await store.read(indexes.missing_indexes)
             owner = await store.read(deployment.known_owner)
             maintenance_at = await store.read(deployment.maintenance_at)
             free_connections = await store.read(deployment.free_connections)
-            storage = await store.read(lambda tx: storage_findings(tx, settings, datetime.now(UTC)))
             endings = await store.read(ending_findings)
-            report = await connections.run_audit(store, settings, (await SharedClock.of(store))())
     except StoreError as error:
         return [Finding("database", Level.FAILED, str(error))]
-    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *storage, *endings]
+    findings = [Finding("database", Level.OK, f"{store.name}, schema {schema}"), *endings]
     if missing_indexes:
         findings.append(
             Finding("indexes", Level.FAILED, f"missing: {', '.join(missing_indexes)}", indexes.INDEX_ADVICE)
@@ -102,15 +116,6 @@ async def _check_database(settings: Settings) -> list[Finding]:
                 fix,
             )
         )
-    findings += [
-        Finding(
-            "audit",
-            Level.FAILED,
-            f"{violation.name}: {violation.count}",
-            "run `codemojex audit` for examples and the fix",
-        )
-        for violation in report.violations
-    ]
     return findings
 
 

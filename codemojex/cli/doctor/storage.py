@@ -1,36 +1,57 @@
-"""The `codemojex doctor` findings about database size, growth, retention and data left in another database."""
+"""The `codemojex doctor` findings about the stored data: its condition, size and retention, and where it is."""
 
 from __future__ import annotations
 
 import shlex
-from datetime import datetime, timedelta
-
-from sqlalchemy import Connection, func, select
+from collections.abc import Sequence
 
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.settings import Settings
-from codemojex.process.connections import read_database_usage
+from codemojex.monitoring.checks.data import AUDIT_FIX, data_findings
+from codemojex.process.connections import open_database, read_database_usage, run_audit
 from codemojex.store import deployment
+from codemojex.store.clock import SharedClock
 from codemojex.store.errors import StoreError
-from codemojex.store.schema import guesses
+from codemojex.store.integrity import check_integrity
+from codemojex.upkeep.daily_check import inspection
 
-_GROWTH_WINDOW = timedelta(days=30)
 # With fewer guesses, the size is mostly that of the empty tables and says nothing about growth.
 _MIN_GUESSES = 1_000
 
 
-def storage_findings(tx: Connection, settings: Settings, now: datetime) -> list[Finding]:
-    """Report the database's size, its recent growth, and which old data is deleted automatically."""
-    counts = select(func.count(), func.count().filter(guesses.c.admitted_at > now - _GROWTH_WINDOW))
-    return [size_finding(deployment.size(tx), *tx.execute(counts).one()), _retention_finding(settings)]
+async def check_data(settings: Settings, *, full: bool) -> list[Finding]:
+    """Report the data's condition and size as of the last daily check or, if ``full`` is set, as of now."""
+    was_opened, violations = False, []
+    try:
+        async with open_database(settings) as store:
+            was_opened, now = True, (await SharedClock.of(store))()
+            if full:
+                await check_integrity(store)
+                violations = (await run_audit(store, settings, now)).violations
+                await inspection.count_guesses(store, now)
+            findings = await store.read(lambda tx: data_findings(tx, now))
+            size = size_finding(
+                await store.read(deployment.size), await store.read(inspection.known_guess_counts)
+            )
+    except StoreError as error:
+        # The database check has reported one that cannot be opened.
+        return [Finding("database", Level.FAILED, str(error))] if was_opened else []
+    if violations:  # these include late work, which is not recorded
+        findings = [each for each in findings if each.what != "audit"]
+        findings += [
+            Finding("audit", Level.FAILED, f"{each.name}: {each.count}", AUDIT_FIX) for each in violations
+        ]
+    return [*findings, size, _retention_finding(settings)]
 
 
-def size_finding(size_bytes: int, stored: int, recent: int) -> Finding:
+def size_finding(size_bytes: int, guess_counts: Sequence[int]) -> Finding:
     """Describe the database's size and growth. Growth is estimated from the ratio of recent to stored guesses."""
-    days = _GROWTH_WINDOW.days
-    detail = f"{size_bytes / 1e6:,.1f} MB; guesses: {stored:,}, of which {recent:,} in the last {days} days"
-    if stored >= _MIN_GUESSES:
-        detail += f" (about {size_bytes * recent / stored / 1e6:,.1f} MB of growth)"
+    detail = f"{size_bytes / 1e6:,.1f} MB"
+    if guess_counts:
+        (stored, recent), days = guess_counts, inspection.GROWTH_WINDOW.days
+        detail += f"; guesses at the last check: {stored:,}, of which {recent:,} in the last {days} days"
+        if stored >= _MIN_GUESSES:
+            detail += f" (about {size_bytes * recent / stored / 1e6:,.1f} MB of growth)"
     return Finding("storage", Level.OK, detail)
 
 

@@ -78,7 +78,7 @@ def _write(source: URL, file: Path, *, use_pg_dump: bool) -> Backup:
             if path:
                 sqlite.copy(str(path), str(temp_file))
             elif not use_pg_dump:
-                with access.transaction(access.sqlite_url(temp_file)) as target:
+                with sqlite.writing_to(str(file)), access.transaction(access.sqlite_url(temp_file)) as target:
                     transfer(tx, target, source_revision)
         if use_pg_dump:
             pg_archives.dump(source, names, temp_file)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
 from collections.abc import Callable
 from datetime import datetime, timedelta
 from pathlib import Path
@@ -14,12 +15,13 @@ from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.config.settings import Settings
 from codemojex.store.clock import uptime_s
 from codemojex.telemetry.redaction import collect_secrets, redact_secrets
+from codemojex.upkeep import child
 from codemojex.upkeep.backups import snapshot
 from codemojex.upkeep.backups.catalog import INTERVAL, Catalog, Failure
 from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.lease import BackupLease
-from codemojex.upkeep.backups.snapshot import BackupFailed
 from codemojex.upkeep.backups.status import set_fallback_failure
+from codemojex.upkeep.child import WorkFailed
 
 log = structlog.get_logger(__name__)
 
@@ -114,7 +116,7 @@ class BackupScheduler:
         if self._lease is None or await self._lease.acquire():
             try:
                 await self._back_up(catalog, lock_descriptor)
-            except (BackupFailed, OSError) as error:
+            except (WorkFailed, OSError) as error:
                 catalog.failure = self._report(error)
         elif at := await self._lease.published_at():
             catalog.elsewhere_at = at
@@ -151,7 +153,7 @@ class BackupScheduler:
         # frees space if BACKUPS_KEPT was lowered.
         catalog.attempts, catalog.attempted_at = catalog.attempts + 1, at
         self._folder.rotate(catalog, self._settings.backups_kept)
-        snapshot.require_space(self._folder.path, self._expected_size(catalog))
+        child.require_space(self._folder.path, self._expected_size(catalog))
         self._folder.prepare_partial()
 
     def _expected_size(self, catalog: Catalog) -> int:
@@ -161,13 +163,15 @@ class BackupScheduler:
                 return self._database_file.stat().st_size
         return catalog.backups[-1].size_bytes if catalog.backups else 0
 
-    def _report(self, error: BackupFailed | OSError) -> Failure:
+    def _report(self, error: WorkFailed | OSError) -> Failure:
         reason = str(error)
         if isinstance(error, OSError):
-            reason = (
-                f"Cannot write a backup to {self._folder.path}: {error.strerror}. "
+            advice = (
                 "BACKUP_DIR must be a folder with free space that the bot's user can write to."
+                if os.path.exists(self._folder.path)
+                else "The folder is missing. Mount its disk or correct BACKUP_DIR, then restart the bot."
             )
+            reason = f"Cannot write a backup to {self._folder.path}: {error.strerror}. {advice}"
         reason = redact_secrets(reason, collect_secrets(self._settings))[:1_000]
         log.error("daily backup failed; retrying later", event_key="backup.failed", error=reason)
         return Failure(at=self._clock(), reason=reason)

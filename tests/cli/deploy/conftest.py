@@ -40,7 +40,7 @@ class FakeMachine(Machine):
     def require_systemd(self):
         pass
 
-    def state_of(self, unit):
+    def state_of(self, unit, as_root=True):
         return self.units.get(unit, UnitState())
 
     def listening_ports(self):

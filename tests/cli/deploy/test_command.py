@@ -16,7 +16,7 @@ from dotenv import dotenv_values
 from codemojex.cli.deploy import bot, install, machine, plan
 from codemojex.cli.deploy.caddy import CADDYFILE, Served
 from codemojex.cli.deploy.machine import CommandFailed, Machine, UnitState
-from codemojex.cli.doctor import checks, roles
+from codemojex.cli.doctor import roles
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config import env_file
 from codemojex.config.errors import CommandError
@@ -79,7 +79,7 @@ def test_a_second_bot_gets_its_own_service_site_and_port(server):
 def test_a_unit_installed_by_hand_is_never_overwritten(server):
     server.machine.units["codemojex"] = RUNNING
     server.machine.write(UNIT, MANUAL_UNIT.replace("/etc/codemojex", str(server.folder)))
-    assert "installed by hand" in server.deploy("--yes", code=1)
+    assert "`sudo systemctl try-restart codemojex`" in server.deploy("--yes", code=1)
 
     server.machine.write(UNIT, MANUAL_UNIT)
     assert "installed by hand" in server.deploy("--yes")
@@ -208,23 +208,46 @@ def test_a_write_that_keeps_failing_is_not_reported_as_a_change(server, monkeypa
     assert server.snapshot() == before
 
 
-def test_doctor_names_the_service_when_it_is_down(server, monkeypatch):
-    async def run_checks(_):
-        return [Finding("database", Level.OK, "")]
-
+def test_doctor_reports_the_units_real_state(server, monkeypatch):
     async def check_roles(_):
         return [Finding("worker", Level.FAILED, "down", "start `codemojex worker`")], {}
 
-    def doctor():
-        return run_codemojex("doctor", home=server.folder).stdout
+    def doctor(state):
+        server.machine.units["codemojex"] = state
+        findings = json.loads(run_codemojex("doctor", "--json", home=server.folder).stdout)["findings"]
+        return {each["what"]: Finding(**each) for each in findings}
 
     server.deploy("--yes")
-    monkeypatch.setattr(checks, "run_checks", run_checks)
+    assert run_codemojex("db", "upgrade", home=server.folder).returncode == 0
     monkeypatch.setattr(roles, "check_roles", check_roles)
-    assert "sudo systemctl restart codemojex`" in doctor()
+    server.configure(TELEGRAM_API_URL="http://127.0.0.1:9")
+
+    assert "sudo systemctl restart codemojex`" in doctor(RUNNING)["worker"].cure
+    for state, level, words in [
+        (RUNNING, Level.OK, "is running"),
+        (replace(RUNNING, is_enabled=False), Level.NOTE, "not start at boot"),
+        (replace(RUNNING, is_ready=False), Level.NOTE, "is starting"),
+        (replace(RUNNING, is_ready=False, restarts=9), Level.FAILED, "restarted 9 times"),
+        (replace(RUNNING, is_ready=False, has_failed=True, exit_status=226), Level.FAILED, "226/NAMESPACE"),
+        (UnitState(exists=True), Level.FAILED, "is stopped"),
+    ]:
+        finding = doctor(state)["service"]
+        assert (finding.level, words in finding.seen) == (level, True), finding
 
     server.machine.write(UNIT, None)
-    assert "start `codemojex worker`" in doctor()
+    findings = doctor(UnitState())
+    assert ("service" in findings, findings["worker"].cure) == (False, "start `codemojex worker`")
+
+
+def test_a_new_folder_is_announced_and_one_that_has_disappeared_is_not_created_again(server):
+    folder = server.folder.parent / "disk/backups"
+    server.configure(BACKUP_DIR=str(folder))
+    assert f"Create {folder}" in server.deploy("--yes")
+    assert f"BindPaths=-{folder}\n" in server.text(UNIT)
+
+    folder.rmdir()
+    assert f"{folder} has disappeared" in server.deploy("--yes")
+    assert not folder.exists()
 
 
 def test_without_systemd_the_error_points_to_compose(server, monkeypatch):

@@ -81,8 +81,8 @@ def test_systemd_reads_back_unusual_paths(tmp_path):
     ).stdout
 
     assert f"WorkingDirectory: {folder}\n" in dump
-    assert f"BindReadOnlyPaths: {folder}/.env:{folder}/.env:rbind\n" in dump
-    assert f"BindPaths: {folder}/data:{folder}/data:rbind\n" in dump
+    assert f"BindReadOnlyPaths: -{folder}/.env:{folder}/.env:rbind\n" in dump
+    assert f"BindPaths: -{folder}/data:{folder}/data:rbind\n" in dump
 
 
 def test_a_path_cannot_add_lines_to_the_unit():

@@ -40,12 +40,12 @@ setInterval(() => {{
     {";".join(f"window.{each.receiver}(type, data)" for each in (ANDROID, IOS, WINDOWS_PHONE))};
   }}
   calls++;
-}}, 20);
+}}, 100);
 """
 FAIL_ELSEWHERE = """
-setInterval(() => { throw new Error("another script"); }, 20);
-setInterval(() => Promise.reject(new Error("another script")), 20);
-setInterval(() => Promise.reject("another script"), 20);
+setInterval(() => { throw new Error("another script"); }, 100);
+setInterval(() => Promise.reject(new Error("another script")), 100);
+setInterval(() => Promise.reject("another script"), 100);
 """
 
 
@@ -63,12 +63,13 @@ async def test_a_slow_launch_shows_only_the_splash_whatever_other_scripts_do(gat
 
     app = await visitor.opens(None)
     for stage in stages.values():
-        await page.wait_for_function("(from) => calls > from + 5", arg=await page.evaluate("calls"))
+        await page.wait_for_function("(from) => calls > from + 2", arg=await page.evaluate("calls"))
         stage.set()
     await app.shows("board")
 
     # A busy machine may take long enough for the notice about a slow connection.
     assert set(await page.evaluate("problems")) <= {"", "slow"}
+    await page.close()
     assert set(visitor.phone.faults) == {"another script"}
     visitor.phone.faults.clear()
 

@@ -11,6 +11,7 @@ from codemojex.config.settings import Settings
 from codemojex.upkeep.backups import scheduler, snapshot
 from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.status import BackupStatus, read_status
+from codemojex.upkeep.child import WorkFailed
 from tests.system.conftest import deployment  # a fixture
 
 
@@ -83,7 +84,7 @@ class Snapshots:
         self.count += 1
         file.write_text(f"backup {self.count}")
         if self.error:
-            raise snapshot.BackupFailed(self.error)
+            raise WorkFailed(self.error)
 
 
 @pytest.fixture

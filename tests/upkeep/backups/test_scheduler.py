@@ -11,9 +11,9 @@ from types import SimpleNamespace
 import pytest
 
 import emq
-from codemojex.upkeep.backups import snapshot
 from codemojex.upkeep.backups.catalog import catalog_file
 from codemojex.upkeep.backups.lease import BackupLease
+from codemojex.upkeep.child import RESERVE_BYTES
 
 pytestmark = pytest.mark.usefixtures("snapshots")
 
@@ -138,7 +138,7 @@ async def test_backup_does_not_start_without_room_but_a_lower_limit_frees_some(
 ):
     await run_days(start(), time, 3)
     (tmp_path / "codemojex.sqlite3").write_bytes(bytes(1_000))
-    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=snapshot.RESERVE_BYTES + 999))
+    monkeypatch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=RESERVE_BYTES + 999))
     bot = start(backups_kept=1)
 
     await bot.check()

@@ -6,6 +6,8 @@ import asyncio
 import os
 import signal
 import stat
+import subprocess
+import sys
 from contextlib import AsyncExitStack
 from datetime import UTC, datetime
 from pathlib import Path
@@ -16,7 +18,7 @@ from codemojex.config.settings import Settings
 from codemojex.process.run import Roles, open_parts
 from codemojex.process.wiring import Overrides
 from codemojex.store import backups
-from codemojex.upkeep.backups import scheduler, snapshot
+from codemojex.upkeep.backups import scheduler
 from codemojex.upkeep.backups.status import read_status
 from tests.commands import run_codemojex
 from tests.store.backups.support import add_player, contents
@@ -53,8 +55,10 @@ async def test_postgresql_backup_needs_no_pg_dump_and_can_be_restored(
 
 @pytest.mark.slow
 async def test_backup_stops_when_the_disk_runs_low(start, sqlite_url, monkeypatch):
-    monkeypatch.setattr(snapshot, "RESERVE_BYTES", 2**62)
-    monkeypatch.setattr(snapshot, "require_space", lambda *_: None)  # there was room at the start
+    monkeypatch.setattr("codemojex.upkeep.child.RESERVE_BYTES", 2**62)
+    monkeypatch.setattr(
+        "codemojex.upkeep.child.require_space", lambda *_: None
+    )  # there was room at the start
     bot = start(database_url=sqlite_url)
 
     await bot.check()
@@ -120,3 +124,21 @@ def test_cron_backup_creates_its_folder_or_its_failure_is_reported(sqlite_url, t
     (tmp_path / "var").mkdir()
     assert back_up() == (0, None)
     assert stat.S_IMODE((tmp_path / "var/backups").stat().st_mode) == 0o700
+
+
+@pytest.mark.slow
+def test_a_failed_write_names_the_backup_and_not_the_database(database_url, tmp_path):
+    file = tmp_path / "game.backup"
+    script = f"""
+import resource, signal
+from pathlib import Path
+from codemojex.store import backups
+signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+resource.setrlimit(resource.RLIMIT_FSIZE, (50_000, 50_000))
+backups.back_up({database_url!r}, Path({str(file)!r}), require_pg_dump=False)
+"""
+    done = subprocess.run(
+        [sys.executable, "-c", script], env={"PATH": ""}, capture_output=True, text=True, check=False
+    )
+
+    assert f"Unwritable: Cannot write {file}" in done.stderr.splitlines()[-1]

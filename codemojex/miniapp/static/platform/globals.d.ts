@@ -5,7 +5,7 @@ declare var postToTelegram: (eventType: string, eventData?: object | "") => void
 declare var onTelegramEvent: (eventType: string, eventData?: unknown) => void;
 
 /** Return a theme's valid colours as "#rrggbb", or null if it has no background. Defined by transport.js. */
-declare var readTelegramTheme: (parameters: any) => Record<string, string> | null;
+declare var readTelegramTheme: (parameters: unknown) => Record<string, string> | null;
 
 /** Provided by Telegram's native clients. */
 declare var TelegramWebviewProxy: { postEvent(eventType: string, json: string): void } | undefined;

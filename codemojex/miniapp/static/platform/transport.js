@@ -30,7 +30,7 @@ window.readTelegramTheme = (parameters) => {
   const theme = {};
   for (const name of Object.keys(Object(parameters))) {
     // Telegram for Android 11.7 sends ARGB integers.
-    const value = parameters[name];
+    const value = Object(parameters)[name];
     const color = Number.isInteger(value) ? `#${`00000${(value >>> 0).toString(16)}`.slice(-6)}` : value;
     if (/^#[\da-f]{6}$/i.test(color)) theme[name] = color;
   }

@@ -1,0 +1,82 @@
+"""Start the daily check when it is due, in only one of the bots that share a database."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable
+from datetime import datetime, timedelta
+from functools import partial
+
+import structlog
+from sqlalchemy import Connection
+
+from codemojex.concurrency.retry import sleep_unless_stopped
+from codemojex.config.settings import Settings
+from codemojex.store import monitor_state
+from codemojex.store.engine import Store, StoreDown
+from codemojex.upkeep import child
+from codemojex.upkeep.daily_check import inspection
+
+log = structlog.get_logger(__name__)
+
+STARTUP_DELAY_S = 45.0  # after the updates that were waiting, and after a small database's first backup
+
+_POLL_INTERVAL_S = 300.0
+_INTERVAL = timedelta(days=1)
+_RETRY_DELAY = timedelta(hours=1)  # after a check that failed or was interrupted
+
+
+class DailyCheck:
+    """Runs `inspection` once a day. It does not depend on the backups, which may be off or failing."""
+
+    def __init__(self, settings: Settings, store: Store, clock: Callable[[], datetime]) -> None:
+        self._url = settings.store_url
+        self._store = store
+        self._clock = clock
+        self._stop = asyncio.Event()
+
+    async def run(self) -> None:
+        """Check the data every day until `stop`, which abandons a running check."""
+        async with asyncio.TaskGroup() as tasks:
+            checking = tasks.create_task(self._check_regularly())
+            await self._stop.wait()
+            checking.cancel()
+
+    def stop(self) -> None:
+        """Make `run` return."""
+        self._stop.set()
+
+    async def _check_regularly(self) -> None:
+        await sleep_unless_stopped(self._stop, STARTUP_DELAY_S)
+        while not self._stop.is_set():
+            with contextlib.suppress(StoreDown):  # the monitor reports an outage
+                await self.check_if_due()
+            await sleep_unless_stopped(self._stop, _POLL_INTERVAL_S)
+
+    async def check_if_due(self) -> None:
+        """Run the check, unless it is not due or another bot has started it.
+
+        Raises:
+            StoreDown: the database is unavailable.
+        """
+        if not await self._store.transact(self._claim):
+            return
+        # A SQLite file's write-ahead log grows for as long as the check reads.
+        folders = [self._store.file.resolve().parent] if self._store.file else []
+        try:
+            await child.run(inspection.__name__, [self._url], folders)
+        except (child.WorkFailed, OSError) as error:
+            log.error("daily check failed; retrying later", event_key="daily_check.failed", error=str(error))
+        else:
+            due_at = (self._clock() + _INTERVAL).isoformat()
+            await self._store.transact(
+                partial(monitor_state.write, name=monitor_state.DAILY_CHECK, value=due_at)
+            )
+
+    def _claim(self, tx: Connection) -> bool:
+        now, due_at = self._clock(), monitor_state.read(tx, monitor_state.DAILY_CHECK)
+        # A time further ahead than the interval was recorded by a wrong clock.
+        if due_at and now < datetime.fromisoformat(due_at) <= now + _INTERVAL + _RETRY_DELAY:
+            return False
+        return monitor_state.replace(tx, monitor_state.DAILY_CHECK, due_at, (now + _RETRY_DELAY).isoformat())
