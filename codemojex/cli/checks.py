@@ -52,27 +52,34 @@ def doctor(
 
         run_live(settings, as_json=as_json)
         return
-    from codemojex.cli.deploy.status import check_processes
-    from codemojex.cli.doctor.checks import examine
     from codemojex.cli.doctor.findings import Level, blame_full_disk, print_findings
+    from codemojex.cli.doctor.system import system_finding
     from emq.cli.shell import print_json
 
     findings: list[Finding] = []
     roles: dict[str, Any] = {}
 
-    async def check_running_processes(settings: Settings) -> list[Finding]:
+    def report(finding: Finding) -> None:
+        findings.append(blame_full_disk([*findings, finding])[-1])
+        if not as_json:
+            print_findings(findings[-1:])
+
+    async def check_service_and_roles(settings: Settings) -> list[Finding]:
+        from codemojex.cli.deploy.status import check_processes
+
         has_database = any(each.what == "database" and each.level is Level.OK for each in findings)
         process_findings, found_roles = await check_processes(settings, has_database=has_database)
         roles.update(found_roles)
         return process_findings
 
-    async def run_and_print() -> None:
-        async for finding in examine(settings, None if preflight else check_running_processes, full=full):
-            findings.append(blame_full_disk([*findings, finding])[-1])
-            if not as_json:
-                print_findings(findings[-1:])
+    async def run_checks() -> None:
+        from codemojex.cli.doctor.checks import examine
 
-    runtime.run(run_and_print)
+        async for finding in examine(settings, None if preflight else check_service_and_roles, full=full):
+            report(finding)
+
+    report(system_finding())
+    runtime.run(run_checks)
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
         print_json({"ok": ok, "findings": [asdict(finding) for finding in findings], "roles": roles})

@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Iterable
 from dataclasses import replace
+from functools import partial
 
 import structlog
 from telegram import Bot
@@ -34,6 +35,7 @@ from codemojex.outbound.wakeups import NoticeIntake
 from codemojex.play.actions.runner import Runner
 from codemojex.play.context import AfterCommit, Rules
 from codemojex.process.connections import make_bot
+from codemojex.process.inspector import inspect_in_child
 from codemojex.process.supervisor import Part
 from codemojex.process.wiring import App
 from codemojex.scoring.guess_lanes import GuessLanes
@@ -184,14 +186,14 @@ def _daily_parts(app: App, bot_id: int) -> list[Part]:
     settings, database_file = app.settings, app.store.file
     if app.overrides.simulated:
         return []
-    check = DailyCheck(settings, app.store, app.clock)
+    check = DailyCheck(app.store, partial(inspect_in_child, settings.store_url, database_file), app.clock)
     parts = [Part("daily check", check.run, check.stop)]
     if settings.backup_folder is None:
         return parts
     may_span_machines = database_file is None and settings.redis_url is not None
     lease = BackupLease(app.queue.command, bot_id) if may_span_machines else None
     folder = BackupFolder(settings.backup_folder, bot_id)
-    scheduler = BackupScheduler(settings, folder, database_file, app.clock, lease)
+    scheduler = BackupScheduler(settings, folder, database_file, app.clock, lease, check.check)
     return [*parts, Part("backups", scheduler.run, scheduler.stop)]
 
 

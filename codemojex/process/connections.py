@@ -78,13 +78,18 @@ async def open_database(
         await store.aclose()
 
 
+def open_database_at(url: str) -> contextlib.aclosing[Store]:
+    """Open the database at ``url``, without checking its schema."""
+    return contextlib.aclosing(open_store(url))
+
+
 async def read_database_usage(url: str, ignored_players: Collection[int] = ()) -> Usage:
     """Return the `Usage` of the database at ``url``, counting at most one player. A missing SQLite file is unused.
 
     Raises:
         StoreError: The database cannot be read.
     """
-    async with contextlib.aclosing(open_store(url)) as store:
+    async with open_database_at(url) as store:
         if revision.is_missing(store.url):
             return Usage()
         return await store.read(lambda tx: read_usage(tx, ignored_players, count_up_to=1))
@@ -93,7 +98,7 @@ async def read_database_usage(url: str, ignored_players: Collection[int] = ()) -
 async def load_claimant(settings: Settings) -> Claimant:
     """Describe the deployment that ``settings`` configure. If its database is unavailable, use only the bot token."""
     with contextlib.suppress(StoreError):
-        async with contextlib.aclosing(open_store(settings.store_url)) as store:
+        async with open_database_at(settings.store_url) as store:
             if revision.is_missing(store.url):
                 return Claimant(settings.bot_id, is_new=True, is_stopped=True)
             return await store.read(lambda tx: read_claimant(tx, settings.bot_id))

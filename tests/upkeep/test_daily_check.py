@@ -7,6 +7,7 @@ import json
 import sqlite3
 from contextlib import aclosing, closing
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -14,10 +15,12 @@ from sqlalchemy import insert
 
 from codemojex.config.settings import Settings
 from codemojex.monitoring.checks.data import data_findings
+from codemojex.process.inspector import inspect_in_child
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from codemojex.upkeep import child
-from codemojex.upkeep.backups import snapshot
+from codemojex.upkeep.backups.folder import BackupFolder
+from codemojex.upkeep.backups.scheduler import BackupScheduler
 from codemojex.upkeep.daily_check import inspection
 from codemojex.upkeep.daily_check.scheduler import DailyCheck
 from tests.commands import run_codemojex
@@ -52,9 +55,13 @@ def damage_an_index(url):
     file.write_bytes(file.read_bytes().replace(b"needle", b"noodle", 1))
 
 
+def inspector(url):
+    return partial(inspect_in_child, url, Path(url.removeprefix("sqlite:///")))
+
+
 async def check_as_the_bot_does(url):
     async with aclosing(open_store(url)) as store:
-        await DailyCheck(Settings(None, database_url=url), store, lambda: datetime.now(UTC)).check_if_due()
+        await DailyCheck(store, inspector(url), lambda: datetime.now(UTC)).check_if_due()
 
 
 @pytest.mark.slow
@@ -74,8 +81,13 @@ async def test_a_damaged_file_fails_doctor_from_the_daily_check_until_it_is_repa
 async def test_damage_that_a_backup_finds_fails_doctor(sqlite_url, command, tmp_path):
     damage_an_index(sqlite_url)
 
-    with pytest.raises(child.WorkFailed, match="damaged"), (tmp_path / "lock").open("w") as lock:
-        await snapshot.write_snapshot(sqlite_url, tmp_path / "backup", [], lock.fileno())
+    settings = Settings(None, database_url=sqlite_url, codemojex_home=tmp_path)
+    async with aclosing(open_store(sqlite_url)) as store:
+        check, folder = (
+            DailyCheck(store, inspector(sqlite_url), lambda: T0),
+            BackupFolder(tmp_path / "backups", 7),
+        )
+        await BackupScheduler(settings, folder, store.file, lambda: T0, on_damage=check.check).check()
 
     assert await command("doctor") == {"integrity"}
 
@@ -116,16 +128,15 @@ async def test_late_work_is_not_recorded_because_it_ends_before_the_next_check(s
     assert audit.seen.startswith("room_misshapen: 1 (")
 
 
-async def test_one_bot_checks_once_a_day_and_retries_a_failure_after_an_hour(store, monkeypatch):
+async def test_one_bot_checks_once_a_day_and_retries_a_failure_after_an_hour(store):
     hours, checked_at = 0, []
 
-    async def run(*_):
+    async def run():
         checked_at.append(hours)
         if len(checked_at) == 2:
             raise child.WorkFailed("killed")
 
-    monkeypatch.setattr(child, "run", run)
-    bots = [DailyCheck(Settings(None), store, lambda: T0 + timedelta(hours=hours)) for _ in range(2)]
+    bots = [DailyCheck(store, run, lambda: T0 + timedelta(hours=hours)) for _ in range(2)]
     for hours in (0, 1, 23, 24, 24.5, 25, 26, 9_000, 27):  # noqa: B007 - at 9,000, the clock is wrong
         await asyncio.gather(*(bot.check_if_due() for bot in bots))
 

@@ -21,6 +21,7 @@ from codemojex.cli.doctor.machine import check_files, check_public_addresses
 from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
 from codemojex.cli.doctor.storage import check_data, check_previous_database
 from codemojex.cli.doctor.support import check_queue_version, check_support
+from codemojex.cli.doctor.system import system_finding
 from codemojex.config.settings import (
     BadSettings,
     Settings,
@@ -49,7 +50,7 @@ _WEBHOOK_PORTS = {443, 80, 88, 8443}  # the webhook ports that the Bot API suppo
 
 async def run_checks(settings: Settings) -> list[Finding]:
     """Return the findings of every check that does not need the game to be running."""
-    return blame_full_disk([finding async for finding in examine(settings)])
+    return blame_full_disk([system_finding(), *[finding async for finding in examine(settings)]])
 
 
 async def examine(

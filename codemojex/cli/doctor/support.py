@@ -1,21 +1,19 @@
-"""Checks of `codemojex doctor`: are this system, this installation and the servers' versions supported?"""
+"""Checks of `codemojex doctor`: are this installation and the servers' versions supported?"""
 
 from __future__ import annotations
-
-import platform
 
 import emq
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config.installation import REINSTALL_HINT, installed_version
 from codemojex.config.settings import Settings
-from codemojex.config.support import SUPPORTED_SYSTEMS, version_problem
+from codemojex.config.support import version_problem
 from codemojex.process.connections import open_database
 from codemojex.store.errors import StoreError
 
 
 async def check_support(settings: Settings) -> list[Finding]:
-    """Check the operating system, the installed distributions and the database version."""
-    return [_system_finding(), *_standalone_emq_findings(), *await _check_database_version(settings)]
+    """Check the installed distributions and the database version."""
+    return [*_standalone_emq_findings(), *await _check_database_version(settings)]
 
 
 async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding:
@@ -31,18 +29,6 @@ async def check_queue_version(conn: emq.Connector, *, embedded: bool) -> Finding
     product = "Valkey" if "valkey_version" in fields else "Redis"
     return _version_finding(
         "queue", product, fields.get(f"{product.lower()}_version", "(version unknown)"), prefix
-    )
-
-
-def _system_finding() -> Finding:
-    system = platform.system()
-    detail = (
-        f"{SUPPORTED_SYSTEMS.get(system, system)} {platform.machine()}, Python {platform.python_version()}"
-    )
-    if system in SUPPORTED_SYSTEMS:
-        return Finding("system", Level.OK, detail)
-    return Finding(
-        "system", Level.NOTE, detail, f"only {' and '.join(SUPPORTED_SYSTEMS.values())} are supported"
     )
 
 

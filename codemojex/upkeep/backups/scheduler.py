@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
 from pathlib import Path
 
@@ -41,6 +41,7 @@ class BackupScheduler:
     Args:
         database_file: the SQLite file, or None for PostgreSQL.
         lease: coordinates several machines. Processes that share a folder need only its lock.
+        on_damage: called if a copy is damaged, to find out whether the database or the backup's disk is at fault.
     """
 
     def __init__(
@@ -50,12 +51,14 @@ class BackupScheduler:
         database_file: Path | None,
         clock: Callable[[], datetime],
         lease: BackupLease | None = None,
+        on_damage: Callable[[], Awaitable[object]] | None = None,
     ) -> None:
         self._settings = settings
         self._folder = folder
         self._database_file = database_file
         self._clock = clock
         self._lease = lease
+        self._on_damage = on_damage
         self._succeeded_at_s = -_MIN_SPACING_S
         self._stop = asyncio.Event()
 
@@ -118,6 +121,8 @@ class BackupScheduler:
                 await self._back_up(catalog, lock_descriptor)
             except (WorkFailed, OSError) as error:
                 catalog.failure = self._report(error)
+                if self._on_damage and "is damaged" in str(error):
+                    await self._on_damage()
         elif at := await self._lease.published_at():
             catalog.elsewhere_at = at
             catalog.forget_attempts()

@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
-import contextlib
 from pathlib import Path
 
-from codemojex.store.errors import StoreError
 from codemojex.upkeep import child
 
 
@@ -22,25 +19,7 @@ async def write_snapshot(url: str, file: Path, watched_folders: list[Path], lock
 def _back_up(url: str, file: str) -> None:
     from codemojex.store import backups
 
-    try:
-        backups.back_up(url, Path(file), require_pg_dump=False)
-    except backups.Unwritable:
-        raise
-    except StoreError:
-        with contextlib.suppress(StoreError):
-            asyncio.run(_record_any_damage(url))
-        raise
-
-
-async def _record_any_damage(url: str) -> None:
-    """Check the database itself, because a damaged copy may also be the fault of the backup's disk."""
-    from codemojex.store import revision
-    from codemojex.store.engine import open_store
-    from codemojex.store.integrity import check_integrity
-
-    async with contextlib.aclosing(open_store(url)) as store:
-        await revision.check(store)
-        await check_integrity(store)
+    backups.back_up(url, Path(file), require_pg_dump=False)
 
 
 if __name__ == "__main__":

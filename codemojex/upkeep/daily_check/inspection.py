@@ -1,8 +1,7 @@
-"""Read the whole database, and record what is found. The daily check runs this module as a child process."""
+"""Read the whole database, and record what is found."""
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import json
 from collections.abc import Collection
@@ -14,11 +13,10 @@ from sqlalchemy import Connection, func, select
 from codemojex.audit import NOTICE_GRACE_PERIOD, AuditReport, audit_store
 from codemojex.store import deployment, monitor_state
 from codemojex.store.clock import SharedClock
-from codemojex.store.engine import Store, open_store
+from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.integrity import check_integrity
 from codemojex.store.schema import guesses
-from codemojex.upkeep import child
 
 GROWTH_WINDOW = timedelta(days=30)
 
@@ -75,18 +73,13 @@ def known_guess_counts(tx: Connection) -> list[int]:
     return list(json.loads(monitor_state.read(tx, monitor_state.GUESS_COUNTS) or "[]"))
 
 
-async def inspect(url: str) -> None:
+async def inspect(store: Store) -> None:
     """Check the database's file, audit its data and count its guesses.
 
     Raises:
         StoreError: the database is damaged or unavailable.
     """
-    async with contextlib.aclosing(open_store(url)) as store:
-        await check_integrity(store)
-        now = (await SharedClock.of(store))()
-        await audit_and_record(store, now, await store.read(deployment.verified_at))
-        await count_guesses(store, now)
-
-
-if __name__ == "__main__":
-    child.serve(lambda url: asyncio.run(inspect(url)))
+    await check_integrity(store)
+    now = (await SharedClock.of(store))()
+    await audit_and_record(store, now, await store.read(deployment.verified_at))
+    await count_guesses(store, now)

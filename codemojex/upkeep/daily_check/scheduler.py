@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
 from functools import partial
 
@@ -12,11 +12,9 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.concurrency.retry import sleep_unless_stopped
-from codemojex.config.settings import Settings
 from codemojex.store import monitor_state
 from codemojex.store.engine import Store, StoreDown
 from codemojex.upkeep import child
-from codemojex.upkeep.daily_check import inspection
 
 log = structlog.get_logger(__name__)
 
@@ -28,10 +26,16 @@ _RETRY_DELAY = timedelta(hours=1)  # after a check that failed or was interrupte
 
 
 class DailyCheck:
-    """Runs `inspection` once a day. It does not depend on the backups, which may be off or failing."""
+    """Inspects the database once a day. It does not depend on the backups, which may be off or failing.
 
-    def __init__(self, settings: Settings, store: Store, clock: Callable[[], datetime]) -> None:
-        self._url = settings.store_url
+    Args:
+        inspect: runs `inspection.inspect` in a child process.
+    """
+
+    def __init__(
+        self, store: Store, inspect: Callable[[], Awaitable[None]], clock: Callable[[], datetime]
+    ) -> None:
+        self._inspect = inspect
         self._store = store
         self._clock = clock
         self._stop = asyncio.Event()
@@ -60,19 +64,20 @@ class DailyCheck:
         Raises:
             StoreDown: the database is unavailable.
         """
-        if not await self._store.transact(self._claim):
-            return
-        # A SQLite file's write-ahead log grows for as long as the check reads.
-        folders = [self._store.file.resolve().parent] if self._store.file else []
-        try:
-            await child.run(inspection.__name__, [self._url], folders)
-        except (child.WorkFailed, OSError) as error:
-            log.error("daily check failed; retrying later", event_key="daily_check.failed", error=str(error))
-        else:
+        if await self._store.transact(self._claim) and await self.check():
             due_at = (self._clock() + _INTERVAL).isoformat()
             await self._store.transact(
                 partial(monitor_state.write, name=monitor_state.DAILY_CHECK, value=due_at)
             )
+
+    async def check(self) -> bool:
+        """Run the check now, and return whether it came to its end."""
+        try:
+            await self._inspect()
+        except (child.WorkFailed, OSError) as error:
+            log.error("daily check failed; retrying later", event_key="daily_check.failed", error=str(error))
+            return False
+        return True
 
     def _claim(self, tx: Connection) -> bool:
         now, due_at = self._clock(), monitor_state.read(tx, monitor_state.DAILY_CHECK)
