@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play test test-all test-lowest test-python coverage faults test-systemd soak soak-workers style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-python coverage faults test-systemd soak soak-workers style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -67,6 +67,9 @@ endif
 
 play: $(VENV)/runs ## Play in this terminal, without a token or servers. ARGS=--help lists the options.
 	@$(BIN)/codemojex play $(ARGS)
+
+tour: $(VENV)/runs ## Watch the core survive a lost reply and a killed worker, without a token or servers.
+	@$(BIN)/python -m examples.tour
 
 # pytest rewrites test modules; without its bytecode cache, that costs each worker six seconds per run.
 unexport PYTHONDONTWRITEBYTECODE
