@@ -117,10 +117,13 @@ class Suspect(Claim):
     Attributes:
         strikes: the number of its leases that expired.
         excused: the number of expired leases that did not count as attempts, since the job was enqueued or requeued.
+        may_have_run: whether the job may have started under one of those leases. This is certain only for a job that
+            is marked before it starts; see :meth:`emq.Queue.mark_started`.
     """
 
     strikes: int = 0
     excused: int = 0
+    may_have_run: bool = False
 
 
 class Held(Protocol):

@@ -8,8 +8,8 @@ other supplies more. In such a mixed claim, lanes supply at most 100 jobs, becau
 
 Each source stops before the job whose payload would take it over `bytes`, but always supplies its first job.
 
-A job's terms are its attempts, group, uncounted claims, strikes and excused expiries, joined by spaces. Only the first
-one or three are sent if the rest are empty.
+A job's terms are its attempts, group, uncounted claims, strikes, excused expiries, and 1 if it may have run under an
+expired lease, joined by spaces. Only the first one or three are sent if the rest are empty.
 
 KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        2 ring       list    groups that can be served
@@ -21,6 +21,7 @@ ARGV   1 lease      int     ms from now
        4 review     int     1 if the caller runs suspects alone, so that expired leases can be excused; else 0
        5 bytes      int     at most this many bytes of payload from each source; 0 for no limit
        6 vacates    int     1 if the caller also reports the end of a cancelled job's handler (see vacate.lua); else 0
+       7 marks      int     1 if the caller also marks single attempts before it starts them (see start.lua); else 0
 BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields; holder
        meta         hash    `paused` stops claims; `rate`, and `lane_rates` if any lane has a rate limit
        g:<group>:pending zset waiting jobs of a lane
@@ -47,7 +48,7 @@ REPLY  {id, payload, terms ...}  the jobs served, lanes first
        EMQARG               lease, size, source or bytes is malformed
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local lease, size, source, review, bytes, vacates = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6]
+local lease, size, source, review, bytes, vacates, marks = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
 
 -- include: number
 -- include: branded

@@ -226,6 +226,7 @@ async def claim_from(
     review: bool = False,
     max_bytes: int | None = None,
     vacates: bool = False,
+    marks: bool = False,
 ) -> tuple[list[Claim], int | None]:
     """Claim up to ``size`` jobs, and return them with the milliseconds until a rate limit allows more, or ``None``.
 
@@ -243,7 +244,7 @@ async def claim_from(
     wait_ms = None
     while len(claims) < size:
         slice_size = min(size - len(claims), CLAIM_SLICE[source])
-        args = (lease_ms, slice_size, source, int(review or vacates), max_bytes or 0, int(vacates))
+        args = (lease_ms, slice_size, source, int(review), max_bytes or 0, int(vacates), int(marks))
         try:
             new_claims, wait_ms = await _claim_slice(conn, keys, args, lease_ms)
         except EmqError:
@@ -292,7 +293,8 @@ def _read_claim(id: str, payload: bytes, terms: bytes) -> Claim:
     if not expiries:
         return _new_tuple(Claim, fields)
     suspect = Suspect(*fields)
-    suspect.strikes, suspect.excused = map(int, expiries)
+    suspect.strikes, suspect.excused = map(int, expiries[:2])
+    suspect.may_have_run = expiries[2] == b"1"
     return suspect
 
 

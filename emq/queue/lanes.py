@@ -307,6 +307,7 @@ class Lanes(QueueBase):
         review: bool = False,
         max_bytes: int | None = None,
         vacates: bool = False,
+        marks: bool = False,
     ) -> tuple[list[Claim], int | None]:
         """Like :meth:`claim_any`, but also return the milliseconds until a rate limit allows a claim, or ``None``.
 
@@ -318,6 +319,8 @@ class Lanes(QueueBase):
                 job of each kind is claimed whatever its size.
             vacates: a lane job that is cancelled keeps its place in the lane until the caller calls :meth:`vacate`, or
                 its lease expires. This implies ``review``.
+            marks: the caller passes each job with a single attempt to :meth:`mark_started` before it runs the job, so
+                an expired lease without that mark does not dead-letter it. This implies ``vacates``.
 
         Source: lua/claim.lua
         """
@@ -330,9 +333,10 @@ class Lanes(QueueBase):
             source,
             size,
             positive_ms(lease_ms, "lease_ms"),
-            review,
+            review or vacates or marks,
             max_bytes,
-            vacates,
+            vacates or marks,
+            marks,
         )
 
     async def pause(self, group: str) -> bool:

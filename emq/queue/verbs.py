@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import compress
 from typing import Any, Literal, TypeVar
 
 from ..connection.connector import Connector
@@ -295,6 +296,19 @@ class QueueBase:
         return await self._flush(
             "release", keys, (ids, tokens), outcomes, _read_release, leading_args=leading_args
         )
+
+    async def mark_started(self, held: Iterable[tuple[str, int] | Held]) -> list[str]:
+        """Record that jobs claimed with ``marks`` are about to run. Return the ids of those that are still held.
+
+        Raises:
+            EmptyPipeline, ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
+
+        Source: lua/start.lua
+        """
+        ids, tokens, _ = _split_held_jobs(held, "start")
+        keys = (self._keys.active, self._keys.base)
+        answers: list[int] = await self._flush("start", keys, (ids, tokens), [None] * len(ids), checked)
+        return list(compress(ids, answers))
 
     async def isolate(self, id: str, token: int) -> None:
         """Record that a claimed job will run alone in its process, so that a lease expiry counts as a failure.

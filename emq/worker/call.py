@@ -28,11 +28,12 @@ class Call:
     slot: Slot | None = None
     started_at: float = 0.0
     timeout_s: float = math.inf
-    blocked_s: float = 0.0  # how long other code has blocked the event loop during this call
+    blocked_s: float = 0.0  # how long the call has waited for its start mark or for a blocked event loop
     lost: int = 0
-    has_expired: bool = False  # an earlier lease of its job expired without counting as an attempt
+    has_single_attempt: bool = False
+    may_have_run: bool = False  # its job may have started under an earlier lease that expired
     timer: asyncio.TimerHandle | None = None
-    override: Again | Release | None = None  # set on timeout or shutdown; replaces the handler's outcome
+    override: Again | Release | None = None  # replaces the handler's outcome, as after a timeout
 
     @property
     def time_left_s(self) -> float:
@@ -65,14 +66,15 @@ class CallBuilder:
         ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
         leases = self.keeper.track_many(zip(ids, tokens, on_lost, strict=True), leased_at)
         jobs = _held_jobs(claims, limits, leases, self.records)
-        has_timeout = min(timeouts) < math.inf
+        has_options = min(timeouts) < math.inf or 1 in limits
         for index, call in zip(starts, calls, strict=True):
             call.jobs = jobs[index : index + size]
-            if has_timeout:
+            if has_options:
                 call.timeout_s = max(timeouts[index : index + size])
+                call.has_single_attempt = 1 in limits[index : index + size]
         if size == 1 and max(tokens) > 1:
             for call, claim in zip(calls, claims, strict=True):
-                call.has_expired = isinstance(claim, Suspect) and claim.excused > 0
+                call.may_have_run = isinstance(claim, Suspect) and claim.may_have_run
         return calls
 
 

@@ -15,7 +15,7 @@ from functools import partial
 from itertools import compress
 from typing import cast
 
-from ..results import Again, Claim, Dead, Outcome
+from ..results import Again, Claim, Dead, Later, Outcome
 from .call import Call as Call
 from .call import CallBuilder
 from .completer import Completer, Ending, Postponed, Release
@@ -28,6 +28,7 @@ from .policy import JobPolicy, Policies
 from .prefetch import CLAIM_BATCH_SIZE, Prefetch
 from .settler import Overdue, Settler
 from .slots import Slot, SlotPool
+from .starter import Starter
 from .triage import LEASE_EXPIRED_REASON, Admitted, must_run_alone, triage
 
 CANCEL_TIMEOUT_S = 1.0
@@ -57,13 +58,14 @@ class Dispatcher:
     While handlers are fast it prefetches jobs, so that they do not wait for claims. A job that does not start promptly
     is released, because another worker may be idle.
 
-    A job with a single attempt runs at most once. The server does not know whether a claimed job has started, so the
-    dispatcher dead-letters such a job after any expired lease, and always releases one that it knows has not started.
+    A job with a single attempt runs at most once. The dispatcher marks it as started before it calls the handler, and
+    dead-letters it if a lease expired after that mark.
 
     Args:
         work: runs the handler and returns an outcome for each job.
         jobs_per_call: the most jobs in one call.
         keeper: extends the leases of held jobs.
+        starter: marks jobs as started.
         completer: settles jobs.
         options: the worker's options.
         records: stores what handlers record about their jobs.
@@ -84,6 +86,7 @@ class Dispatcher:
         work: Work,
         jobs_per_call: int,
         keeper: LeaseKeeper,
+        starter: Starter,
         completer: Completer,
         options: WorkerOptions,
         records: JobRecords,
@@ -91,14 +94,16 @@ class Dispatcher:
     ) -> None:
         self._work = work
         self._jobs_per_call = jobs_per_call
+        self._starter = starter
         self._completer = completer
         self._options = options
         self._policies = policies
         self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel)
-        self._prefetch = Prefetch(options, policies, jobs_per_call)
+        self._prefetch = Prefetch(options, jobs_per_call)
         self._settler = Settler(keeper, completer, policies)
-        # The loop guard's thread also takes calls from this deque. The thread that pops a call owns it.
+        # The loop guard's thread also takes calls from these two. The thread that removes a call owns it.
         self._waiting_calls: deque[Call] = deque()
+        self._marking_calls: set[Call] = set()
         self._running_calls: dict[Slot, Call] = {}
         self._starting_slots: set[Slot] = set()
         self._context = copy_context()
@@ -136,10 +141,13 @@ class Dispatcher:
         """How many jobs the worker may claim now."""
         prefetch = self._prefetch.calls(self.slots.size)
         free_calls = self.slots.free + len(self._starting_slots) - len(self._waiting_calls) + prefetch
+        # A worker that runs one job at a time confirms its outcomes before it claims, so the next job sees them counted.
+        is_serial = self.slots.size == self._jobs_per_call == 1
+        max_unsettled = 1 if is_serial else 2 * (self.slots.size + prefetch) * self._jobs_per_call
         if (
             free_calls
             <= prefetch // 2  # claim in bulk: a claim per free slot takes longer than a fast handler
-            or len(self._completer) >= 2 * (self.slots.size + prefetch) * self._jobs_per_call
+            or len(self._completer) >= max_unsettled
             or self._completer.releasing  # a claim now would overtake the jobs being released
         ):
             return 0
@@ -200,7 +208,7 @@ class Dispatcher:
                 self._completer.release([Ending.of(claim, Release.UNSTARTED) for claim in jobs.claims])
                 return
         if jobs.claims:
-            self._prefetch.record_claim(jobs)
+            self._prefetch.record_claim(jobs.claims)
             start_by = min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._allowed_wait_s
             self._enqueue(self._calls.build(jobs, leased_at, start_by))
 
@@ -259,20 +267,26 @@ class Dispatcher:
     def release_waiting(self) -> None:
         """Release every job that has not started. Thread-safe."""
         jobs: list[HeldJob] = []
-        with contextlib.suppress(IndexError):
-            while True:
-                call = self._waiting_calls.popleft()
-                jobs += call.jobs
-                call.jobs = ()
+        for take in (self._marking_calls.pop, self._waiting_calls.popleft):
+            with contextlib.suppress(LookupError):
+                while True:
+                    call = take()
+                    jobs += call.jobs
+                    call.jobs = ()
         if jobs:
             self._released_at = time.monotonic()
             self._prefetch.record_wait(MAX_WAIT_S)
             self._settler.release(jobs, Release.UNSTARTED)
 
-    def release_overdue(self) -> None:
-        """If the first waiting job is overdue, release all waiting jobs, to preserve their order. Thread-safe."""
+    def release_overdue(self, *, is_blocked: bool = False) -> None:
+        """If the first waiting job is overdue, release all waiting jobs, to preserve their order. Thread-safe.
+
+        Args:
+            is_blocked: the event loop is blocked, so a job that waits for its start mark can be overdue too.
+        """
         with contextlib.suppress(IndexError):
-            if time.monotonic() >= self._waiting_calls[0].start_by:
+            marking_calls = list(self._marking_calls) if is_blocked else ()
+            if time.monotonic() >= (marking_calls or self._waiting_calls)[0].start_by:
                 self.release_waiting()
 
     async def idle(self) -> None:
@@ -339,11 +353,8 @@ class Dispatcher:
         slot.enter()
         context, yield_at = copy_context(), time.monotonic() + YIELD_AFTER_S
         while (call := self._start_next(slot)) is not None:
-            jobs = call.jobs
-            if len(jobs) != 1 or not jobs[0].lease.held:
-                jobs = self._startable_jobs(jobs)
-            outcomes = await self._work(jobs) if jobs else {}
-            self._end_call(slot, outcomes)
+            must_wait = call.has_single_attempt or self._policies.turn
+            self._end_call(slot, await (self._wait_and_call if must_wait else self._call)(slot, call))
             if (
                 slot.task.cancelling()
                 or slot.threads
@@ -353,14 +364,36 @@ class Dispatcher:
             ):
                 return
 
-    def _startable_jobs(self, jobs: Sequence[HeldJob]) -> list[HeldJob]:
-        """Return the jobs whose leases are still held. The other jobs are not started."""
-        lease_flags = held_flags([job.lease for job in jobs])
-        if not all(lease_flags):
-            self._settler.release_lost(
-                [job for job, is_held in zip(jobs, lease_flags, strict=True) if not is_held]
-            )
-        return list(compress(jobs, lease_flags))
+    async def _call(self, slot: Slot, call: Call) -> Outcomes:
+        """Call the handler with the jobs whose leases are still held."""
+        jobs, self._allowed_wait_s = call.jobs, MAX_WAIT_S
+        if len(jobs) != 1 or not jobs[0].lease.held:
+            jobs = list(compress(jobs, held_flags([job.lease for job in jobs])))
+        if call.timeout_s < math.inf:
+            self._set_timer(slot, call.timeout_s, self._time_out)
+        return await self._work(jobs) if jobs else {}
+
+    async def _wait_and_call(self, slot: Slot, call: Call) -> Outcomes:
+        """Call the handler once it is this call's turn, and the server knows of its start."""
+        self._hold_back(call)
+        async with self._policies.turn or contextlib.nullcontext():
+            return await self._call(slot, call) if await self._mark_started(call) else {}
+
+    def _hold_back(self, call: Call) -> None:
+        """Treat a call that has a slot as unstarted, until `_mark_started` succeeds."""
+        call.override = Release.UNSTARTED
+        self._marking_calls.add(call)
+
+    async def _mark_started(self, call: Call) -> bool:
+        """Return whether a call may proceed. If not, its jobs have been released."""
+        if call.jobs and not await self._starter.mark(call.jobs):
+            self.release_waiting()
+        try:
+            self._marking_calls.remove(call)
+        except KeyError:
+            return False
+        call.override, call.blocked_s = None, time.monotonic() - call.started_at
+        return True
 
     def _start_next(self, slot: Slot) -> Call | None:
         """Start the next waiting call and return it, or return ``None`` if there is none to start.
@@ -376,13 +409,11 @@ class Dispatcher:
             self._waiting_calls.appendleft(call)
             self.release_waiting()
             return None
-        call.slot, self._running_calls[slot], self._allowed_wait_s = slot, call, MAX_WAIT_S
+        call.slot, self._running_calls[slot] = slot, call
         slot.task.set_name(f"emq-{call.jobs[0].id}")
-        if call.timeout_s < math.inf:
-            self._set_timer(slot, call.timeout_s, self._time_out)
         return call
 
-    def _apply_policy(self, slot: Slot, job: HeldJob, policy: JobPolicy) -> HeldJob:
+    async def _apply_policy(self, slot: Slot, job: HeldJob, policy: JobPolicy) -> HeldJob:
         """See `emq.worker.slots.apply_policy`."""
         call, policies = self._running_calls.get(slot), self._policies
         if call is None or self._jobs_per_call > 1 or call.jobs[0].lease is not job.lease:
@@ -394,10 +425,15 @@ class Dispatcher:
         limit = min(policy.max_attempts or job.max_attempts, job.max_attempts)
         # Change the list in place, because the handler's wrapper reads it to report a failure.
         cast("list[HeldJob]", call.jobs)[0] = call.jobs[0]._replace(max_attempts=limit)
-        if call.has_expired and policies.is_at_most_once(limit):
+        if call.may_have_run and policies.is_at_most_once(limit):
             raise Dead(LEASE_EXPIRED_REASON)
         if job.attempt > limit:
             raise Dead(f"no attempts left ({limit} of {limit} used)")
+        if limit == 1 and not call.has_single_attempt:
+            self._hold_back(call)
+            if not await self._mark_started(call):
+                del policies.late[job.lease]
+                raise Later(0)
         if policy.timeout_ms is not None:
             call.timeout_s = policy.timeout_ms / 1000
             self._set_timer(slot, call.time_left_s, self._time_out)
@@ -491,7 +527,7 @@ class Dispatcher:
             else:
                 self._settler.settle(jobs, outcomes)
         finally:
-            if self._policies.late:
+            if self._policies.late and jobs:
                 self._policies.late.pop(jobs[0].lease, None)
             self.changed.set()  # wake the claim loop last, so that the settlement is sent before a claim
 

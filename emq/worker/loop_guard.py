@@ -114,7 +114,7 @@ class LoopGuard:
 
     async def _act_for_loop(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         ping, must_give_up = self._pinged_at, self._is_blocked_too_long and not self._has_given_up
-        self._dispatcher.release_overdue()
+        self._dispatcher.release_overdue(is_blocked=True)
         if len(self._completer) or must_give_up:
             with contextlib.suppress(EmqError, OSError):  # the next sample or the worker's loop will retry
                 async with asyncio.timeout(max(self._lease_s / 4, MIN_SETTLE_TIMEOUT_S)):

@@ -77,9 +77,9 @@ class WorkerOptions:
         beat_ms: the approximate interval at which the worker reaps expired leases and polls for jobs in case it missed
             a wake-up.
         max_attempts: a job is dead-lettered after this many attempts. Pass a number, or a function that takes the claim
-            and returns one. A job with a single attempt runs at most once: it is dead-lettered if its lease expires or
-            a shutdown interrupts it. With more attempts, an expired lease counts as an attempt only once the job has
-            crashed a worker while running alone.
+            and returns one. A job with a single attempt runs at most once: once it has started, it is dead-lettered
+            if its lease expires or a shutdown interrupts it. With more attempts, an expired lease counts as an attempt
+            only once the job has crashed a worker while running alone.
         backoff: a function that takes the number of attempts so far and returns the retry delay. A ``timedelta`` is a
             fixed delay.
         grace_ms: how long running jobs may continue after ``stop()`` before they are cancelled.
@@ -95,8 +95,7 @@ class WorkerOptions:
             ``job.state``.
         prefetch: the maximum number of claimed jobs that may wait for a free handler, rounded down to whole batches; 0
             turns prefetching off. The default is 400 jobs, or one batch if that is larger. The worker prefetches only
-            as many jobs as it expects to start within 20 ms, and releases any that have not started after 200 ms. By
-            default it stops prefetching while it receives jobs that run at most once, which a crash would dead-letter.
+            as many jobs as it expects to start within 20 ms, and releases any that have not started after 200 ms.
         rerun_interrupted: treat jobs with a single attempt like all others, so that they run again after a crash, an
             expired lease or a shutdown.
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
@@ -50,6 +51,8 @@ class Policies:
 
     Attributes:
         late: the policies that running handlers have supplied, by the job's lease.
+        turn: the handler's ``turn`` attribute, if it has one: a lock that each call holds, so that the workers of
+            several queues run one job at a time between them.
     """
 
     def __init__(self, options: WorkerOptions, handler: object) -> None:
@@ -64,6 +67,7 @@ class Policies:
         self._refusal_for: Callable[[Claim], Unrunnable | None] | None = getattr(handler, "__dict__", {}).get(
             "refusal_for"
         )
+        self.turn: asyncio.Lock | None = getattr(handler, "__dict__", {}).get("turn")
         self.late: dict[Lease, JobPolicy] = {}
 
     def is_at_most_once(self, limit: int) -> bool:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 
 from ..limits import KIB, MIB
 from ..queue.batches import CLAIM_SLICE
+from ..results import Claim
 from .options import WorkerOptions
-from .policy import Policies
-from .triage import Admitted
 
 PREFETCH_WINDOW_S = 0.02
 """The worker prefetches as many jobs as it expects to start within this time."""
@@ -31,9 +31,7 @@ class Prefetch:
         claim_bytes: the payload limit for a claim.
     """
 
-    def __init__(self, options: WorkerOptions, policies: Policies, jobs_per_call: int) -> None:
-        self._options = options
-        self._policies = policies
+    def __init__(self, options: WorkerOptions, jobs_per_call: int) -> None:
         self._jobs_per_call = jobs_per_call
         self._max_calls = (
             max(1, MAX_PREFETCHED // jobs_per_call)
@@ -61,14 +59,7 @@ class Prefetch:
         """Stop prefetching until handlers are fast again, because jobs waited too long for a slot."""
         self._call_duration_s = max(self._call_duration_s, waited_s)
 
-    def record_claim(self, jobs: Admitted) -> None:
-        """Allow only as many calls as would fit in ``claim_bytes`` if their jobs were like these.
-
-        Unless ``prefetch`` is set, do not prefetch jobs that run at most once: a crash would dead-letter them although
-        they never started.
-        """
-        if self._options.prefetch is None and self._policies.is_at_most_once(min(jobs.limits)):
-            self._limit = 0
-            return
-        job_bytes = sum([len(claim.payload) for claim in jobs.claims]) // len(jobs.claims)
+    def record_claim(self, claims: Sequence[Claim]) -> None:
+        """Allow only as many calls as would fit in ``claim_bytes`` if their jobs were like these."""
+        job_bytes = sum([len(claim.payload) for claim in claims]) // len(claims)
         self._limit = min(self._max_calls, self.claim_bytes // max(job_bytes * self._jobs_per_call, 1))

@@ -120,34 +120,21 @@ class Settler:
     def release(self, jobs: Sequence[HeldJob], reason: Release) -> None:
         """Return jobs to the queue, or dead-letter interrupted ones that run at most once.
 
-        Thread-safe for jobs that have not started.
+        A job that has not started is released even if its lease is lost, because it may have a start mark. Its token
+        stays valid until its next claim. This is thread-safe for such jobs.
         """
         endings: list[Ending] = []
         for job, is_held in zip(jobs, held_flags([job.lease for job in jobs]), strict=True):
             endings += self._drop(job, is_held)
-            if not is_held:
-                if reason is Release.UNSTARTED:
-                    self.release_lost([job])
-            elif reason is Release.INTERRUPTED and self._policies.is_at_most_once(job.max_attempts):
-                self._completer.settle([Ending.of(job, Dead(INTERRUPTED_REASON))])
-            else:
+            if reason is Release.UNSTARTED or (
+                is_held and not self._policies.is_at_most_once(job.max_attempts)
+            ):
                 endings.append(Ending.of(job, reason))
+            elif is_held:
+                self._completer.settle([Ending.of(job, Dead(INTERRUPTED_REASON))])
         self._completer.release(endings)
         if reason is Release.INTERRUPTED:
             self._revoke(jobs)
-
-    def release_lost(self, unstarted_jobs: Sequence[HeldJob]) -> None:
-        """Release unstarted at-most-once jobs whose leases were lost, so that they are not dead-lettered.
-
-        This works after a lease has expired, because a fencing token stays valid until the job's next claim.
-        """
-        self._completer.release(
-            [
-                Ending.of(job, Release.UNSTARTED)
-                for job in unstarted_jobs
-                if self._policies.is_at_most_once(job.max_attempts) and not job.lease.cancelled
-            ]
-        )
 
     def _endings(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> list[Ending]:
         endings: list[Ending] = []

@@ -13,7 +13,7 @@ import itertools
 import sys
 import threading
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
 from contextvars import ContextVar
 from typing import Any
@@ -32,7 +32,7 @@ class Slot:
     __slots__ = ("on_policy", "open", "pool", "task", "threads")
 
     task: asyncio.Task[None]
-    on_policy: Callable[[Slot, HeldJob, JobPolicy], HeldJob]
+    on_policy: Callable[[Slot, HeldJob, JobPolicy], Awaitable[HeldJob]]
 
     def __init__(self, pool: SlotPool) -> None:
         self.pool: SlotPool = pool
@@ -70,16 +70,17 @@ def _run_in_slot(slot: Slot, function: Callable[..., Any], *args: Any) -> Any:
         del _slot_by_thread_id[threading.get_ident()]
 
 
-def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
+async def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
     """Apply a policy to the running job, if the worker could not find it at the claim. Return the job to use.
 
     A wrapper around a handler hides its ``job_policy``, and a payload may be readable only after a middleware.
 
     Raises:
         Dead: the policy does not allow this attempt.
+        Later: the job has a single attempt, and could not be marked as started.
     """
     slot = _current_slot.get()
-    return job if slot is None else slot.on_policy(slot, job, policy)
+    return job if slot is None else await slot.on_policy(slot, job, policy)
 
 
 def slot_for_task(task: asyncio.Task[Any]) -> Slot | None:

@@ -67,7 +67,7 @@ def _strikes(claim: Claim) -> int:
 
 
 def _dead_letter_reason(claim: Claim, limit: int, is_at_most_once: bool) -> str | None:
-    if is_at_most_once and isinstance(claim, Suspect) and claim.excused:
+    if is_at_most_once and isinstance(claim, Suspect) and claim.may_have_run:
         return LEASE_EXPIRED_REASON
     if claim.attempt <= limit:
         return None

@@ -36,6 +36,7 @@ from .maintenance import Maintenance
 from .options import WorkerOptions, WorkerStats
 from .policy import Policies
 from .relay import Relay
+from .starter import Starter
 
 SHORT_WAIT_S = 0.1
 KEEPER_STOP_TIMEOUT_S = 0.5
@@ -130,8 +131,16 @@ class Worker:
                 "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
             )
         self._records = JobRecords(queue, self._options.lease_ms)
+        self._starter = Starter(self._jobs, self._pause)
         self._dispatcher = Dispatcher(
-            work, jobs_per_call, self._keeper, self._completer, self._options, self._records, policies
+            work,
+            jobs_per_call,
+            self._keeper,
+            self._starter,
+            self._completer,
+            self._options,
+            self._records,
+            policies,
         )
         # A handler that owns resources, such as child processes, provides an `on_worker_stop` callback to free them.
         self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
@@ -223,7 +232,7 @@ class Worker:
         self._keeper.start(guard, guard.watch)
         helpers = [
             asyncio.create_task(helper.run())
-            for helper in (self._maintenance, self._relay, self._completer, self._publisher)
+            for helper in (self._maintenance, self._relay, self._starter, self._completer, self._publisher)
         ]
         helpers.append(asyncio.create_task(watch_cancellations(self._queue, self._dispatcher)))
         for helper in helpers:
@@ -361,9 +370,8 @@ class Worker:
                     size,
                     lease_ms=self._options.lease_ms,
                     first=first_source,
-                    review=True,
                     max_bytes=self._dispatcher.claim_bytes,
-                    vacates=True,
+                    marks=True,
                 )
             )
             # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.

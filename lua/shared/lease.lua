@@ -24,10 +24,12 @@ local function put_in_flight(base, deadline, members, served, leases, claimed_by
       used = used + size
       local attempts = row[1] == '0' and '1' or digits(tonumber(row[1]) + 1)
       local group, uncounted = row[2], row[4]
-      if group and attempts == '1' and vacates == '1' then -- review.lua sets `holder` for later claims
-        redis.call('HSET', key, 'state', 'active', 'attempts', attempts, 'holder', attempts)
-      else
+      if attempts ~= '1' or vacates ~= '1' then -- review.lua sets `holder` and `reserved` for later claims
         redis.call('HSET', key, 'state', 'active', 'attempts', attempts)
+      elseif group then
+        redis.call('HSET', key, 'state', 'active', 'attempts', '1', 'holder', '1', 'reserved', marks)
+      else
+        redis.call('HSET', key, 'state', 'active', 'attempts', '1', 'reserved', marks)
       end
       leases[lease_slots + 1], leases[lease_slots + 2] = deadline, id
       lease_slots, served_count = lease_slots + 2, served_count + 1

@@ -1,21 +1,21 @@
 -- For a job that has just been claimed again, decide whether its previous claim counts as an attempt, and update its
 -- entry in the reply. Each expired lease adds a strike. An expiry is normally excused (not counted as an attempt),
 -- because any job in the worker may have caused the crash. If the job was running alone, this expiry and its earlier
--- ones all count. A job's strikes are cleared once it runs alone and is settled. The reply includes the number of
--- excused expiries, because a job that is limited to one attempt must not run again after an expiry.
+-- ones all count. A job's strikes are cleared once it runs alone and is settled.
+--
+-- A job that is limited to one attempt must not run again after an expiry, unless it had not started. `reserved` proves
+-- that: it passes from each claim to the next until a claim expires after its start, or is made without `marks`.
 local function review_claim(base, served)
   local id, previous = served[1], tonumber(served[3]) - 1
   local row, token = base .. 'job:' .. id, digits(previous)
-  local job =
-    redis.call('HMGET', row, 'lapses', 'stalled', 'spent', 'isolated', 'strikes', 'excused', 'holder', 'last_error')
-  if vacates == '1' then
-    redis.call('HSET', row, 'holder', served[3])
-  end
+  local job = redis.call(
+    'HMGET', row, 'lapses', 'stalled', 'spent', 'isolated', 'strikes', 'excused', 'holder', 'last_error', 'reserved', 'started'
+  )
   local settled, isolated = job[3] == token, job[4] == token
   local uncounted, strikes, excused = whole(served[5]) or 0, whole(job[5]) or 0, whole(job[6]) or 0
   if settled and isolated then
     redis.call('HDEL', row, 'isolated', 'strikes', 'excused')
-    return
+    strikes, excused = 0, 0
   end
   -- EchoMQ does not set `spent` when it retries a job, and records nothing when it reaps one. An unsettled claim has
   -- expired if it was an emq worker's, or if the job has no error, which a retry would have stored.
@@ -29,7 +29,12 @@ local function review_claim(base, served)
     strikes = strikes + 1
     redis.call('HSET', row, 'uncounted', digits(uncounted), 'strikes', digits(strikes), 'excused', digits(excused))
   end
+  local may_have_run = excused > 0 and (job[9] ~= token or (job[10] == token and not settled))
+  if vacates == '1' then
+    redis.call('HSET', row, 'holder', served[3], 'reserved', marks == '1' and not may_have_run and served[3] or '0')
+  end
   if strikes > 0 then
     served[4], served[5], served[6], served[7] = served[4] or '', digits(uncounted), digits(strikes), digits(excused)
+    served[8] = may_have_run and '1' or '0'
   end
 end

@@ -107,7 +107,7 @@ def tasks(
         name, values = read_call(job.payload)
         task, _, returns, location = entries[name]
         if name in policies:
-            job = apply_policy(job, policies[name])
+            job = await apply_policy(job, policies[name])
         if location is not None:
             outcome = await processes.run(location, job.payload, task.timeout_ms)
         elif task.is_async:  # `Task.run` inlined, to avoid creating another coroutine

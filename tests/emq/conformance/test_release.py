@@ -149,3 +149,14 @@ async def test_claim_without_crash_review_counts_an_expired_lease_as_an_attempt(
     (claim,) = await make.jobs.claim_batch(1)
 
     assert (type(claim), claim.attempt) == (emq.Claim, 2)
+
+
+async def test_mark_started_marks_only_the_jobs_that_the_claim_still_holds(make: Maker) -> None:
+    reaped = await make.reaped()
+    await make.jobs.enqueue(emq.mint("JOB"), "")
+    stale, held = await make.jobs.claim_batch(2)
+    await make.jobs.release_many([stale])
+    pairs = [reaped, stale, held, (held.id, held.token + 1), (emq.mint("JOB"), 1)]
+
+    assert await make.jobs.mark_started(pairs) == await make.jobs.mark_started(pairs) == [held.id]
+    assert [await make.field(job.id, "started") for job in (stale, held)] == [None, b"1"]

@@ -287,6 +287,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("delay", "Queue.defer", 1, lambda jobs, _: jobs.defer(ID, 1, delay_ms=5)),
     ("vacate", "Queue.vacate", 1, lambda jobs, _: jobs.vacate([(ID, 1, GROUP)] * 2)),
     ("release", "Queue.release_many", [1, 0], lambda jobs, _: jobs.release_many([(ID, 1)] * 2)),
+    ("start", "Queue.mark_started", [1, 0], lambda jobs, _: jobs.mark_started([(ID, 1)] * 2)),
     ("isolate", "Queue.isolate", 1, lambda jobs, _: jobs.isolate(ID, 1)),
     ("lane_enqueue", "Lanes.enqueue", [1], lambda jobs, _: jobs.lanes.enqueue(GROUP, ID, b"")),
     (

@@ -71,7 +71,9 @@ async def test_shutdown(make: Maker, caplog: pytest.LogCaptureFixture) -> None:
     id = await make.waiting(charge.payload().encode())
 
     async with running(emq.Worker(make.jobs, HANDLER, options=emq.WorkerOptions(grace_ms=1))) as worker:
-        await until(lambda: bool(worker._dispatcher.running))
+        await until(
+            lambda: any(call.override is None and call.blocked_s for call in worker._dispatcher.running)
+        )
 
     await assert_logged(make.jobs, {id: "task charge"}, caplog)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from typing import Any
 
 import pytest
 
@@ -134,3 +135,23 @@ async def test_large_payloads_are_not_prefetched(
         await until(lambda: worker.stats.completed == 58)
 
     assert (held, worker.stats.claimed) == (2, 58)
+
+
+async def test_a_worker_with_one_slot_counts_an_outcome_before_it_claims_again(
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    complete_many, counted = emq.Lanes.complete_many, list[int]()
+
+    async def slowly(lanes: emq.Lanes, *arguments: Any) -> Any:
+        await asyncio.sleep(0.05)  # as on a server that must load the script first
+        return await complete_many(lanes, *arguments)
+
+    async def handle(job: emq.HeldJob) -> None:
+        counted.append(worker.stats.completed)
+
+    monkeypatch.setattr(emq.Lanes, "complete_many", slowly)
+    await enqueued(jobs, 2)
+    worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(concurrency=1))
+    await worker.run(until_empty=True)
+
+    assert counted == [0, 1]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
 import pytest
@@ -131,29 +132,68 @@ async def test_shutdown_dead_letters_only_the_started_single_attempt_jobs_in_a_b
     assert await find_inconsistencies(make.conn, make.jobs.name) == []
 
 
-async def test_a_job_that_lost_its_lease_before_it_started_is_released(
-    make: Maker, monkeypatch: pytest.MonkeyPatch
+async def expire(make: Maker, *, marks: bool = True, starts: bool = False) -> None:
+    """Claim the next job as a worker does, and let its lease expire. 0.3.0 claims without ``marks``."""
+    (claim,), _ = await make.jobs.lanes.claim_any_and_look(1, vacates=True, marks=marks)
+    if starts:
+        assert await make.jobs.mark_started([claim]) == [claim.id]
+    await make.expire_lease(claim.id)
+    await make.jobs.reap()
+
+
+async def postpone(make: Maker) -> None:
+    (claim,), _ = await make.jobs.lanes.claim_any_and_look(1, marks=True)
+    await make.jobs.mark_started([claim])
+    await make.jobs.delay(claim.id, claim.token, delay_ms=0)
+    await make.jobs.promote()
+
+
+async def die_and_requeue(make: Maker) -> None:
+    assert await calls_of(make.jobs) == []
+    (letter,) = await make.jobs.dead_letters.browse()
+    await make.jobs.dead_letters.requeue(letter.id)
+
+
+STEPS = {
+    "unstarted": expire,
+    "started": partial(expire, starts=True),
+    "older": partial(expire, marks=False),
+    "postponed": postpone,
+    "requeued": die_and_requeue,
+}
+
+
+@pytest.mark.parametrize("lane", [None, A])
+@pytest.mark.parametrize(
+    ("history", "runs"),
+    [
+        ("unstarted", True),
+        ("unstarted " * 7, True),
+        ("unstarted postponed", True),
+        ("postponed unstarted", True),
+        ("started requeued unstarted", True),
+        ("started", False),
+        ("started unstarted", False),
+        ("unstarted started", False),
+        ("older", False),
+        ("older unstarted", False),
+        ("unstarted older", False),
+        ("unstarted started requeued started", False),
+    ],
+)
+async def test_a_job_runs_after_expired_leases_only_if_it_cannot_have_started(
+    make: Maker, lane: str | None, history: str, runs: bool
 ) -> None:
-    ids, calls = await enqueued(make.jobs, 2), list[str]()
-    worker = emq.Worker(make.jobs, Recorder(), options=ONCE)
-    track_many = worker._keeper.track_many
+    id = emq.mint("JOB")
+    await (make.jobs.lanes.enqueue(lane, id, "") if lane else make.jobs.enqueue(id, ""))
+    for step in history.split():
+        await STEPS[step](make)
 
-    def lose_the_first_leases(*arguments: Any) -> list[emq.Lease]:
-        leases = track_many(*arguments)
-        for lease in leases:
-            calls.append(lease.id)
-            if lease.token == 1:
-                lease.lose()
-        return leases
-
-    monkeypatch.setattr(worker._keeper, "track_many", lose_the_first_leases)
-    await worker.run(until_empty=True)
-
-    assert sorted(calls) == sorted(ids * 2)
-    assert (worker.stats.released, worker.stats.completed) == (2, 2)
+    assert await calls_of(make.jobs) == [id] * runs
+    assert runs or "may have run" in await reason(make, id)
 
 
-async def test_a_claim_that_arrives_after_its_lease_has_expired_is_released(make: Maker) -> None:
+async def test_a_job_that_lost_its_lease_before_it_started_is_released(make: Maker) -> None:
     (id,), handler = await enqueued(make.jobs, 1), Recorder()
     worker = emq.Worker(make.jobs, handler, options=ONCE)
 
@@ -163,58 +203,90 @@ async def test_a_claim_that_arrives_after_its_lease_has_expired_is_released(make
     assert (handler.calls, worker.stats.released) == ([id], 1)
 
 
-@pytest.mark.parametrize("lost", ["claim", "complete"])
-async def test_a_lost_reply_never_repeats_the_job(
+@pytest.mark.parametrize("lost", ["claim", "start", "complete"])
+async def test_every_job_runs_once_after_a_lost_reply(
     proxy: FaultProxy, direct_jobs: emq.Queue, lost: str
 ) -> None:
-    make, handler = Maker(direct_jobs.conn, direct_jobs.name), Recorder()
-    id = await make.waiting()
+    ids, handler = await enqueued(direct_jobs, 10), Recorder()
     async with emq.connect(proxy.url) as conn:
         proxy.cut_after_commands(1, match=script(lost).sha)
         async with running(emq.Worker(conn.queue(direct_jobs.name), handler, options=ONCE)):
             await until(lambda: proxy.counts.cuts == 1)
-    await expire_lease(direct_jobs.conn, direct_jobs.name, id)
+    for id in ids:
+        await expire_lease(direct_jobs.conn, direct_jobs.name, id)
     await direct_jobs.reap()
 
-    assert handler.calls + await calls_of(direct_jobs) == [id] * (lost == "complete")
-    assert await direct_jobs.admin.state(id) == ("completed" if lost == "complete" else "dead")
+    assert sorted(handler.calls + await calls_of(direct_jobs)) == ids
+    assert set(await direct_jobs.admin.states(ids)) == {"completed"}
 
 
-@pytest.mark.parametrize(
-    ("options", "prefetches"), [({}, False), ({"prefetch": 400}, True), ({"rerun_interrupted": True}, True)]
-)
-async def test_single_attempt_jobs_are_not_prefetched_by_default(
-    jobs: emq.Queue, options: dict[str, Any], prefetches: bool, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize("is_wrapped", [False, True])
+async def test_the_mark_is_on_the_server_before_the_task_is_called(make: Maker, is_wrapped: bool) -> None:
+    @emq.task(attempts=1)
+    async def read_mark(job: emq.HeldJob) -> int:
+        return int(await make.field(job.id, "started"))
+
+    async def wrapper(job: emq.HeldJob) -> object:  # hides the task's attempts from the claim
+        return await handler(job)
+
+    handler, handle = emq.tasks(read_mark), await read_mark.enqueue(make.jobs)
+    await emq.Worker(make.jobs, wrapper if is_wrapped else handler).run(until_empty=True)
+
+    assert await handle.result() == 1
+
+
+async def test_a_shutdown_releases_a_job_whose_mark_is_unconfirmed(
+    make: Maker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (id,), handler, mark_started = await enqueued(make.jobs, 1), Recorder(), emq.Lanes.mark_started
+    worker = emq.Worker(make.jobs, handler, options=ONCE)
+
+    async def mark_and_hang(lanes: emq.Lanes, jobs: Sequence[emq.HeldJob]) -> None:
+        await mark_started(lanes, jobs)
+        worker.stop(grace_ms=0)
+        await asyncio.Event().wait()
+
+    with monkeypatch.context() as patch:
+        patch.setattr(emq.Lanes, "mark_started", mark_and_hang)
+        await worker.run()
+
+    assert (handler.calls, await calls_of(make.jobs)) == ([], [id])
+
+
+async def test_prefetched_jobs_are_not_marked_and_marks_are_sent_together(
+    make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("emq.worker.prefetch.PREFETCH_WINDOW_S", 600)
-    await enqueued(jobs, 30)
-    held: list[int] = []
+    ids, held, batches = await enqueued(make.jobs, 30), list[int](), list[int]()
+    mark_started = emq.Lanes.mark_started
+
+    async def counted(lanes: emq.Lanes, jobs: Sequence[emq.HeldJob]) -> list[str]:
+        batches.append(len(jobs))
+        return await mark_started(lanes, jobs)
 
     async def handle(job: emq.HeldJob) -> None:
         held.append(worker.stats.held)
+        assert sum(batches) <= len(held) + 3
 
-    worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(max_attempts=1, concurrency=2, **options))
+    monkeypatch.setattr(emq.Lanes, "mark_started", counted)
+    worker = emq.Worker(make.jobs, handle, options=emq.WorkerOptions(max_attempts=1, concurrency=4))
     await worker.run(until_empty=True)
 
-    assert (max(held) > 2) == prefetches
+    assert (worker.stats.completed, max(batches)) == (len(ids), 4)
+    assert max(held) > 4
 
 
-async def test_single_attempt_jobs_are_not_prefetched_in_a_mixed_queue(
-    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("emq.worker.prefetch.PREFETCH_WINDOW_S", 600)
-    # Each claim has both kinds: a batch handler with one slot claims two jobs at a time.
-    await jobs.enqueue_many([(emq.mint("JOB"), attempts) for attempts in ["1", "5"] * 15])
-    held: list[int] = []
+async def test_a_batch_is_marked_if_any_of_its_jobs_has_a_single_attempt(make: Maker) -> None:
+    await make.jobs.enqueue_many([(emq.mint("JOB"), attempts) for attempts in "5155"])
+    marks: list[bytes | None] = []
 
     async def handle(batch: Sequence[emq.HeldJob]) -> None:
-        held.append(worker.stats.held)
+        marks.extend([await make.field(job.id, "started") for job in batch])
 
     options = emq.WorkerOptions(max_attempts=lambda claim: int(claim.payload), batch=2)
-    worker = emq.Worker(jobs, batch=handle, options=options)
-    await worker.run(until_empty=True)
+    await emq.Worker(make.jobs, batch=handle, options=options).run(until_empty=True)
 
-    assert (worker.stats.completed, max(held)) == (30, 2)
+    assert marks == [b"1", b"1", None, None]
 
 
 def test_rerun_interrupted_must_be_a_boolean() -> None:

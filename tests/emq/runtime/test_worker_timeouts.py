@@ -69,7 +69,7 @@ async def test_warnings_name_the_task_and_show_where_its_thread_waits(
             return await call_next(job)
         call = asyncio.ensure_future(call_next(job))
         await until(entered.is_set)
-        apply_policy(job, JobPolicy(timeout_ms=1))
+        await apply_policy(job, JobPolicy(timeout_ms=1))
         return await call
 
     handle = await export.enqueue(conn.queue(queue))

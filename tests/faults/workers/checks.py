@@ -37,6 +37,7 @@ class History:
 
     Attributes:
         reasons: why each dead job was dead-lettered.
+        marked: the dead jobs that were marked as started on the server; ``None`` if some workers write no marks.
         attempts, rerun_interrupted: the workers' options.
         rated_queue: the queue that has a rate limit, if any.
         leases_expired: whether anything happened that lets leases expire, such as a crash.
@@ -47,6 +48,7 @@ class History:
     runs: list[Run]
     concurrency: int
     reasons: dict[str, str]
+    marked: set[str] | None
     attempts: int
     rerun_interrupted: bool
     leases_expired: bool
@@ -96,6 +98,18 @@ def no_healthy_job_is_dead(history: History) -> Iterator[str]:
             continue
         if not (history.runs_at_most_once(job) and history.may_have_been_interrupted(job)):
             yield f"{job} is dead ({history.reasons[job.id]}) after {history.runs_of[job.id]}"
+
+
+def no_unstarted_job_is_dead(history: History) -> Iterator[str]:
+    if history.marked is None:
+        return
+    for id, reason in history.reasons.items():
+        job = history.jobs[id]
+        is_interrupted = reason in (INTERRUPTED_REASON, LEASE_EXPIRED_REASON)
+        if (
+            is_interrupted or (history.runs_at_most_once(job) and not job.children)
+        ) and id not in history.marked:
+            yield f"{job} is dead ({reason}), but was never marked as started"
 
 
 def a_single_attempt_runs_at_most_once(history: History) -> Iterator[str]:
@@ -208,6 +222,7 @@ def a_job_ends_with_its_latest_payload(history: History) -> Iterator[str]:
 CHECKS = (
     every_job_and_parent_ends,
     no_healthy_job_is_dead,
+    no_unstarted_job_is_dead,
     a_single_attempt_runs_at_most_once,
     a_job_is_charged_only_for_its_own_failures,
     final_states_match_what_happened,

@@ -37,6 +37,9 @@ class Service:
 
     If the command has ``--liveness``, it is killed when it does not answer a probe.
 
+    Args:
+        source: the folder from which it imports emq.
+
     Attributes:
         stops, kills: the number of graceful shutdowns, and of SIGKILLs.
         overruns: how often a shutdown ran out of time and left jobs to expire, as it may on a starved machine.
@@ -53,6 +56,7 @@ class Service:
         rng: random.Random,
         *,
         crashes: bool,
+        source: Path = ROOT,
     ) -> None:
         self.name = log.stem
         self.release = 0
@@ -63,7 +67,13 @@ class Service:
         self.overruns = 0
         self.problems: list[str] = []
         self._arguments = arguments
-        self._environment = {**os.environ, **environment, SERVICE_VARIABLE: self.name}
+        self._environment = {
+            **os.environ,
+            **environment,
+            SERVICE_VARIABLE: self.name,
+            "PYTHONPATH": str(ROOT),
+        }
+        self._source = source
         self._log = log
         self._rng = rng
         # A supervisor exits with 1 if a process crashes during the shutdown.
@@ -101,7 +111,7 @@ class Service:
         self._process = process = await asyncio.create_subprocess_exec(
             *(sys.executable, "-m", "emq", "work", "tests.faults.workers.app:handler", *self._arguments),
             *("--grace", grace, "--prefetch", prefetch),
-            cwd=ROOT,
+            cwd=self._source,
             env={**self._environment, releases.VARIABLE: str(self.release)},
             stdin=asyncio.subprocess.DEVNULL,
             stderr=asyncio.subprocess.PIPE,

@@ -14,9 +14,11 @@ from pathlib import Path
 
 import emq
 from emq.clock import now
+from emq.keys import Keyspace
 from emq.queue.views import State
 from emq.worker.settler import INTERRUPTED_REASON
 from emq.worker.triage import LEASE_EXPIRED_REASON
+from tests.compat.rolling.releases import NEW, OLD
 from tests.faults.workers import journal
 from tests.faults.workers.app import LEASE_VARIABLE, STUCK, Kind
 from tests.faults.workers.checks import ENDED, History, violations
@@ -38,6 +40,7 @@ class Round:
         restarts: the load lasts for this many restarts.
         abrupt: restart with SIGKILL, and before every other restart disconnect the workers for longer than a lease.
         healthy: every job succeeds, and none is cancelled.
+        mixed: the single process runs the previous release of emq, which does not mark starts.
     """
 
     seed: int
@@ -48,6 +51,7 @@ class Round:
     healthy: bool = False
     abrupt: bool = False
     rerun_interrupted: bool = False
+    mixed: bool = False
 
 
 @dataclass(frozen=True)
@@ -107,12 +111,14 @@ async def play(plan: Round, url: str, folder: Path, *, soak: ServerProcess | Non
             for queue in queues
             for letter in await conn.queue(queue).dead_letters.browse(len(load.jobs))
         }
+        marked = await _marked_as_started(conn, [load.jobs[id] for id in reasons])
     history = History(
         load.jobs,
         states,
         journal.read(path),
         plan.concurrency,
         reasons,
+        None if plan.mixed else marked,
         plan.attempts,
         plan.rerun_interrupted,
         leases_expired=plan.abrupt or not plan.healthy or any(service.overruns for service in services),
@@ -140,6 +146,7 @@ def _services(plan: Round, queues: list[str], url: str, journal_path: Path, *, s
             journal_path.with_name(f"{name}.log"),
             random.Random(f"{plan.seed} {name}"),
             crashes=not plan.healthy,
+            source=OLD.root if plan.mixed and name == "single" else NEW.root,
         )
         for name, more in (("single", []), ("supervised", supervisor))
     ]
@@ -176,6 +183,11 @@ async def _final_states(
     return states
 
 
+async def _marked_as_started(conn: emq.Connector, jobs: list[Job]) -> set[str]:
+    tokens = {job.id: await conn.command("HGET", Keyspace(job.queue).job(job.id), "started") for job in jobs}
+    return {id for id, token in tokens.items() if token is not None}
+
+
 def _totals(history: History, services: list[Service], outages: int) -> Counter[str]:
     jobs, runs = history.jobs.values(), history.runs
     expired = [id for id, reason in history.reasons.items() if reason == LEASE_EXPIRED_REASON]
@@ -187,7 +199,7 @@ def _totals(history: History, services: list[Service], outages: int) -> Counter[
                 reason == INTERRUPTED_REASON for reason in history.reasons.values()
             ),
             "jobs dead after an expired lease": len(expired),
-            "jobs dead after an expired lease, unstarted": sum(not history.runs_of[id] for id in expired),
+            "jobs dead between their mark and their call": sum(not history.runs_of[id] for id in expired),
             "jobs in lanes": sum(job.lane is not None for job in jobs),
             "jobs with keys": sum(job.key is not None for job in jobs),
             "parents": sum(bool(job.children) for job in jobs),

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.compat.rolling import releases
 from tests.faults.lengths import SEED, WHOLE
 from tests.faults.workers.rounds import Round, play
 
@@ -38,8 +39,13 @@ async def test_graceful_restarts_dead_letter_no_job_that_did_not_start(
 
 
 @pytest.mark.usefixtures("at_length")
-async def test_kills_and_outages_never_repeat_a_job_with_one_attempt(valkey_url: str, tmp_path: Path) -> None:
-    plan = replace(ONE_ATTEMPT, lease_s=1.5, abrupt=True)
+@pytest.mark.parametrize("mixed", [False, True], ids=["alone", "beside the previous release"])
+async def test_kills_and_outages_never_repeat_a_job_with_one_attempt(
+    valkey_url: str, tmp_path: Path, mixed: bool
+) -> None:
+    if mixed:
+        releases.require()
+    plan = replace(ONE_ATTEMPT, lease_s=1.5, abrupt=True, mixed=mixed)
 
     report = await play(plan, valkey_url, tmp_path)
 
