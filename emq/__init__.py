@@ -1,26 +1,22 @@
 """A job queue on Valkey or Redis with idempotent enqueueing, so that a batch is safe to resend.
 
-Define a task, enqueue a call, and run a worker:
+Define a task and enqueue a call:
 
-    import asyncio
     import emq
 
-    @emq.task(attempts=3)
-    async def send(to: str) -> str:
+    app = emq.App("redis://127.0.0.1:6379")
+
+    @app.task(queue="mail", attempts=3)
+    def send(to: str) -> str:
         return f"sent to {to}"
 
-    async def main() -> None:
-        async with emq.connect("redis://127.0.0.1:6379") as conn:
-            mail = conn.queue("mail")
-            handle = await send.enqueue(mail, "Ada")
-            await emq.Worker(mail, emq.tasks(send)).run(until_empty=True)
-            print(await handle.result())        # sent to Ada
+    if __name__ == "__main__":
+        handle = send.enqueue("Ada")        # in async code, await send.aenqueue("Ada")
+        print(handle.status())              # pending
 
-    asyncio.run(main())
+If that module is ``letters``, ``emq work letters:app`` runs the job. An application needs only the core API:
 
-An application needs only the core API:
-
-- Define tasks: `emq.task`, `emq.Task`, `emq.HeldJob`, `emq.from_thread`
+- Define tasks: `emq.App`, `emq.AppTask`, `emq.task`, `emq.Task`, `emq.HeldJob`, `emq.from_thread`
 - Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`
 - Connect: `emq.connect`, `emq.Connector`, `emq.Queue`, `emq.sync`
 - Follow a job: `emq.TaskHandle`, `emq.State`
@@ -110,7 +106,7 @@ if TYPE_CHECKING:
     from .queue.metrics import Metric
     from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
-    from .worker.tasks import SyncTaskHandle, Task, TaskHandle, from_thread, task, tasks
+    from .worker.tasks import App, AppTask, SyncTaskHandle, Task, TaskHandle, from_thread, task, tasks
 
 __version__ = "0.4.0"  # the Codemojex game reports this version too
 
@@ -118,6 +114,8 @@ __path__.append(os.path.join(__path__[0], "compat", "modules"))  # keeps earlier
 
 __all__ = [  # noqa: RUF022 (the API reference follows this order)
     # The core API, as in the docstring
+    "App",
+    "AppTask",
     "task",
     "Task",
     "HeldJob",
@@ -223,6 +221,8 @@ __all__ = [  # noqa: RUF022 (the API reference follows this order)
 _LAZY_IMPORTS = {
     "Admin": "queue.admin",
     "Ages": "queue.views",
+    "App": "worker.tasks",
+    "AppTask": "worker.tasks",
     "Child": "queue.flows",
     "DeadLetter": "queue.views",
     "DeadLetters": "queue.dead_letters",

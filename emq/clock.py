@@ -1,11 +1,31 @@
-"""The monotonic clock that leases are measured on."""
+"""The monotonic clocks of leases and of event loops."""
 
+import asyncio
+import contextlib
+import functools
 import time
+from collections.abc import Iterator
 
 # macOS has no CLOCK_BOOTTIME; its CLOCK_MONOTONIC keeps running while the machine sleeps.
 _CLOCK_ID: int | None = getattr(time, "CLOCK_BOOTTIME", getattr(time, "CLOCK_MONOTONIC", None))
+
+# The clock of `time.monotonic`, which freezegun replaces.
+_LOOP_CLOCK_ID: int | None = getattr(time, "CLOCK_UPTIME_RAW", getattr(time, "CLOCK_MONOTONIC", None))
 
 
 def now() -> float:
     """Return the time in seconds on a monotonic clock that, where possible, includes time spent suspended."""
     return time.monotonic() if _CLOCK_ID is None else time.clock_gettime(_CLOCK_ID)
+
+
+@contextlib.contextmanager
+def unfrozen(loop: asyncio.AbstractEventLoop) -> Iterator[None]:
+    """Keep a loop's timers running in the block, even while a test has stopped the clock with freezegun."""
+    if _LOOP_CLOCK_ID is None or not isinstance(loop, asyncio.BaseEventLoop) or "time" in vars(loop):
+        yield
+        return
+    vars(loop)["time"] = functools.partial(time.clock_gettime, _LOOP_CLOCK_ID)
+    try:
+        yield
+    finally:
+        del vars(loop)["time"]

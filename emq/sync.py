@@ -122,11 +122,15 @@ class _Blocking(Generic[Target]):
     def call(self, operation: Callable[[Target], Awaitable[T]]) -> T:
         """Run any async operation and return its result: ``mail.call(lambda queue: queue.admin.pause())``."""
         thread = self._producer.line()
+        return thread.run(self._run(thread, operation))
 
-        async def run() -> T:
-            return await operation(self._resolve(await self._producer.reached(thread)))
+    async def acall(self, operation: Callable[[Target], Awaitable[T]]) -> T:
+        """Like `call`, but await it on any event loop."""
+        thread = self._producer.line()
+        return await thread.arun(self._run(thread, operation))
 
-        return thread.run(run())
+    async def _run(self, thread: LoopThread, operation: Callable[[Target], Awaitable[T]]) -> T:
+        return await operation(self._resolve(await self._producer.reached(thread)))
 
 
 class _BlockingEnqueuer(_Blocking[Side], Generic[Side, Item]):

@@ -5,9 +5,11 @@ Enable it with ``pytest_plugins = ["emq.testing"]`` in the top-level conftest.py
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import math
-from collections.abc import AsyncIterator, Callable, Iterator
+import sys
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from dataclasses import fields, replace
 from typing import Any, TypeVar
 
@@ -25,6 +27,7 @@ except ImportError:
 
 from . import sync
 from .backoff import fixed
+from .clock import unfrozen
 from .connection import connector
 from .connection.connector import Connector, connect
 from .durations import Duration, to_ms
@@ -40,6 +43,7 @@ from .worker.handlers import BatchHandler, EachHandler
 from .worker.job import HeldJob, JobRecords
 from .worker.lease import Lease, now
 from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
+from .worker.tasks import App, tasks
 from .worker.tasks.handler import is_only_worker
 from .worker.worker import Worker
 
@@ -83,21 +87,26 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
 
         def test_signup(client, emq_worker):
             client.post("/signup", {"email": "ada@example.org"})
-            assert emq_worker("mail", handler).completed == 1
+            assert emq_worker(app).completed == 1
 
-    During the test, every `emq.sync.Producer` and every new `emq.connect` uses the test server, whatever URL it was
-    given. Async connectors that were already open, and other processes, are not redirected.
+    During the test, every `emq.App`, `emq.sync.Producer` and new `emq.connect` uses the test server, whatever URL it
+    was given. Async connectors that were already open, and other processes, are not redirected.
 
-    The function takes a queue's name or an `emq.sync.Queue`, followed by the other arguments of `run_until_empty`.
+    The function takes an app, whose queues it runs in turn, with ``options`` or ``skip_delays``. Or it takes a queue's
+    name or an `emq.sync.Queue`, followed by the other arguments of `run_until_empty`.
     """
     open_connector = connector.open_connector
 
     async def open_test_connector(_url: str, _wire: object, *args: Any, **kwargs: Any) -> Connector:
         return await open_connector(emq_server, "auto", *args, **kwargs)
 
-    def run(queue: str | sync.Queue, /, *args: Any, **kwargs: Any) -> WorkerStats:
+    def run(queue: App | str | sync.Queue, /, *args: Any, **kwargs: Any) -> WorkerStats:
         # The worker has its own producer, so that a task can make blocking calls to the application's.
         with sync.Producer(emq_server) as producer:
+            if isinstance(queue, App):
+                return producer.queue("default").call(
+                    lambda any_queue: _run_app(any_queue.conn, queue, **kwargs)
+                )
             test_queue = producer.queue(queue if isinstance(queue, str) else queue.name)
             return test_queue.call(lambda queue: run_until_empty(queue, *args, **kwargs))
 
@@ -107,6 +116,28 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
         sync._disconnect_all()
         yield run
     sync._disconnect_all()
+
+
+async def _run_app(
+    conn: Connector, app: App, *, options: WorkerOptions | None = None, skip_delays: bool | Duration = False
+) -> WorkerStats:
+    return await _run_queues([conn.queue(name) for name in app.queue_names], tasks(app), options, skip_delays)
+
+
+async def _run_queues(
+    queues: Sequence[Queue], handler: EachHandler, options: WorkerOptions | None, skip_delays: bool | Duration
+) -> WorkerStats:
+    """Call `run_until_empty` on each queue in turn, until none has a job. A task may enqueue in any of them."""
+    total = WorkerStats()
+    while True:
+        claimed_before = total.claimed
+        for queue in queues:
+            total = _sum_stats(
+                total, await run_until_empty(queue, handler, options=options, skip_delays=skip_delays)
+            )
+        if total.claimed == claimed_before or len(queues) == 1:
+            return total
+        skip_delays = skip_delays is True  # a duration is skipped only once
 
 
 async def run_until_empty(
@@ -133,7 +164,8 @@ async def run_until_empty(
     """
     token = is_only_worker.set(True)
     try:
-        return await _run_workers(queue, handler, batch=batch, options=options, skip_delays=skip_delays)
+        with unfrozen(asyncio.get_running_loop()) if "freezegun" in sys.modules else contextlib.nullcontext():
+            return await _run_workers(queue, handler, batch=batch, options=options, skip_delays=skip_delays)
     finally:
         is_only_worker.reset(token)
 

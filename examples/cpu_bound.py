@@ -8,19 +8,20 @@ from datetime import timedelta
 import emq
 from emq.errors import Died
 
+app = emq.App()
 
-@emq.task(process=True, timeout=timedelta(seconds=2), attempts=1)
+
+@app.task(queue="primes", process=True, timeout=timedelta(seconds=2), attempts=1)
 def count_primes(below: int) -> int:
     return sum(all(n % divisor for divisor in range(2, math.isqrt(n) + 1)) for n in range(2, below))
 
 
 async def main() -> None:
-    async with emq.connect(os.getenv("REDIS_URL", "redis://127.0.0.1:6379")) as conn:
-        queue = conn.queue("primes")
-        handles = {below: await count_primes.enqueue(queue, below) for below in (10**12, 10_000)}
+    async with emq.connect(app.url) as conn:
+        handles = {below: await count_primes.aenqueue(below) for below in (10**12, 10_000)}
 
         options = emq.WorkerOptions(concurrency=os.cpu_count())
-        await emq.Worker(queue, emq.tasks(count_primes), options=options).run(until_empty=True)
+        await emq.Worker(conn.queue("primes"), emq.tasks(app), options=options).run(until_empty=True)
 
         for below, handle in handles.items():
             try:

@@ -1,16 +1,17 @@
 """A FastAPI app whose task takes a pydantic model, uses a database pool and returns a typed result."""
 
-import asyncio
-import os
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from datetime import timedelta
 
-from fastapi import FastAPI, Request
+from fastapi import FastAPI
 from pydantic import BaseModel
 from sqlalchemy import Engine, create_engine, text
 
 import emq
+
+web = FastAPI()
+app = emq.App()
 
 
 class Order(BaseModel):
@@ -23,7 +24,7 @@ class Receipt(BaseModel):
     total_ordered: int
 
 
-@emq.task(attempts=3, timeout=timedelta(seconds=10))
+@app.task(queue="orders", attempts=3, timeout=timedelta(seconds=10))
 def place(job: emq.HeldJob, order: Order) -> Receipt:
     values = {"id": job.id, **order.model_dump()}  # with the job id as the key, a retry inserts nothing
     with job.state.begin() as db:
@@ -41,24 +42,7 @@ async def database_pool() -> AsyncIterator[Engine]:
     engine.dispose()
 
 
-@asynccontextmanager
-async def lifespan(app: FastAPI) -> AsyncIterator[dict[str, emq.Queue]]:
-    async with (
-        emq.connect(os.getenv("REDIS_URL", "redis://127.0.0.1:6379")) as conn,
-        asyncio.TaskGroup() as group,
-    ):
-        orders = conn.queue("orders")
-        worker = emq.Worker(orders, emq.tasks(place), options=emq.WorkerOptions(lifespan=database_pool))
-        group.create_task(worker.run())
-        yield {"orders": orders}
-        worker.stop()
-
-
-app = FastAPI(lifespan=lifespan)
-
-
-@app.post("/orders")
-async def create_order(order: Order, request: Request) -> Receipt:
-    orders: emq.Queue = request.state.orders
-    handle = await place.enqueue(orders, order)
+@web.post("/orders")
+async def create_order(order: Order) -> Receipt:
+    handle = await place.aenqueue(order)
     return await handle.result(timeout=timedelta(seconds=30))

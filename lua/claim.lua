@@ -5,6 +5,7 @@ Lanes are served round-robin. In its turn, a lane supplies as many jobs as its w
 concurrency limit. The source 'turn' claims a single turn of the lane at the head of the ring. When lanes and pending
 are both sources, each supplies half of the batch, rounded up for the one named first. If one has too few jobs, the
 other supplies more. In such a mixed claim, lanes supply at most 100 jobs, because claiming from them is slower.
+The source 'priority' serves lanes and pending in strict order instead; see shared/claim_ranked.lua.
 
 Each source stops before the job whose payload would take it over `bytes`, but always supplies its first job.
 
@@ -17,7 +18,7 @@ KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        4 base       string  emq:{q}:
 ARGV   1 lease      int     ms from now
        2 size       int     at most this many jobs, 1 to 1000
-       3 source     string  'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'
+       3 source     string  'pending', 'lanes', 'turn', 'lanes+pending', 'pending+lanes' or 'priority'
        4 review     int     1 if the caller runs suspects alone, so that expired leases can be excused; else 0
        5 bytes      int     at most this many bytes of payload from each source; 0 for no limit
        6 vacates    int     1 if the caller also reports the end of a cancelled job's handler (see vacate.lua); else 0
@@ -65,8 +66,8 @@ end
 if not bytes then
   return redis.error_reply('EMQARG bytes must be a whole number')
 end
-if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' then
-  return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'")
+if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' and source ~= 'priority' then
+  return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending', 'pending+lanes' or 'priority'")
 end
 local settings = redis.call('HGETALL', base .. 'meta') -- most queues have none
 for i = 1, #settings, 2 do
@@ -100,6 +101,11 @@ end
 local served, misses, deadline = {}, 0, digits(now + lease)
 if source == 'pending' or (mixed and redis.call('LLEN', ring) == 0) then
   misses = claim_pending(base, pending, active, deadline, size, served, new_budget(bytes))
+elseif source == 'priority' then
+  -- include: claim_lanes
+  -- include: claim_ranked
+
+  misses = claim_ranked(base, pending, ring, active, deadline, size, served, new_budget(bytes))
 else
   -- Included only in this branch: the server redefines a script's functions on every call, which slows small claims.
   -- include: claim_lanes

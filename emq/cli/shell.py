@@ -20,6 +20,7 @@ from rich.table import Table
 
 from ..connection.connector import Connector, open_connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
+from ..connection.urls import DEFAULT_URL as DEFAULT_URL
 from ..connection.urls import parse_url
 from ..errors import EmqError
 from ..escaping import SafeFormatter, printable
@@ -27,8 +28,6 @@ from ..ids import gate, group, is_valid
 from ..queue.batches import Progress
 
 T = TypeVar("T")
-
-DEFAULT_URL = "redis://127.0.0.1:6379"
 
 Queue = Annotated[str, typer.Argument(help="Queue name.", show_default=False)]
 Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="URL of the queue server.")]

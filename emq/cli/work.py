@@ -15,6 +15,7 @@ from ..connection.urls import parse_url
 from ..durations import to_ms
 from ..keys import Keyspace
 from ..worker.options import MAX_ATTEMPTS, MAX_DELAY_MS
+from .reloader import reload_on_changes
 from .runner.config import Config, start_worker_logging
 from .runner.group import Totals
 from .runner.liveness import serving_liveness
@@ -45,18 +46,23 @@ def _reject_overflow(value: float | None) -> float | None:
 
 
 def work(
+    context: typer.Context,
     handler: Annotated[
         str,
         typer.Argument(
             metavar="MODULE:HANDLER",
-            help="An async function, a task, or the result of emq.tasks().",
+            help="An emq.App, a task, the result of emq.tasks(), or an async function.",
             show_default=False,
         ),
     ],
     queues: Annotated[
-        list[str],
-        typer.Argument(metavar="QUEUE", help="Queue names. Each gets its own worker.", show_default=False),
-    ],
+        list[str] | None,
+        typer.Argument(
+            metavar="QUEUE",
+            help="Queue names. Each gets its own worker. The default is all the queues of an app.",
+            show_default=False,
+        ),
+    ] = None,
     url: Url = DEFAULT_URL,
     until_empty: Annotated[
         bool,
@@ -181,19 +187,33 @@ def work(
             show_default=False,
         ),
     ] = "",
+    keep_dead: Annotated[
+        float | None,
+        typer.Option(
+            min=0.001,
+            callback=_reject_overflow,
+            help="Seconds after which a dead letter is deleted. By default, dead letters are kept.",
+        ),
+    ] = None,
+    reload: Annotated[
+        bool,
+        typer.Option(
+            "--reload", help="Restart when a Python file changes. For development; needs watchfiles."
+        ),
+    ] = False,
 ) -> None:
-    """Run a handler on the jobs of one or more queues.
+    """Run an app's tasks, or a handler, on the jobs of one or more queues.
 
     SIGTERM or Ctrl-C starts a graceful shutdown. A second signal exits at once.
     """
-    for queue in queues:
+    for queue in queues or ():
         Keyspace(queue)  # reject an invalid name before waiting for the server
     parse_url(url)
     if max_jobs is not None:
         processes = processes or 1  # only a supervisor can replace a process
     config = Config(
         handler=handler,
-        queues=tuple(dict.fromkeys(queues)),
+        queues=tuple(dict.fromkeys(queues or ())),
         url=url,
         until_empty=until_empty,
         concurrency=concurrency,
@@ -213,7 +233,12 @@ def work(
         remember_ms=to_ms(remember, "--remember"),
         max_jobs=max_jobs,
         liveness=parse_host_and_port(liveness, "--liveness") if liveness else None,
+        keep_dead_ms=None if keep_dead is None else to_ms(keep_dead, "--keep-dead"),
+        has_url_flag=getattr(context.get_parameter_source("url"), "name", "") == "COMMANDLINE",
+        **(context.obj or {}),  # the settings that only `manage.py emq_worker` has
     )
+    if reload:
+        reload_on_changes([os.getcwd()])
     try:
         totals, has_failed = (
             (run_process(config), False) if processes is None else _supervise(config, processes)

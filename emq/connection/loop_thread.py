@@ -5,14 +5,16 @@ from __future__ import annotations
 import asyncio
 import atexit
 import concurrent.futures.thread  # noqa: F401 - name resolution needs it, and it cannot be imported at exit
+import contextlib
 import os
 import socket
 import threading
 from _thread import RLock  # gevent does not patch this lock, so code that holds it must not yield or block
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
 from typing import Any, TypeVar
 
-from ..errors import Closed, Uncertain
+from ..clock import unfrozen
+from ..errors import Closed, EmqError, Uncertain
 from . import greenlets
 from .connector import Connector
 
@@ -69,24 +71,52 @@ class LoopThread:
             Closed: the thread was closed before the call.
             Uncertain: the thread was closed during the call.
         """
+        if self._is_own_thread():
+            work.close()
+            raise EmqError(
+                "a blocking call inside queue.call() would wait for itself; await its async form instead"
+            )
         done_signal = greenlets.new_signal()
+        with self._running(work, done_signal.set) as result:
+            done_signal.wait()
+        return result()
+
+    async def arun(self, work: Coroutine[Any, Any, T]) -> T:
+        """Like :meth:`run`, for a caller on another event loop."""
+        loop, done = asyncio.get_running_loop(), asyncio.Event()
+
+        def wake_caller() -> None:
+            with contextlib.suppress(RuntimeError):  # the caller's loop is closed
+                loop.call_soon_threadsafe(done.set)
+
+        with self._running(work, wake_caller) as result:
+            await done.wait()
+        return result()
+
+    @contextlib.contextmanager
+    def _running(
+        self, work: Coroutine[Any, Any, T], on_done: Callable[[], object]
+    ) -> Iterator[Callable[[], T]]:
+        """Start ``work``, and yield a function that returns its result. An exception in the block cancels it."""
         tasks: list[asyncio.Task[T]] = []
 
         def start() -> None:
             tasks.append(self._loop.create_task(work))
-            tasks[0].add_done_callback(lambda _: done_signal.set())
+            tasks[0].add_done_callback(lambda _: on_done())
+
+        def result() -> T:
+            if tasks[0].cancelled():
+                raise Uncertain("the producer was closed before the reply arrived; retry with a new producer")
+            return tasks[0].result()
 
         if not self._call_soon(start):
             work.close()
             raise Closed(CLOSED_MESSAGE)
         try:
-            done_signal.wait()
+            yield result
         except BaseException:
             self._call_soon(lambda: tasks[0].cancel())
             raise
-        if tasks[0].cancelled():
-            raise Uncertain("the producer was closed before the reply arrived; retry with a new producer")
-        return tasks[0].result()
 
     def leave(self) -> None:
         """Start closing without waiting. The garbage collector may call this on any thread, including the loop's
@@ -105,6 +135,12 @@ class LoopThread:
             self._close_waiters.append(exit_signal)
         exit_signal.wait()
 
+    def _is_own_thread(self) -> bool:
+        try:
+            return asyncio.get_running_loop() is self._loop
+        except RuntimeError:
+            return False
+
     def _call_soon(self, callback: Callable[[], object]) -> bool:
         """Schedule a callback and return true. Once closing has begun, schedule nothing and return false."""
         with self._lock:
@@ -122,7 +158,8 @@ class LoopThread:
         finally:
             startup_lock.release()
         try:
-            self._loop.run_until_complete(self._serve())
+            with unfrozen(self._loop):
+                self._loop.run_until_complete(self._serve())
         finally:
             self._loop.close()
             greenlets.destroy_hub()

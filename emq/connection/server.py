@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Iterator
 from typing import Any
 
@@ -23,6 +24,8 @@ from .handshake import check_version
 from .redis_py import Parser, connection_options
 from .urls import Endpoint, Kind
 from .wire import ConnectionBroken, Wire
+
+_POLL_INTERVAL_S = 0.005
 
 
 class Server:
@@ -50,16 +53,37 @@ class Server:
     async def take(self) -> Wire:
         """Return an open, version-checked connection for exclusive use.
 
+        If the server allows no more clients, wait up to ``timeout_s`` for one of this pool's connections.
+
         Raises:
             Unreachable: none could be opened; nothing was sent.
             VersionMismatch: the server's queues use another protocol version.
         """
+        if wire := await self._take_idle():
+            return wire
+        try:
+            return await self._open()
+        except Unreachable as error:
+            if not _may_be_full(error):
+                raise
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(self._timeout_s):
+                    while self._connections:
+                        if wire := await self._take_idle():
+                            return wire
+                        await asyncio.sleep(_POLL_INTERVAL_S)
+            raise
+
+    async def _take_idle(self) -> Wire | None:
         while self._idle:
             wire = self._idle.pop()
             if not wire.dead:
                 return wire
             self.lost += 1
             await self._drop(wire.connection)
+        return None
+
+    async def _open(self) -> Wire:
         connection: AbstractConnection = self._pool.make_connection()  # type: ignore[no-untyped-call]
         self._connections.add(connection)
         try:
@@ -128,6 +152,12 @@ class Server:
             raise Unreachable(
                 f"{self.address} accepted a connection and dropped it: {error}. Nothing was sent."
             ) from error
+
+
+def _may_be_full(error: Unreachable) -> bool:
+    """A server at ``maxclients`` sends an error and closes the connection. The client may see only the reset."""
+    was_reset = any(isinstance(cause, ConnectionResetError | BrokenPipeError) for cause in _causes(error))
+    return was_reset or "max number of clients" in str(error)
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:

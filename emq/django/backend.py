@@ -6,28 +6,28 @@ import functools
 import json
 import os
 from collections.abc import Mapping, Sequence
-from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Any
 
 from django.utils import timezone
 from django.utils.crypto import constant_time_compare
 
+from ..connection.urls import DEFAULT_URL
 from ..durations import Duration
-from ..errors import EmqError, MalformedQueue, Uncertain
-from ..ids import mint
-from ..queue.jobs import Queue
+from ..errors import MalformedQueue
+from ..queue.validation import to_unix_ms
 from ..sync import Producer
-from ..worker.tasks import Task
+from ..worker.tasks.sender import SendOptions
+from ..worker.trace_context import with_trace
 from . import records
 from .calls import Call, ResultId, check_queue_name, to_json
 from .checks import check_backend
-from .declarations import check_arguments, declare, discover, find
+from .declarations import check_arguments, declare, discover, find, warn_if_in_script
 from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, signals
 from .handler import adapt
 from .isolation import is_testing, private_url
 from .results import TaskResult, build_result
 
-DEFAULT_URL = "redis://127.0.0.1:6379"
 DEFAULT_RESULT_TTL = timedelta(days=1)
 
 
@@ -43,7 +43,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
     supports_async_task = True
     supports_defer = True
     supports_get_result = True
-    supports_priority = False  # use separate queues and workers instead
+    supports_priority = True
 
     def __init__(self, alias: str, params: Mapping[str, Any]) -> None:
         super().__init__(alias, params)
@@ -79,17 +79,14 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         """
         self.validate_task(task)
         check_arguments(task, args, kwargs)
-        run_after = task.run_after
-        json_args, json_kwargs = json.loads(to_json([args, kwargs]))
-        call = Call(self.alias, json_args, json_kwargs, run_after and run_after.isoformat())
+        warn_if_in_script(task)
+        call, run_after = Call.of(task, self.alias, *json.loads(to_json([args, kwargs]))), task.run_after
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
-        job_task = adapt(find(task.module_path))
-        job_id = (
-            _producer(self.active_url)
-            .queue(task.queue_name)
-            .call(lambda queue: _send(queue, job_task, call, run_after))
-        )
+        payload = with_trace(adapt(find(task.module_path)).payload(call))
+        options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
+        queue = _producer(self.active_url).queue(task.queue_name)
+        job_id, _ = queue.call(lambda queue: options.send_with_retry(queue, payload))
         result = build_result(task, job_id, records.Record(task.module_path, call))
         signals.task_enqueued.send(type(self), task_result=result)
         return result
@@ -124,22 +121,6 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
     def check(self, **kwargs: Any) -> list[Any]:
         """Return the problems with the backend's settings. Django's system checks call this."""
         return [*super().check(**kwargs), *check_backend(self)]
-
-
-async def _send(queue: Queue, job_task: Task[..., ..., Any], call: Call, at: datetime | None) -> str:
-    """Enqueue a job and return its id. Django's caller cannot resend with the same id, so resend once here."""
-    job_id = mint("JOB")
-    sender = job_task.using(id=job_id, at=at)
-    try:
-        await sender.enqueue(queue, call)
-    except Uncertain:
-        try:
-            await sender.enqueue(queue, call)
-        except EmqError as error:
-            raise Uncertain(
-                f"job {job_id} may have been enqueued, and resending it failed: {error}"
-            ) from error
-    return job_id
 
 
 @functools.cache

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from django.utils.crypto import get_random_string
 
 from ..errors import MalformedQueue
-from ..ids import is_valid
+from ..ids import group, is_valid
 from ..keys import Keyspace
 from .framework import base, normalize_json
 
@@ -64,7 +64,8 @@ class Call:
     Attributes:
         backend: the alias in the ``TASKS`` setting.
         run_after: ``Task.run_after`` in ISO format.
-        secret: the last part of the result id.
+        secret: the last part of the result id. It ends with the priority, unless that is 0. A field of its own would
+            make the call unreadable to emq 0.3.0.
     """
 
     backend: str
@@ -73,9 +74,27 @@ class Call:
     run_after: str | None = None
     secret: str = field(default_factory=lambda: get_random_string(_SECRET_CHARS))
 
+    @classmethod
+    def of(cls, task: Any, backend: str, args: list[Any], kwargs: dict[str, Any]) -> Call:
+        """Return a new call of a Django task."""
+        suffix = f"_{task.priority - base.TASK_MIN_PRIORITY:03.0f}" if task.priority else ""
+        secret = get_random_string(_SECRET_CHARS - len(suffix)) + suffix
+        return cls(backend, args, kwargs, task.run_after and task.run_after.isoformat(), secret)
+
+    @property
+    def priority(self) -> int:
+        """``Task.priority``."""
+        _, separator, offset = self.secret.partition("_")
+        return int(offset) + int(base.TASK_MIN_PRIORITY) if separator else 0
+
+    @property
+    def lane(self) -> str | None:
+        """The lane that the job waits in. A job with the default priority has none."""
+        return group("PRI", self.priority) if self.priority else None
+
     def enqueued_task(self, declared: Any, queue: str) -> Any:
         """Return the declared task with the settings that it was enqueued with."""
         run_after = None if self.run_after is None else datetime.fromisoformat(self.run_after)
         return declared.using(
-            backend=self.backend, queue_name=queue, run_after=run_after, priority=base.DEFAULT_TASK_PRIORITY
+            backend=self.backend, queue_name=queue, run_after=run_after, priority=self.priority
         )

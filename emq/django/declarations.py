@@ -1,11 +1,13 @@
 """The tasks that a project declares, and their emq options.
 
-A job names its task by module path, but that path is only ever looked up here. It is never imported.
+A job names its task by module path. That module is imported only if its source declares the task.
 """
 
 from __future__ import annotations
 
+import functools
 import inspect
+import logging
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
@@ -23,8 +25,11 @@ from ..errors import MalformedArgument
 from ..queue.repeats import Repeat
 from ..worker.tasks import Task
 from .framework import base
+from .sources import declares_task
 
 T = TypeVar("T")
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 _declared: dict[str, Any] = {}
 
@@ -98,7 +103,27 @@ def declare(task: Any) -> None:
 
 def find(path: str) -> Any | None:
     """Return the declared task with this module path, if there is one."""
-    return _declared.get(path) or discover().get(path)
+    return _declared.get(path) or _import_task(path)
+
+
+@functools.lru_cache(maxsize=1_000)
+def _import_task(path: str) -> Any | None:
+    if path not in discover() and declares_task(path):
+        try:
+            import_module(path.rpartition(".")[0])
+        except (Exception, SystemExit):
+            log.exception("cannot import task %s", path, extra={"event_key": "emq.django.import_failed"})
+    return discover().get(path)
+
+
+def warn_if_in_script(task: Any) -> None:
+    """Warn that a task is defined in a script or shell. It can run only if that process also runs the worker."""
+    if task.func.__module__ == "__main__":
+        log.warning(
+            "workers in other processes cannot run task %s; move it to a module, such as an app's tasks.py",
+            task.module_path,
+            extra={"event_key": "emq.django.task_in_script"},
+        )
 
 
 def discover() -> dict[str, Any]:

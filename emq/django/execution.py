@@ -6,19 +6,22 @@ import asyncio
 import contextlib
 import inspect
 import json
+import logging
 import os
 import socket
 import time
 from collections.abc import Awaitable, Callable
+from contextvars import ContextVar
 from typing import Any, TypeAlias
 
 from asgiref.sync import sync_to_async
 
 from ..errors import EmqError, LeaseLost
-from ..results import Dead, Later, Result, described
+from ..escaping import printable
+from ..results import Again, Dead, Later, Result, described
 from ..worker.job import HeldJob
 from .calls import Call, to_json
-from .framework import base, signals
+from .framework import PACKAGE, base, signals
 from .progress import ProgressReporter
 from .records import Attempt, Error, Record, load
 from .results import TaskResult, build_result
@@ -26,6 +29,24 @@ from .results import TaskResult, build_result
 RELOAD_DELAY_MS = 1_000
 
 RunBlocking: TypeAlias = Callable[[Callable[[], object]], Awaitable[object]]
+
+_logged_error: ContextVar[BaseException | None] = ContextVar("emq_logged_error", default=None)
+"""The current task's exception, if the worker will log its traceback."""
+
+
+def _omit_repeated_traceback(record: logging.LogRecord) -> bool:
+    """Shorten the framework's own record of a failure. Its ``exc_info`` stays, for error mails and trackers."""
+    error = _logged_error.get()
+    if (
+        error is not None
+        and record.exc_info
+        and logging.getLogger("emq.worker").isEnabledFor(logging.WARNING)
+    ):
+        record.exc_text = printable(described(error))
+    return True
+
+
+logging.getLogger(PACKAGE).addFilter(_omit_repeated_traceback)
 
 
 class Execution:
@@ -121,6 +142,8 @@ class Execution:
         if isinstance(error, Later):  # postponing a job does not use an attempt
             record.attempts.pop()
             return
+        if not isinstance(error, Again | Dead):
+            _logged_error.set(error)
         cause = error.__cause__ if isinstance(error, _InvalidReturnValue) else None
         record.attempts[-1].error = Error.raised(cause or error)
         record.progress = self._progress.latest or record.progress

@@ -21,21 +21,21 @@ def _uses_backport() -> bool:
 
 
 IS_BACKPORT = _uses_backport()
-_PACKAGE = "django_tasks" if IS_BACKPORT else "django.tasks"
+PACKAGE = "django_tasks" if IS_BACKPORT else "django.tasks"
 
-if find_spec(_PACKAGE) is None:
+if find_spec(PACKAGE) is None:
     raise ImportError("emq.django needs Django 6, or Django 5.2 and a backport: pip install django-tasks")
 
-import_module(f"{_PACKAGE}.checks")  # registers them, so the backport need not be in INSTALLED_APPS
+import_module(f"{PACKAGE}.checks")  # registers them, so the backport need not be in INSTALLED_APPS
 
-base: Any = import_module(f"{_PACKAGE}.base")
-signals: Any = import_module(f"{_PACKAGE}.signals")
-task_backends: Any = import_module(_PACKAGE).task_backends
-BaseTaskBackend: Any = import_module(f"{_PACKAGE}.backends.base").BaseTaskBackend
+base: Any = import_module(f"{PACKAGE}.base")
+signals: Any = import_module(f"{PACKAGE}.signals")
+task_backends: Any = import_module(PACKAGE).task_backends
+BaseTaskBackend: Any = import_module(f"{PACKAGE}.backends.base").BaseTaskBackend
 normalize_json: Any = import_module(
     "django_tasks.utils" if IS_BACKPORT else "django.utils.json"
 ).normalize_json
 
-_exceptions = import_module(f"{_PACKAGE}.exceptions")
+_exceptions = import_module(f"{PACKAGE}.exceptions")
 InvalidTask: type[Exception] = _exceptions.InvalidTaskError if IS_BACKPORT else _exceptions.InvalidTask
 TaskResultDoesNotExist: type[Exception] = _exceptions.TaskResultDoesNotExist

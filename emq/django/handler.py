@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
 
-from ..results import Result
-from ..worker.handlers import EachHandler
+from ..queue.dead_letter_log import task_name
+from ..results import Claim, Result
 from ..worker.job import HeldJob
+from ..worker.policy import JobPolicy
 from ..worker.tasks import Task, tasks
 from ..worker.tasks.handler import cannot_run
 from ..worker.tasks.threads import run_in_thread
 from .calls import Call
-from .declarations import check_arguments, discover, options_of
+from .declarations import check_arguments, discover, find, options_of
 from .execution import Execution, RunBlocking
 from .framework import InvalidTask
 
@@ -22,9 +26,37 @@ DEFAULT_ATTEMPTS = 1
 """Django does not retry a task, so code written for it may not be safe to run twice."""
 
 
-def build_handler(run_blocking: RunBlocking = run_in_thread) -> EachHandler:
-    """Return a worker handler that runs the project's declared tasks."""
-    return tasks(*(adapt(declared, run_blocking) for declared in discover().values()))
+class Handler:
+    """A worker handler that runs the project's tasks, highest priority first.
+
+    Args:
+        run_blocking: runs a plain ``def`` task.
+        one_at_a_time: let the workers that share this handler take turns.
+    """
+
+    def __init__(self, run_blocking: RunBlocking = run_in_thread, *, one_at_a_time: bool = False) -> None:
+        self.claim_order: tuple[str] = ("priority",)
+        self.turn: asyncio.Lock | None = asyncio.Lock() if one_at_a_time else None
+        self.refusal_for: Callable[[Claim], object] = lambda claim: vars(self._tasks)["refusal_for"](claim)
+        self._run_blocking = run_blocking
+        self._load()
+
+    async def __call__(self, job: HeldJob) -> object:
+        return await self._tasks(job)
+
+    def job_policy(self, claim: Claim) -> JobPolicy | None:
+        """Return a job's options. The worker asks at each claim, so this first loads a task that it does not know."""
+        if (path := task_name(claim.payload)) is not None and path not in self._paths:
+            with ThreadPoolExecutor(1) as thread:  # Django refuses a module's queries on an event loop
+                if thread.submit(find, path).result() is not None:
+                    self._load()
+        policy_for: Callable[[Claim], JobPolicy | None] | None = vars(self._tasks).get("job_policy")
+        return policy_for(claim) if policy_for else None
+
+    def _load(self) -> None:
+        declared = discover()
+        self._paths = set(declared)
+        self._tasks = tasks(*(adapt(task, self._run_blocking) for task in declared.values()))
 
 
 @functools.cache

@@ -4,17 +4,35 @@ from __future__ import annotations
 
 import sys
 
+import django
 from django.core.exceptions import ImproperlyConfigured
 
 from ..errors import NoServer
 
 
 def is_testing() -> bool:
-    """Return whether Django's test environment is set up, as it is under ``manage.py test`` and pytest-django."""
+    """Return whether Django's test environment is set up, as it is under ``manage.py test`` and pytest-django.
+
+    Raises:
+        ImproperlyConfigured: this version of Django keeps that state elsewhere.
+    """
     # Django has no public flag. `mail.outbox` is not one: a site that uses the in-memory email backend has it too, and
     # its tasks would be lost.
     test_utils = sys.modules.get("django.test.utils")
-    return hasattr(getattr(test_utils, "_TestState", None), "saved_data")
+    if (
+        teardown := getattr(test_utils, "teardown_test_environment", None)
+    ) is None:  # not, or not yet, imported
+        return False
+    state = getattr(test_utils, "_TestState", None)
+    is_replaced = getattr(teardown, "__module__", None) != "django.test.utils" or hasattr(
+        teardown, "__wrapped__"
+    )
+    if state is None or not (is_replaced or "saved_data" in teardown.__code__.co_names):
+        raise ImproperlyConfigured(
+            f"emq cannot tell whether Django {django.__version__} is running tests, which must not use the configured "
+            "queue server. Upgrade emq, or use an earlier version of Django."
+        )
+    return hasattr(state, "saved_data")
 
 
 def private_url() -> str:

@@ -38,7 +38,7 @@ class Schedules:
         self.queue = queue
         self._prefix = f"django:{backend_alias}:"
         self._has_synced = False
-        self._declared: dict[str, tuple[str, str]] = {}
+        self._declared: dict[str, tuple[str, str, str | None]] = {}
         for path, task in discover().items():
             cron = options_of(task).cron
             if cron is None or (task.backend, task.queue_name) != (backend_alias, queue.name):
@@ -49,7 +49,8 @@ class Schedules:
                 raise MalformedArgument(
                     f"a task with a cron schedule must not require arguments; {error}"
                 ) from None
-            self._declared[self._prefix + path] = (cron, adapt(task).payload(Call(backend_alias)))
+            call = Call.of(task, backend_alias, [], {})
+            self._declared[self._prefix + path] = (cron, adapt(task).payload(call), call.lane)
 
     def sync(self) -> None:
         """Register and renew these schedules, and cancel those that no running worker declares."""
@@ -58,13 +59,13 @@ class Schedules:
         self.queue.call(self._cancel_undeclared)
 
     async def _register_declared(self, queue: Queue) -> None:
-        for name, (cron, payload) in self._declared.items():
+        for name, (cron, payload, lane) in self._declared.items():
             key, schedule = self._declaration_key(name), f"{cron} {settings.TIME_ZONE}"
             # If two versions disagree, the last to start wins. Taking turns would keep resetting the next due time.
             if self._has_synced and await queue.conn.command("GET", key) not in (None, schedule.encode()):
                 continue
             await queue.conn.command("SET", key, schedule, "EX", DECLARATION_TTL_S)
-            if await queue.repeats.cron(name, cron, payload, tz=settings.TIME_ZONE):
+            if await queue.repeats.cron(name, cron, payload, tz=settings.TIME_ZONE, group=lane):
                 log.info(
                     "scheduled %s in queue %s at %s",
                     name,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable
 from importlib.util import find_spec
 from typing import Any
@@ -16,7 +17,7 @@ from ..embedded.temporary import empty_process_server
 from ..worker.options import WorkerOptions
 from .backend import EmqBackend
 from .framework import task_backends
-from .handler import DEFAULT_ATTEMPTS, build_handler
+from .handler import DEFAULT_ATTEMPTS, Handler
 
 
 class RunTasksMixin:
@@ -43,9 +44,9 @@ def run_tasks(*, skip_delays: bool | Duration = False) -> None:
     """See `RunTasksMixin.run_tasks`."""
     if find_spec("pytest") is None:
         raise ImproperlyConfigured("run_tasks needs pytest, which emq's testing extra installs")
-    from ..testing import run_until_empty  # deferred: it imports pytest
+    from ..testing import _run_queues  # deferred: it imports pytest
 
-    handler = build_handler(_run_in_test_thread)
+    handler = Handler(_run_in_test_thread)
     options = WorkerOptions(concurrency=1, max_attempts=DEFAULT_ATTEMPTS, backoff=fixed(0))
     backends = [backend for backend in task_backends.all() if isinstance(backend, EmqBackend)]
     if not backends:
@@ -53,18 +54,9 @@ def run_tasks(*, skip_delays: bool | Duration = False) -> None:
     queues = sorted({(backend.active_url, name) for backend in backends for name in backend.queue_names()})
 
     async def drain() -> None:
-        # A task can enqueue into a queue that was already drained. Later passes skip no more time, unless all delays
-        # are skipped.
-        claimed, skip = 1, skip_delays
-        while claimed:
-            claimed = 0
-            for url, name in queues:
-                async with connect(url) as conn:
-                    stats = await run_until_empty(
-                        conn.queue(name), handler, options=options, skip_delays=skip
-                    )
-                claimed += stats.claimed
-            skip = skip is True
+        async with contextlib.AsyncExitStack() as stack:
+            conns = {url: await stack.enter_async_context(connect(url)) for url in dict(queues)}
+            await _run_queues([conns[url].queue(name) for url, name in queues], handler, options, skip_delays)
 
     async_to_sync(drain)()
 

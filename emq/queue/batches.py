@@ -196,7 +196,7 @@ def read_settlement(reply: Reply) -> Settlement | Refused:
     return Settlement.COMPLETED if reply == 1 else Settlement.GONE
 
 
-Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pending+lanes"]
+Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pending+lanes", "priority"]
 """The source argument of lua/claim.lua."""
 
 MAX_LANE_JOBS = 100
@@ -209,6 +209,7 @@ CLAIM_SLICE: Mapping[Source, int] = {
     "turn": 1_000,
     "lanes+pending": 200,
     "pending+lanes": 200,
+    "priority": MAX_LANE_JOBS,
 }
 """The maximum number of jobs per claim call, by source, so that other clients wait a few milliseconds at most."""
 

@@ -17,10 +17,16 @@ HEAD_BYTES = 2_000
 _find_task = re.compile(rb'^\{\s*"task"\s*:\s*"([^"]*)"', re.MULTILINE).search
 
 
+def task_name(payload: bytes) -> str | None:
+    """Return the name of the task that a payload calls, if any."""
+    match = _find_task(payload, 0, HEAD_BYTES)
+    return None if match is None else match[1].decode(errors="replace")
+
+
 def describe_job(id: str, payload: bytes) -> str:
     """Return a job's id, followed by the name of its task if it has one."""
-    match = _find_task(payload, 0, HEAD_BYTES)
-    return id if match is None else f"{id} (task {match[1].decode(errors='replace')})"
+    name = task_name(payload)
+    return id if name is None else f"{id} (task {name})"
 
 
 def log_dead_letter(queue: str, id: str, payload: bytes, reason: str) -> None:
@@ -30,7 +36,7 @@ def log_dead_letter(queue: str, id: str, payload: bytes, reason: str) -> None:
         describe_job(id, payload),
         queue,
         reason,
-        extra={"event_key": "emq.worker.dead_lettered"},
+        extra={"event_key": "emq.worker.dead_lettered", "job_id": id, "job_task": task_name(payload)},
     )
 
 

@@ -145,19 +145,24 @@ class DeadLetters:
 
         Source: lua/dead_purge.lua
         """
-        before_ms = to_unix_ms(before)
-        first = encode("JOB", max(0, before_ms - EPOCH_MS) << 22)[3:]
-        k, removed_count, cursor = self._keys, 0, ""
+        before_ms, removed_count, cursor = to_unix_ms(before), 0, b""
         while True:
-            args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE)
-            deleted_count, examined_count, last_id = await self._conn.run(
-                script("dead_purge"), (k.dead, k.base), args
-            )
-            removed_count, cursor = removed_count + int(deleted_count), last_id.decode()
+            cursor, deleted_count = await purge_page(self._conn, self._keys, before_ms, cursor)
+            removed_count += deleted_count
             if progress is not None:
                 progress(removed_count)
-            if examined_count < _PURGE_BATCH_SIZE:
+            if not cursor:
                 return removed_count
+
+
+async def purge_page(conn: Connector, keys: Keyspace, before_ms: int, cursor: bytes) -> tuple[bytes, int]:
+    """Purge one page of dead letters. Return the next cursor, empty at the end, and the number deleted."""
+    first = encode("JOB", max(0, before_ms - EPOCH_MS) << 22)[3:]
+    args = (max(0, before_ms), first, cursor, _PURGE_BATCH_SIZE)
+    deleted_count, examined_count, last_id = await conn.run(
+        script("dead_purge"), (keys.dead, keys.base), args
+    )
+    return b"" if examined_count < _PURGE_BATCH_SIZE else last_id, int(deleted_count)
 
 
 def _read_requeue_reply(reply: Reply) -> Requeued | Refused:

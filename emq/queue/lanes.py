@@ -40,6 +40,8 @@ MAX_WEIGHT = 1_000
 
 _RECOUNT_SCAN_COUNT = 5_000  # keys scanned in each step of a recount
 
+_SOURCES: dict[str, Source] = {"lanes": "lanes+pending", "pending": "pending+lanes", "priority": "priority"}
+
 Item = tuple[str, str, str | bytes]
 
 
@@ -303,7 +305,7 @@ class Lanes(QueueBase):
         size: int,
         *,
         lease_ms: Milliseconds = 30_000,
-        first: Literal["lanes", "pending"] = "lanes",
+        first: Literal["lanes", "pending", "priority"] = "lanes",
         review: bool = False,
         max_bytes: int | None = None,
         vacates: bool = False,
@@ -312,6 +314,8 @@ class Lanes(QueueBase):
         """Like :meth:`claim_any`, but also return the milliseconds until a rate limit allows a claim, or ``None``.
 
         Args:
+            first: with ``priority``, take the jobs of the lane ``emq.group("PRI", n)`` before those of any lower n,
+                from 100 to -100. All other jobs rank as 0.
             review: count an expired lease as an attempt only if the job ran alone in its process, and return jobs whose
                 leases expired as :class:`emq.results.Suspect` objects. The caller must :meth:`isolate` each suspect;
                 otherwise, a job that crashes its workers is retried forever.
@@ -324,13 +328,14 @@ class Lanes(QueueBase):
 
         Source: lua/claim.lua
         """
-        if first not in ("lanes", "pending"):
-            raise MalformedArgument(f"first must be 'lanes' or 'pending', not {first!r:.40}")
-        source: Source = "lanes+pending" if first == "lanes" else "pending+lanes"
+        if first not in tuple(_SOURCES):
+            raise MalformedArgument(
+                f"first must be 'lanes' or 'pending', or else 'priority', not {first!r:.40}"
+            )
         return await claim_from(
             self._conn,
             self._keys,
-            source,
+            _SOURCES[first],
             size,
             positive_ms(lease_ms, "lease_ms"),
             review or vacates or marks,

@@ -141,7 +141,7 @@ class Dispatcher:
         """How many jobs the worker may claim now."""
         prefetch = self._prefetch.calls(self.slots.size)
         free_calls = self.slots.free + len(self._starting_slots) - len(self._waiting_calls) + prefetch
-        # A worker that runs one job at a time confirms its outcomes before it claims, so the next job sees them counted.
+        # A worker with a single slot confirms its outcomes before it claims, so the next job sees them counted.
         is_serial = self.slots.size == self._jobs_per_call == 1
         max_unsettled = 1 if is_serial else 2 * (self.slots.size + prefetch) * self._jobs_per_call
         if (

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import signal
 import sys
+import threading
 import traceback
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
@@ -31,6 +33,9 @@ BatchHandler: TypeAlias = Callable[[Sequence[HeldJob]], Awaitable[object]]
 Outcomes: TypeAlias = dict[str, Outcome]
 Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awaitable[object]]
 """An ``async (job, call_next)`` function that wraps a handler. With a batch handler, it receives the list of jobs."""
+
+_WORKER_MODULES = ("emq.worker.", "emq.cli.", "emq.django.", "asyncio.threads", "concurrent.futures.thread")
+"""The modules through which a worker calls a task."""
 
 
 class _OutcomeReader:
@@ -160,13 +165,13 @@ def require_async(handler: object, name: str) -> None:
 def _outcome_for_error(
     error: BaseException, jobs: Sequence[HeldJob], delay_of: Callable[[HeldJob], int] | None = None
 ) -> Outcome:
-    """Return the outcome for a handler's exception. Re-raise KeyboardInterrupt or a cancellation of the task."""
+    """Return the outcome for a handler's exception. Re-raise a Ctrl-C or a cancellation of the task."""
     _strip_worker_frames(error)
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
         error.traceback = error.traceback or _format_traceback(error)
     if isinstance(error, Again | Later | Dead):
         return error
-    if isinstance(error, KeyboardInterrupt):
+    if isinstance(error, KeyboardInterrupt) and _may_be_ctrl_c():
         raise error
     if isinstance(error, asyncio.CancelledError):
         task = asyncio.current_task()
@@ -197,10 +202,16 @@ def _outcome_for_error(
     return Again(delay_ms, error=described(error), traceback=_format_traceback(error))
 
 
+def _may_be_ctrl_c() -> bool:
+    """Return whether SIGINT would raise KeyboardInterrupt here. `asyncio.run` and `emq work` handle it differently."""
+    is_main_thread = threading.current_thread() is threading.main_thread()
+    return is_main_thread and signal.getsignal(signal.SIGINT) is signal.default_int_handler
+
+
 def _strip_worker_frames(error: BaseException) -> None:
     """Remove the worker's own frames from the start of the traceback."""
     trace = error.__traceback__
-    while trace is not None and trace.tb_frame.f_globals.get("__name__", "").startswith("emq.worker."):
+    while trace is not None and trace.tb_frame.f_globals.get("__name__", "").startswith(_WORKER_MODULES):
         trace = trace.tb_next
     if trace is not None:  # if every frame is the worker's, keep the whole traceback
         error.__traceback__ = trace

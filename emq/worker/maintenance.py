@@ -15,6 +15,7 @@ from ..keys import Keyspace
 from ..queue.flow_sweep import sweep_page
 from ..queue.jobs import Queue
 from ..queue.lane_sweep import LaneSweep
+from .options import WorkerOptions
 
 BATCH_SIZE = 1_000
 
@@ -28,7 +29,7 @@ log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class _Sweep:
-    """A periodic scan for damage that another client has caused.
+    """A periodic scan, as for damage that another client has caused.
 
     Args:
         subject: what is scanned, for the log.
@@ -58,6 +59,13 @@ class _Sweep:
         return bool(problems and self._cursor)
 
 
+async def _purge_dead_letters(queue: Queue, keep_ms: int, cursor: bytes) -> tuple[bytes, int]:
+    from ..queue.dead_letters import purge_page  # deferred: most workers do not need it
+
+    keys = Keyspace(queue.name)
+    return await purge_page(queue.conn, keys, await queue.conn.clock(keys.base) - keep_ms, cursor)
+
+
 class Maintenance:
     """Requeues jobs with expired leases (reaping) and makes due jobs claimable (promotion), even in a busy worker.
 
@@ -70,7 +78,8 @@ class Maintenance:
 
     Args:
         queue: the queue, with its repeats.
-        beat_ms: the interval between ticks. It has 25% jitter, so that workers started together drift apart.
+        options: ``beat_ms`` is the interval between ticks. It has 25% jitter, so that workers started together drift
+            apart.
         outage: tracks failures and gives the delay before a retry.
         pause: waits for a number of seconds.
         wake_relay: called at each tick at which the queue's outboxes may have signals.
@@ -79,7 +88,7 @@ class Maintenance:
     def __init__(
         self,
         queue: Queue,
-        beat_ms: int,
+        options: WorkerOptions,
         outage: Outage,
         pause: Callable[[float], Awaitable[None]],
         wake_relay: Callable[[], None],
@@ -88,7 +97,7 @@ class Maintenance:
 
         self._jobs = queue.lanes
         self._repeats = queue.repeats
-        self._tick_s = beat_ms / 1000
+        self._tick_s = options.beat_ms / 1000
         self._outage = outage
         self._pause = pause
         self._wake_relay = wake_relay
@@ -107,10 +116,13 @@ class Maintenance:
         self._repeat_copies, self._next_copy_at = RepeatCopies(queue.conn, queue.name), -math.inf
         interval_s = SWEEP_INTERVAL_TICKS * self._tick_s
         parents = partial(sweep_page, queue.conn, keys)
-        self._sweeps = (
+        self._sweeps = [
             _Sweep(f"the waiting parents of {queue.name}", parents, interval_s),
             _Sweep(f"the ordered lanes of {queue.name}", LaneSweep(queue.conn, queue.name).page, interval_s),
-        )
+        ]
+        if options.keep_dead_ms is not None:
+            purge = partial(_purge_dead_letters, queue, options.keep_dead_ms)
+            self._sweeps.append(_Sweep(f"the dead letters of {queue.name}", purge, interval_s))
         self.reaped: int = 0
         self.promoted: int = 0
 

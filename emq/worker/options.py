@@ -98,6 +98,7 @@ class WorkerOptions:
             as many jobs as it expects to start within 20 ms, and releases any that have not started after 200 ms.
         rerun_interrupted: treat jobs with a single attempt like all others, so that they run again after a crash, an
             expired lease or a shutdown.
+        keep_dead_ms: delete the queue's dead letters this long after they died. By default, they are kept.
 
     Raises:
         MalformedArgument: an option is invalid.
@@ -116,6 +117,7 @@ class WorkerOptions:
     lifespan: Lifespan | None = None
     prefetch: int | None = None
     rerun_interrupted: bool = False
+    keep_dead_ms: int | None = None
 
     if TYPE_CHECKING:  # the arguments accept more types than the attributes hold
 
@@ -134,14 +136,16 @@ class WorkerOptions:
             lifespan: Lifespan | None = ...,
             prefetch: int | None = ...,
             rerun_interrupted: bool = ...,
+            keep_dead_ms: int | timedelta | None = ...,
         ) -> None: ...
 
     def __post_init__(self) -> None:
-        for name in ("lease_ms", "beat_ms", "grace_ms", "timeout_ms", "backoff"):
+        durations = ("lease_ms", "beat_ms", "grace_ms", "timeout_ms", "keep_dead_ms")
+        for name in (*durations, "backoff"):
             if isinstance(value := getattr(self, name), timedelta):
                 ms = as_ms(value, name)
                 object.__setattr__(self, name, fixed(ms) if name == "backoff" else ms)
-        for name in ("lease_ms", "batch", "concurrency", "beat_ms", "max_attempts", "grace_ms", "timeout_ms"):
+        for name in (*durations, "batch", "concurrency", "max_attempts"):
             value = getattr(self, name)
             if name in ("max_attempts", "timeout_ms") and callable(value):
                 continue

@@ -70,6 +70,11 @@ def _run_in_slot(slot: Slot, function: Callable[..., Any], *args: Any) -> Any:
         del _slot_by_thread_id[threading.get_ident()]
 
 
+def has_busy_threads() -> bool:
+    """Return whether a thread of this process is running a handler's code."""
+    return bool(_slot_by_thread_id)
+
+
 async def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
     """Apply a policy to the running job, if the worker could not find it at the claim. Return the job to use.
 

@@ -1,4 +1,4 @@
-"""Marks jobs as started on the server, so that a claim that is lost before then does not cost a job its only attempt."""
+"""Marks jobs as started on the server, so that losing a claim before then does not cost a job its only attempt."""
 
 from __future__ import annotations
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import logging
 import math
 import time
@@ -18,11 +19,12 @@ from ..connection.connector import Connector
 from ..durations import Milliseconds
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain
 from ..keys import Keyspace
+from ..loggers import enable_loggers
 from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
 from ..queue.validation import non_negative_ms
 from ..results import Claim
-from . import handlers, isolation
+from . import handlers, isolation, sentry
 from .cancellations import watch_cancellations
 from .completer import Completer, Release
 from .dispatcher import Dispatcher
@@ -43,8 +45,7 @@ KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
 """How long a stopping worker waits for the server to confirm its last releases."""
 
-ClaimSource: TypeAlias = Literal["lanes", "pending"]
-_OTHER_SOURCE: dict[ClaimSource, ClaimSource] = {"lanes": "pending", "pending": "lanes"}
+ClaimSource: TypeAlias = Literal["lanes", "pending", "priority"]
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -116,16 +117,15 @@ class Worker:
         self._outage = Outage(f"the worker of {queue.name}", log)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
         self._relay = Relay(queue, self._outage)
-        self._maintenance = Maintenance(
-            queue, self._options.beat_ms, self._outage, self._pause, self._relay.wake
-        )
+        self._maintenance = Maintenance(queue, self._options, self._outage, self._pause, self._relay.wake)
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._completer = Completer(self._jobs, self._outage, self._pause, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
+        middleware = [*sentry.middleware(), *options.middleware]
         if handler is not None and batch is None:
-            work, jobs_per_call = handlers.each(handler, options.middleware, policies.delay_of), 1
+            work, jobs_per_call = handlers.each(handler, middleware, policies.delay_of), 1
         elif batch is not None and handler is None:
-            work, jobs_per_call = handlers.batch(batch, options.middleware), self._options.batch
+            work, jobs_per_call = handlers.batch(batch, middleware), self._options.batch
         else:
             raise MalformedArgument(
                 "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
@@ -142,13 +142,16 @@ class Worker:
             self._records,
             policies,
         )
+        handler_attributes = getattr(handler, "__dict__", {})
         # A handler that owns resources, such as child processes, provides an `on_worker_stop` callback to free them.
-        self._handler_cleanup = getattr(handler, "__dict__", {}).get("on_worker_stop")
+        self._handler_cleanup = handler_attributes.get("on_worker_stop")
         self._has_started = False
         self._claim_reply_lost = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_at: float | None = None
-        self._first_source: ClaimSource = "lanes"
+        # A handler can replace the alternation of lanes and other jobs with a `claim_order` attribute.
+        claim_order: Sequence[ClaimSource] = handler_attributes.get("claim_order", ("lanes", "pending"))
+        self._first_sources = itertools.cycle(claim_order)
         self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
         self._helper_error: BaseException | None = None
         self._wait_future: asyncio.Future[bytes | None] | None = None
@@ -226,6 +229,7 @@ class Worker:
             self._ended.set()
 
     async def _serve(self, until_empty: bool) -> None:
+        enable_loggers()
         self._guard = guard = LoopGuard(
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
@@ -364,12 +368,11 @@ class Worker:
             # If a claim's reply is lost, its jobs are stuck until their leases expire. After a lost reply, therefore,
             # claim one job at a time until a claim succeeds.
             size = 1 if self._claim_reply_lost else capacity
-            first_source, self._first_source = self._first_source, _OTHER_SOURCE[self._first_source]
             self._claiming = asyncio.create_task(
                 self._jobs.claim_any_and_look(
                     size,
                     lease_ms=self._options.lease_ms,
-                    first=first_source,
+                    first=next(self._first_sources),
                     max_bytes=self._dispatcher.claim_bytes,
                     marks=True,
                 )

@@ -89,7 +89,7 @@ def test_worker_options_and_flags_match_the_docs() -> None:
     accepted = {name for option in command.params for name in option.opts if name.startswith("--")}
     documented = {name: evaluate(text) for name, text in defaults("working.md", "`WorkerOptions`", 2).items()}
     process_flags = {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
-    process_flags |= {"--remember", "--max-jobs", "--liveness"}
+    process_flags |= {"--remember", "--max-jobs", "--liveness", "--reload"}
     manual = "".join(page.read_text("utf-8") for page in DOCS.glob("*.md"))
 
     assert set(documented) == {field.name for field in fields(options)}

@@ -4,19 +4,18 @@ from __future__ import annotations
 
 import os
 import re
-import runpy
 import shlex
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
-from aiohttp.test_utils import TestClient, TestServer
 
 ROOT = Path(__file__).parents[2]
 PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "packaging").rglob("*.md")])
 BLOCK = re.compile(r"^```(python|sh|toml)\n(.*?)^```", re.DOTALL | re.MULTILINE)
 FILE = re.compile(r"# ([\w.]+)\n")
+PROGRAM = re.compile(r"import emq|^from letters import", re.MULTILINE)
 LINK = re.compile(r"\]\((?!https?://)([^)#]*)#?([^)]*)\)")
 HEADING = re.compile(r"^#+ (.+)$", re.MULTILINE)
 CITED_TEST = re.compile(r"`(tests/[a-z_/]+\.py)(?:::(\w+))?`")
@@ -42,7 +41,7 @@ class Reader:
         text = text.replace("redis://127.0.0.1:6379", self._url).replace('"mail"', repr(self._queue))
         if file := FILE.match(text):
             (self._folder / file[1]).write_text(text)
-        elif language == "python" and "import emq" in text:
+        elif language == "python" and PROGRAM.search(text):
             expected = re.findall(r"print\(.*\) +# (.+)$", text, re.MULTILINE)
             assert expected, "an example must show its output in comments"
             assert self._run("-c", text).splitlines()[: len(expected)] == expected
@@ -84,21 +83,7 @@ def test_no_python_block_of_the_emq_manual_is_skipped(page):
     for language, text in BLOCK.findall(page.read_text()):
         if language == "python" and page.name != "django.md":  # tests/examples runs the Django project
             assert "\nimport emq\n" in page.read_text()
-            assert FILE.match(text) or "import emq" in text
-
-
-async def test_documented_web_app_enqueues_a_burst(tmp_path, valkey_url, queue):
-    blocks = BLOCK.findall((ROOT / "docs/emq/producing.md").read_text())
-    for language, text in blocks:
-        if text.startswith("# app.py"):
-            Reader(tmp_path, valkey_url, queue).run_block(language, text)
-    app = runpy.run_path(str(tmp_path / "app.py"))["app"]
-
-    async with TestClient(TestServer(app)) as client:
-        answer = await client.post("/invitations", json=["Ada", "Bert"])
-
-        assert await answer.json() == ["enqueued", "enqueued"]
-        assert await (await client.post("/invitations", json=[])).json() == []
+            assert FILE.match(text) or PROGRAM.search(text)
 
 
 @pytest.mark.parametrize("page", PAGES, ids=_name)

@@ -85,9 +85,34 @@ def test_example_script_prints_its_result(shell: Shell, script: str, output: lis
     assert shell.run("-W", "error", EXAMPLES / script) == output
 
 
+def test_flask_under_gunicorn_enqueues_and_shows_the_result(shell: Shell) -> None:
+    with shell.serve(
+        "gunicorn", "flask_app:web", "--bind", "127.0.0.1:0", "--workers", "2", "--preload"
+    ) as client:
+        id = client.post("/letters", data={"to": "Ada"}).json()["id"]
+        shell.run("-m", "emq", "work", "flask_app:app", "--until-empty")
+
+        assert client.get(f"/letters/{id}").json() == {"status": "completed", "result": "sent to Ada"}
+
+
 def test_fastapi_returns_the_typed_result_of_a_task(shell: Shell) -> None:
-    with shell.serve("uvicorn", "fastapi_app:app", "--host", "127.0.0.1", "--port", "0") as client:
-        receipts = [client.post("/orders", json={"item": "tea", "quantity": n}).json() for n in (2, 3)]
+    command = [
+        sys.executable,
+        "-m",
+        "emq",
+        "work",
+        "fastapi_app:app",
+        "--lifespan",
+        "fastapi_app:database_pool",
+    ]
+    with subprocess.Popen(command, cwd=shell.folder, env=shell.env) as worker:
+        try:
+            with shell.serve("uvicorn", "fastapi_app:web", "--host", "127.0.0.1", "--port", "0") as client:
+                receipts = [
+                    client.post("/orders", json={"item": "tea", "quantity": n}).json() for n in (2, 3)
+                ]
+        finally:
+            worker.terminate()
 
     assert receipts == [{"item": "tea", "total_ordered": 2}, {"item": "tea", "total_ordered": 5}]
 
@@ -153,5 +178,5 @@ def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shop: Shell)
             assert '<progress max="100" value="0">' in client.post("/exports", follow_redirects=True).text
         addresses += [f"To: {form['email']}" for form in forms]
 
-    printed = shop.run("manage.py", "emq_worker", "--until-empty", "--concurrency", "1")
+    printed = shop.run("manage.py", "emq_worker", "--until-empty")
     assert sorted(line for line in printed if line.startswith("To: ")) == addresses

@@ -7,6 +7,7 @@ Each ``type: ignore`` marks a mistake that they must report: both fail on an ign
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from datetime import timedelta
 from typing import assert_type
 
@@ -100,3 +101,29 @@ def test_wrong_arguments_are_reported(valkey_url: str, queue: str) -> None:
         count.using(key="k").enqueue(jobs)  # type: ignore[call-overload]
     with pytest.raises(TypeError, match="too many"):
         attempt.job(held_job())  # type: ignore[call-arg]
+
+
+app = emq.App()
+
+
+@app.task
+def subtract(a: int, b: int = 1) -> int:
+    return a - b
+
+
+@app.task(queue="orders", attempts=3)
+async def triple(job: emq.HeldJob, order: Order) -> Order:
+    return Order(quantity=3 * order.quantity)
+
+
+async def test_the_tasks_of_an_app_keep_their_types(emq_worker: Callable[[emq.App], emq.WorkerStats]) -> None:
+    blocking = assert_type(subtract.using(key="k").enqueue(3, b=2), emq.SyncTaskHandle[int])
+    awaited = assert_type(await triple.aenqueue(Order(quantity=1)), emq.TaskHandle[Order])
+    emq_worker(app)
+
+    assert assert_type(subtract(3, 2), int) == assert_type(subtract.handle(blocking.id).result(), int)
+    assert assert_type(await triple.async_handle(awaited.id).result(), Order).quantity == 3
+    with pytest.raises(ValueError, match="must be int"):
+        subtract.enqueue("one")  # type: ignore[arg-type]
+    with pytest.raises(TypeError, match="missing"):
+        await triple.using(delay=1).aenqueue()  # type: ignore[call-arg]

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 from ...backoff import exponential, fixed
 from ...connection.connector import REMEMBER_MS
+from ...loggers import enable_loggers
 from ...worker.health import STUCK_AFTER_LEASES
 from ...worker.options import WorkerOptions
 from ..shell import start_logging
@@ -30,7 +31,7 @@ class Config:
     """The arguments of `emq work`. User code appears only as import paths, so a supervisor never imports it."""
 
     handler: str
-    queues: tuple[str, ...]
+    queues: tuple[str, ...]  # empty for all the queues of an app
     url: str = field(repr=False)
     until_empty: bool
     concurrency: int | None
@@ -52,6 +53,9 @@ class Config:
     max_jobs: int | None = None
     liveness: tuple[str, int] | None = None
     overlap: bool = False  # whether the supervisor can start a replacement while the process is still running
+    keep_dead_ms: int | None = None
+    has_url_flag: bool = True  # if not, an app's own URL applies
+    finish_single_attempts: bool = False  # whether the grace period begins only when such jobs have finished
 
     @property
     def heartbeat_s(self) -> float:
@@ -86,6 +90,7 @@ class Config:
             timeout_ms=self.timeout_ms,
             grace_ms=max(1, self.grace_ms),
             rerun_interrupted=self.rerun_interrupted,
+            keep_dead_ms=self.keep_dead_ms,
         )
 
 
@@ -93,5 +98,6 @@ def start_worker_logging(level: str | None, *, supervised: bool) -> None:
     """Log to stderr unless the application has configured logging. ``level`` applies in both cases."""
     process = " [%(process)d]" if supervised else ""
     start_logging(logging.INFO, f"%(asctime)s{process} %(levelname)s %(name)s: %(message)s")
+    enable_loggers()
     if level is not None:
         logging.getLogger().setLevel(level.upper())

@@ -23,16 +23,37 @@ class LoadError(EmqError):
 
 
 def load_handler(path: str) -> Any:
-    """Return the handler at ``MODULE:NAME``. A single task is wrapped in a handler."""
-    from ...worker.tasks import Task, tasks  # the other commands start faster without it
+    """Return the handler at ``MODULE:NAME``. An app or a single task is wrapped in a handler."""
+    from ...worker.tasks import App, tasks  # the other commands start faster without it
+    from ...worker.tasks.definition import BaseTask
 
     handler = _load(path, "the handler")
     try:
-        handler = tasks(handler) if isinstance(handler, Task) else handler
+        handler = tasks(handler) if isinstance(handler, App | BaseTask) else handler
         require_async(handler, path)
     except MalformedArgument as error:
         raise LoadError(str(error)) from error
     return handler
+
+
+def apply_app(config: Config) -> Config:
+    """Return the settings with the queues and the URL of the app that the command names, if it names one."""
+    from ...worker.tasks import App
+
+    if not isinstance(app := _load(config.handler, "the handler"), App):
+        if not config.queues:
+            raise LoadError(
+                f"{config.handler} is not an emq.App, so name a queue: emq work {config.handler} QUEUE"
+            )
+        return config
+    if not app.tasks:
+        raise LoadError(f"{config.handler} has no tasks; import the modules that define them in its module")
+    if unknown := set(config.queues) - set(app.queue_names):
+        raise LoadError(f"QUEUE must be one of {', '.join(app.queue_names)}, not {min(unknown)!r}")
+    if config.has_url_flag:
+        os.environ["REDIS_URL"] = config.url  # so that an app without a URL enqueues where it works
+    url = config.url if config.has_url_flag else app.url
+    return replace(config, queues=config.queues or tuple(app.queue_names), url=url)
 
 
 def load_options(config: Config) -> WorkerOptions:

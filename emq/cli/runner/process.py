@@ -5,30 +5,32 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-import threading
 from collections import Counter
 from collections.abc import AsyncIterator, Callable
 from dataclasses import replace
 from typing import Any
 
 from ...connection.connector import connect
-from ...connection.urls import parse_url
+from ...connection.urls import parse_url, small_pools
 from ...errors import EmqError
 from ...queue.jobs import Queue
 from ...results import described
 from ...worker.options import Lifespan, WorkerOptions
+from ...worker.slots import has_busy_threads
 from ...worker.worker import Worker
 from .config import Config, start_worker_logging
 from .group import Totals, WorkerGroup
 from .liveness import serving_liveness
-from .loading import load_handler, load_options
+from .loading import apply_app, load_handler, load_options
 from .retirement import Retirement
 from .shutdown import Shutdown, exit_now, restore_default_signals
+from .single_attempts import SingleAttempts
 from .watchdog import Watchdog
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
+@small_pools()
 def run_process(config: Config, report: Callable[..., object] = lambda **_: None) -> Totals | None:
     """Serve the queues in this process. Return the job counts, or ``None`` if it was stopped during startup.
 
@@ -42,7 +44,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
         EmqError: the server refused the connection, a port is in use, or the lifespan failed.
     """
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
-    handler, options = load_handler(config.handler), load_options(config)
+    handler, options, config = load_handler(config.handler), load_options(config), apply_app(config)
     start_worker_logging(config.log_level, supervised=config.supervised)
     shutdown = Shutdown(config.shutdown_s, escalate=not config.supervised)
     watchdog = Watchdog(config, report)
@@ -69,9 +71,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
 
 def _has_abandoned_work() -> bool:
     """Return whether the thread or task of a job is still alive. Python would wait for it at exit, perhaps forever."""
-    threads, tasks = threading.enumerate(), asyncio.all_tasks()
-    names = [*(thread.name for thread in threads), *(task.get_name() for task in tasks)]
-    return any(name.startswith(("emq-job", "emq-JOB")) for name in names)
+    return has_busy_threads() or any(task.get_name().startswith("emq-JOB") for task in asyncio.all_tasks())
 
 
 async def _serve(
@@ -113,6 +113,10 @@ async def _serve(
         retirement = Retirement(config, group, report, stop)
         await ports.enter_async_context(_metrics_server(config.metrics, group))
         async with _enter_lifespan(options.lifespan) as state:
+            if config.finish_single_attempts:
+                single_attempts = SingleAttempts(group.stop_claiming, stop)
+                options = replace(options, middleware=[single_attempts.count, *options.middleware])
+                shutdown.on_signal(single_attempts.stop, start_deadline=False)
             has_started = True
             report(ready=True)
             queues, server = ", ".join(config.queues), parse_url(config.url).display_url

@@ -9,11 +9,13 @@ import os
 import signal
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from types import FrameType
 from typing import NoReturn
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
+
+_DEADLINE_NAME = "emq-deadline"
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -35,11 +37,11 @@ class Shutdown:
         self._escalate = escalate
         self._pid = os.getpid()
         self._deadline = threading.Timer(min(within_s, threading.TIMEOUT_MAX), self._exit)
-        self._deadline.daemon = True
+        self._deadline.name, self._deadline.daemon = _DEADLINE_NAME, True
         self._deadline_started = False
 
-    def on_signal(self, stop: Callable[[], object]) -> None:
-        """Call ``stop`` on the running event loop when a signal arrives."""
+    def on_signal(self, stop: Callable[[], object], *, start_deadline: bool = True) -> None:
+        """Call ``stop`` on the running event loop when a signal arrives, and unless told not to, start the timer."""
         loop = asyncio.get_running_loop()
 
         def handle(signum: int, frame: FrameType | None) -> None:
@@ -50,7 +52,8 @@ class Shutdown:
             if is_forked_child:
                 os.kill(os.getpid(), signum)
                 return
-            self.start_deadline()
+            if start_deadline:
+                self.start_deadline()
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 loop.call_soon_threadsafe(stop)
 
@@ -71,6 +74,21 @@ class Shutdown:
             extra={"event_key": "emq.work.forced_exit"},
         )
         os._exit(self.exit_code)
+
+
+@contextlib.contextmanager
+def keeping_process() -> Iterator[None]:
+    """For a program that goes on after its worker: cancel the deadline, and restore its signal handlers."""
+    handlers = {signum: signal.getsignal(signum) or signal.SIG_DFL for signum in STOP_SIGNALS}
+    try:
+        yield
+    finally:
+        for thread in threading.enumerate():
+            if isinstance(thread, threading.Timer) and thread.name == _DEADLINE_NAME:
+                thread.cancel()
+        with contextlib.suppress(ValueError):  # only the main thread can handle signals
+            for signum, handler in handlers.items():
+                signal.signal(signum, handler)
 
 
 def exit_now(code: int) -> NoReturn:

@@ -111,8 +111,9 @@ class Supervisor:
             self._stopping.set()
             self._first_started.set()
             self._signal_all(signal.SIGTERM)
-            limit_s = self._config.shutdown_s + KILL_AFTER_S
-            asyncio.get_running_loop().call_later(limit_s, self._signal_all, signal.SIGKILL)
+            if not self._config.finish_single_attempts:
+                limit_s = self._config.shutdown_s + KILL_AFTER_S
+                asyncio.get_running_loop().call_later(limit_s, self._signal_all, signal.SIGKILL)
 
     def _signal_all(self, signum: int) -> None:
         for run in self._processes:
@@ -174,7 +175,7 @@ class Supervisor:
         try:
             await self._run_process(index, run)
             for queue, counts in (run.totals or {}).items():
-                self.totals[queue].update(counts)
+                self.totals.setdefault(queue, Counter()).update(counts)
             if self._stopping.is_set():
                 self._record_shutdown(run)
             elif run.code and run.replaceable.is_set():

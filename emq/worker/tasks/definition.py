@@ -15,7 +15,6 @@ from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...ids import mint
 from ...queue.jobs import Queue
-from ...queue.validation import to_unix_ms
 from ..job import HeldJob
 from ..trace_context import with_trace
 from .arguments import Arguments
@@ -34,8 +33,8 @@ EnqueueParams = ParamSpec("EnqueueParams")
 R = TypeVar("R")
 
 
-class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
-    """A function whose calls can be enqueued. Create one with `emq.task`, which documents the options.
+class BaseTask(Generic[CallParams, EnqueueParams, R]):
+    """A function whose calls can be encoded as jobs. Its subclasses differ in how they enqueue them.
 
     Attributes:
         function: the undecorated function.
@@ -71,10 +70,11 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
             raise MalformedArgument(
                 f"attempts must be a whole number of at least 1, not {short_repr(attempts)}"
             )
-        if isinstance(function, Task):  # the same function under another name, or with other options
+        if isinstance(function, BaseTask):  # the same function under another name, or with other options
             function = function.function
         functools.update_wrapper(self, function)
-        super().__init__(self.payload, self.decode_result, SendOptions())
+        self._task: BaseTask[..., EnqueueParams, R] = self  # a task is its own sender, without options
+        self._options = SendOptions()
         self.function: Callable[CallParams, Any] = function
         self.name: str = name or str(getattr(function, "__name__", type(function).__name__))
         self.attempts: int | None = attempts
@@ -100,44 +100,6 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
         with stand_in_loop():
             return call_checked(call, self.name)
 
-    def using(
-        self,
-        *,
-        delay: Duration | None = None,
-        at: datetime | None = None,
-        id: str | None = None,
-        key: str | None = None,
-        ttl: Duration | None = None,
-        debounce: Duration | None = None,
-        lane: str | None = None,
-    ) -> Sender[EnqueueParams, R]:
-        """Set options for an enqueue: ``await send.using(delay=timedelta(hours=1)).enqueue(queue, "Ada")``.
-
-        Args:
-            delay: run the job after this delay.
-            at: run the job at this time, which must include a time zone.
-            id: the job id, from ``emq.mint("JOB")``. Enqueueing the same id again does not create a second job.
-            key: a deduplication key, such as ``invoice:42``. Only one unfinished job can hold the key at a time.
-            ttl: hold the key for this duration, whether or not its job has finished.
-            debounce: run only the last call with this key, once this duration has passed without another call.
-            lane: the group whose lane the job waits in, from `emq.group`.
-
-        Raises:
-            MalformedArgument: an option is invalid, or ``key`` is combined with ``delay`` or ``at``.
-        """
-        if at is not None and not isinstance(at, datetime):
-            raise MalformedArgument(f"at must be a datetime with a time zone, not {at!r:.60}")
-        options = SendOptions(
-            id=id,
-            delay_ms=None if delay is None else to_ms(delay, "delay"),
-            at_ms=None if at is None else to_unix_ms(at),
-            key=key,
-            ttl_ms=None if ttl is None else to_ms(ttl, "ttl", allow_zero=False),
-            debounce_ms=None if debounce is None else to_ms(debounce, "debounce"),
-            lane=lane,
-        )
-        return Sender(self.payload, self.decode_result, options)
-
     def job(self, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> tuple[str, str]:
         """Return a call as a new ``(id, payload)`` pair, for ``enqueue_many`` and flows.
 
@@ -154,18 +116,6 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
                 an argument that would not round-trip.
         """
         return self.arguments.encode(args, kwargs)
-
-    @overload
-    def handle(self, queue: Queue, id: str) -> TaskHandle[R]: ...
-
-    @overload
-    def handle(self, queue: sync.Queue, id: str) -> SyncTaskHandle[R]: ...
-
-    def handle(self, queue: Queue | sync.Queue, id: str) -> TaskHandle[R] | SyncTaskHandle[R]:
-        """Return a handle for an existing job of this task. This does not contact the server."""
-        if isinstance(queue, Queue):
-            return TaskHandle(queue, id, self.decode_result)
-        return SyncTaskHandle(require_sync(queue), id, self.decode_result)
 
     def decode_result(self, stored: bytes) -> R:
         """Decode a stored result, such as a child's result that a flow's parent reads from ``job.children()``.
@@ -199,6 +149,49 @@ class Task(Sender[EnqueueParams, R], Generic[CallParams, EnqueueParams, R]):
     def returns(self) -> Returns:
         """The object that encodes and decodes the task's return value."""
         return Returns(self.function, self.name)
+
+
+class Task(BaseTask[CallParams, EnqueueParams, R], Sender[EnqueueParams, R]):
+    """A task that can be enqueued in any queue. Create one with `emq.task`, which documents the options."""
+
+    def using(
+        self,
+        *,
+        delay: Duration | None = None,
+        at: datetime | None = None,
+        id: str | None = None,
+        key: str | None = None,
+        ttl: Duration | None = None,
+        debounce: Duration | None = None,
+        lane: str | None = None,
+    ) -> Sender[EnqueueParams, R]:
+        """Set options for an enqueue: ``await send.using(delay=timedelta(hours=1)).enqueue(queue, "Ada")``.
+
+        Args:
+            delay: run the job after this delay.
+            at: run the job at this time, which must include a time zone.
+            id: the job id, from ``emq.mint("JOB")``. Enqueueing the same id again does not create a second job.
+            key: a deduplication key, such as ``invoice:42``. Only one unfinished job can hold the key at a time.
+            ttl: hold the key for this duration, whether or not its job has finished.
+            debounce: run only the last call with this key, once this duration has passed without another call.
+            lane: the group whose lane the job waits in, from `emq.group`.
+
+        Raises:
+            MalformedArgument: an option is invalid, or ``key`` is combined with ``delay`` or ``at``.
+        """
+        return Sender(self, SendOptions.parse(delay, at, id, key, ttl, debounce, lane))
+
+    @overload
+    def handle(self, queue: Queue, id: str) -> TaskHandle[R]: ...
+
+    @overload
+    def handle(self, queue: sync.Queue, id: str) -> SyncTaskHandle[R]: ...
+
+    def handle(self, queue: Queue | sync.Queue, id: str) -> TaskHandle[R] | SyncTaskHandle[R]:
+        """Return a handle for an existing job of this task. This does not contact the server."""
+        if isinstance(queue, Queue):
+            return TaskHandle(queue, id, self.decode_result)
+        return SyncTaskHandle(require_sync(queue), id, self.decode_result)
 
 
 class SyncTask(Task[CallParams, EnqueueParams, R]):

@@ -16,8 +16,9 @@ from ..handlers import EachHandler
 from ..job import HeldJob
 from ..policy import JobPolicy
 from ..slots import apply_policy
+from .app import App
 from .arguments import PAYLOAD_PREFIX, parse_payload
-from .definition import Task
+from .definition import BaseTask
 from .django_connections import with_fresh_connections
 from .processes import START_TIMEOUT_S, ProcessPool, locate
 from .returns import RefusedResult
@@ -36,9 +37,9 @@ def cannot_run(reason: str, wait_ms: int | timedelta = WAIT_FOR_WORKER) -> Again
 
 
 def tasks(
-    *known: Task[..., ..., Any] | ModuleType, wait_for_worker: Duration = WAIT_FOR_WORKER
+    *known: App | BaseTask[..., ..., Any] | ModuleType, wait_for_worker: Duration = WAIT_FOR_WORKER
 ) -> EachHandler:
-    """Return a worker handler that runs these tasks. Passing a module includes all the tasks in that module.
+    """Return a worker handler that runs these tasks. Passing an app or a module includes all of its tasks.
 
     A job that names an unknown task, or whose arguments do not match, waits without using up an attempt, because
     another worker may be able to run it. The problem is logged once, and is recorded as the job's last error.
@@ -52,7 +53,7 @@ def tasks(
             supported, or a child process could not import a task with ``process=True``.
     """
     wait_ms = to_ms(wait_for_worker, "wait_for_worker")
-    by_name: dict[str, Task[..., ..., Any]] = {}
+    by_name: dict[str, BaseTask[..., ..., Any]] = {}
     for known_task in _iter_tasks(known):
         if by_name.setdefault(known_task.name, known_task) is not known_task:
             raise MalformedArgument(
@@ -126,20 +127,22 @@ def tasks(
     return handle
 
 
-def _iter_tasks(items: Iterable[object]) -> Iterator[Task[..., ..., Any]]:
+def _iter_tasks(items: Iterable[object]) -> Iterator[BaseTask[..., ..., Any]]:
     for item in items:
-        if isinstance(item, Task):
+        if isinstance(item, BaseTask):
             yield item
+        elif isinstance(item, App):
+            yield from item.tasks.values()
         elif not isinstance(item, ModuleType):
             raise MalformedArgument(f"{item!r:.80} is not a task; decorate it with @emq.task")
         # Check type(value), because isinstance() would evaluate lazy proxies, such as Django's settings.
-        elif module_tasks := [value for value in vars(item).values() if issubclass(type(value), Task)]:
+        elif module_tasks := [value for value in vars(item).values() if issubclass(type(value), BaseTask)]:
             yield from module_tasks
         else:
             raise MalformedArgument(f"module {item.__name__} has no tasks")
 
 
-def _policy(task: Task[..., ..., Any]) -> JobPolicy:
+def _policy(task: BaseTask[..., ..., Any]) -> JobPolicy:
     timeout_ms = task.timeout_ms
     if timeout_ms is not None and task.process:
         timeout_ms += START_TIMEOUT_S * 1_000  # allow for startup; the process pool enforces the exact limit

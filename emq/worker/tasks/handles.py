@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Generic, TypeVar
 
 from ...durations import Duration, to_ms
 from ...keys import Keyspace
+from ...queue.jobs import Queue
 
 if TYPE_CHECKING:
     from ... import sync
-    from ...queue.jobs import Queue
     from ...queue.views import State
 
 R = TypeVar("R", covariant=True)
+T = TypeVar("T")
 
 
 class _Handle(Generic[R]):
@@ -34,22 +35,27 @@ class _Handle(Generic[R]):
 
 
 class TaskHandle(_Handle[R]):
-    """An enqueued call of a task, with its ``id``. Returned by `Task.enqueue` and `Task.handle`."""
+    """An enqueued call of a task, with its ``id``. Its methods are awaited."""
 
-    def __init__(self, queue: Queue, id: str, decode: Callable[[bytes], R], duplicate: bool = False) -> None:
+    def __init__(
+        self, queue: Queue | sync.Queue, id: str, decode: Callable[[bytes], R], duplicate: bool = False
+    ) -> None:
         super().__init__(id, decode, duplicate)
         self._queue = queue
 
+    def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> Awaitable[T]:
+        return operation(self._queue) if isinstance(self._queue, Queue) else self._queue.acall(operation)
+
     async def status(self) -> State:
         """Return the job's state. The state is ``ABSENT`` if the job finished more than ``remember_ms`` ago."""
-        return await self._queue.admin.state(self.id)
+        return await self._call(lambda queue: queue.admin.state(self.id))
 
     async def progress(self) -> str | None:
         """Return the text that the job last passed to ``job.progress``.
 
         Return ``None`` before the first report, and once the job has completed or been cancelled.
         """
-        return await _read_progress(self._queue, self.id)
+        return await self._call(lambda queue: _read_progress(queue, self.id))
 
     async def result(self, timeout: Duration | None = None) -> R:
         """Wait for the job to finish, and return the task's return value.
@@ -64,7 +70,8 @@ class TaskHandle(_Handle[R]):
             ResultError: the job completed, but its return value could not be stored or decoded.
             TimeoutError: the timeout expired. The job is not affected.
         """
-        return self._decode(await self._queue.result(self.id, within_s=_timeout_seconds(timeout)))
+        within_s = _timeout_seconds(timeout)
+        return self._decode(await self._call(lambda queue: queue.result(self.id, within_s=within_s)))
 
     async def cancel(self) -> None:
         """Cancel the job, whether it is waiting or running; see `emq.Queue.cancel`.
@@ -73,11 +80,11 @@ class TaskHandle(_Handle[R]):
             Gone: the job is unknown or already completed.
             WrongState: the job is a dead letter.
         """
-        await self._queue.cancel(self.id)
+        await self._call(lambda queue: queue.cancel(self.id))
 
 
 class SyncTaskHandle(_Handle[R]):
-    """A `TaskHandle` for an `emq.sync.Queue`. Its methods block."""
+    """A `TaskHandle` whose methods block."""
 
     def __init__(
         self, queue: sync.Queue, id: str, decode: Callable[[bytes], R], duplicate: bool = False

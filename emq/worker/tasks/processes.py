@@ -21,7 +21,7 @@ from ...errors import MalformedArgument, ProcessDied
 from ...results import Again
 from ..subprocesses import describe_exit
 from .child_protocol import LENGTH_PREFIX, Location, decode_reply, frame_message
-from .definition import Task
+from .definition import BaseTask
 
 START_TIMEOUT_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout."""
@@ -30,7 +30,7 @@ START_TIMEOUT_S = 60
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.worker.tasks.child import main; main()"
 
 
-def locate(task: Task[..., ..., Any]) -> Location:
+def locate(task: BaseTask[..., ..., Any]) -> Location:
     """Return where a child can import ``task``.
 
     Raises:
@@ -47,7 +47,7 @@ def locate(task: Task[..., ..., Any]) -> Location:
     module_attribute = getattr(module, attribute, None)
     if (
         module is not None
-        and (module_attribute.function if isinstance(module_attribute, Task) else module_attribute)
+        and (module_attribute.function if isinstance(module_attribute, BaseTask) else module_attribute)
         is function
     ):
         if module.__spec__ is not None:

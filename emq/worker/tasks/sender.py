@@ -2,19 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine
-from dataclasses import dataclass
+from collections.abc import Coroutine
+from dataclasses import dataclass, replace
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
-from ...errors import MalformedArgument, Uncertain
+from ...durations import Duration, to_ms
+from ...errors import EmqError, MalformedArgument, Uncertain
 from ...ids import is_valid, mint
 from ...queue.jobs import Queue
+from ...queue.validation import to_unix_ms
 from ...results import DUPLICATE
 from ..trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
+from .sync_calls import watched
 
 if TYPE_CHECKING:
     from ... import sync
+    from .definition import BaseTask
 
 EnqueueParams = ParamSpec("EnqueueParams")
 R = TypeVar("R")
@@ -50,6 +55,43 @@ class SendOptions:
                 "key cannot be used with delay or at; to delay a job with a key, use debounce"
             )
 
+    @classmethod
+    def parse(
+        cls,
+        delay: Duration | None,
+        at: datetime | None,
+        id: str | None,
+        key: str | None,
+        ttl: Duration | None,
+        debounce: Duration | None,
+        lane: str | None,
+    ) -> SendOptions:
+        """Convert the arguments of ``using``."""
+        if at is not None and not isinstance(at, datetime):
+            raise MalformedArgument(f"at must be a datetime with a time zone, not {at!r:.60}")
+        return cls(
+            id=id,
+            delay_ms=None if delay is None else to_ms(delay, "delay"),
+            at_ms=None if at is None else to_unix_ms(at),
+            key=key,
+            ttl_ms=None if ttl is None else to_ms(ttl, "ttl", allow_zero=False),
+            debounce_ms=None if debounce is None else to_ms(debounce, "debounce"),
+            lane=lane,
+        )
+
+    async def send_with_retry(self, queue: Queue, payload: str) -> tuple[str, bool]:
+        """Like `send`, but if the reply is lost, resend once with the same id."""
+        options = self if self.id else replace(self, id=mint("JOB"))
+        try:
+            return await options.send(queue, payload)
+        except Uncertain as first_error:
+            try:
+                id, duplicate = await options.send(queue, payload)
+            except EmqError as error:
+                first_error.add_note(f"Resending job {options.id} failed: {error}")
+                raise first_error from error
+        return id, duplicate and id != options.id  # it is no duplicate of its own first send
+
     async def send(self, queue: Queue, payload: str) -> tuple[str, bool]:
         """Enqueue a payload. Return the id of the job that will run, and whether that job already existed."""
         id = self.id or mint("JOB")
@@ -75,11 +117,8 @@ class SendOptions:
 class Sender(Generic[EnqueueParams, R]):
     """Enqueues calls of a task with a fixed set of options. Returned by `Task.using`."""
 
-    def __init__(
-        self, encode: Callable[EnqueueParams, str], decode: Callable[[bytes], R], options: SendOptions
-    ) -> None:
-        self._encode = encode
-        self._decode = decode
+    def __init__(self, task: BaseTask[..., EnqueueParams, R], options: SendOptions) -> None:
+        self._task = task
         self._options = options
 
     @overload
@@ -106,14 +145,15 @@ class Sender(Generic[EnqueueParams, R]):
             Uncertain: the job may have been enqueued. Retrying with the same ``id`` or ``key`` is safe.
         """
         if isinstance(queue, Queue):
-            return self._enqueue(queue, with_trace(self._encode(*args, **kwargs)))
-        sync_queue, payload = require_sync(queue), with_trace(self._encode(*args, **kwargs))
+            payload = with_trace(self._task.payload(*args, **kwargs))
+            return watched(lambda: self._enqueue(queue, payload), payload)
+        sync_queue, payload = require_sync(queue), with_trace(self._task.payload(*args, **kwargs))
         id, duplicate = sync_queue.call(lambda queue: self._options.send(queue, payload))
-        return SyncTaskHandle(sync_queue, id, self._decode, duplicate)
+        return SyncTaskHandle(sync_queue, id, self._task.decode_result, duplicate)
 
     async def _enqueue(self, queue: Queue, payload: str) -> TaskHandle[R]:
         id, duplicate = await self._options.send(queue, payload)
-        return TaskHandle(queue, id, self._decode, duplicate)
+        return TaskHandle(queue, id, self._task.decode_result, duplicate)
 
 
 def require_sync(queue: object) -> sync.Queue:

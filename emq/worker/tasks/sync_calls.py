@@ -1,57 +1,90 @@
-"""Calls the function of a plain ``def`` task, and fails if the function forgot to run one of emq's coroutines.
+"""Notices when blocking code enqueues a task on an async queue, and never runs the coroutine.
 
-In such a function, ``ship.enqueue(job.source)`` only creates a coroutine. Without `emq.from_thread`, nothing would be
-enqueued and the job would complete.
+There, ``ship.enqueue(job.source)`` only creates a coroutine. Nothing would be enqueued, and the caller would carry on.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
+import inspect
 import logging
 import threading
-import warnings
-from collections.abc import Callable, Iterator
+import weakref
+from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextvars import ContextVar
-from types import CoroutineType
 from typing import Any, TypeVar
 
+from ...loggers import enable_loggers
+from ...queue.dead_letter_log import task_name
 from ...results import Dead
+from ..lease import current_loop
 from .threads import worker_loop
 
 T = TypeVar("T")
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_BEST_EFFORT_CALLS = ("HeldJob.progress", "HeldJob.log")
-
-_dropped_calls: ContextVar[dict[str, None] | None] = ContextVar("emq_dropped_calls", default=None)
-"""While a task's function runs, the names of the coroutines that it has dropped, as an ordered set."""
+_enqueues: ContextVar[list[Coroutine[Any, Any, Any]] | None] = ContextVar("emq_enqueues", default=None)
+"""The coroutines that the current plain ``def`` task has created, without earlier ones that have started."""
 
 
-def call_checked(function: Callable[[], T], task_name: str) -> T:
-    """Call ``function`` in this thread, and return its result.
+def watched(send: Callable[[], Awaitable[T]], payload: str) -> Coroutine[Any, Any, T]:
+    """Return a coroutine that awaits ``send()``. If blocking code drops it, fail that code's job or log an error."""
+    report: weakref.finalize[..., Any] | None = None
+
+    async def enqueue() -> T:
+        if report is not None:
+            report.detach()
+        return await send()
+
+    coroutine = enqueue()
+    if current_loop() is not None:
+        return coroutine
+    if (enqueues := _enqueues.get()) is None:
+        report = weakref.finalize(coroutine, _log_dropped, payload)
+    else:
+        while enqueues and not _is_unstarted(enqueues[-1]):
+            del enqueues[-1]
+        enqueues.append(coroutine)
+    return coroutine
+
+
+def call_checked(function: Callable[[], T], name: str) -> T:
+    """Call the function of the plain ``def`` task ``name`` in this thread, and return its result.
 
     Raises:
-        Dead: it dropped one of emq's coroutines. A retry would do the same, and repeat the function's other work.
-            A dropped progress report or log line is only logged.
+        Dead: it dropped an enqueue. A retry would do the same, and repeat the function's other work.
     """
-    dropped_calls: dict[str, None] = {}
-    token = _dropped_calls.set(dropped_calls)
+    enqueues: list[Coroutine[Any, Any, Any]] = []
+    token = _enqueues.set(enqueues)
     try:
         value = function()
     finally:
-        _dropped_calls.reset(token)
-    for call in dropped_calls:
-        method = call.rpartition(".")[2].lstrip("_")
-        problem = (
-            f"task {task_name} called {method}() without running it, so the call had no effect; "
-            f"in a plain def task, wrap it: emq.from_thread({method}(...))"
+        _enqueues.reset(token)
+    # A coroutine that something else refers to may yet run, as after `asyncio.run_coroutine_threadsafe`.
+    unstarted = [weakref.ref(coroutine) for coroutine in enqueues if _is_unstarted(coroutine)]
+    enqueues.clear()
+    if any(reference() is None for reference in unstarted):
+        raise Dead(
+            f"task {name} called enqueue() without running it, so the call had no effect; "
+            "in a plain def task, wrap it: emq.from_thread(enqueue(...))"
         )
-        if call not in _BEST_EFFORT_CALLS:
-            raise Dead(problem)
-        log.error("%s", problem, extra={"event_key": "emq.tasks.call_dropped"})
     return value
+
+
+def _is_unstarted(coroutine: Coroutine[Any, Any, Any]) -> bool:
+    return inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED
+
+
+def _log_dropped(payload: str) -> None:
+    enable_loggers()
+    log.error(
+        "task %s was not enqueued: with an async queue, enqueue() returns a coroutine, and nothing ran it. "
+        "Await it in an async function, or declare the task with emq.App, whose enqueue() works in any thread",
+        task_name(payload.encode()),
+        extra={"event_key": "emq.tasks.call_dropped"},
+    )
 
 
 @contextlib.contextmanager
@@ -68,25 +101,3 @@ def stand_in_loop() -> Iterator[None]:
         loop.call_soon_threadsafe(loop.stop)
         thread.join()
         loop.close()
-
-
-def _watch_dropped_coroutines() -> None:
-    """Extend the function that CPython calls to warn that a coroutine "was never awaited".
-
-    The function is private, but the public route does not work: warning filters report each line only once, and
-    applications replace them. The warning itself is unchanged. On a Python without the function, only it remains.
-    """
-    warn = vars(warnings).get("_warn_unawaited_coroutine")
-    if warn is None:
-        return
-
-    def record_and_warn(coroutine: CoroutineType[Any, Any, Any]) -> None:
-        dropped_calls, frame = _dropped_calls.get(), coroutine.cr_frame
-        if dropped_calls is not None and frame and frame.f_globals.get("__name__", "").startswith("emq."):
-            dropped_calls[coroutine.__qualname__] = None
-        warn(coroutine)
-
-    vars(warnings)["_warn_unawaited_coroutine"] = record_and_warn
-
-
-_watch_dropped_coroutines()

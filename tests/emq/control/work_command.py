@@ -57,11 +57,11 @@ class Work:
         self.folder = folder
         self.environment = {**os.environ, "REDIS_URL": url}
         self.started: list[Running] = []
-        self._queue = queue
+        self.queues: tuple[str, ...] = (queue,)
 
     async def start(self, handler: str, *more: str) -> Running:
         process = await asyncio.create_subprocess_exec(
-            *(Path(sys.executable).with_name("emq"), "work", handler, self._queue, *more),
+            *(Path(sys.executable).with_name("emq"), "work", handler, *self.queues, *more),
             cwd=self.folder,
             env=self.environment,
             stdout=asyncio.subprocess.PIPE,

@@ -1,14 +1,19 @@
-"""A plain ``def`` task cannot silently drop one of emq's coroutines."""
+"""Blocking code cannot silently drop the coroutine of an enqueue."""
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
+import gc
+import warnings
 
 import pytest
+from fastapi import BackgroundTasks
 
 import emq
 from emq.errors import Died
-from emq.testing import held_job, run_until_empty
+from emq.testing import run_until_empty
+from tests.emq.runtime.conftest import until
 
 pytestmark = pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
 
@@ -17,49 +22,78 @@ pytestmark = pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
 async def ship() -> None: ...
 
 
-MISTAKES = [
-    ("enqueue", lambda job: ship.enqueue(job.source)),
-    ("enqueue", lambda job: ship.using(delay=1).enqueue(job.state)),
-    ("enqueue_many", lambda job: job.source.conn.queue("other").enqueue_many([ship.job()])),
-    ("enqueue", lambda job: job.source.lanes.enqueue(emq.group("USR", 7), *ship.job())),
-    ("cancel", lambda job: ship.handle(job.source, job.id).cancel()),
-    ("pause", lambda job: job.state.admin.pause()),
-    ("checkpoint", lambda job: job.checkpoint("half")),
-    ("send_until_landed", lambda job: emq.send_until_landed(job.source, [ship.job()])),
-]
-
-
 @emq.task
-def forgetful(job: emq.HeldJob, mistake: int | None) -> str:
-    if mistake is None:
-        emq.from_thread(ship.enqueue(job.source))
-        ship.enqueue(job.source).close()
-    else:
-        _kept_until_return = MISTAKES[mistake][1](job)
+def forgetful(job: emq.HeldJob, how: str) -> str:
+    match how:
+        case "dropped":
+            ship.enqueue(job.source)
+            emq.from_thread(ship.enqueue(job.source))
+        case "kept until the return":
+            _kept = ship.using(delay=1).enqueue(job.source)
+        case "closed":
+            ship.enqueue(job.source).close()
+        case "handed to the loop":
+            asyncio.run_coroutine_threadsafe(ship.enqueue(job.source), job.state)
+        case "collecting":
+            gc.collect()
     return "done"
 
 
-async def test_a_dropped_call_dead_letters_only_its_own_job_without_a_retry(jobs: emq.Queue) -> None:
-    handles = [await forgetful.enqueue(jobs, index) for index in range(len(MISTAKES))]
-    correct = await forgetful.enqueue(jobs, None)
-    options = emq.WorkerOptions(lifespan=lambda: contextlib.nullcontext(jobs))
-
-    stats = await run_until_empty(jobs, emq.tasks(forgetful, ship), options=options)
-
-    assert (stats.dead, stats.retried, stats.completed) == (len(MISTAKES), 0, 2)
-    assert await correct.result() == "done"
-    for handle, (method, _) in zip(handles, MISTAKES, strict=True):
-        with pytest.raises(Died, match=rf"emq\.from_thread\({method}\("):
-            await handle.result()
+async def run(jobs: emq.Queue, *tasks: emq.Task) -> emq.WorkerStats:
+    options = emq.WorkerOptions(
+        concurrency=1, lifespan=lambda: contextlib.nullcontext(asyncio.get_running_loop())
+    )
+    return await run_until_empty(jobs, emq.tasks(forgetful, ship, *tasks), options=options)
 
 
-def test_a_dropped_progress_report_is_logged_once_and_does_not_fail_the_task(caplog) -> None:
+@pytest.mark.parametrize("how", ["dropped", "kept until the return"])
+async def test_a_dropped_enqueue_dead_letters_its_job_without_a_retry(jobs: emq.Queue, how: str) -> None:
+    handle = await forgetful.enqueue(jobs, how)
+
+    assert (await run(jobs)).retried == 0
+    with pytest.raises(Died, match=r"emq\.from_thread\(enqueue\("):
+        await handle.result()
+
+
+@pytest.mark.parametrize("how", ["closed", "handed to the loop"])
+async def test_an_enqueue_that_is_not_dropped_does_not_fail_its_job(jobs: emq.Queue, how: str) -> None:
+    handle = await forgetful.enqueue(jobs, how)
+    await run(jobs)
+
+    assert await handle.result() == "done"
+
+
+@pytest.mark.slow
+async def test_collecting_the_garbage_of_another_job_does_not_fail_a_job(jobs: emq.Queue) -> None:
     @emq.task
-    def count(job: emq.HeldJob) -> str:
-        for number in range(3):
-            job.progress(number)
-        return "done"
+    async def careless(job: emq.HeldJob) -> None:
+        cycle = [ship.enqueue(job.source)]
+        cycle.append(cycle)
 
-    with pytest.warns(RuntimeWarning, match="never awaited"):
-        assert count(held_job()) == "done"
-    assert [record.event_key for record in caplog.records] == ["emq.tasks.call_dropped"]
+    await careless.enqueue(jobs)
+    handle = await forgetful.enqueue(jobs, "collecting")
+    gc.disable()
+    try:
+        await run(jobs, careless)
+    finally:
+        gc.enable()
+
+    assert await handle.result() == "done"
+
+
+async def test_an_enqueue_that_another_thread_drops_is_logged_with_the_cure(jobs: emq.Queue, caplog) -> None:
+    loop, background = asyncio.get_running_loop(), BackgroundTasks()
+    background.add_task(lambda: asyncio.run_coroutine_threadsafe(ship.enqueue(jobs), loop).result())
+    background.add_task(ship.enqueue, jobs)
+
+    await background()
+    await until(lambda: bool(caplog.records), 5)
+
+    (record,) = caplog.records
+    assert (record.levelname, (await jobs.counts()).pending) == ("ERROR", 1)
+    assert "task ship was not enqueued" in record.getMessage()
+    assert "emq.App" in record.getMessage()
+
+
+def test_the_warnings_module_is_left_alone() -> None:
+    assert warnings._warn_unawaited_coroutine.__module__ in ("warnings", "_py_warnings")

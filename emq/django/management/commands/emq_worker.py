@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
+import logging
 import os
 import threading
 from argparse import ArgumentParser
@@ -10,11 +12,15 @@ from collections.abc import Iterator
 from typing import Any
 
 import typer
+from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.core.management.base import BaseCommand, CommandError
+from django.db import connection
 from typer.main import get_command
 
+from ....cli.reloader import reload_on_changes
 from ....cli.runner.config import start_worker_logging
+from ....cli.runner.shutdown import keeping_process
 from ....cli.work import work
 from ....durations import to_ms
 from ....errors import EmqError
@@ -24,14 +30,29 @@ from ...handler import DEFAULT_ATTEMPTS
 from ...schedules import keeping_schedules
 
 HANDLER = "emq.django.entrypoint:handler"
+SERIAL_HANDLER = "emq.django.entrypoint:serial_handler"
 
 _OMITTED_FLAGS = {"--url", "--remember", "--batch"}  # the first two are settings, and a task takes one job
+
+_OWN_DEFAULTS = {
+    "concurrency": " The default is 16, or with SQLite one task at a time across all queues.",
+    "grace": " By default, the worker waits for tasks with a single attempt, and then 7 seconds for the others.",
+}
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class Command(BaseCommand):  # type: ignore[misc]
     """Its flags are those of `emq work`, which parses and validates their values."""
 
     help = "Run the project's tasks and their schedules. SIGTERM or Ctrl-C starts a graceful shutdown."
+
+    _is_own_process = False
+
+    def run_from_argv(self, argv: list[str]) -> None:
+        """Run from the command line. Unlike the caller of ``call_command``, the process then ends with the worker."""
+        self._is_own_process = True
+        super().run_from_argv(argv)
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         """Add the queue names, the backend and the flags of `emq work`."""
@@ -45,7 +66,8 @@ class Command(BaseCommand):  # type: ignore[misc]
             kind: dict[str, Any] = {"action": "store_true"}
             if not flag.is_flag:
                 kind = {"action": "append" if flag.multiple else "store", "metavar": flag.metavar}
-            parser.add_argument(*flag.opts, dest=flag.name, help=flag.help.replace("%", "%%"), **kind)
+            text = flag.help.replace("%", "%%") + _OWN_DEFAULTS.get(flag.name, "")
+            parser.add_argument(*flag.opts, dest=flag.name, help=text, **kind)
         parser.set_defaults(attempts=DEFAULT_ATTEMPTS)
 
     def handle(self, *, queues: list[str], backend: str, **options: Any) -> None:
@@ -61,13 +83,31 @@ class Command(BaseCommand):  # type: ignore[misc]
             options["processes"] = (
                 1  # otherwise one hung task would end the worker, and could fail healthy ones
             )
+        # SQLite has one writer at a time, and fails a transaction that must wait after it has read.
+        is_serial = options["concurrency"] is None and connection.vendor == "sqlite"
+        must_finish = options["grace"] is None and not options["rerun_interrupted"]
         try:
             url = emq_backend.active_url
             remember_s = to_ms(emq_backend.result_ttl, "RESULT_TTL") / 1_000
-            words = [f"--url={url}", f"--remember={remember_s}", *_flag_words(options)]
-            context = _work_command().make_context("emq_worker", [*words, "--", HANDLER, *queues])
+            flags = options | {"reload": False} | ({"concurrency": 1} if is_serial else {})
+            words = [f"--url={url}", f"--remember={remember_s}", *_flag_words(flags)]
+            words += ["--", SERIAL_HANDLER if is_serial else HANDLER, *queues]
+            context = _work_command().make_context(
+                "emq_worker", words, obj={"finish_single_attempts": must_finish}
+            )
             start_worker_logging(context.params["log_level"], supervised=options["processes"] is not None)
-            with context, keeping_schedules(url, queues, backend):
+            if options["reload"]:
+                reload_on_changes([str(getattr(settings, "BASE_DIR", os.getcwd()))])
+            if is_serial:
+                log.info(
+                    "running one task at a time, because the database is SQLite; --concurrency overrides this",
+                    extra={"event_key": "emq.django.one_at_a_time"},
+                )
+            with (
+                contextlib.nullcontext() if self._is_own_process else keeping_process(),
+                context,
+                keeping_schedules(url, queues, backend),
+            ):
                 _work_command().invoke(context)
         except typer.Exit as exit:
             raise SystemExit(exit.exit_code) from None

@@ -1,6 +1,7 @@
 """The backend against the contract of Django's Tasks framework. tests/emq/django/test_project.py runs this file."""
 
 import json
+import os
 import sys
 import time
 from datetime import datetime, timedelta
@@ -15,11 +16,12 @@ from django.core import checks
 from django.core.management import CommandError, call_command
 from django.db import connection
 from django.utils import timezone
+from freezegun import freeze_time
 
 import emq
 from emq.django import EmqBackend, options, report_progress
 from emq.django.declarations import Options
-from emq.django.handler import build_handler
+from emq.django.handler import Handler
 from emq.django.schedules import Schedules, keeping_schedules
 from emq.errors import Died, MalformedArgument
 from emq.worker.tasks.django_connections import fresh_connections
@@ -214,7 +216,7 @@ def test_a_deferred_task_waits_until_run_after(use_tz, run_tasks, settings):
 
 def test_unsupported_and_invalid_calls_enqueue_nothing(run_tasks, producer):
     for changes in [
-        {"priority": 1},
+        {"priority": 101},
         {"queue_name": "unlisted"},
         {"run_after": datetime(2030, 1, 1)},
         {"backend": "other", "queue_name": "q" * 33},
@@ -289,13 +291,91 @@ def test_a_job_that_this_worker_cannot_run_waits_uncharged_but_fails_in_run_task
     payload = json.dumps({"task": path, "arguments": {"call": call}})
     queue.enqueue(id, payload)
 
-    queue.call(lambda queue: emq.Worker(queue, build_handler()).run(until_empty=True))
+    queue.call(lambda queue: emq.Worker(queue, Handler()).run(until_empty=True))
     assert (queue.status(id), sent) == ("scheduled", [])
 
     queue.enqueue(id := emq.mint("JOB"), payload)
     run_tasks()
     assert queue.status(id) == "dead"
     assert "this" not in sys.modules
+
+
+def test_tasks_start_by_priority_and_then_in_order(run_tasks):
+    results = [tasks.add.using(priority=priority).enqueue(1) for priority in (-100, 0, -1, 0, 100, 10)]
+    results.append(tasks.urgent.enqueue())
+    started = []
+
+    def receive(task_result, **_):
+        started.append((task_result.id, task_result.task.priority))
+
+    signals.task_started.connect(receive)
+    run_tasks()
+    signals.task_started.disconnect(receive)
+
+    expected = sorted(results, key=lambda result: -result.task.priority)
+    assert started == [(result.id, result.task.priority) for result in expected]
+    assert [default_task_backend.get_result(id).task.priority for id, _ in started] == [
+        100,
+        10,
+        10,
+        0,
+        0,
+        -1,
+        -100,
+    ]
+
+
+def test_a_deferred_or_scheduled_task_keeps_its_priority(run_tasks, producer, monkeypatch):
+    monkeypatch.setattr(tasks.urgent.func, "emq_options", Options(cron="0 4 * * *"), raising=False)
+    queue = producer.queue("default")
+    result = tasks.urgent.using(run_after=timezone.now() + timedelta(hours=1)).enqueue()
+    Schedules(queue, "default").sync()
+
+    lane = queue.call(
+        lambda queue: queue.conn.command("HGET", f"emq:{{default}}:job:{job_id(result)}", "group")
+    )
+    assert [repeat.group for repeat in queue.repeats.browse()] == [lane.decode()] == [emq.group("PRI", 10)]
+
+
+@pytest.mark.parametrize(
+    ("source", "age_s", "runs"),
+    [
+        ("from demo.framework import task\n@task\ndef export(): return 7", 3_600, True),
+        ("from demo.framework import task\n@task\ndef export(): return 7", 0, False),
+        ("from demo.framework import task\n@task\ndef other(): ...\ndef export(): ...", 3_600, False),
+    ],
+    ids=["declared", "deployed later", "not a task"],
+)
+def test_a_worker_imports_a_module_only_if_it_declares_the_jobs_task(
+    source, age_s, runs, run_tasks, producer, tmp_path, monkeypatch
+):
+    package = f"package_{emq.mint('JOB')}"
+    (tmp_path / package).mkdir()
+    (tmp_path / package / "__init__.py").touch()
+    (file := tmp_path / package / "jobs.py").write_text(source)
+    os.utime(file, (time.time() - age_s,) * 2)
+    monkeypatch.syspath_prepend(tmp_path)
+    queue, id = producer.queue("default"), emq.mint("JOB")
+    queue.enqueue(
+        id, json.dumps({"task": f"{package}.jobs.export", "arguments": {"call": {"backend": "default"}}})
+    )
+
+    run_tasks()
+
+    assert (queue.status(id), package in sys.modules) == ("completed" if runs else "dead", runs)
+
+
+@pytest.mark.parametrize("fail", [tasks.fail, tasks.fail_async], ids=["def", "async"])
+def test_a_failure_is_logged_with_one_traceback(fail, run_tasks, caplog):
+    finish(fail.enqueue(), run_tasks)
+
+    assert caplog.text.count("Traceback") == 1
+    assert [record.exc_info[0] for record in caplog.records if record.name.startswith("django")] == [KeyError]
+
+
+def test_tasks_run_under_a_frozen_clock(run_tasks):
+    with freeze_time("2025-03-01"):
+        assert finish(tasks.succeed_on.enqueue(2), run_tasks).status == "SUCCESSFUL"
 
 
 def test_tasks_see_the_tests_transaction_and_leave_it_open(db, run_tasks):

@@ -2,6 +2,8 @@
 
 import asyncio
 import os
+import signal
+import threading
 
 import pytest
 import redis
@@ -25,13 +27,30 @@ def test_a_test_without_the_fixture_enqueues_and_reads_results():
     assert (tasks.add.get_result(result.id).status, result.progress) == ("READY", None)
 
 
-def test_the_worker_command_uses_the_private_server(monkeypatch):
-    monkeypatch.setattr("signal.signal", lambda *_: None)  # keep pytest's handlers
+def test_the_worker_command_uses_the_private_server():
     result = tasks.add.enqueue(1, 2)
 
     call_command("emq_worker", "--until-empty")
 
     assert tasks.add.get_result(result.id).return_value == 3
+
+
+def test_the_worker_command_leaves_its_caller_alone(monkeypatch):
+    monkeypatch.setattr("emq.cli.runner.process.has_busy_threads", lambda: True)  # as after a task's timeout
+    handlers = [signal.getsignal(signum) for signum in (signal.SIGINT, signal.SIGTERM)]
+
+    call_command("emq_worker", "--until-empty")
+
+    timers = [thread for thread in threading.enumerate() if isinstance(thread, threading.Timer)]
+    assert all(timer.finished.is_set() for timer in timers)
+    assert [signal.getsignal(signum) for signum in (signal.SIGINT, signal.SIGTERM)] == handlers
+
+
+def test_an_unknown_test_environment_is_an_error(monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.delattr("django.test.utils._TestState")
+        with pytest.raises(ImproperlyConfigured, match="cannot tell"):
+            tasks.add.enqueue(1)
 
 
 class RunTasksTests(emq.django.RunTasksMixin, TestCase):

@@ -101,3 +101,8 @@ def enqueue_follow_up():
 @options(cron="0 3 * * *")
 def nightly():
     return "report"
+
+
+@task(priority=10)
+def urgent():
+    return "first"

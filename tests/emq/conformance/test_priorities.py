@@ -1,0 +1,45 @@
+"""Claims with ``first="priority"`` serve the lanes ``PRI:n`` in strict order."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+
+import emq
+from tests.emq.lanes.consistency import find_inconsistencies
+
+
+async def enqueue(jobs: emq.Queue, priority: int) -> str:
+    id = emq.mint("JOB")
+    await (jobs.lanes.enqueue(emq.group("PRI", priority), id, "x") if priority else jobs.enqueue(id, "x"))
+    return id
+
+
+async def claim(jobs: emq.Queue, size: int, max_bytes: int | None = None) -> list[str]:
+    claims, _ = await jobs.lanes.claim_any_and_look(size, first="priority", max_bytes=max_bytes)
+    return [each.id for each in claims]
+
+
+@pytest.mark.parametrize(("size", "max_bytes"), [(1, None), (7, None), (7, 3), (200, None)])
+async def test_jobs_are_claimed_by_priority_and_then_in_order(
+    jobs: emq.Queue, size: int, max_bytes: int | None
+) -> None:
+    priorities = random.Random(1).choices([-100, -31, -1, 0, 1, 5, 18, 30, 31, 100], k=40)
+    ranked = sorted([(-priority, await enqueue(jobs, priority)) for priority in priorities])
+    claimed: list[str] = []
+
+    while ids := await claim(jobs, size, max_bytes):
+        claimed += ids
+        assert await find_inconsistencies(jobs.conn, jobs.name) == []
+
+    assert claimed == [id for _, id in ranked]
+
+
+async def test_a_paused_or_limited_lane_lets_lower_priorities_run(jobs: emq.Queue) -> None:
+    _, limited, _, low = [await enqueue(jobs, priority) for priority in (9, 5, 5, -5)]
+    await jobs.lanes.pause(emq.group("PRI", 9))
+    await jobs.lanes.limit(emq.group("PRI", 5), 1)
+
+    assert await claim(jobs, 10) == [limited, low]
+    assert await find_inconsistencies(jobs.conn, jobs.name) == []

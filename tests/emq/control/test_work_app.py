@@ -1,0 +1,121 @@
+"""`emq work` on an `emq.App`, its connections, and ``--reload``."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import signal
+
+import pytest
+
+import emq
+from tests.emq.control.work_command import Work
+from tests.emq.runtime.processes import alive, eventually
+from tests.servers import ServerProcess
+
+pytestmark = pytest.mark.slow
+
+SHOP = """
+import logging.config, os, time, emq
+
+logging.config.dictConfig({{"version": 1}})
+app = emq.App({url!r})
+
+@app.task(queue="{queue}")
+def order(count: int) -> None:
+    for _ in range(count):
+        ship.enqueue()
+
+@app.task(queue="{queue}.ship", process={process})
+def ship() -> None:
+    print("shipped by", os.getpid(), flush=True)
+
+@app.task(queue="{queue}.bill", attempts=1)
+def bill() -> None:
+    raise KeyError("no card")
+"""
+
+
+def write_shop(work: Work, queue: str, url: str | None = None, process: bool = False) -> None:
+    (work.folder / "shop.py").write_text(SHOP.format(url=url, queue=queue, process=process))
+
+
+def call(task: str, **arguments: object) -> tuple[str, str]:
+    return emq.mint("JOB"), json.dumps({"task": task, "arguments": arguments})
+
+
+@pytest.mark.parametrize("source", ["app", "variable", "flag"])
+async def test_an_app_supplies_its_queues_and_its_url(work: Work, jobs: emq.Queue, source: str) -> None:
+    url, work.queues = jobs.conn.url, ()
+    write_shop(work, jobs.name, url if source == "app" else None, process=source == "variable")
+    work.environment["REDIS_URL"] = url if source == "variable" else "unix:///missing.sock"
+    await jobs.enqueue(*call("order", count=2))
+    await jobs.conn.queue(f"{jobs.name}.bill").enqueue(*call("bill"))
+
+    flags = {"app": ["--processes", "1"], "variable": [], "flag": ["--url", url]}[source]
+    code, lines, log = await work("shop:app", "--until-empty", "--json", *flags)
+
+    completed = {row["queue"]: row["completed"] for row in map(json.loads, lines[2:])}
+    assert (code, completed) == (0, {jobs.name: 1, f"{jobs.name}.ship": 2, f"{jobs.name}.bill": 0})
+    assert 'raise KeyError("no card")' in log  # although dictConfig disabled the existing loggers
+
+
+async def test_named_queues_must_be_the_apps_and_other_handlers_need_one(work: Work, jobs: emq.Queue) -> None:
+    write_shop(work, jobs.name)
+    await jobs.enqueue(*call("order", count=1))
+
+    assert (await work("shop:app", "--until-empty"))[:2] == (0, [])
+    assert (await jobs.conn.queue(f"{jobs.name}.ship").counts()).pending == 1
+    work.queues = ()
+    for words, problem in [(("shop:app", "typo"), "not 'typo'"), (("letters:send",), "name a queue")]:
+        code, _, log = await work(*words)
+        assert (code, problem in log) == (2, True)
+
+
+async def test_a_busy_worker_of_three_queues_keeps_few_connections(
+    work: Work, own_real_server: ServerProcess
+) -> None:
+    write_shop(work, "q", own_real_server.url)
+    work.queues = ()
+    async with emq.connect(own_real_server.url) as conn:
+        await conn.queue("q").enqueue_many([call("order", count=1) for _ in range(100)])
+        await conn.queue("q.bill").enqueue_many([call("bill") for _ in range(30)])
+        running, most = await work.start("shop:app"), 0
+        while (await conn.queue("q.ship").counts()).completed < 100:
+            ((_, clients),) = await conn.on_each_primary("CLIENT", "LIST")
+            most = max(most, len(clients.splitlines()) - 1)
+            await asyncio.sleep(0.01)
+        await running.ended(signal.SIGTERM)
+
+    assert 3 < most <= 11  # two for each queue, two pools of two, and one for the node id
+
+
+async def test_a_producer_shares_its_connections_when_the_server_allows_no_more(
+    own_real_server: ServerProcess,
+) -> None:
+    async with emq.connect(own_real_server.url) as conn:
+        await conn.on_each_primary("CONFIG", "SET", "maxclients", 2)
+
+        verdicts = await asyncio.gather(*(conn.queue("q").enqueue(*call("any")) for _ in range(30)))
+
+    assert verdicts == [emq.ENQUEUED] * 30
+
+
+async def test_reload_restarts_the_worker_and_outlives_a_syntax_error(work: Work, jobs: emq.Queue) -> None:
+    async def pid_of_worker() -> int:
+        await jobs.enqueue(*call("order", count=1))
+        return int((await running.line()).split()[-1])
+
+    write_shop(work, jobs.name)
+    work.queues = ()
+    running = await work.start("shop:app", "--reload")
+    first = await pid_of_worker()
+
+    (work.folder / "shop.py").write_text("def broken(")
+    await running.logged("restarts when a file changes")
+    write_shop(work, jobs.name)
+    second = await pid_of_worker()
+
+    assert first != second
+    assert (await running.ended(signal.SIGINT))[0] == 0
+    eventually(lambda: not alive(first) and not alive(second))

@@ -1,0 +1,117 @@
+"""A new project on SQLite, with every default, loses no healthy task."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import sqlite3
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import django
+import pytest
+
+from tests.emq.runtime.processes import eventually
+
+pytestmark = pytest.mark.slow
+
+SETTINGS = """
+INSTALLED_APPS += ["emq.django"]
+TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "QUEUES": ["default", "mail", "reports"]}}
+"""
+
+# Not an installed app, so the worker does not import this module at startup.
+JOBS = f"""
+import pathlib, time
+from django.contrib.auth.models import Group
+from django.db import transaction
+from {"django.tasks" if django.VERSION >= (6,) else "django_tasks"} import task
+
+@task
+@transaction.atomic
+def write(name):
+    Group.objects.filter(name=name).exists()
+    time.sleep(0.002)
+    Group.objects.create(name=name)
+
+@task
+def wait_for_file(name):
+    pathlib.Path("begun").touch()
+    while not pathlib.Path("go").exists():
+        time.sleep(0.01)
+    Group.objects.create(name=name)
+"""
+
+
+class Project:
+    def __init__(self, folder: Path, url: str) -> None:
+        self.folder = folder
+        self._options = {"cwd": folder, "env": os.environ | {"REDIS_URL": url}}
+        subprocess.run([sys.executable, "-m", "django", "startproject", "site_", "."], cwd=folder, check=True)
+        with (folder / "site_/settings.py").open("a") as settings:
+            settings.write(SETTINGS)
+        (folder / "jobs.py").write_text(JOBS)
+        self.manage("migrate", "auth")
+
+    def manage(self, *words: str) -> None:
+        subprocess.run([sys.executable, "manage.py", *words], check=True, timeout=200, **self._options)
+
+    @contextlib.contextmanager
+    def worker(self, *flags: str) -> Iterator[subprocess.Popen[str]]:
+        command = [sys.executable, "manage.py", "emq_worker", *flags]
+        with subprocess.Popen(command, stderr=subprocess.PIPE, text=True, **self._options) as worker:
+            try:
+                yield worker
+            finally:
+                worker.kill()
+
+    def names(self) -> set[str]:
+        with contextlib.closing(sqlite3.connect(self.folder / "db.sqlite3")) as database:
+            return {name for (name,) in database.execute("SELECT name FROM auth_group")}
+
+
+@pytest.fixture
+def project(tmp_path: Path, emq_server: str) -> Project:
+    return Project(tmp_path, emq_server)
+
+
+def test_writing_tasks_in_several_queues_all_succeed(project: Project) -> None:
+    enqueue = (
+        "for n in range(60): jobs.write.using(queue_name=['default', 'mail', 'reports'][n % 3]).enqueue(n)"
+    )
+    project.manage("shell", "-c", f"import jobs\n{enqueue}")
+
+    project.manage("emq_worker", "--until-empty")
+
+    assert project.names() == set(map(str, range(60)))
+
+
+def test_a_shutdown_waits_for_the_running_task_and_starts_no_other(project: Project) -> None:
+    enqueue = "jobs.wait_for_file.enqueue('slow')"
+    project.manage("shell", "-c", f"import jobs; {enqueue}")
+    with project.worker() as worker:
+        eventually((project.folder / "begun").exists)
+        project.manage("shell", "-c", "import jobs; jobs.write.using(queue_name='mail').enqueue('waiting')")
+
+        worker.send_signal(signal.SIGTERM)
+        assert any("have finished" in line for line in worker.stderr)
+        with pytest.raises(subprocess.TimeoutExpired):
+            worker.wait(10.5)  # the grace period, and the time until the supervisor would kill the process
+        (project.folder / "go").touch()
+
+        assert (worker.wait(60), project.names()) == (0, {"slow"})
+    project.manage("emq_worker", "--until-empty")
+    assert project.names() == {"slow", "waiting"}
+
+
+def test_an_explicit_grace_period_still_interrupts_a_task(project: Project) -> None:
+    project.manage("shell", "-c", "import jobs; jobs.wait_for_file.enqueue('slow')")
+    with project.worker("--grace", "0") as worker:
+        eventually((project.folder / "begun").exists)
+
+        worker.send_signal(signal.SIGTERM)
+
+        assert "interrupted by a shutdown" in worker.communicate(timeout=60)[1]
