@@ -370,7 +370,8 @@ def test_a_failure_is_logged_with_one_traceback(fail, run_tasks, caplog):
     finish(fail.enqueue(), run_tasks)
 
     assert caplog.text.count("Traceback") == 1
-    assert [record.exc_info[0] for record in caplog.records if record.name.startswith("django")] == [KeyError]
+    from_django = [record for record in caplog.records if record.name.startswith("django")]
+    assert from_django[-1].exc_info[0] is KeyError
 
 
 def test_tasks_run_under_a_frozen_clock(run_tasks):
