@@ -1,4 +1,4 @@
-"""Notices when blocking code enqueues a task on an async queue, and never runs the coroutine.
+"""Notices when blocking code creates one of emq's coroutines and never runs it.
 
 There, ``ship.enqueue(job.source)`` only creates a coroutine. Nothing would be enqueued, and the caller would carry on.
 """
@@ -12,69 +12,83 @@ import logging
 import threading
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
-from contextvars import ContextVar
+from functools import cache
 from typing import Any, TypeVar
 
 from ...loggers import enable_loggers
 from ...queue.dead_letter_log import task_name
 from ...results import Dead
 from ..lease import current_loop
+from . import unawaited
 from .threads import worker_loop
 
 T = TypeVar("T")
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_enqueues: ContextVar[list[Coroutine[Any, Any, Any]] | None] = ContextVar("emq_enqueues", default=None)
-"""The coroutines that the current plain ``def`` task has created, without earlier ones that have started."""
-
-
-def watched(send: Callable[[], Awaitable[T]], payload: str) -> Coroutine[Any, Any, T]:
-    """Return a coroutine that awaits ``send()``. If blocking code drops it, fail that code's job or log an error."""
-    report: weakref.finalize[..., Any] | None = None
-
-    async def enqueue() -> T:
-        if report is not None:
-            report.detach()
-        return await send()
-
-    coroutine = enqueue()
-    if current_loop() is not None:
-        return coroutine
-    if (enqueues := _enqueues.get()) is None:
-        report = weakref.finalize(coroutine, _log_dropped, payload)
-    else:
-        while enqueues and not _is_unstarted(enqueues[-1]):
-            del enqueues[-1]
-        enqueues.append(coroutine)
-    return coroutine
+_ENQUEUE = "Task.enqueue"
+_BEST_EFFORT_CALLS = ("HeldJob.progress", "HeldJob.log")
 
 
 def call_checked(function: Callable[[], T], name: str) -> T:
     """Call the function of the plain ``def`` task ``name`` in this thread, and return its result.
 
     Raises:
-        Dead: it dropped an enqueue. A retry would do the same, and repeat the function's other work.
+        Dead: it dropped one of emq's coroutines. A retry would do the same, and repeat the function's other work.
+            A dropped progress report or log line is only logged.
     """
-    enqueues: list[Coroutine[Any, Any, Any]] = []
-    token = _enqueues.set(enqueues)
-    try:
+    with unawaited.recording(_coroutine_names()) as dropped_calls:
         value = function()
-    finally:
-        _enqueues.reset(token)
-    # A coroutine that something else refers to may yet run, as after `asyncio.run_coroutine_threadsafe`.
-    unstarted = [weakref.ref(coroutine) for coroutine in enqueues if _is_unstarted(coroutine)]
-    enqueues.clear()
-    if any(reference() is None for reference in unstarted):
-        raise Dead(
-            f"task {name} called enqueue() without running it, so the call had no effect; "
-            "in a plain def task, wrap it: emq.from_thread(enqueue(...))"
+    for call in dropped_calls:
+        method = call.rpartition(".")[2]
+        problem = (
+            f"task {name} called {method}() without running it, so the call had no effect; "
+            f"in a plain def task, wrap it: emq.from_thread({method}(...))"
         )
+        if call not in _BEST_EFFORT_CALLS:
+            raise Dead(problem)
+        log.error("%s", problem, extra={"event_key": "emq.tasks.call_dropped"})
     return value
 
 
-def _is_unstarted(coroutine: Coroutine[Any, Any, Any]) -> bool:
-    return inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED
+@cache
+def _coroutine_names() -> frozenset[str]:
+    """Return the qualified names of the async functions that a task can call."""
+    from ...connection.connector import Connector
+    from ...queue import admin, dead_letters, flows, jobs, lanes, repeats
+    from ..job import HeldJob
+    from .handles import TaskHandle
+
+    queue_classes = (
+        jobs.Queue,
+        lanes.Lanes,
+        admin.Admin,
+        dead_letters.DeadLetters,
+        flows.Flows,
+        repeats.Repeats,
+    )
+    methods = (
+        method
+        for owner in (*queue_classes, Connector, HeldJob, TaskHandle)
+        for _, method in inspect.getmembers(owner, inspect.iscoroutinefunction)
+    )
+    return frozenset({_ENQUEUE, *(function.__qualname__ for function in (*methods, jobs.send_until_landed))})
+
+
+def watched(send: Callable[[], Awaitable[T]], payload: str) -> Coroutine[Any, Any, T]:
+    """Return a coroutine that awaits ``send()``. If blocking code outside a task drops it, log an error."""
+    reports: list[weakref.finalize[..., Any]] = []
+    coroutine = _enqueue(send, reports)
+    coroutine.__qualname__ = _ENQUEUE  # the name in Python's own warning
+    if current_loop() is None and not unawaited.is_recording():
+        reports.append(weakref.finalize(coroutine, _log_dropped, payload))
+    return coroutine
+
+
+async def _enqueue(send: Callable[[], Awaitable[T]], reports: list[weakref.finalize[..., Any]]) -> T:
+    for report in reports:
+        report.detach()
+    return await send()
 
 
 def _log_dropped(payload: str) -> None:

@@ -1,4 +1,4 @@
-"""Blocking code cannot silently drop the coroutine of an enqueue."""
+"""Blocking code cannot silently drop one of emq's coroutines."""
 
 from __future__ import annotations
 
@@ -12,19 +12,33 @@ from fastapi import BackgroundTasks
 
 import emq
 from emq.errors import Died
-from emq.testing import run_until_empty
+from emq.testing import held_job, run_until_empty
 from tests.emq.runtime.conftest import until
 
-pytestmark = pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+pytestmark = pytest.mark.usefixtures("recwarn")  # it keeps Python's own warnings out of the report
 
 
 @emq.task
 async def ship() -> None: ...
 
 
+MISTAKES = [
+    ("enqueue", lambda job: ship.enqueue(job.source)),
+    ("enqueue", lambda job: ship.using(delay=1).enqueue(job.state)),
+    ("enqueue_many", lambda job: job.source.conn.queue("other").enqueue_many([ship.job()])),
+    ("enqueue", lambda job: job.source.lanes.enqueue(emq.group("USR", 7), *ship.job())),
+    ("cancel", lambda job: ship.handle(job.source, job.id).cancel()),
+    ("pause", lambda job: job.state.admin.pause()),
+    ("checkpoint", lambda job: job.checkpoint("half")),
+    ("send_until_landed", lambda job: emq.send_until_landed(job.source, [ship.job()])),
+]
+
+
 @emq.task
 def forgetful(job: emq.HeldJob, how: str) -> str:
     match how:
+        case _ if how.isdigit():
+            _kept_until_return = MISTAKES[int(how)][1](job)
         case "dropped":
             ship.enqueue(job.source)
             emq.from_thread(ship.enqueue(job.source))
@@ -53,6 +67,31 @@ async def test_a_dropped_enqueue_dead_letters_its_job_without_a_retry(jobs: emq.
     assert (await run(jobs)).retried == 0
     with pytest.raises(Died, match=r"emq\.from_thread\(enqueue\("):
         await handle.result()
+
+
+async def test_any_dropped_call_dead_letters_only_its_own_job_every_time(jobs: emq.Queue) -> None:
+    handles = [await forgetful.enqueue(jobs, str(index)) for index in [*range(len(MISTAKES))] * 2]
+    correct = await forgetful.enqueue(jobs, "closed")
+    options = emq.WorkerOptions(lifespan=lambda: contextlib.nullcontext(jobs))
+
+    stats = await run_until_empty(jobs, emq.tasks(forgetful, ship), options=options)
+
+    assert (stats.dead, stats.retried, await correct.result()) == (len(handles), 0, "done")
+    for handle, (method, _) in zip(handles, MISTAKES * 2, strict=True):
+        with pytest.raises(Died, match=rf"emq\.from_thread\({method}\("):
+            await handle.result()
+
+
+def test_a_dropped_progress_report_is_logged_once_and_does_not_fail_the_task(caplog) -> None:
+    @emq.task
+    def count(job: emq.HeldJob) -> str:
+        for number in range(3):
+            job.progress(number)
+        return "done"
+
+    with pytest.warns(RuntimeWarning, match="never awaited"):
+        assert count(held_job()) == "done"
+    assert [record.event_key for record in caplog.records] == ["emq.tasks.call_dropped"]
 
 
 @pytest.mark.parametrize("how", ["closed", "handed to the loop"])
@@ -95,5 +134,5 @@ async def test_an_enqueue_that_another_thread_drops_is_logged_with_the_cure(jobs
     assert "emq.App" in record.getMessage()
 
 
-def test_the_warnings_module_is_left_alone() -> None:
+def test_no_private_function_of_the_warnings_module_is_replaced() -> None:
     assert warnings._warn_unawaited_coroutine.__module__ in ("warnings", "_py_warnings")
