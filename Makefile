@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-python coverage faults test-systemd soak soak-workers style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-python test-django coverage faults test-systemd soak soak-workers style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -86,7 +86,7 @@ test: $(VENV)/tests style ## Install dependencies, check the style, and run the 
 test-all: $(VENV)/tests previous-release $(if $(NPM),$(JS_TOOLS)) $(if $(NAMED),,lint test) ## Lint, and run all tests, including each server and database, real processes and a browser.
 	@$(BIN)/python $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr 2 \* $(CORES))) $(if $(NAMED),,-m "not quick") --durations 40 --durations-min 5 $(ARGS)
 
-# These three create their environment under build/ on every run, and leave $(VENV) as it is.
+# These create their environment under build/ on every run, and leave $(VENV) as it is.
 UV := $(BIN)/uv --quiet
 PINS_TEST := tests/security/test_dependencies.py::test_installed_packages_match_the_pins
 
@@ -99,6 +99,12 @@ test-python: $(VENV)/tests ## Run the quick tests and flows on another Python: W
 	@$(UV) venv --clear --python $(or $(WITH),3.14) build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) $(ARGS)
+
+test-django: $(VENV)/tests ## Run emq's Django tests on Django 6, with Python 3.12 or later, or WITH=VERSION.
+	@$(UV) venv --clear --python $(or $(WITH),$(firstword $(wildcard $(HOME)/.pyenv/versions/3.1[2-9]*/bin/python)),">=3.12") build/$@
+	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
+	@$(UV) pip install --python build/$@ "django>=6,<7"
+	@build/$@/bin/python -m pytest tests/emq/django $(ARGS)
 
 coverage: $(VENV)/tests ## Measure the coverage of the quick tests and flows, and write build/coverage/html/index.html.
 	@$(UV) venv --clear --python $(BIN)/python build/$@
