@@ -146,7 +146,7 @@ async def _report(error: Exception, alerter: Alerter, settings: Settings, role: 
 def _describe(error: Exception, role: Role) -> Finding:
     is_queue_error = isinstance(error, emq.EmqError) or isinstance(error.__cause__, emq.EmqError)
     name = "database" if isinstance(error, StoreError) else "queue" if is_queue_error else role
-    fix = f"correct that, then start the {role} again unless a service manager does"
+    fix = "correct that. A service then starts by itself; otherwise start the process again"
     return Finding(name, Level.FAILED, f"the {role} cannot run: {_describe_cause(error)}", fix)
 
 

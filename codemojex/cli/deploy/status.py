@@ -37,10 +37,13 @@ async def check_processes(settings: Settings, *, has_database: bool) -> tuple[li
         finding = Finding("service", Level.NOTE, f"the state of {service}.service is unknown: {error}")
     if is_bot_running and finding.level is Level.FAILED:  # for example in a terminal, or on another machine
         finding = replace(finding, level=Level.NOTE)
-    findings = [
-        replace(each, cure=fix) if each.is_problem and each.what in tuple(Role) else each for each in findings
-    ]
-    return [finding, *findings], statuses
+    return [finding, *(_with_service_fix(each, finding, fix) for each in findings)], statuses
+
+
+def _with_service_fix(finding: Finding, service: Finding, fix: str) -> Finding:
+    if not finding.is_problem or finding.what not in tuple(Role):
+        return finding
+    return replace(finding, cure="" if service.level is Level.FAILED else fix)  # one cause has one fix
 
 
 def _service_finding(service: str, state: UnitState, fix: str) -> Finding:

@@ -113,8 +113,12 @@ class Alerter:
 
     def _describe(self, finding: Finding, limit: int) -> str:
         if not finding.is_problem:
-            began_at = datetime.fromtimestamp(self._ledger.entries[finding.what].since, UTC)
-            return f"✅ {finding.what}: resolved. The problem began on {began_at:%Y-%m-%d at %H:%M} UTC."
+            entry = self._ledger.entries[finding.what]
+            began_at, seen_at = (datetime.fromtimestamp(time, UTC) for time in (entry.since, entry.failed_at))
+            return (
+                f"✅ {finding.what}: resolved. The problem began on {began_at:%Y-%m-%d at %H:%M} UTC, "
+                f"and was last seen at {seen_at:%H:%M}."
+            )
         icon = "🔴" if finding.level is Level.FAILED else "🟡"
         return f"{icon} {finding.what}: {self._clean(finding.seen, limit)}\nFix: {self._clean(finding.cure, limit)}"
 

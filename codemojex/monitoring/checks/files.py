@@ -81,7 +81,7 @@ def backup_finding(status: BackupStatus, now: datetime) -> Finding:
     if status.folder is None:
         detail = "`codemojex backup` failed"
     elif status.last_good_at is None:
-        detail = f"none yet in {status.folder}"
+        detail = f"none {'found' if status.failure else 'yet'} in {status.folder}"
     else:
         age = format_age(abs(now - status.last_good_at) // timedelta(seconds=1) * 1_000)
         detail = f"the last good backup is {age} old ({status.last_file or 'on another machine'})"
@@ -89,7 +89,7 @@ def backup_finding(status: BackupStatus, now: datetime) -> Finding:
     if status.failure:
         detail = f"{detail}; the last attempt reported: {status.failure.reason}"
         fix = "remove that cause; " + (
-            "the bot tries again within an hour" if status.folder else "or set BACKUP_DIR for daily backups"
+            "the bot then tries again by itself" if status.folder else "or set BACKUP_DIR for daily backups"
         )
     if status.is_overdue:
         return Finding("backups", Level.FAILED, detail, fix)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import errno
 import os
 from collections.abc import Awaitable, Callable
 from datetime import datetime, timedelta
@@ -171,12 +172,18 @@ class BackupScheduler:
     def _report(self, error: WorkFailed | OSError) -> Failure:
         reason = str(error)
         if isinstance(error, OSError):
-            advice = (
-                "BACKUP_DIR must be a folder with free space that the bot's user can write to."
-                if os.path.exists(self._folder.path)
-                else "The folder is missing. Mount its disk or correct BACKUP_DIR, then restart the bot."
-            )
-            reason = f"Cannot write a backup to {self._folder.path}: {error.strerror}. {advice}"
+            reason = _explain(self._folder.path, error)
         reason = redact_secrets(reason, collect_secrets(self._settings))[:1_000]
         log.error("daily backup failed; retrying later", event_key="backup.failed", error=reason)
         return Failure(at=self._clock(), reason=reason)
+
+
+def _explain(folder: Path, error: OSError) -> str:
+    # A service's sandbox is read-only, except for the folders that existed and were configured when it was deployed.
+    apply = "run `codemojex deploy` if the bot is a service"
+    if error.errno in (errno.EROFS, errno.EACCES, errno.ENOENT) and not os.path.exists(folder):
+        return f"The folder {folder} is missing and cannot be created. Mount its disk or correct BACKUP_DIR, then {apply}."
+    advice = "BACKUP_DIR must be a folder with free space that the bot's user can write to."
+    if error.errno == errno.EROFS:
+        advice = f"If you have changed BACKUP_DIR or mounted its disk, {apply}. Otherwise check that disk."
+    return f"Cannot write a backup to {folder}: {error.strerror}. {advice}"

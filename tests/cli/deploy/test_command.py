@@ -234,6 +234,8 @@ def test_doctor_reports_the_units_real_state(server, monkeypatch):
         finding = doctor(state)["service"]
         assert (finding.level, words in finding.seen) == (level, True), finding
 
+    assert doctor(UnitState(exists=True))["worker"].cure == ""
+
     server.machine.write(UNIT, None)
     findings = doctor(UnitState())
     assert ("service" in findings, findings["worker"].cure) == (False, "start `codemojex worker`")
