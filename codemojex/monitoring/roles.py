@@ -99,7 +99,7 @@ class RoleStatus:
     def fix(self) -> str:
         """The suggested fix if the role has failed; otherwise empty."""
         if self.state is RoleState.DOWN:
-            return f"start `codemojex {self.role}` or `codemojex up`, or run `codemojex deploy`; if it is running, check its log"
+            return f"start `codemojex {self.role}`, `up` or `deploy`; if it is running, check its log"
         return f"check the {self.role}'s log" if self.failed else ""
 
 

@@ -182,7 +182,9 @@ def _explain(folder: Path, error: OSError) -> str:
     # A service's sandbox is read-only, except for the folders that existed and were configured when it was deployed.
     apply = "run `codemojex deploy` if the bot is a service"
     if error.errno in (errno.EROFS, errno.EACCES, errno.ENOENT) and not os.path.exists(folder):
-        return f"The folder {folder} is missing and cannot be created. Mount its disk or correct BACKUP_DIR, then {apply}."
+        return (
+            f"{folder} is missing and cannot be created. Mount its disk or correct BACKUP_DIR, then {apply}."
+        )
     advice = "BACKUP_DIR must be a folder with free space that the bot's user can write to."
     if error.errno == errno.EROFS:
         advice = f"If you have changed BACKUP_DIR or mounted its disk, {apply}. Otherwise check that disk."

@@ -13,7 +13,7 @@ import threading
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from functools import cache
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from ...loggers import enable_loggers
 from ...queue.dead_letter_log import task_name
@@ -79,7 +79,7 @@ def watched(send: Callable[[], Awaitable[T]], payload: str) -> Coroutine[Any, An
     """Return a coroutine that awaits ``send()``. If blocking code outside a task drops it, log an error."""
     reports: list[weakref.finalize[..., Any]] = []
     coroutine = _enqueue(send, reports)
-    coroutine.__qualname__ = _ENQUEUE  # the name in Python's own warning
+    cast("Any", coroutine).__qualname__ = _ENQUEUE  # the name in Python's own warning
     if current_loop() is None and not unawaited.is_recording():
         reports.append(weakref.finalize(coroutine, _log_dropped, payload))
     return coroutine

@@ -50,7 +50,7 @@ def _track_collection(phase: str, _: object) -> None:
 
 @dataclass(frozen=True)
 class _Recorder:
-    """A `warnings.showwarning` that records matching warnings. It passes on every warning but a block's repeated one."""
+    """A `warnings.showwarning` that records matching warnings, and passes on all but a block's repeats."""
 
     pattern: re.Pattern[str]
     show: Callable[..., None]
