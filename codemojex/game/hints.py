@@ -1,15 +1,12 @@
-"""Choose the spot that a hint reveals, from what the player knows and without the secret.
+"""Choose the spot that a hint reveals and when to offer one, from what the player knows and without the secret.
 
-A hint is useful if two codes that fit everything the player knows have different symbols at its spot: whichever symbol
-is revealed, one of the two is ruled out. The search for such codes runs in a transaction, so its work is bounded. It
-applies the most telling results to all codes, takes a sample of the remaining codes, and checks that sample against
-everything else. It can therefore miss a useful hint, but it never chooses a useless one.
+The search for the codes that fit runs in a transaction, so its work is bounded. It applies the most telling results to
+all codes, takes a sample of the remaining codes, and checks that sample against everything else.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import lru_cache
 from typing import Final, NamedTuple
 
 from codemojex.game.candidates import (
@@ -25,10 +22,13 @@ from codemojex.game.candidates import (
     filter_by_answer,
 )
 from codemojex.game.keyboards import Keyboard
-from codemojex.game.refusals import NoUsefulHint
+from codemojex.game.modes import Feedback
+from codemojex.game.scoring import score
 
 MAX_CLUES: Final = 1_000
-"""The most results that are checked. With more, no hint can be shown to be useful."""
+"""The most results that are checked."""
+
+_CONTRADICTIONS_BEFORE_OFFER: Final = 3
 
 _SAMPLE_SIZE: Final = 2_000
 # At expert level, one pass over all codes takes about 6 ms for marks and 16 ms for points.
@@ -49,58 +49,76 @@ class RevealedSymbol(NamedTuple):
     position: int | None
 
 
-class _Search(NamedTuple):
-    """The position to reveal, if one was found, and whether the search covered every possible code."""
-
-    position: int | None
-    is_exhaustive: bool
-
-
 def choose_position(
     keyboard: Keyboard,
     clues: Sequence[Clue],
-    earlier_hints: Iterable[RevealedSymbol],
+    earlier_hints: Sequence[RevealedSymbol],
+    last_guess: str | None,
     make_rng: Callable[[int], RandomSource],
 ) -> int:
-    """Return the 1-based position whose symbol the player is least sure of. Equal arguments give equal positions.
+    """Return a 1-based position that no earlier hint has revealed. Equal arguments give equal positions.
+
+    While several codes fit the clues, it is the position whose symbol is least certain. When only one fits, it is a
+    position that ``last_guess`` has wrong, because few players can work out that code.
 
     Args:
         make_rng: returns the random source for a seed, as `random.Random` does.
-
-    Raises:
-        NoUsefulHint: the clues and hints prove the whole code, or the search found no position that they leave open.
     """
-    if len(clues) > MAX_CLUES:
-        raise NoUsefulHint(is_code_proven=False)
-    search = _search(keyboard.chars, keyboard.places, frozenset(clues), tuple(earlier_hints), make_rng)
-    if search.position is None:
-        raise NoUsefulHint(is_code_proven=search.is_exhaustive)
-    return search.position
+    table, codes = _possible_codes(keyboard, clues[:MAX_CLUES], earlier_hints, make_rng(0))
+    revealed_positions = {hint.position for hint in earlier_hints}
+
+    def preference(position: int) -> tuple[int, bool]:
+        counts = [(codes & places[position - 1]).bit_count() for places in table.at] if codes else [0]
+        is_right = bool(codes and last_guess and counts[keyboard.chars.index(last_guess[position - 1])])
+        return max(counts), is_right
+
+    return min((n for n in range(1, keyboard.places + 1) if n not in revealed_positions), key=preference)
 
 
-@lru_cache(maxsize=32)  # a free hint can be requested again and again
-def _search(
-    chars: tuple[str, ...],
-    places: int,
-    clues: frozenset[Clue],
-    earlier_hints: tuple[RevealedSymbol, ...],
-    make_rng: Callable[[int], RandomSource],
-) -> _Search:
+def should_offer_hint(results: Sequence[tuple[Sequence[str], Feedback]]) -> bool:
+    """Return whether the last guess is the third that the player's earlier results had ruled out.
+
+    This is true after at most one guess of a game, so the offer is made once.
+
+    Args:
+        results: the player's guesses in order, each with the result that they saw.
+    """
+    is_ruled_out = [
+        not all(_fits(guess, *earlier) for earlier in results[:index])
+        for index, (guess, _) in enumerate(results)
+    ]
+    return sum(is_ruled_out) == _CONTRADICTIONS_BEFORE_OFFER and is_ruled_out[-1]
+
+
+def _fits(code: Sequence[str], guess: Sequence[str], seen: Feedback) -> bool:
+    """Return whether ``code`` would have given the visible parts of a guess's result."""
+    result = score(code, guess)
+    return (
+        seen.exact in (None, result.exact)
+        and seen.misplaced in (None, result.misplaced)
+        and seen.points in (None, result.total)
+    )
+
+
+def _possible_codes(
+    keyboard: Keyboard, clues: Iterable[Clue], hints: Iterable[RevealedSymbol], rng: RandomSource
+) -> tuple[Table, int]:
+    """Return a sample of codes, and the set of those in it that fit. The set is empty if the sample missed them all."""
+    chars = keyboard.chars
     # High scores are the rarest, so they rule out the most codes.
-    ordered_clues = sorted(clues, key=lambda clue: (clue.answer.expected_sums, clue.guess), reverse=True)
+    ordered_clues = sorted(set(clues), key=lambda clue: (clue.answer.expected_sums, clue.guess), reverse=True)
     turns = [(tuple(map(chars.index, clue.guess)), clue.answer) for clue in ordered_clues]
-    candidates = _narrow(all_codes(len(chars), places), turns)
-    codes = candidates.sample(_SAMPLE_SIZE, make_rng(0))
-    if not codes:  # only corrupt scores can contradict each other
-        return _Search(None, is_exhaustive=False)
-    table = build_table(codes, len(chars))
-    possible_codes = table.all_codes
-    for symbol, position in earlier_hints:
+    sample = _narrow(all_codes(len(chars), keyboard.places), turns).sample(_SAMPLE_SIZE, rng)
+    table = build_table(sample, len(chars))
+    if not sample:  # only corrupt scores can contradict each other
+        return table, 0
+    codes = table.all_codes
+    for symbol, position in hints:
         index = chars.index(symbol)
-        possible_codes &= table.containing[index] if position is None else table.at[index][position - 1]
+        codes &= table.containing[index] if position is None else table.at[index][position - 1]
     for guess, answer in turns:
-        possible_codes = filter_by_answer(table, possible_codes, guess, answer)
-    return _Search(_least_certain_position(table, possible_codes), len(codes) == len(candidates))
+        codes = filter_by_answer(table, codes, guess, answer)
+    return table, codes
 
 
 def _narrow(candidates: Candidates, turns: Sequence[tuple[Code, Answer]]) -> Candidates:
@@ -110,13 +128,3 @@ def _narrow(candidates: Candidates, turns: Sequence[tuple[Code, Answer]]) -> Can
             break
         candidates = candidates.after(guess, answer)
     return candidates
-
-
-def _least_certain_position(table: Table, codes: int) -> int | None:
-    """Return the 1-based position whose likeliest symbol is in the fewest of ``codes``; None if they all agree."""
-    top_counts = [
-        max((codes & codes_with_symbol).bit_count() for codes_with_symbol in column)
-        for column in zip(*table.at, strict=True)
-    ]
-    lowest_count = min(top_counts)
-    return top_counts.index(lowest_count) + 1 if lowest_count < codes.bit_count() else None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from codemojex.game.keyboards import Keyboard
 from codemojex.game.parsing import MAX_CODE_POINTS, check_guess, split_graphemes
@@ -23,6 +23,15 @@ Slots = tuple[str | None, ...]
 def no_pins(places: int) -> Slots:
     """Return ``places`` empty slots."""
     return (None,) * places
+
+
+def with_hints(pins: Slots, hints: Iterable[tuple[str, int | None]]) -> Slots:
+    """Return ``pins`` with each hint's symbol at its 1-based position, unless a pin has taken either."""
+    slots = list(pins)
+    for symbol, position in hints:
+        if position is not None and slots[position - 1] is None and symbol not in slots:
+            slots[position - 1] = symbol
+    return tuple(slots)
 
 
 def read_guess(text: str, pins: Sequence[str | None], keyboard: Keyboard) -> tuple[str, ...]:

@@ -75,6 +75,7 @@ def game(snapshot: GameSnapshot, language: Language) -> Json:
         "hints": snapshot.hints,
         "hint_positions": snapshot.hint_positions,
         "hints_left": snapshot.hints_left,
+        "offers_hint": snapshot.offers_hint,
         "notes": {"crossed_out": notes.crossed_out, "locked": notes.locked},
         "vote": vote and {"votes": vote.votes, "needed": vote.needed, "voted": vote.voted},
         "rival": snapshot.rival and _rival(snapshot.rival, language),

@@ -12,7 +12,6 @@ from dataclasses import dataclass
 from datetime import date, datetime, timedelta
 from typing import Any
 
-from codemojex.game.pins import no_pins
 from codemojex.game.scoring import max_points, percent
 from codemojex.game.secret import fingerprint
 from codemojex.play.rooms.games import GameView
@@ -177,7 +176,7 @@ def _tip_and_draft(language: Language, view: CardView) -> Html:
     if not view.playing:
         return Html("")
     advice = tip(language, view)
-    draft = symbols.composer_line(language, view.draft, view.pins or no_pins(view.game.places))
+    draft = symbols.composer_line(language, view.draft, view.pins, view.fixed_slots)
     return rows(*filter(None, (advice, _hint_line(language, view), draft)))
 
 

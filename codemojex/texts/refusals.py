@@ -163,9 +163,6 @@ REFUSAL_RENDERERS: Mapping[str, Renderer] = MappingProxyType(
             "refused-vote-counted", refusal.votes, needed=refusal.needed
         ),
         "no_hints_left": lambda language, refusal: language.say("refused-no-hints-left", refusal.limit),
-        "no_useful_hint": lambda language, refusal: language.say(
-            "refused-hint-not-needed" if refusal.is_code_proven else "refused-hint-not-found"
-        ),
         "bad_position": lambda language, refusal: language.say(
             "refused-bad-position", position=sanitize(refusal.position), places=refusal.places
         ),

@@ -128,9 +128,13 @@ def render_slots(draft: Sequence[str], pins: Pins) -> str:
     return "".join(pin or next(draft_symbols, _EMPTY_SLOT) for pin in pins)
 
 
-def composer_line(language: Language, draft: Sequence[str], pins: Pins) -> Html:
-    """Render the draft, followed by a line that lists the pins if there are any."""
-    line = Html(f"{DRAFT_PREFIX} {language.say('composer', slots=render_slots(draft, pins))}")
+def composer_line(language: Language, draft: Sequence[str], pins: Pins, fixed_slots: Pins = ()) -> Html:
+    """Render the draft, followed by a line that lists the pins if there are any.
+
+    Args:
+        fixed_slots: the pins and the hints together; by default, the pins.
+    """
+    line = Html(f"{DRAFT_PREFIX} {language.say('composer', slots=render_slots(draft, fixed_slots or pins))}")
     return Html(f"{line}\n{describe_pins(language, pins)}") if any(pins) else line
 
 

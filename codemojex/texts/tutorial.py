@@ -1,8 +1,9 @@
-"""The one-line tips in a player's first game."""
+"""The one-line tips on a board: those of a first game, and the offer of a hint."""
 
 from __future__ import annotations
 
-from codemojex.game.modes import MARKS
+from codemojex.game.hints import should_offer_hint
+from codemojex.game.modes import MARKS, Feedback
 from codemojex.game.tutorial import ScoredGuess, choose_advice
 from codemojex.play.views.cards import CardView
 from codemojex.texts.language import Language
@@ -10,9 +11,18 @@ from codemojex.texts.markup import Html
 
 
 def tip(language: Language, view: CardView) -> Html | None:
-    """Suggest the next move to a new player, or return None if there is nothing more to teach."""
+    """Suggest the next move to a player who is new or stuck, or return None if there is nothing to suggest."""
     game = view.game
-    if not view.learning or not view.playing:
+    if not view.playing:
+        return None
+    if not view.hints and should_offer_hint(
+        [
+            (guess.symbols, Feedback(points=guess.total, exact=guess.exact, misplaced=guess.misplaced))
+            for guess in view.guesses
+        ]
+    ):
+        return language.say("guide-stuck")
+    if not view.learning:
         return None
     if not view.guesses:
         return language.say("guide-begin", game.places)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from codemojex.store import schema
+from tests.play.makers import rows
 from tests.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
@@ -164,13 +166,70 @@ async def test_a_hint_names_a_spot_and_stays_on_the_board(game):
 
 
 @pytest.mark.game(secret="🍎🍌🍇🍓", usual="")
-async def test_a_hint_is_free_once_the_results_prove_the_code(game):
+async def test_a_hint_corrects_the_last_guess_once_the_results_prove_the_code(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.guesses("🍌🍎🍇🍓", "🍎🍌🍓🍇", "🍎🍇🍌🍓", "🍎🍌🍇🍒")
 
     await ada.says("/hint")
 
-    assert has_message(ada.last, "refused-hint-not-needed")
+    assert has_message(ada.last, "hint", symbol="🍓", position=4)
     await ada.guesses(ada.chat.secret)
-    assert [each.hints for each in await game.finishes(ada.chat.played)] == [0]
+    assert [each.hints for each in await game.finishes(ada.chat.played)] == [1]
+    assert has_message(ada.last, "ended-par", n=5)  # five guesses and a hint are over par
+
+
+@pytest.mark.game(secret="🍎🍌🍇🍓", usual="")
+async def test_a_hint_fills_its_spot_in_the_draft_but_leaves_a_typed_guess_alone(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    for symbol in "🍒🍎🍇":
+        await ada.presses(symbol)
+
+    await ada.presses("/hint")
+    assert saw_message(ada, "composer", slots="🍎⬜🍇⬜")
+    await ada.composes("🍓🍌")
+    await ada.guesses("🍌🍎🍇🍓")
+    assert has_message(ada.last, "composer", slots="🍎⬜⬜⬜")
+    await ada.composes("🍌🍇🍓")
+
+    assert [each.symbols for each in await ada.chat.guessed()] == ["🍎🍓🍇🍌", "🍌🍎🍇🍓", "🍎🍌🍇🍓"]
+
+
+@pytest.mark.game(secret="🍎🍌🍇🍓", usual="")
+@pytest.mark.parametrize("wrong_pin", ["1 🍒", "2 🍎"])
+async def test_a_hint_removes_only_the_pin_that_it_contradicts(game, wrong_pin):
+    ada = await game.person("Ada")
+    await ada.says("/new", f"/pin {wrong_pin}", "/pin 4 🍓")
+
+    await ada.says("/hint", "/board")
+
+    assert has_message(ada.last, "composer", slots="🍎⬜⬜🍓")
+
+
+@pytest.mark.game(secret="🍎🍌🍇🍓", usual="", miniapp=True)
+async def test_the_hint_is_offered_once_after_three_guesses_that_were_ruled_out(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    app, offers = await ada.open_app(), []
+
+    for guess in ("🍒🍍🍎🍌", "🍍🍒🍎🍌", "🍒🍍🍌🍎", "🍍🍒🍌🍎", "🍒🍎🍍🍌"):
+        await ada.guesses(guess)
+        snapshot = (await app.client.call("GET", "api/session"))["game"]
+        offers.append((has_message(ada.last, "guide-stuck"), snapshot["offers_hint"]))
+
+    assert offers == [(number == 4, number == 4) for number in range(1, 6)]
+
+
+@pytest.mark.game(acts_per_second=1, guesses_per_second=0)
+async def test_hints_in_game_after_game_are_rate_limited(game):
+    ada = await game.person("Ada")
+
+    async def takes_hints():
+        await game.pass_time(seconds=4)  # enough for the limit on commands
+        await ada.says("/new", "/hint", "/hint", "/giveup yes")
+        return len(await rows(game.app.store, schema.hints))
+
+    assert [await takes_hints() for _ in range(4)] == [2, 4, 6, 6]
+    await game.pass_time(minutes=1)
+    assert await takes_hints() == 8

@@ -9,19 +9,13 @@ import pytest
 
 from codemojex.game import hints
 from codemojex.game.candidates import Candidates, Pegs, Total
-from codemojex.game.hints import MAX_CLUES, Clue, RevealedSymbol, choose_position
+from codemojex.game.hints import MAX_CLUES, Clue, RevealedSymbol, choose_position, should_offer_hint
 from codemojex.game.keyboards import Level, keyboard
-from codemojex.game.refusals import NoUsefulHint
+from codemojex.game.modes import Mode, feedback
 from codemojex.game.scoring import score
 
 FIRST, EXPERT = keyboard(level=Level.FIRST), keyboard(level=Level.EXPERT)
 CODES = list(map("".join, itertools.permutations(FIRST.chars, FIRST.places)))
-
-
-@pytest.fixture(autouse=True)
-def _empty_cache():
-    yield
-    hints._search.cache_clear()
 
 
 def clue(answer_type, secret, guess):
@@ -33,7 +27,7 @@ def random_games(answer_type):
     """Yield a secret, the clues and hints that a player has, and the codes that fit them."""
     rng = random.Random(1)
     for _ in range(50):
-        secret, *guesses = rng.sample(CODES, rng.randint(1, 6))
+        secret, *guesses = rng.sample(CODES, rng.randint(1, 8))
         clues = [clue(answer_type, secret, guess) for guess in guesses]
         index = rng.randrange(FIRST.places)
         earlier_hints = rng.choice([[], *([RevealedSymbol(secret[index], at)] for at in (index + 1, None))])
@@ -46,36 +40,42 @@ def random_games(answer_type):
         yield secret, clues, earlier_hints, possible_codes
 
 
+def position_for(clues, earlier_hints):
+    return choose_position(FIRST, clues, earlier_hints, clues[-1].guess if clues else None, random.Random)
+
+
 @pytest.mark.parametrize("answer_type", [Pegs, Total])
-@pytest.mark.parametrize("is_limited", [False, True])
-def test_a_hint_rules_out_a_possible_code_or_is_refused(monkeypatch, answer_type, is_limited):
-    if is_limited:
-        monkeypatch.setattr(hints, "_SAMPLE_SIZE", 12)
-        monkeypatch.setattr(hints, "_MAX_PASSES", {answer_type: 1})
+def test_a_hint_rules_out_a_possible_code_or_corrects_the_last_guess(answer_type):
     outcomes = set()
 
     for secret, clues, earlier_hints, possible_codes in random_games(answer_type):
-        try:
-            index = choose_position(FIRST, clues, earlier_hints, random.Random) - 1
-        except NoUsefulHint as refusal:
-            outcomes.add("proven" if refusal.is_code_proven else "not found")
-            is_code_proven = refusal.is_code_proven
-        else:
-            outcomes.add("hint")
-            is_code_proven = False
+        index = position_for(clues, earlier_hints) - 1
+        revealed_indexes = {at - 1 for _, at in earlier_hints if at}
+        assert index not in revealed_indexes
+        if len(possible_codes) > 1:
+            outcomes.add("rules out")
             assert any(code[index] != secret[index] for code in possible_codes)
-        assert not is_code_proven or possible_codes == [secret]
+        elif wrong_indexes := {n for n in range(4) if clues[-1].guess[n] != secret[n]} - revealed_indexes:
+            outcomes.add("corrects")
+            assert index in wrong_indexes
 
-    assert outcomes == {"hint", "proven", *(["not found"] if is_limited else [])}
+    assert outcomes == {"rules out", "corrects"}
+
+
+@pytest.mark.parametrize("answer_type", [Pegs, Total])
+def test_a_search_that_reaches_its_limits_still_gives_a_new_position(monkeypatch, answer_type):
+    monkeypatch.setattr(hints, "_SAMPLE_SIZE", 3)
+    monkeypatch.setattr(hints, "_MAX_PASSES", {answer_type: 0})
+
+    for _, clues, earlier_hints, _ in random_games(answer_type):
+        assert position_for(clues, earlier_hints) in {1, 2, 3, 4} - {at for _, at in earlier_hints}
 
 
 def test_the_least_certain_position_is_chosen():
     for _, clues, earlier_hints, possible_codes in random_games(Pegs):
         if len(possible_codes) > 1:
             top_counts = [max(map(column.count, column)) for column in zip(*possible_codes, strict=True)]
-            assert top_counts[choose_position(FIRST, clues, earlier_hints, random.Random) - 1] == min(
-                top_counts
-            )
+            assert top_counts[position_for(clues, earlier_hints) - 1] == min(top_counts)
 
 
 @pytest.mark.parametrize(("answer_type", "max_passes"), [(Pegs, 14), (Total, 6)])
@@ -85,12 +85,39 @@ def test_many_repetitive_results_at_expert_level_take_few_passes(monkeypatch, an
     passes, after = [], Candidates.after
     monkeypatch.setattr(Candidates, "after", lambda *args: passes.append(args[1]) or after(*args))
 
-    assert 1 <= choose_position(EXPERT, clues, [], random.Random) <= 6
+    assert 1 <= choose_position(EXPERT, clues, [], None, random.Random) <= 6
     assert len(passes) == max_passes
 
 
-def test_no_hint_is_given_if_there_are_too_many_results_to_check():
-    with pytest.raises(NoUsefulHint) as refusal:
-        choose_position(FIRST, [clue(Pegs, CODES[0], CODES[-1])] * (MAX_CLUES + 1), [], random.Random)
+@pytest.mark.parametrize(
+    "clues",
+    [[clue(Pegs, CODES[0], CODES[-1])] * (MAX_CLUES + 1), [Clue(CODES[0], Pegs(3, 1))]],
+    ids=["too many results", "an impossible result"],
+)
+def test_a_hint_is_given_whatever_the_results(monkeypatch, clues):
+    monkeypatch.setattr(hints, "_SAMPLE_SIZE", 100)
 
-    assert not refusal.value.is_code_proven
+    assert position_for(clues, [RevealedSymbol(CODES[0][0], 1)]) in (2, 3, 4)
+
+
+@pytest.mark.parametrize(
+    ("mode", "answer_type"), [(Mode.PEGS, Pegs), (Mode.CLASSIC, Total), (Mode.BLIND, None)]
+)
+def test_the_hint_is_offered_once_after_the_third_guess_that_was_ruled_out(mode, answer_type):
+    rng = random.Random(2)
+    for _ in range(30):
+        secret, *guesses = rng.sample(CODES, 10)
+        scores = [score(secret, guess) for guess in guesses]
+        seen = [feedback(mode, each.total, each.exact, each.misplaced) for each in scores]
+        results = list(zip(guesses, seen, strict=True))
+        ruled_out = [
+            number
+            for number, guess in enumerate(guesses, 1)
+            if answer_type
+            and any(
+                clue(answer_type, guess, old) != clue(answer_type, secret, old)
+                for old in guesses[: number - 1]
+            )
+        ]
+
+        assert [number for number in range(10) if should_offer_hint(results[:number])] == ruled_out[2:3]

@@ -43,8 +43,6 @@ SAMPLE_REFUSALS: list[GuessRefused | GameRefused] = [
     refusals.WrongLengthWithPins(4, 6, 0),
     refusals.VoteCounted(2, 3),
     refusals.NoHintsLeft(2),
-    refusals.NoUsefulHint(is_code_proven=True),
-    refusals.NoUsefulHint(is_code_proven=False),
     refusals.NotCoached("daily"),
     refusals.NotCoached("link"),
     refusals.NotCoached("group"),

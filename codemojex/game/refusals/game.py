@@ -112,20 +112,6 @@ class NoHintsLeft(GameRefused):
         self.limit = limit
 
 
-class NoUsefulHint(GameRefused):
-    """No hint is known to rule out a code that is still possible, so none is given or charged.
-
-    Attributes:
-        is_code_proven: what the player can see proves the whole code. If False, the search reached its limit.
-    """
-
-    reason = "no_useful_hint"
-
-    def __init__(self, *, is_code_proven: bool) -> None:
-        super().__init__("the code is proven" if is_code_proven else "the search reached its limit")
-        self.is_code_proven = is_code_proven
-
-
 class NothingToReview(GameRefused):
     """The coach reviews only finished games in which the player has guessed."""
 

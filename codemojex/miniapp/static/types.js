@@ -31,6 +31,7 @@
  * @property {string[]} hints
  * @property {(number | null)[]} hint_positions
  * @property {number} hints_left
+ * @property {boolean} offers_hint
  * @property {Notes} notes
  * @property {{ votes: number, needed: number, voted: boolean } | null} vote
  * @property {{ name: string, cracked: boolean | null, guesses: number | null, hints: number | null } | null} rival

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from codemojex.play.actions.action import action
-from codemojex.play.aids import hints
+from codemojex.play.aids import drafts, hints
 from codemojex.play.aids.hints import Hint
 from codemojex.play.context import Context
+from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.outbox import kinds, once, payloads
 from codemojex.play.rooms import rooms
 
@@ -25,7 +26,11 @@ def ask(ctx: Context, game_id: int | None = None) -> Hint | None:
     if not (is_private or ctx.actor.in_app) and not rooms.has_private_chat(ctx.tx, player_id):
         return None
     player = ctx.player_in(game)
+    if len(hints.revealed_symbols(ctx.tx, game.id, player.id)) < hints.MAX_HINTS:
+        ctx.session.rates.charge(player.id, [RateLimitKind.HINT], ctx.at)
+    earlier_slots = drafts.fixed_slots(ctx.tx, game, player.id)
     hint = hints.ask(ctx.tx, game, player, ctx.now)
+    drafts.place_hint(ctx.tx, game, player.id, hint, earlier_slots)
     data = payloads.Hint(
         symbol=hint.symbol,
         position=hint.position,

@@ -22,7 +22,7 @@ MAX_PAGE_NUMBER = 1_000_000
 
 @dataclass(frozen=True, slots=True)
 class ComposedDraft:
-    """A draft: the symbols chosen so far, which fill the unpinned positions."""
+    """A draft: the symbols chosen so far, which fill the positions that no pin or hint has taken."""
 
     symbols: tuple[str, ...]
     pins: Slots
@@ -35,7 +35,7 @@ def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None)
     player = ctx.player_in(game)
     draft = drafts.tap(ctx.tx, game, player, key, version, ctx.now)
     ctx.redraw(game, Priority.DRAFT)
-    return ComposedDraft(draft.symbols, drafts.load_pins(ctx.tx, game, player.id))
+    return ComposedDraft(draft.symbols, drafts.fixed_slots(ctx.tx, game, player.id))
 
 
 @action(cost=(RateLimitKind.TAP,))

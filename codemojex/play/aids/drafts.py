@@ -2,10 +2,13 @@
 
 A draft's ``version`` counts the guesses submitted from it. Buttons carry the version they were made for, so a late
 or repeated tap on a submitted draft changes nothing. Pins last until their game ends.
+
+A hint fills its position in the draft. Unlike a pin, it never changes a typed guess.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cache
@@ -13,8 +16,10 @@ from typing import Any, Final, Literal
 
 from sqlalchemy import Connection, bindparam, delete, insert, select, update
 
-from codemojex.game.pins import Slots, check_position, merge, with_pin
+from codemojex.game.pins import Slots, check_position, merge, with_hints, with_pin
 from codemojex.game.refusals import GameOver, NotOnKeyboard, StaleDraft, WrongLength, WrongLengthWithPins
+from codemojex.play.aids import hints
+from codemojex.play.aids.hints import Hint
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
 from codemojex.store.locks import lock_player
@@ -59,6 +64,11 @@ def load_pins(tx: Connection, game: GameView, player_id: int) -> Slots:
     return tuple(symbol_by_position.get(position) for position in range(1, game.places + 1))
 
 
+def fixed_slots(tx: Connection, game: GameView, player_id: int) -> Slots:
+    """Return the positions of a draft that the player's pins and hints fill."""
+    return with_hints(load_pins(tx, game, player_id), hints.revealed_symbols(tx, game.id, player_id))
+
+
 _SELECT_PLAYER_PINS = select(pins.c.position, pins.c.symbol).where(
     pins.c.game_id == bindparam("game"), pins.c.player_id == bindparam("player")
 )
@@ -92,7 +102,7 @@ class DraftView:
     """A player's draft in a game.
 
     Attributes:
-        symbols: the symbols chosen so far, which fill the unpinned positions in order. May contain `GAP`.
+        symbols: the symbols chosen so far, which fill the gaps in `fixed_slots` in order. May contain `GAP`.
         version: the number of guesses submitted from it.
     """
 
@@ -126,7 +136,7 @@ def tap(
     if not game.takes_guesses(now):
         raise GameOver
     draft = _lock_draft(tx, game, player, version, now)
-    slots = load_pins(tx, game, player.id)
+    slots = fixed_slots(tx, game, player.id)
     symbols = _last_guess(tx, draft, slots) if key == "last" else _apply_key(draft.symbols, key, game, slots)
     if symbols == draft.symbols:
         return draft
@@ -137,14 +147,14 @@ def tap(
 def build_guess(
     tx: Connection, game: GameView, player: Player, version: int | None, now: datetime
 ) -> tuple[tuple[str, ...], DraftView]:
-    """Return the guess made of the draft and the player's pins. Submit it, then `start_next_version` the draft.
+    """Return the guess made of the draft and the `fixed_slots`. Submit it, then `start_next_version` the draft.
 
     Raises:
         StaleDraft: that version was already submitted, or the guess is all pins and repeats the last one.
         Empty, WrongLength, WrongLengthWithPins, Repeated: the draft is not a valid guess.
     """
     draft = _lock_draft(tx, game, player, version, now)
-    slots = load_pins(tx, game, player.id)
+    slots = fixed_slots(tx, game, player.id)
     if GAP in draft.symbols:
         symbol_count = len(draft.symbols) - draft.symbols.count(GAP)
         raise (
@@ -156,6 +166,22 @@ def build_guess(
     if version is None and not draft.symbols and _last_submitted_symbols(tx, draft) == "".join(guess):
         raise StaleDraft  # Assume a double tap: all positions are pinned, and shared buttons have no version.
     return guess, draft
+
+
+def place_hint(tx: Connection, game: GameView, player_id: int, hint: Hint, earlier_slots: Slots) -> None:
+    """Remove the pins that a new hint contradicts, and keep the draft's other symbols in their positions.
+
+    Args:
+        earlier_slots: the `fixed_slots` before the hint.
+    """
+    is_contradicted = (pins.c.position == hint.position) != (pins.c.symbol == hint.symbol)
+    tx.execute(delete(pins).where(pins.c.game_id == game.id, pins.c.player_id == player_id, is_contradicted))
+    draft = draft_of(tx, game.id, player_id)
+    if draft is not None and draft.symbols:
+        chosen_symbols = iter(draft.symbols)
+        row = [slot or next(chosen_symbols, GAP) for slot in earlier_slots]
+        symbols = "".join(_around(fixed_slots(tx, game, player_id), row)).rstrip(GAP)
+        tx.execute(_UPDATE_DRAFT, {"draft": draft.id, "symbols": symbols})
 
 
 def start_next_version(tx: Connection, draft: DraftView) -> DraftView:
@@ -198,14 +224,14 @@ def _last_submitted_symbols(tx: Connection, draft: DraftView) -> str | None:
 
 def _last_guess(tx: Connection, draft: DraftView, pins: Slots) -> tuple[str, ...]:
     """Return the unpinned positions of the player's last guess, or the draft's symbols if there is none."""
-    query = select(guesses.c.symbols).where(
-        guesses.c.game_id == draft.game_id, guesses.c.player_id == draft.player_id
-    )
-    last_symbols = tx.scalar(query.order_by(guesses.c.number.desc()).limit(1))
-    if last_symbols is None:
-        return draft.symbols
+    last_symbols = hints.last_guess_of(tx, draft.game_id, draft.player_id)
+    return draft.symbols if last_symbols is None else _around(pins, last_symbols)
+
+
+def _around(slots: Slots, symbols: Sequence[str]) -> tuple[str, ...]:
+    """Return the draft that keeps each of a whole row of ``symbols`` in its position, unless ``slots`` overrides it."""
     return tuple(
-        GAP if symbol in pins else symbol for symbol, pin in zip(last_symbols, pins, strict=True) if not pin
+        GAP if symbol in slots else symbol for symbol, slot in zip(symbols, slots, strict=True) if not slot
     )
 
 

@@ -7,7 +7,7 @@ from datetime import datetime
 from random import Random
 from typing import Any, Final
 
-from sqlalchemy import ColumnElement, Connection, Label, exists, func, insert, select, update
+from sqlalchemy import ColumnElement, Connection, Label, bindparam, exists, func, insert, select, update
 
 from codemojex.game.candidates import Pegs, Total
 from codemojex.game.hints import MAX_CLUES, Clue, RevealedSymbol, choose_position
@@ -24,6 +24,11 @@ from codemojex.store.threads import compute_in_thread
 MAX_HINTS: Final = 2
 
 _COLUMN_NAMES: Final = [(f"hint_symbol_{n}", f"hint_position_{n}") for n in range(1, MAX_HINTS + 1)]
+_SELECT_HINTS: Final = (
+    select(hints.c.symbol, hints.c.position)
+    .where(hints.c.game_id == bindparam("game"), hints.c.player_id == bindparam("player"))
+    .order_by(hints.c.number)
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,13 +48,12 @@ class Hint:
 
 
 def ask(tx: Connection, game: GameView, player: Player, now: datetime) -> Hint:
-    """Reveal the symbol at a position that the player's visible results and earlier hints leave open.
+    """Reveal the symbol at the position that `choose_position` picks from the player's visible results.
 
     Raises:
         GameOver, DayOver: the game no longer takes guesses, or any further guess would be late.
         NoHintsLeft: they have used all their hints.
         OutOfGuesses, AlreadySolved: they have no further guess to make, so a hint would be useless.
-        NoUsefulHint: no position is known to be open. Nothing is stored.
     """
     # The lock ensures that no hint is given, or charged, after the game is settled.
     locked_game = lock_game(tx, game.id, now)
@@ -63,8 +67,10 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime) -> Hint:
         raise GameOver
     if locked_game.day is not None and _is_cracked(tx, game.id, player.id):
         raise AlreadySolved
-    clues = _visible_clues(tx, game, player.id)
-    position = compute_in_thread(lambda: choose_position(game.keyboard, clues, earlier_hints, Random))
+    clues, last_guess = _visible_clues(tx, game, player.id), last_guess_of(tx, game.id, player.id)
+    position = compute_in_thread(
+        lambda: choose_position(game.keyboard, clues, earlier_hints, last_guess, Random)
+    )
     symbol = _read_symbol_at(tx, game.id, position)
     number = len(earlier_hints)
     if RevealedSymbol(symbol, None) in earlier_hints:
@@ -83,10 +89,7 @@ def ask(tx: Connection, game: GameView, player: Player, now: datetime) -> Hint:
 
 def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[RevealedSymbol]:
     """Return the hints that a player was given in a game, in order."""
-    query = select(hints.c.symbol, hints.c.position).where(
-        hints.c.game_id == game_id, hints.c.player_id == player_id
-    )
-    return [RevealedSymbol(*row) for row in tx.execute(query.order_by(hints.c.number))]
+    return [RevealedSymbol(*row) for row in tx.execute(_SELECT_HINTS, {"game": game_id, "player": player_id})]
 
 
 def hint_columns(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> list[Label[Any]]:
@@ -106,6 +109,12 @@ def hints_in_row(row: AnyRow) -> tuple[RevealedSymbol, ...]:
         for symbol_name, position_name in _COLUMN_NAMES
         if (symbol := getattr(row, symbol_name)) is not None
     )
+
+
+def last_guess_of(tx: Connection, game_id: int, player_id: int) -> str | None:
+    """Return the symbols of a player's latest guess in a game, if any."""
+    query = select(guesses.c.symbols).where(guesses.c.game_id == game_id, guesses.c.player_id == player_id)
+    return tx.execute(query.order_by(guesses.c.number.desc()).limit(1)).scalar_one_or_none()
 
 
 def _is_cracked(tx: Connection, game_id: int, player_id: int | None = None) -> bool:
@@ -136,7 +145,7 @@ def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]
     room_kind = tx.execute(select(rooms.c.kind).where(rooms.c.id == game.room_id)).scalar_one()
     if room_kind not in (RoomKind.GROUP, RoomKind.TOPIC):
         query = query.where(guesses.c.player_id == player_id)
-    query = query.limit(MAX_CLUES + 1)
+    query = query.limit(MAX_CLUES)
     return [
         Clue(row.symbols, Pegs(row.exact, row.misplaced) if answer_type is Pegs else Total(row.points))
         for row in tx.execute(query)

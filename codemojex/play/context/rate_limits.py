@@ -31,6 +31,8 @@ class RateLimitKind(StrEnum):
     """Exporting or deleting all of a player's data."""
     COACH = "count"
     """A question to the coach, which can take seconds of CPU time."""
+    HINT = "hint"
+    """A hint, whose search holds a write transaction for up to a tenth of a second."""
     GUESS = "guess"
     """Anything that looks like a guess. This limit only protects the database; admission has a stricter one."""
     MISTAKE = "mistake"
@@ -60,6 +62,7 @@ def rates(per_second: float, guesses: RateLimit = _DEFAULT_GUESS_RATE) -> Mappin
         RateLimitKind.JOIN_CODE: RateLimit(per_second / 30, 5),
         RateLimitKind.EXPORT: RateLimit(per_second / 60, 3),
         RateLimitKind.COACH: RateLimit(per_second / 20, 5),
+        RateLimitKind.HINT: RateLimit(per_second / 20, 6),
         RateLimitKind.GUESS: RateLimit(guesses.per_second * 5 if per_second else 0.0, guesses.burst * 10),
         RateLimitKind.MISTAKE: RateLimit(per_second, 10),
     }

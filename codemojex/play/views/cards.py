@@ -8,7 +8,7 @@ from typing import NamedTuple
 from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
 
 from codemojex.game.hints import RevealedSymbol
-from codemojex.game.pins import no_pins
+from codemojex.game.pins import Slots, no_pins, with_hints
 from codemojex.play.aids.drafts import load_pins
 from codemojex.play.aids.hints import hint_columns, hints_in_row
 from codemojex.play.lifecycle import votes
@@ -93,6 +93,11 @@ class CardView(NamedTuple):
     def shared(self) -> bool:
         """Whether this is a group's shared card."""
         return self.player_id is None
+
+    @property
+    def fixed_slots(self) -> Slots:
+        """The positions of the draft that pins and hints fill."""
+        return with_hints(tuple(self.pins) or no_pins(self.game.places), self.hints)
 
     @property
     def shows_menu(self) -> bool:

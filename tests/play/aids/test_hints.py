@@ -11,10 +11,9 @@ import pytest
 from sqlalchemy import delete, insert, update
 
 from codemojex.audit import audit
-from codemojex.game.hints import choose_position
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode, feedback
-from codemojex.game.refusals import AlreadySolved, DayOver, GameOver, NoHintsLeft, NoUsefulHint, OutOfGuesses
+from codemojex.game.refusals import AlreadySolved, DayOver, GameOver, NoHintsLeft, OutOfGuesses
 from codemojex.game.scoring import score
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.aids import hints
@@ -39,6 +38,8 @@ from tests.play.makers import (
 
 SHORT_SECRET = SECRET[:4]
 PROOF = ("🍌🍎🍇🍓", "🍎🍌🍓🍇", "🍎🍇🍌🍓", "🍎🍌🍇🍒")  # only SHORT_SECRET gives their results
+# Without results, a hint reveals the first spot. These results leave the second less certain.
+NARROWING = ("🍎🍌🍒🍍", "🍒🍍🍎🍌", "🍎🍒🍍🍌")
 
 
 async def _ask(table, person=ADA, seconds=1):
@@ -110,25 +111,43 @@ async def test_hint_uses_only_the_results_that_the_player_can_see(
     store, open_game, mode, guesser, is_scored, is_visible
 ):
     table = await open_game(store, mode=mode, level=Level.FIRST, secret=SHORT_SECRET)
-    receipts = await table.admit(*((guess, guesser) for guess in PROOF))
+    receipts = await table.admit(*((guess, guesser) for guess in NARROWING))
     if is_scored:
         await table.score(*receipts)
 
-    if is_visible:
-        with pytest.raises(NoUsefulHint) as refusal:
-            await _ask(table)
-        assert refusal.value.is_code_proven
-        assert await rows(store, schema.hints) == []
-    else:
-        assert (await _ask(table)).position == choose_position(table.game.keyboard, [], [], random.Random)
+    assert (await _ask(table)).position == (2 if is_visible else 1)
+
+
+async def test_hint_corrects_the_last_guess_once_the_results_prove_the_code(store):
+    table = await open_table(store, mode=Mode.PEGS, level=Level.FIRST, secret=SHORT_SECRET)
+    await table.score(*await table.admit(*((guess, ADA) for guess in PROOF)))
+
+    assert [(await _ask(table)).position for _ in range(2)] == [4, 1]
+
+
+@pytest.mark.parametrize("mode", Mode)
+@pytest.mark.parametrize("level", [Level.FIRST, Level.EASY])
+async def test_every_hint_that_is_left_is_given_for_a_new_spot_and_is_counted(store, mode, level):
+    rng, keys = random.Random(f"{mode} {level}"), keyboard(level=level).chars
+    for number in range(4):
+        person, secret = Person(8_200_000_000 + number, "Di"), "".join(rng.sample(keys, level.places))
+        table = await open_table(store, [person], mode=mode, level=level, secret=secret)
+        given = []
+        for guess_count in (2 * number, 1):
+            guesses = {"".join(rng.sample(keys, level.places)) for _ in range(guess_count)} - {secret}
+            await table.score(*await table.admit(*((guess, person) for guess in sorted(guesses))))
+            given.append(await _ask(table, person))
+
+        assert len({hint.position for hint in given if secret[hint.position - 1] == hint.symbol}) == 2
+        assert (await _board(table, person.id)).mine.hints == 2
 
 
 async def test_hint_ignores_scores_that_are_not_published(store):
     table = await group(store, mode=Mode.PEGS, level=Level.FIRST, secret=SHORT_SECRET)
-    await table.score(*await table.admit(*((guess, BO) for guess in PROOF)))
+    await table.score(*await table.admit(*((guess, BO) for guess in NARROWING)))
     await store.transact(lambda tx: tx.execute(delete(schema.notices)))
 
-    assert (await _ask(table)).number == 1
+    assert (await _ask(table)).position == 1
 
 
 async def test_daily_hint_ignores_the_results_of_other_players(store):
@@ -256,9 +275,7 @@ async def test_each_hint_costs_sixty_points_in_the_ranking(store):
     ]  # fmt: skip
 
     # With two hints, it ranks below.
-    second_hint = {"number": 2, "symbol": "🍍", "position": 6, "asked_at": table.at(6)}
-    add_hint = insert(schema.hints).values(game_id=table.game.id, player_id=ADA.id, **second_hint)
-    await store.transact(lambda tx: tx.execute(add_hint))  # the results leave nothing to reveal
+    await _ask(table, ADA)
 
     board = await _board(table, ADA.id)
     assert [(row.name, row.rank, row.best, row.hints) for row in board.rows] == [

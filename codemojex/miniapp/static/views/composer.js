@@ -112,7 +112,7 @@ function toolbar(game, active) {
     {},
     h(
       "button.tool",
-      { id: "hint", "aria-haspopup": "dialog", onclick: () => showSheet("hint") },
+      { id: "hint", class: game.offers_hint && "offered", "aria-haspopup": "dialog", onclick: () => showSheet("hint") },
       icon("bulb"),
       t("hint"),
     ),

@@ -1,4 +1,4 @@
-/** The tip above the draft, which explains notes mode or guides a new player through their first game. */
+/** The tip above the draft, which explains notes mode, offers a hint or guides a new player. */
 
 import { hideTips } from "../actions/compose.js";
 import { t } from "../i18n.js";
@@ -13,12 +13,14 @@ import { iconButton } from "./controls.js";
 
 /** @param {Game} game */
 export function tip(game) {
-  const text = state.noting ? t("notes-how") : state.tips && game.playing && lesson(game);
+  const offer = game.offers_hint && !state.outage && t("tip-stuck");
+  const note = state.noting ? t("notes-how") : offer;
+  const text = note || (state.tips && game.playing && lesson(game));
   return h(
     "div.tip-area",
     { "aria-live": "polite" },
     text &&
-      h("div.tip", {}, h("p", {}, text), !state.noting && iconButton("close", t("hide-tips"), hideTips)),
+      h("div.tip", {}, h("p", {}, text), !note && iconButton("close", t("hide-tips"), hideTips)),
   );
 }
 

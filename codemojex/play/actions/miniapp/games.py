@@ -119,7 +119,7 @@ def hint(ctx: Context, game_id: int, number: int) -> GameSnapshot:
 
     Raises:
         HintOutOfOrder: it is not their next hint.
-        NoHintsLeft, NoUsefulHint, GameOver, DayOver, OutOfGuesses, AlreadySolved: see `hints.ask`.
+        NoHintsLeft, GameOver, DayOver, OutOfGuesses, AlreadySolved: see `hints.ask`.
     """
     seat = require_seat(ctx, game_id)
     if number > given_hints.MAX_HINTS:

@@ -10,6 +10,7 @@ from datetime import datetime
 from enum import StrEnum
 
 from codemojex.game.duels import DuelResult, DuelScore
+from codemojex.game.hints import should_offer_hint
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Feedback
 from codemojex.game.notes import Notes
@@ -170,6 +171,15 @@ class GameSnapshot:
     rival: Rival | None
     ending: Ending | None
     hint_positions: tuple[int | None, ...] = ()
+
+    @property
+    def offers_hint(self) -> bool:
+        """Whether to suggest a first hint; see `should_offer_hint`."""
+        return (
+            self.playing
+            and not self.hints
+            and should_offer_hint([(guess.symbols, guess.score) for guess in self.guesses])
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -91,3 +91,5 @@ guide-move = 👉 Try moving { $move } of them and swapping out { $replace }.
 guide-mix = 👉 Try keeping { $keep } in place, moving { $move } and swapping out { $replace }.
 guide-skipped = 👍 Tips are off.
 guide-skip = Turn off tips
+# Shown once in any game, after several guesses that earlier results had ruled out.
+guide-stuck = 🤔 Stuck? Tap Hint, and I'll put one emoji in its spot.

@@ -99,6 +99,7 @@ app-tip-marks = { $exact } in the right spot, { $misplaced } in the wrong spot. 
 app-tip-none = None of those is in the code. That narrows it down a lot!
 app-tip-reuse = Tap an earlier guess to start from it, then drag emojis to swap them.
 app-tip-notes = Ruled an emoji out? Hold it to cross it out. Sure of a spot? Hold it to lock it.
+app-tip-stuck = Stuck? Tap Hint, and I'll put one emoji in its spot.
 app-hide-tips = Hide tips
 
 ## How to play

@@ -82,8 +82,6 @@ refused-no-hints-left =
         [2] You've used both hints in this game.
        *[other] You've used all { $n } hints in this game.
     }
-refused-hint-not-needed = 💡 You have all the clues you need: only one code fits them. Take another look! You haven't used a hint.
-refused-hint-not-found = 💡 I couldn't find a hint that's sure to tell you something new. You haven't used a hint.
 refused-not-filling =
     { $n ->
         [0] Every spot is pinned. Send any { $places } of this game's emojis to submit your pins, or clear them with /unpin.

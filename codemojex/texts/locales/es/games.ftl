@@ -85,3 +85,4 @@ guide-move = 👉 Prueba esto: mueve { $move } y sustituye { $replace }.
 guide-mix = 👉 Prueba esto: deja { $keep } en su lugar, mueve { $move } y sustituye { $replace }.
 guide-skipped = 👍 Consejos desactivados.
 guide-skip = Ocultar consejos
+guide-stuck = 🤔 ¿Te atascaste? Toca Pista y pondré un emoji en su lugar.

@@ -99,6 +99,7 @@ app-tip-marks = { $exact } en su lugar, { $misplaced } en otro lugar. Pero ¿cu�
 app-tip-none = Ninguno de esos está en el código. ¡Eso descarta mucho!
 app-tip-reuse = Toca un intento anterior para partir de él y arrastra los emojis para reordenarlos.
 app-tip-notes = Mantén presionado un emoji para tacharlo, o un lugar para fijarlo si lo tienes claro.
+app-tip-stuck = ¿Te atascaste? Toca Pista y pondré un emoji en su lugar.
 app-hide-tips = Ocultar consejos
 
 ## Cómo jugar

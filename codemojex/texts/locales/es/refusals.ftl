@@ -82,8 +82,6 @@ refused-no-hints-left =
         [2] Ya usaste tus dos pistas en esta partida.
        *[other] Ya usaste tus { $n } pistas en esta partida.
     }
-refused-hint-not-needed = 💡 Ya tienes todo lo que necesitas: solo un código encaja con lo que sabes. ¡Míralo bien! No gastaste ninguna pista.
-refused-hint-not-found = 💡 No encontré una pista que te diga algo nuevo con seguridad. No gastaste ninguna.
 refused-not-filling =
     { $n ->
         [0] Ya fijaste todos los lugares. Envía { $places } emojis cualesquiera de esta partida para probar los fijados, o suéltalos con /unpin.

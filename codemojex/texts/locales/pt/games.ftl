@@ -85,3 +85,4 @@ guide-move = 👉 Tente mudar { $move } de posição e substituir { $replace }.
 guide-mix = 👉 Tente manter { $keep } na posição, mover { $move } e substituir { $replace }.
 guide-skipped = 👍 Tutorial desativado.
 guide-skip = Pular tutorial
+guide-stuck = 🤔 Travou? Toque em Dica, e eu coloco um emoji na posição certa.

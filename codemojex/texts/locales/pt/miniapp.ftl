@@ -99,6 +99,7 @@ app-tip-marks = { $exact } na posição certa, { $misplaced } na posição errad
 app-tip-none = Nenhum desses está no código. Isso já ajuda muito!
 app-tip-reuse = Toque em um palpite anterior para partir dele e arraste os emojis para trocar a ordem.
 app-tip-notes = Descartou um emoji? Segure para riscar. Tem certeza de uma posição? Segure para fixar.
+app-tip-stuck = Travou? Toque em Dica, e eu coloco um emoji na posição certa.
 app-hide-tips = Pular tutorial
 
 ## How to play

@@ -82,8 +82,6 @@ refused-no-hints-left =
         [2] Você já usou as duas dicas desta partida.
        *[other] Você já usou as { $n } dicas desta partida.
     }
-refused-hint-not-needed = 💡 Você já tem tudo de que precisa: só um código bate com o que você sabe. Olhe de novo! Você não gastou nenhuma dica.
-refused-hint-not-found = 💡 Não achei uma dica que com certeza revele algo novo. Você não gastou nenhuma dica.
 refused-not-filling =
     { $n ->
         [0] Todas as posições estão fixadas. Mande { $places } emojis quaisquer desta partida para enviar os fixados, ou solte todos com /unpin.
