@@ -420,7 +420,11 @@ def _read_press(raw: RawUpdate) -> Press | None:
     if not pressed_command(raw):
         return None
     query = part(raw, "callback_query")
-    return Press(str(query.get("id")), part(query, "message").get("message_id") or 0)
+    message = part(query, "message")
+    shown_at = message.get("edit_date") or message.get("date")
+    return Press(
+        str(query.get("id")), message.get("message_id") or 0, shown_at if isinstance(shown_at, int) else 0
+    )
 
 
 def missing_answers(raw: RawUpdate, answers: Sequence[Answer]) -> list[Answer]:

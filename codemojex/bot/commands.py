@@ -33,6 +33,8 @@ class Menu(Enum):
     """
 
     HIDDEN = auto()
+    ADVANCED = auto()
+    """Listed only in the last section of the help."""
     HELP = auto()
     PRIVATE = auto()
     """Listed in the help and in Telegram's menu for private chats."""
@@ -184,6 +186,10 @@ class CommandTable:
     def listed(self) -> list[str]:
         """Return the names that ``/help commands`` lists."""
         return [command.name for command in self._commands if command.menu is not Menu.HIDDEN]
+
+    def advanced(self) -> list[str]:
+        """Return the listed names that belong in the last section."""
+        return [command.name for command in self._commands if command.menu is Menu.ADVANCED]
 
     def completions(self) -> Completions:
         """Return the terminal's tab completions, keyed by the command and the arguments typed so far."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from datetime import datetime, timedelta
 from typing import Any
 
 from telegram import Bot, Message, Update
@@ -20,6 +21,7 @@ from codemojex.texts import Texts, symbols
 from codemojex.texts.markup import to_plain_text
 
 _MAX_TOAST_LENGTH = 200  # Telegram's limit on the length of a callback query answer
+_CLOCK_TOLERANCE = timedelta(seconds=5)  # Telegram dates messages in whole seconds, by its own clock
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,10 +31,12 @@ class Press:
     Attributes:
         id: the id of the callback query.
         message_id: the message with the button.
+        shown_at: the Unix time at which that message was sent or last edited; 0 if Telegram no longer says.
     """
 
     id: str
     message_id: int
+    shown_at: int
 
 
 @dataclass(slots=True)
@@ -115,6 +119,13 @@ class Turn:
         message = self.update.message or self.update.edited_message
         return None if message is None or self.private or self.pressed is not None else message.message_id
 
+    def is_button_older_than(self, moment: datetime) -> bool:
+        """Return whether the command came from a button that was shown before ``moment``.
+
+        Buttons stay in a chat forever, so an old confirmation must not apply to something that began after it.
+        """
+        return self.pressed is not None and self.pressed.shown_at < (moment - _CLOCK_TOLERANCE).timestamp()
+
     def reply(self, text: str, markup: Mapping[str, Any] | None = None) -> None:
         """Send a message to the chat and topic of the update."""
         data: payloads.Text = {"text": text} if markup is None else {"text": text, "markup": markup}
@@ -162,7 +173,7 @@ class Turn:
         text = self.texts.refused(refusal)
         if text is None:
             return
-        buttons = self.texts.refusal_buttons(refusal)
+        buttons = self.texts.refusal_buttons(refusal, private=self.private)
         if self.update.message is not None and (suggestion := self.texts.suggest_fix(refusal, self.text)):
             text, buttons = suggestion
         if self.pressed is not None and buttons is None:

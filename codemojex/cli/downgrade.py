@@ -16,6 +16,7 @@ from codemojex.store.urls import database_url
 
 # What each version has no place for, compared with the next one.
 _LOSSES = {
+    "0.3.0": ("the state of the messages about friends' results", "the names stored with friend requests"),
     "0.2.0": (
         "all friendships, friend requests and friend links",
         "the people seen in groups",

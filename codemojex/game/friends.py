@@ -16,6 +16,11 @@ class Progress(StrEnum):
     PLAYING = "playing"
     NOT_STARTED = "not_started"
 
+    @property
+    def is_finished(self) -> bool:
+        """Whether the player has a result."""
+        return self in (Progress.CRACKED, Progress.MISSED)
+
 
 def day_winners(results: Mapping[int, DuelResult]) -> set[int]:
     """Return the players who cracked the code in the fewest guesses, given each player's result by id.

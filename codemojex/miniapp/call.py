@@ -68,6 +68,11 @@ class Call:
         """Return a path parameter as a positive integer; see `parse_id`."""
         return parse_id(name, self.params[name])
 
+    def query_number(self, name: str) -> int | None:
+        """Return an optional query parameter as a positive integer; see `parse_id`."""
+        text = self.request.query.get(name)
+        return None if text is None else parse_id(name, text)
+
     def code(self) -> str:
         """Return the ``code`` path parameter, which identifies a room, a challenge or a friend.
 

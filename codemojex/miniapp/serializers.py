@@ -162,6 +162,7 @@ def _ending(ending: Ending, language: Language) -> Json:
         "par": ending.par,
         "streak": ending.streak,
         "next_level": ending.next_level,
+        "easier_level": ending.easier_level,
         "daily": ending.daily and _daily(ending.daily),
         "duel": ending.duel and _duel(ending.duel),
         "can_review": ending.can_review,

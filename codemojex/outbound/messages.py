@@ -239,7 +239,7 @@ NOT_STARTED = Unsent(None, unreachable=False, reason="the request was not starte
 
 
 _SEPARATOR = "\n\n"
-_FILE_KINDS = kinds.names_with_trait(Trait.FILE)
+_UNMERGED_KINDS = kinds.names_with_trait(Trait.FILE) + kinds.names_with_trait(Trait.EDITED)
 
 Markup = dict[str, Any] | None
 
@@ -285,7 +285,7 @@ def compose(pending: Iterable[Notice], texts: Texts, now: datetime) -> NextMessa
             message = merged_message
         if notice.kind == kinds.TEXT.name:
             seen_texts.add(text)
-        if message.markup is not None or first_notice.kind in _FILE_KINDS or message.edits is not None:
+        if message.markup is not None or first_notice.kind in _UNMERGED_KINDS or message.edits is not None:
             break
     return NextMessage(message, tuple(unreadable_ids))
 
@@ -327,6 +327,7 @@ def _render(notice: Notice, texts: Texts, now: datetime) -> Outgoing:
         if notice.kind == kinds.PICTURE.name and can_draw()
         else None,
         celebrates=_is_win(notice),
+        silent=notice.data.get("silent", False),
         sent_once=notice.kind in NEVER_RESENT_KINDS,
     )
 
@@ -367,7 +368,7 @@ def _merge(
     """
     merged_text = message.text if text is None else Html(f"{message.text}{_SEPARATOR}{text}")
     is_compatible = (notice.thread_id, notice.sends) == (first_notice.thread_id, first_notice.sends)
-    is_standalone = notice.kind in _FILE_KINDS or notice.data.get("edits") is not None
+    is_standalone = notice.kind in _UNMERGED_KINDS or notice.data.get("edits") is not None
     if not is_compatible or is_standalone or not fits_in_message(merged_text):
         return None
     return message._replace(

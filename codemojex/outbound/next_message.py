@@ -6,7 +6,7 @@ results are sent with its card.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import NamedTuple
@@ -218,10 +218,7 @@ class ChatSelection:
                 break
             if not notice.exhausted:
                 sendable_notices.append(self._address_to_board_thread(notice))
-        # A generator, so that news is read only for the notices that fit in the message.
-        composition = compose(
-            (with_news(self.tx, each, self.now) for each in sendable_notices), self.texts, self.now
-        )
+        composition = compose(self._wanted(sendable_notices), self.texts, self.now)
         unreadable.skip(self.tx, composition.unreadable, _RELEASE)
         self.message = composition.message
         if composition.message is None:
@@ -232,6 +229,14 @@ class ChatSelection:
             self.unclaimed = [notice for notice in sendable_notices if notice.id in ids]
             handled_count = len(composition.message.ids) + len(composition.unreadable)
             self.more |= group.full or handled_count < len(group.notices)
+
+    def _wanted(self, notices: Sequence[Notice]) -> Iterator[Notice]:
+        """Yield notices with their news, and withdraw unwanted ones. Only those that fit in the message are read."""
+        for notice in notices:
+            if self.chat.accepts(notice) and (complete_notice := with_news(self.tx, notice, self.now)):
+                yield complete_notice
+            else:
+                outbox.withdraw(self.tx, notice.id)
 
     def _address_to_board_thread(self, notice: Notice) -> Notice:
         """Send a group's game-over notice to the comment thread that contains the game's board, if there is one."""

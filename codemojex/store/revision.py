@@ -64,7 +64,7 @@ __all__ = [
 ]
 
 # The newest migration. It is repeated here so that startup need not load the migrations.
-_HEAD = "0037"
+_HEAD = "0038"
 
 RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030", "0.3.0": "0037"}
 """The versions that `downgrade` can return to, with their revisions."""

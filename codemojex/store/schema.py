@@ -109,6 +109,10 @@ players = Table(
     # The friend link that they last opened in the chat, and on which day. That day's result repeats its offer.
     Column("invitation", String(12)),
     Column("invitation_day", String(10)),
+    # The last message about their friends' results; see play/lifecycle/friend_reports.py.
+    Column("reported_at", UtcDateTime),
+    Column("report_id", JobId),  # its notice, which retention may have deleted
+    Column("reports_ignored", Integer, nullable=False, server_default=text("0")),
 )
 
 # Bans, which remain after a player's data is deleted. `mark` is a keyed hash of the player's id, as in `pseudonyms`;
@@ -477,6 +481,11 @@ friendships = Table(
     Column("friend_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
     Column("agreed", Boolean, nullable=False),  # false: the player removed or declined the other
     Column("decided_at", UtcDateTime, nullable=False),
+    # The other player's name at the time of the decision. Only friends see each other's current name.
+    Column("known_first_name", Text),  # null in a row that version 0.3.0 wrote during an upgrade
+    Column("known_last_name", Text),
+    Column("joined_day", String(10)),  # the day on which the player accepted the other's link
+    Column("unreported_day", String(10)),  # the other has yet to be told what the player did on this day
     Index(None, "friend_id", "agreed", "decided_at"),
 )
 
@@ -734,6 +743,7 @@ _define_partial_index("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.tex
 IS_ENDING = rooms.c.ending.is_not(None)
 _define_partial_index("ix_rooms_ending", rooms.c.day, "ending IS NOT NULL")
 _define_partial_index("ix_players_banned", players.c.id, "banned_at IS NOT NULL")
+_define_partial_index("ix_friendships_unreported", friendships.c.unreported_day, "unreported_day IS NOT NULL")
 _define_partial_index("ix_chats_moved", chats.c.id, "moved_to IS NOT NULL")
 _define_partial_index("ix_games_winner_id", games.c.winner_id, "winner_id IS NOT NULL")
 _define_partial_index("ix_games_challenge_id", games.c.challenge_id, "challenge_id IS NOT NULL")

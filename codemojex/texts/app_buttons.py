@@ -15,6 +15,7 @@ from codemojex.texts.markup import to_plain_text
 # The labels of the buttons that open the app. Others with the same command, such as "Play again" under a game that was
 # played in the chat, stay in the chat.
 _LABEL_KEYS = {
+    "/start": ("step-new",),
     "/new": ("step-new",),
     "/daily": ("step-daily", "button-daily"),
     "/rematch": ("rematch-accept",),
@@ -56,7 +57,7 @@ def _starts_game(language: Language, button: dict[str, Any]) -> bool:
 
 def _in_app(button: dict[str, Any], app_url: str) -> dict[str, Any]:
     # The app's payloads are named after the commands; see `deep_links.parse_app_target`.
-    payload = button["callback_data"].removeprefix("/").replace(" ", "_")
+    payload = button["callback_data"].removeprefix("/start ").removeprefix("/").replace(" ", "_")
     return app_button(button["text"], app_address(app_url, payload))
 
 

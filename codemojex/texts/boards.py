@@ -29,10 +29,9 @@ class BoardTexts(TextsMixin):
 def board(language: Language, view: BoardView, now: datetime) -> list[Html]:
     """Render the top rows of the standings and a count of the rest, split into messages between rows."""
     lines: list[str] = [language.say("board-running" if view.game.open else "board-closed")]
-    lines += [
-        row(language, board_row, view.game, placed=not view.is_lost_duel)
-        for board_row in view.rows[:_MAX_ROWS]
-    ]
+    # A rank says something only beside another player's, and a trophy only if no rival did better.
+    is_ranked = len(view.rows) > 1 or (view.game.winner_id is not None and not view.is_lost_duel)
+    lines += [row(language, board_row, view.game, placed=is_ranked) for board_row in view.rows[:_MAX_ROWS]]
     if len(view.rows) > _MAX_ROWS:
         lines.append(language.say("board-more", len(view.rows) - _MAX_ROWS))
     if not view.rows:
@@ -63,8 +62,8 @@ def row(
     score = _score(language, row, game, short=short)
     details = [] if not row.hints else [_hints(language, row, game)]
     details.append(language.say("board-guesses", row.guesses))
-    label = _rank_label(language, row, game) if placed else language.say("board-unplaced")
-    return Html(_SEPARATOR.join([Html(f"{label} {display_name}"), *score, *details]))
+    heading = Html(f"{_rank_label(language, row, game)} {display_name}") if placed else display_name
+    return Html(_SEPARATOR.join([heading, *score, *details]))
 
 
 def time_left(language: Language, remaining_time: timedelta) -> Html:

@@ -82,7 +82,7 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     game = view.game
     before_first_guess = view.playing and not view.guesses
     header = [_header(language, view, now)]
-    if view.shows_menu or (not view.learning and (before_first_guess or not game.open)):
+    if view.shows_menu:
         header.append(_fingerprint(language, game))
     guesses = [render_guess_line(language, guess, game) for guess in view.guesses[-MAX_FEED_LINES:]]
     middle_lines = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]

@@ -20,6 +20,7 @@ from codemojex.texts.markup import Html
 _SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
 # A future day, or one before the player's first. A narrower symbol would misalign the columns.
 _BLANK_DAY = "⬜"
+_MIN_CALENDAR_DAYS = 3  # a shorter calendar says no more than the streak does
 _FIRST_PUZZLE_DAY = date(2026, 1, 1)
 _SATURDAY = 5
 
@@ -48,20 +49,19 @@ class DailyTexts(TextsMixin):
         return self._say("daily-in-group", link=link)
 
     def daily_done_buttons(self, data: payloads.DailyDone) -> dict[str, Any]:
-        """Return the buttons of a ``daily_done`` notice."""
-        share_command = f"/share {data['day']}" if "day" in data else "/share"
-        review_command = f"/coach {data['game']}" if data.get("game") else "/coach"
-        if data.get("reminded", True):
-            reminder_button = self._say("button-reminder"), "/daily remind"
-        else:
-            reminder_button = self._say("button-remind-me"), "/daily remind usual"
-        invitation = (news_of(data) or News()).invitation
-        return menu(
-            [] if invitation is None else [friends.accept_button(self._language, invitation)],
-            [(self._say("share-button"), share_command), (self._say("friends-button"), "/friends")],
-            [reminder_button, (self._say("step-coach"), review_command)],
-            [(self._say("button-stats"), "/stats"), (self._say("button-play-on"), "/new")],
+        """Return the buttons of a ``daily_done`` notice: Share, and at most two others."""
+        news = news_of(data) or News()
+        share_button = self._say("share-button"), f"/share {data['day']}" if "day" in data else "/share"
+        offers = (
+            [] if data.get("reminded", True) else [(self._say("button-remind-me"), "/daily remind usual")]
         )
+        friends_button = self._say("friends-button"), "/friends"
+        play_button = self._say("button-play-on"), "/new"
+        if news.invitation is not None:
+            return menu([friends.accept_button(self._language, news.invitation)], [share_button, *offers])
+        if offers:
+            return menu([share_button, *offers], [friends_button if news.requests else play_button])
+        return menu([share_button], [friends_button, play_button])
 
     def share_not_yet(self) -> Html:
         """Say that there is nothing to share until today's puzzle is finished."""
@@ -92,15 +92,16 @@ def render_result(language: Language, data: payloads.DailyDone) -> Html:
     if data["kept"]:
         streak_lines.append(language.say("daily-kept"))
     calendar = data["days"] if "days" in data else data["calendar"]
+    calendar_lines = []
+    if len(calendar) >= _MIN_CALENDAR_DAYS:
+        weeks = render_calendar(calendar, date.fromisoformat(data["today"]), language.first_weekday)
+        calendar_lines = [language.say("daily-calendar"), *weeks]
     news = news_of(data)
     return join_paragraphs(
         rows(*heading_lines),
         "" if news is None else rows(*friends.result_lines(language, news)),
         "" if news is None else render_chart(language, news.distribution, guess_count),
-        rows(
-            *streak_lines,
-            *render_calendar(calendar, date.fromisoformat(data["today"]), language.first_weekday),
-        ),
+        rows(*streak_lines, *calendar_lines),
         _next_puzzle(language, data),
     )
 

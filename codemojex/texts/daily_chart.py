@@ -10,6 +10,7 @@ from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
 
 _BAR_CELLS = 5
+_MIN_PLAYERS = 5  # percentages of fewer players say nothing
 _GUESS_RANGES = (range(1, 5), range(5, 7), range(7, 9), range(9, 11), range(11, 13))
 
 
@@ -21,8 +22,8 @@ def render_chart(language: Language, distribution: Mapping[int, int], own_guesse
         own_guesses: the number that the reader needed; None if they did not crack the code.
     """
     player_count = sum(distribution.values())
-    if player_count <= 1:
-        return Html("") if own_guesses is None else language.say("daily-first")
+    if player_count < _MIN_PLAYERS:
+        return language.say("daily-first") if player_count <= 1 and own_guesses is not None else Html("")
     counts: Counter[range | None] = Counter()
     for guesses, players in distribution.items():
         counts[_range_of(guesses)] += players

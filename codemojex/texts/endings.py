@@ -21,6 +21,7 @@ from codemojex.texts.markup import Html
 
 # These end reasons have a different headline when several people played.
 _MULTIPLAYER_REASONS = frozenset({EndReason.GAVE_UP, EndReason.OUT_OF_GUESSES})
+_MAX_OTHER_BUTTONS = 2
 
 Button = tuple[str, str]
 
@@ -122,58 +123,58 @@ def _winner_name(language: Language, data: payloads.Ending) -> Html:
 
 
 def buttons(language: Language, data: payloads.Ending, share_buttons: Sequence[Button]) -> dict[str, Any]:
-    """Return the buttons under an ending: the next game, share, review and, in a friends' room, compare and solo.
+    """Return the buttons under an ending: the main one, and below it at most two others.
 
     Args:
         share_buttons: the Share button. It is omitted if the reader has nothing to share.
     """
+    main_button, *other_buttons = _next_steps(language, data, share_buttons)
+    return menu([main_button], other_buttons[:_MAX_OTHER_BUTTONS])
+
+
+def _next_steps(language: Language, data: payloads.Ending, share_buttons: Sequence[Button]) -> list[Button]:
+    """Return what the reader can do next, most important first."""
     say, kind = language.say, _room_kind(data)
     if kind is RoomKind.DAILY:
-        return menu(
-            [(say("step-daily"), "/daily"), (say("step-top"), "/top")],
-            share_buttons if data["you_won"] else [],
-        )
-    participation_count = data.get("of", 1) if kind in GROUP_ROOM_KINDS else data["guesses"]
-    review_button = (say("step-coach"), f"/coach {data['game']}" if "game" in data else "/coach")
-    result_buttons = [*share_buttons, review_button] if Mode(data["mode"]).spec.coach else share_buttons
-    return menu(
-        *_next_game_rows(language, data),
-        result_buttons if participation_count else [],
-        [(say("step-compare"), "/friends")] if kind is RoomKind.LINK else [],
-        [(say("step-solo"), "/new solo")] if kind is RoomKind.LINK else [],
+        return [(say("step-daily"), "/daily"), *(share_buttons if data["you_won"] else [])]
+    play_again_button = say("step-again"), "/new"
+    if kind is RoomKind.LINK:
+        return [play_again_button, (say("step-compare"), "/friends"), (say("step-solo"), "/new solo")]
+    review_command = f"/coach {data['game']}" if "game" in data else "/coach"
+    review_buttons = [(say("step-coach"), review_command)] if Mode(data["mode"]).spec.coach else []
+    if kind in GROUP_ROOM_KINDS:
+        game_buttons = [
+            *([] if data.get("next") else [play_again_button]),
+            *_group_level_buttons(language, data),
+        ]
+        return [*game_buttons, *([*share_buttons, *review_buttons] if data.get("of", 1) else [])]
+    game_buttons = [*_suggested_level_buttons(language, data), play_again_button]
+    if data.get("daily_unplayed"):
+        game_buttons = [(say("step-todays-puzzle"), "/daily"), game_buttons[0]]
+    result_buttons = (
+        [*share_buttons, *review_buttons] if data["you_won"] else [*review_buttons, *share_buttons]
     )
+    return [*game_buttons, *(result_buttons if data["guesses"] else [])]
 
 
-def _next_game_rows(language: Language, data: payloads.Ending) -> list[list[Button]]:
-    """Return the rows of buttons that start a game. The first is the suggested level, if any, or else Play again."""
-    play_again_buttons: list[Button] = [] if data.get("next") else [(language.say("step-again"), "/new")]
-    level_buttons = _level_buttons(language, data)
-    if next_level := data.get("next_level"):
-        command = f"/new {next_level}"
-        label = language.say("step-next-level", level=options.name(language, next_level).capitalize())
-        other_buttons = [button for button in level_buttons if button[1] != command]
-        return [[(label, command)], [*play_again_buttons, *other_buttons]]
-    return (
-        [play_again_buttons, level_buttons]
-        if len(level_buttons) > 1
-        else [play_again_buttons + level_buttons]
-    )
+def _suggested_level_buttons(language: Language, data: payloads.Ending) -> list[Button]:
+    """Return the button for the level that a solo game's result suggests, if any."""
+    suggestions = {"step-level-up": data.get("next_level"), "step-level-down": data.get("easier_level")}
+    return [_level_button(language, key, level) for key, level in suggestions.items() if level]
 
 
-def _level_buttons(language: Language, data: payloads.Ending) -> list[Button]:
-    """Return a button for the level below the game's and one for the level above, where they exist."""
+def _group_level_buttons(language: Language, data: payloads.Ending) -> list[Button]:
+    """Return the button for the level above after a win and below after a loss, or else for the only neighbour."""
     levels = list(Level)
     if data.get("level") not in levels:
         return []
     index = levels.index(Level(data["level"]))
-    queue_suffix = (
-        f" {NEXT}" if data.get("next") else ""
-    )  # the next round may start before the button is pressed
-    return [
-        (language.say(key, level=options.name(language, level).capitalize()), f"/new {level}{queue_suffix}")
-        for key, neighbour in (
-            ("step-level-down", levels[:index][-1:]),
-            ("step-level-up", levels[index + 1 :][:1]),
-        )
-        for level in neighbour
-    ]
+    goes_up = index == 0 or (data["reason"] == EndReason.CRACKED and index < len(levels) - 1)
+    key, level = ("step-level-up", levels[index + 1]) if goes_up else ("step-level-down", levels[index - 1])
+    label, command = _level_button(language, key, level)
+    # The next round may start before the button is pressed.
+    return [(label, f"{command} {NEXT}" if data.get("next") else command)]
+
+
+def _level_button(language: Language, key: str, level: str) -> Button:
+    return language.say(key, level=options.name(language, level).capitalize()), f"/new {level}"

@@ -10,7 +10,8 @@ from codemojex.play.actions.friends import Addition, FriendsView
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import MAX_FRIENDS, AddOutcome, Contact
 from codemojex.play.friends.links import Invitation
-from codemojex.play.friends.news import News
+from codemojex.play.friends.news import News, news_of
+from codemojex.play.outbox import payloads, reports
 from codemojex.texts.app_buttons import open_app_rows
 from codemojex.texts.buttons import Menu, arrange_in_rows, menu, share_url
 from codemojex.texts.cards import name_for_list
@@ -159,6 +160,51 @@ def reminder_lines(language: Language, news: News) -> list[Html]:
     if other_count and not news.is_from_yesterday:
         lines.append(language.say("reminder-friends-more", other_count))
     return lines
+
+
+def render_report(language: Language, data: payloads.FriendReport) -> Html:
+    """Render a ``friend_report`` notice: what one friend did, and the day's comparison."""
+    news, say = news_of(data) or News(), language.say
+    friend, *other_friends = news.newsmakers
+    name, reader = _name(language, friend), _reader(news)
+    if not friend.progress.is_finished:
+        lines = [say("report-joined", name=name)]
+    else:
+        key = "report-joined-and-finished" if news.joined_ids else "report-finished"
+        lines = [say(key, name=name, outcome=_outcome(language, friend, reader))]
+    if news.joined_ids and other_friends:
+        lines.append(say("report-more-joined", len(other_friends)))
+    has_started = any(row.progress is not Progress.NOT_STARTED for row in news.results if not row.is_viewer)
+    return join_paragraphs(
+        rows(*lines),
+        rows(*result_lines(language, news)) if has_started else "",
+        say("report-last") if data["last"] else "",
+    )
+
+
+def report_buttons(language: Language, data: payloads.FriendReport) -> dict[str, Any]:
+    """Return the buttons of a ``friend_report`` notice: the next step, and the one that turns reports off."""
+    has_finished = _reader(news_of(data) or News()).progress.is_finished
+    key, command = ("friends-button", "/friends") if has_finished else ("button-daily", "/daily")
+    return menu(
+        [(language.say(key), command)], [(language.say("report-stop"), f"/settings {reports.SETTING} off")]
+    )
+
+
+def _reader(news: News) -> FriendResult:
+    return next(row for row in news.results if row.is_viewer)
+
+
+def _outcome(language: Language, friend: FriendResult, reader: FriendResult) -> Html:
+    """Describe a friend's result, beside the reader's if both have cracked the code. A hint counts as a guess."""
+    theirs, yours = friend.guesses + friend.hints, reader.guesses + reader.hints
+    if friend.progress is not Progress.CRACKED:
+        return language.say("report-missed")
+    if reader.progress is not Progress.CRACKED:
+        return language.say("report-cracked", result=_guess_count(language, friend))
+    if theirs == yours:
+        return language.say("report-tied", theirs=theirs)
+    return language.say("report-beat-you" if theirs < yours else "report-lost", theirs=theirs, yours=yours)
 
 
 def _result_row(language: Language, row: FriendResult) -> Html:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import StrEnum
 from typing import Any
 
@@ -15,6 +15,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.commands import describe_commands
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, collapsed_quote, looks_blank, sanitize, to_plain_text
+from codemojex.texts.steps import step_button
 
 
 class HelpTab(StrEnum):
@@ -53,19 +54,16 @@ class GreetingTexts(TextsMixin):
         )
         return rows(greeting, self._say("start"))
 
-    def start_buttons(self, add_to_group_url: str) -> dict[str, Any]:
-        """Return the greeting's buttons, given the link that adds the bot to a group."""
-        add_button = self._say("start-add"), add_to_group_url
-        return menu(
-            [self._step_button("new"), self._step_button("daily")], [self._step_button("help"), add_button]
-        )
-
     def step_buttons(self, *names: str) -> dict[str, Any]:
-        """Return one row of buttons that suggest these commands as the next step."""
+        """Return one row of buttons that suggest these next steps; see `step_button`."""
         return menu([self._step_button(name) for name in names])
 
+    def start_buttons(self) -> dict[str, Any]:
+        """Return the greeting's buttons."""
+        return menu([self._step_button("play")], [self._step_button("help")])
+
     def _step_button(self, name: str) -> tuple[str, str]:
-        return self._say(f"step-{name}"), f"/{name}"
+        return step_button(self._language, name)
 
     def _resume_button(self) -> tuple[str, str]:
         return self._say("step-resume"), "/board"
@@ -80,35 +78,39 @@ class GreetingTexts(TextsMixin):
         instructions = self._say("greet-sees-all" if sees_all else "greet-privacy")
         return rows(self._say("greet"), instructions)
 
-    def help(self, tab: HelpTab = HelpTab.START, commands: Sequence[str] = ()) -> Html:
-        """Return a page of the help. ``commands`` are the names to list on the commands page."""
+    def help(
+        self, tab: HelpTab = HelpTab.START, commands: Sequence[str] = (), advanced: Collection[str] = ()
+    ) -> Html:
+        """Return a page of the help. The commands page lists ``commands``, with the ``advanced`` ones in a section."""
         if tab is HelpTab.COMMANDS:
-            listing = rows(
-                *(
-                    f"/{name} – {description}"
-                    for name, description in describe_commands(self._language, commands)
-                )
+            lines = {name: f"/{name} – {text}" for name, text in describe_commands(self._language, commands)}
+            return self._say(
+                "help-commands",
+                commands=rows(*(line for name, line in lines.items() if name not in advanced)),
+                advanced=rows(*(line for name, line in lines.items() if name in advanced)),
             )
-            return self._say("help-commands", commands=listing)
         return _PAGE_RENDERERS[tab](self._language)
 
     def help_buttons(
-        self, current_tab: HelpTab, *, private: bool = True, playing: bool = False
+        self, current_tab: HelpTab, *, private: bool = True, playing: bool = False, add_to_group_url: str = ""
     ) -> dict[str, Any]:
         """Return buttons for the other pages, for playing, and for trying what the page describes.
 
         Args:
-            playing: the reader has an open game. Show Resume instead of Play, because Play would pause an open daily.
+            playing: the reader has an open game. Show Resume instead of Play.
+            add_to_group_url: the link that adds the bot to a group.
         """
         tabs = [(self._say(f"help-tab-{tab}"), f"/help {tab}") for tab in HelpTab if tab is not current_tab]
-        steps = [self._resume_button() if playing else self._step_button("new")]
+        steps = [self._resume_button() if playing else self._step_button("play" if private else "new")]
         if current_tab in (HelpTab.LEVELS, HelpTab.SCORE):
             steps.append((self._say("step-levels"), "/new ?"))
         elif current_tab is HelpTab.DAILY:
             steps.append(self._step_button("daily"))
         elif current_tab is HelpTab.GROUPS and private:
             steps.append(self._step_button("invite"))
-        return menu(tabs[:2], tabs[2:4], tabs[4:], steps)
+        offers_group = current_tab is HelpTab.GROUPS and private and add_to_group_url
+        add_buttons = [(self._say("start-add"), add_to_group_url)] if offers_group else []
+        return menu(tabs[:2], tabs[2:4], tabs[4:], add_buttons, steps)
 
     def rules(self, keyboard: Keyboard | None = None, theme: str = DEFAULT_THEME) -> Html:
         """Return the rules, with the names of the emojis on ``keyboard``, or of ``theme`` if it is None."""

@@ -1,6 +1,6 @@
 """Format a guess's marks (its counts of exact and misplaced symbols) as emojis or as words.
 
-On a board, the two marks differ in shape as well as in colour, so they can be told apart without colour vision.
+The two marks differ in shape as well as in colour, so they can be told apart without colour vision.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from codemojex.texts.markup import Html
 
 EXACT = "🟢"
 MISPLACED = "🔶"
-GRID_EXACT, GRID_MISPLACED, GRID_ABSENT = "🟩", "🟨", "⬜"
+ABSENT = "⚪"
 
 
 def format_counts(exact: int, misplaced: int | None) -> str:
@@ -23,8 +23,8 @@ def format_counts(exact: int, misplaced: int | None) -> str:
 
 
 def format_grid_row(exact: int, misplaced: int, places: int) -> str:
-    """Return a row of a shared result, as in ``🟩🟨🟨⬜⬜``. The marks are sorted, so they reveal no position."""
-    return GRID_EXACT * exact + GRID_MISPLACED * misplaced + GRID_ABSENT * (places - exact - misplaced)
+    """Return a row of a shared result, as in ``🟢🔶🔶⚪⚪``. The marks are sorted, so they reveal no position."""
+    return EXACT * exact + MISPLACED * misplaced + ABSENT * (places - exact - misplaced)
 
 
 def describe_marks(language: Language, prefix: str, exact: int, misplaced: int | None, **fields: str) -> Html:

@@ -61,7 +61,7 @@ class PeopleTexts(TextsMixin):
     def stats_buttons(
         self, view: StatsView, level: Level | None = None, *, private: bool = True
     ) -> dict[str, Any]:
-        """Return buttons for the other levels, the history, the leaderboard and, in private, the rivals."""
+        """Return buttons for the other levels, the history, and the rivals in private or the leaderboard in a group."""
         chart_stats = _level_to_chart(view, level)
         levels = [
             (
@@ -76,7 +76,7 @@ class PeopleTexts(TextsMixin):
             [
                 (self._say("stats-button-games"), "/stats games"),
                 *rivals,
-                (self._say("stats-button-top"), "/top"),
+                *([] if private else [(self._say("stats-button-top"), "/top")]),
             ],
         )
 

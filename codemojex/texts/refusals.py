@@ -16,6 +16,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html, as_html, sanitize
 from codemojex.texts.options import name, option_names
+from codemojex.texts.steps import step_button
 
 # Renders a refusal in a language, or returns None if there should be no reply.
 Renderer = Callable[[Language, Any], Html | None]
@@ -207,13 +208,13 @@ REFUSAL_RENDERERS: Mapping[str, Renderer] = MappingProxyType(
 )
 
 
-# The commands to offer as buttons below each refusal. Their labels are the `step-*` catalog messages.
+# The commands to offer as buttons below each refusal; see `step_button`.
 NEXT_STEP_COMMANDS: Mapping[str, tuple[str, ...]] = MappingProxyType(
     {
         "no_game": ("new", "daily"),
         "forgotten": ("new", "daily"),
         "game_over": ("new", "daily"),
-        "day_over": ("daily", "new"),
+        "day_over": ("daily",),
         "nothing_to_give_up": ("new", "daily"),
         "game_running": ("board",),
         "already_solved": ("share", "new"),
@@ -232,11 +233,14 @@ def render_refusal(language: Language, refusal: GuessRefused | GameRefused) -> H
     return REFUSAL_RENDERERS.get(refusal.reason, _fixed_message("refused-other"))(language, refusal)
 
 
-def refusal_buttons(language: Language, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
+def refusal_buttons(
+    language: Language, refusal: GuessRefused | GameRefused, *, private: bool = False
+) -> dict[str, Any] | None:
     """Return the buttons that suggest a next step after a refusal, or None if there are none."""
-    steps = [
-        (language.say(f"step-{name}"), f"/{name}") for name in NEXT_STEP_COMMANDS.get(refusal.reason, ())
-    ]
+    names = NEXT_STEP_COMMANDS.get(refusal.reason, ())
+    if private and names[:1] == ("new",):  # there, Play also leads to the daily
+        names = ("play",)
+    steps = [step_button(language, name) for name in names]
     if isinstance(refusal, GameRunning) and refusal.wanted is not None:
         label, keyword = ("button-instead", INSTEAD) if refusal.alone else ("button-next", NEXT)
         return menu(steps, [(language.say(label), f"/new {keyword} {refusal.wanted}")])

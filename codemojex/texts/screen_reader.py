@@ -14,19 +14,19 @@ import regex
 
 from codemojex.play.outbox.buttons import USED_STYLE
 from codemojex.texts.language import Language
-from codemojex.texts.marks import EXACT, GRID_ABSENT, GRID_EXACT, GRID_MISPLACED, MISPLACED, describe_marks
+from codemojex.texts.marks import ABSENT, EXACT, MISPLACED, describe_marks
 from codemojex.texts.markup import Html, fits_in_message, to_plain_text
 from codemojex.texts.symbols import NAME_KEYS_BY_SYMBOL, name
 
 _SYMBOL = f"[{''.join(NAME_KEYS_BY_SYMBOL)}]\ufe0f?"
 _MARKS = rf"{EXACT}\d(?:[ ]{MISPLACED}\d)?"
-_GRID_ROW = f"(?<=\\n)[{GRID_EXACT}{GRID_MISPLACED}{GRID_ABSENT}]{{4,6}}(?=\\n|$)"
+_GRID_ROW = f"(?<=\\n)[{EXACT}{MISPLACED}{ABSENT}]{{4,6}}(?=\\n|$)"
 _WEEK = "[✅❌⬜🧊🔲]{7}"
 _CONVERTIBLE_PARTS = regex.compile(
     rf"""
     (?P<copied> <(code|pre)> .*? </\2> )
     | (?P<picture> \n[▰▱]+(?=\n|$) | (?<=\n)[▰▱]+[ ] | [ ]?[▰▱]+ )  # a bar
-    | (?P<calendar> (?:\n{_WEEK}(?=\n|$))+ )  # the length of the streak stands above it
+    | (?P<calendar> (?:\n🗓[^\n]*)? (?:\n{_WEEK}(?=\n|$))+ )  # the length of the streak stands above it
     | (?P<grid> {_GRID_ROW} )
     | (?P<guess> (?:{_SYMBOL})+ ) [ ]+ (?P<marks> {_MARKS} )
     | (?P<alone> {_MARKS} )
@@ -72,7 +72,7 @@ class ScreenReader:
         if match["copied"]:
             return match[0]
         if row := match["grid"]:
-            return describe_marks(self._language, "card", row.count(GRID_EXACT), row.count(GRID_MISPLACED))
+            return describe_marks(self._language, "card", row.count(EXACT), row.count(MISPLACED))
         if match["guess"]:
             return f"{self._marks_in_words(match['marks'])}: {self._symbol_names(match['guess'])}"
         if match["alone"]:

@@ -30,6 +30,14 @@ class SettingTexts(TextsMixin):
         )
         return rows(self._say("setting", name=self._say(f"setting-{name}")), description)
 
+    def setting_title(self, name: str) -> str:
+        """Return a setting's name in plain text."""
+        return to_plain_text(self._say(f"setting-{name}"))
+
+    def setting_description(self, name: str) -> str:
+        """Return what a personal setting does, in plain text."""
+        return to_plain_text(self._say(f"setting-{name}-about", modes=options.describe_modes(self._language)))
+
     def setting_button(self, name: str, word: str) -> str:
         """Return a button label with a setting's name and current value."""
         return to_plain_text(self._setting(name, word))

@@ -25,6 +25,13 @@ class ShareFormat(StrEnum):
     WORDS = "words"
 
 
+_LABEL_KEYS = {
+    ShareFormat.MARKS: "share-marks",
+    ShareFormat.PICTURE: "share-picture",
+    ShareFormat.WORDS: "share-words",
+}
+
+
 class SharingTexts(DailyTexts):
     """Shared results and answers to inline queries."""
 
@@ -50,21 +57,22 @@ class SharingTexts(DailyTexts):
         return join_paragraphs(rows(self._title(card), *body), self._say(invitation))
 
     def share_menu(
-        self, card: Scorecard, text: str, link: str, current_format: ShareFormat
+        self, card: Scorecard, text: str, link: str, current_format: ShareFormat, *, in_words: bool = False
     ) -> dict[str, Any]:
-        """Return a button that sends ``text`` and ``link`` to a friend, and one for each other format."""
-        labels = {
-            ShareFormat.MARKS: self._say("share-marks"),
-            ShareFormat.PICTURE: self._say("share-picture"),
-            ShareFormat.WORDS: self._say("share-words"),
-        }
-        other_format_buttons = [
-            (label, f"/share {share_format} {card.day or card.game_id}")
-            for share_format, label in labels.items()
-            # Telegram cannot edit a picture into a text.
-            if current_format not in (share_format, ShareFormat.PICTURE)
-        ]
-        return menu([(self._say("share-send"), share_url(text, link))], other_format_buttons)
+        """Return a button that sends ``text`` and ``link`` to a friend, and one for another format.
+
+        Args:
+            in_words: the reader uses a screen reader, so offer words instead of a picture.
+        """
+        alternative = ShareFormat.WORDS if in_words else ShareFormat.PICTURE
+        other_format = ShareFormat.MARKS if current_format is alternative else alternative
+        other_button = (
+            self._say(_LABEL_KEYS[other_format]),
+            f"/share {other_format} {card.day or card.game_id}",
+        )
+        # Telegram cannot edit a picture into a text.
+        other_buttons = [] if current_format is ShareFormat.PICTURE else [other_button]
+        return menu([(self._say("share-send"), share_url(text, link))], other_buttons)
 
     def picture(self, card: Scorecard) -> dict[str, Any]:
         """Return the data that `outbound.pictures` draws."""

@@ -10,7 +10,7 @@ from codemojex.game.keyboards import Keyboard
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.people.languages import SCREEN_READER_SUFFIX, language_for
-from codemojex.texts import app_buttons, coach, daily, endings, refusals, reminders, results
+from codemojex.texts import app_buttons, coach, daily, endings, friends, refusals, reminders, results
 from codemojex.texts.boards import BoardTexts
 from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
@@ -97,6 +97,7 @@ class Texts(
                 _for_kind(kinds.COACH_FAILS, lambda _: lang.say("coach-fails")),
                 _for_kind(kinds.REMIND_ASK, lambda data: self.remind_ask(data["at"])),
                 _for_kind(kinds.REMINDER, lambda data: reminders.reminder(lang, data)),
+                _for_kind(kinds.FRIEND_REPORT, lambda data: friends.render_report(lang, data)),
                 _for_kind(kinds.RANKED, lambda _: self.ranked()),
                 _for_kind(
                     kinds.DOCUMENT, lambda data: self.exported(data.get("part"), more=data.get("more", False))
@@ -109,10 +110,11 @@ class Texts(
                 _for_kind(kinds.COACH_REVIEWS, lambda _: self.review_buttons()),
                 _for_kind(kinds.REMIND_ASK, lambda _: self.reminder_offer_buttons()),
                 _for_kind(kinds.REMINDER, lambda _: self.reminder_buttons()),
+                _for_kind(kinds.FRIEND_REPORT, lambda data: friends.report_buttons(lang, data)),
                 _for_kind(kinds.RANKED, lambda _: self.ranked_buttons()),
                 _for_kind(kinds.VOTE, self.vote_button),
                 _for_kind(kinds.JOINED, lambda data: self.member_joined_button(data.get("awaits"))),
-                _for_kind(kinds.PUT_OUT, lambda _: self.step_buttons("new", "daily")),
+                _for_kind(kinds.PUT_OUT, lambda _: self.step_buttons("play")),
             ]
         )
 
@@ -192,9 +194,11 @@ class Texts(
         """Return the message for a refusal, or None to stay silent; see `refusals.render_refusal`."""
         return refusals.render_refusal(self._language, refusal)
 
-    def refusal_buttons(self, refusal: GuessRefused | GameRefused) -> dict[str, Any] | None:
+    def refusal_buttons(
+        self, refusal: GuessRefused | GameRefused, *, private: bool = False
+    ) -> dict[str, Any] | None:
         """Return the ``reply_markup`` that suggests a next step after a refusal, or None if there is none."""
-        return refusals.refusal_buttons(self._language, refusal)
+        return refusals.refusal_buttons(self._language, refusal, private=private)
 
     def bad_length(self, count: int) -> str:
         """Explain in plain text that a secret given on the command line has a length that no level uses."""

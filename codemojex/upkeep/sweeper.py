@@ -26,7 +26,7 @@ from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders
-from codemojex.play.lifecycle import daily_ending, migration, schedules, settlement
+from codemojex.play.lifecycle import daily_ending, friend_reports, migration, schedules, settlement
 from codemojex.play.lifecycle.schedules import AutoStartConfig, ScheduledStart
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
 from codemojex.play.results import points
@@ -132,6 +132,7 @@ class Sweeper:
             (self._write_missing_notices, None),
             (self._restore_unreadable, None),
             (self._remind, None),
+            (self._report_friends, None),
             (self._broadcast, None),
             (reconciler.repair_notices, _INFREQUENT_STEP_INTERVAL),
             (UnregisteredPeople(store).forget_some, None),
@@ -255,6 +256,13 @@ class Sweeper:
         """Queue due reminders. Many need no message, because the player has already finished the daily."""
         remind = partial(reminders.remind, mint=mint, now=now, tz=self._intervals.tz, limit=MAX_PENDING_BULK)
         await self._fill_outbox(partial(reminders.any_due, now=now), remind)
+
+    async def _report_friends(self, now: datetime) -> None:
+        """Queue the messages about friends who have joined or finished the daily."""
+        report = partial(
+            friend_reports.report, mint=mint, now=now, tz=self._intervals.tz, limit=MAX_PENDING_BULK
+        )
+        await self._fill_outbox(friend_reports.any_due, report)
 
     async def _broadcast(self, now: datetime) -> None:
         """Queue the next messages of the running broadcast. It waits for a daily's closing messages, which expire."""

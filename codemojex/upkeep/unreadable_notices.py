@@ -11,7 +11,8 @@ from datetime import datetime
 from sqlalchemy import Connection
 
 import emq
-from codemojex.play.outbox import addressees, payloads, unreadable
+from codemojex.play.friends.news import with_news
+from codemojex.play.outbox import addressees, outbox, payloads, unreadable
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.store import heartbeats
@@ -43,7 +44,10 @@ def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
     for notice in batch:
         if notice.card_id is not None:
             unreadable.restore(tx, notice)  # only a notifier can tell whether a card can be rendered
-        elif (message := render(notice, texts_in(languages[notice.chat_id]), now)) is None:
+        elif (complete_notice := with_news(tx, notice, now)) is None:
+            outbox.withdraw(tx, notice.id)
+            continue
+        elif (message := render(complete_notice, texts_in(languages[notice.chat_id]), now)) is None:
             unreadable.skip(tx, [notice.id], _RELEASE)
             continue
         else:

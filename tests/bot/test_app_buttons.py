@@ -56,7 +56,8 @@ async def test_greeting_more_menu_and_group_board_each_link_to_the_mini_app(game
     assert ada.chat.messages == []  # the service message gets no reply
 
     await ada.starts()
-    assert app_links(ada.chat.messages[-1]) == [f"{URL}?start=new", f"{URL}?start=daily"]
+    assert app_links(ada.chat.messages[-1]) == [f"{URL}?start=play"]
+    assert ada.chat.buttons == [message_text(key) for key in ("step-new", "button-in-chat", "step-help")]
     await ada.presses(message_text("button-in-chat"))
     assert app_links(ada.chat.messages[-1]) == []
     await ada.presses(message_text("card-more"))
@@ -115,8 +116,8 @@ async def test_play_stays_in_the_chat_in_groups_and_for_screen_readers(game):
     await group.ada.says("/start")
     await group.ada.alone.says("/settings reader on", "/start")
 
-    for chat in (group, group.ada.alone.chat):
-        assert (app_links(chat.messages[-1]), chat.messages[-1].callback_data("/new")) == ([], "/new")
+    for chat, command in ((group, "/new"), (group.ada.alone.chat, "/start play")):
+        assert (app_links(chat.messages[-1]), chat.messages[-1].callback_data(command)) == ([], command)
 
 
 async def set_main_app(game, url):
@@ -150,5 +151,5 @@ async def test_a_message_is_sent_without_the_button_if_telegram_rejects_its_addr
         await ada.starts()
 
     greeting = ada.chat.messages[-1]
-    assert (app_links(greeting), greeting.callback_data("/new")) == ([], "/new")
+    assert (app_links(greeting), greeting.callback_data("/start play")) == ([], "/start play")
     assert "miniapp.button_rejected" in [line.get("event_key") for line in logs]

@@ -87,5 +87,5 @@ def test_rate_limit_cost_of_a_command_comes_from_the_command_table(offline_harne
 def test_menus_are_short_and_the_other_commands_are_reachable_from_them():
     table = command_table()
 
-    assert table.menu() == ["new", "daily", "friends", "top", "stats", "settings", "help"]
+    assert table.menu() == ["new", "daily", "friends", "stats", "settings", "help"]
     assert table.menu(group=True) == ["new", "daily", "board", "top", "settings", "help"]

@@ -44,17 +44,14 @@ async def test_buttons_pause_and_resume_the_daily(game):
     assert [len(await game.guesses_of(each)) for each in game.games] == [1, 0]
 
 
-@pytest.mark.parametrize(("shown_again", "minutes"), [(False, 1), (True, 1), (False, 12), (False, 60)])
-async def test_the_review_button_of_a_daily_reviews_that_daily(game, shown_again, minutes):
+@pytest.mark.parametrize("minutes", [1, 12, 60])
+async def test_the_review_button_that_earlier_releases_put_under_a_daily_reviews_that_daily(game, minutes):
     ada, daily = await in_daily(game)
     await ada.guesses(daily.secret)
-    if shown_again:
-        await ada.says("/daily")
-    result = ada.chat.messages[-1]
     await game.pass_time(minutes=minutes)
     await ada.says("/new", SECRET)
 
-    await ada.presses(message_text("step-coach"), on=result)
+    await ada.forges(f"/coach {daily.id}")
 
     assert daily.secret in ada.last
 

@@ -165,7 +165,7 @@ async def test_button_reply_overwrites_a_menu_but_never_a_board_or_a_result(game
     assert any(ada.chat.secret in text for text in before)
 
 
-async def test_a_newcomer_finds_the_fingerprint_under_more_and_in_verify(game):
+async def test_the_fingerprint_is_only_under_more_and_in_verify(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     commitment = ada.chat.played.commitment
@@ -181,7 +181,7 @@ async def test_a_newcomer_finds_the_fingerprint_under_more_and_in_verify(game):
     await ada.guesses(ada.chat.secret)
     assert not any(has_message(text, "card-fingerprint") for text in ada.chat.texts)
     await ada.says("/new")
-    assert has_message(ada.last, "card-fingerprint")
+    assert not has_message(ada.last, "card-fingerprint")
 
 
 @pytest.mark.game(secret=None, at=datetime(2026, 12, 4, 12, tzinfo=UTC))  # a Friday

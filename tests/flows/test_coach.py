@@ -72,7 +72,7 @@ async def test_coach_and_new_game_return_to_the_open_solo_game_after_the_daily(g
 
     # A review has a button that starts a game too.
     await ada.guesses(ada.chat.games[0].secret)
-    await ada.presses(message_text("step-coach"))
+    await ada.says("/coach")
     await ada.presses(message_text("step-again"))
 
     assert message_text("coach-after-each") in ada.chat.texts[-2]

@@ -75,7 +75,7 @@ async def test_friends_compare_after_following_a_shared_result(game):
     assert has_message(ada.last, "friends-tip")
     await ada.presses(message_text("share-button"))
     link, message_count = payload_in(ada.last), len(ada.chat.messages)
-    assert re.search(r"\n([🟩🟨⬜]{5}\n){2}🟩{5}\n", ada.last)
+    assert re.search(r"\n([🟢🔶⚪]{5}\n){2}🟢{5}\n", ada.last)
 
     await accept(bo, link, "Ada")
     await accept(cy, link, "Ada")
@@ -84,7 +84,7 @@ async def test_friends_compare_after_following_a_shared_result(game):
     await bo.guesses(wrong_guesses(daily, 8)[-1], daily.secret)
 
     assert has_message(bo.last, "friends-today", results="You 2 👑 · Ada 3")
-    assert has_message(bo.last, "daily-chart", n=2)
+    assert not has_message(bo.last, "daily-chart")
     assert len(ada.chat.messages) == message_count
     await ada.says("/daily")
     assert has_message(ada.last, "friends-today", results="Bo 2 👑 · You 3 · Cy still playing")
@@ -256,6 +256,7 @@ async def test_the_reminder_carries_todays_news_or_else_yesterdays(game):
     ada, bo = await friends_of_ada(game, "Bo")
     await ada.says("/daily zone UTC", "/daily remind 18:00")
     await crack_daily(game, bo, 5)
+    await game.sweep()
     message_count, result = len(ada.chat.messages), message_text("friend-guesses", n=5)
 
     await game.pass_time(hours=6, minutes=1)

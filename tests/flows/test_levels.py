@@ -68,8 +68,8 @@ async def test_a_solo_player_can_replace_their_open_game(game):
 
     # She wins, plays again, and picks a harder level before guessing.
     await ada.guesses(now.secret)
-    await ada.presses(message_text("step-again"))
-    await ada.presses(message_text("step-next-level", level=level_name("normal")))
+    await ada.says("/new")
+    await ada.presses(message_text("step-level-up", level=level_name("normal")))
 
     # A game without guesses is replaced without confirmation.
     assert [each.closed_reason for each in ada.chat.games][2:] == ["replaced", None]
@@ -98,11 +98,14 @@ async def test_levels_and_modes_are_chosen_with_buttons(game):
     ada = await game.person("Ada")
 
     await ada.says("/new ?")
-    levels, offered = ada.last, "".join(ada.chat.buttons)
+    levels, first_buttons = ada.last, ada.chat.buttons
+    await ada.presses(message_text("card-more"))
+    offered = "".join(ada.chat.buttons)
     await ada.presses(message_text("level-mode", mode=message_text("mode-classic")))
     await ada.presses(option_name("hard"))
 
     assert message_text("level", name=option_name("first"), places=4, size=6) in levels
+    assert first_buttons[5:] == [message_text("card-more")]
     assert message_text("mode-blind") in offered
     assert ada.saw(message_text("new-classic"))
     assert describe(ada.chat.played) == ("hard", "classic", 6)

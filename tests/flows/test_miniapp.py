@@ -72,7 +72,7 @@ async def test_the_daily_ranks_app_and_chat_players_together_and_keeps_a_streak(
     result = app.board.ending.daily
     assert (result["streak"], result["players"], result["rank"]) == (1, 2, 2)
     await app.reload()
-    assert app.session["daily"] == {"day": "2026-12-01", "state": "finished"}
+    assert app.session["daily"] == {"day": "2026-12-01", "state": "finished", "opens_first": False}
 
     await game.pass_time(days=1)
     await app.daily()

@@ -20,7 +20,7 @@ async def test_classic_mode_shows_points_but_no_marks(game):
     await ada.guesses(NEAR)
 
     assert "560/600" in ada.last
-    assert not any(word in ada.last for word in ("✅", "❌", "🟩", "🟨"))
+    assert not any(word in ada.last for word in ("✅", "❌", "🟢", "🔶"))
     assert not any(has_message(ada.last, key) for key in ("card-pegs", "result-pegs"))
 
 

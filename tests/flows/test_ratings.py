@@ -75,7 +75,7 @@ async def test_fewer_guesses_and_harder_levels_earn_more_rating_than_giving_up(g
     assert found["Cy"] > found["Bo"]
 
 
-async def test_a_slow_first_win_is_unrated_and_leads_to_the_next_level_once(game):
+async def test_a_slow_first_win_is_unrated_and_only_a_quick_one_leads_to_the_next_level(game):
     ada = await game.person("Ada")
     await ada.says("/daily")
     await ada.guesses(game.games[0].secret)
@@ -88,8 +88,8 @@ async def test_a_slow_first_win_is_unrated_and_leads_to_the_next_level_once(game
     assert has_message(first_ending.text, "ended-you-won", n=6)
     assert has_message(first_ending.text, "ended-par")
     assert has_message(first_ending.text, "ended-streak", n=1)
-    assert [button["callback_data"] for button in first_ending.keyboard[0]] == ["/new easy"]
-    assert ada.chat.messages[-1].keyboard[0][0]["callback_data"] == "/new"
+    assert [button["callback_data"] for button in first_ending.keyboard[0]] == ["/new"]
+    assert ada.chat.messages[-1].keyboard[0][0]["callback_data"] == "/new easy"
     view = await stats_of(game, ada)
     assert (view.games, view.cracked, view.rated, view.rating) == (3, 3, 0, None)
 

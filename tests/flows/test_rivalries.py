@@ -71,7 +71,7 @@ async def test_new_player_gets_from_a_challenge_link_to_a_rematch_using_only_but
     # Bo has never used the bot.
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.starts()
-    await press(ada, "/new")
+    await press(ada, "/start")
     await crack(ada, 2, by_buttons=True)
 
     await bo.starts(await challenge_link(ada))

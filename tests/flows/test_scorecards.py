@@ -32,7 +32,7 @@ async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
 
     title = message_text("share-daily-title", number=335)
     hints, streak = message_text("share-hints", n=1), message_text("share-streak", n=1)
-    result = f"{title} · 2/10 {hints} · {streak}\n🟩🟩🟩🟨🟨\n🟩🟩🟩🟩🟩\n"
+    result = f"{title} · 2/10 {hints} · {streak}\n🟢🟢🟢🔶🔶\n🟢🟢🟢🟢🟢\n"
     assert ada.last.startswith(result)
     assert result in unquote(url)
     assert "+" not in url
@@ -78,5 +78,5 @@ def test_a_long_game_is_shared_with_its_full_number_of_guesses():
     card = Scorecard(((1, 2),) * 13 + ((4, 0),), 21, 30, 4, cracked=True, game_id=7, level=Level.FIRST)
     texts = texts_in("en")
     picture = ResultCard.read(texts.picture(card))
-    assert "21/30\n…\n🟩🟨🟨⬜\n" in texts.shared(card)
+    assert "21/30\n…\n🟢🔶🔶⚪\n" in texts.shared(card)
     assert picture.skipped + len(picture.rows) == 21

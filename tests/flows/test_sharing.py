@@ -42,7 +42,7 @@ async def test_a_challenge_uses_the_same_code_and_both_players_get_the_outcome(g
     await bo.guesses(second.secret)
 
     assert not set(challenge) & set(first.keyboard)
-    assert f"\n{'🟩' * len(rest)}🟨🟨\n" in challenge
+    assert f"\n{'🟢' * len(rest)}🔶🔶\n" in challenge
     for same in ("secret", "nonce", "commitment", "level", "mode", "theme", "keyboard"):
         assert getattr(second, same) == getattr(first, same)
     assert "Ada" in bo.chat.texts[0]
@@ -103,13 +103,14 @@ async def test_a_result_can_be_shared_as_marks_words_or_a_picture(game):
 
     await ada.says("/share")
     (send, *_), _ = ada.chat.messages[-1].keyboard
-    await ada.presses(message_text("share-words"))
+    assert ada.chat.buttons == [message_text("share-send"), message_text("share-picture")]
+    await ada.says("/share words")
     words = ada.last
     await ada.presses(message_text("share-picture"))
     await ada.says("/share picture")
 
     asked = parse_qs(urlsplit(send["url"]).query)
-    assert "🟩" in asked["text"][0]
+    assert "🟢" in asked["text"][0]
     assert "start=c_" in asked["url"][0]
     assert message_text("share-cracked", n=2) in words
     first, again = ada.chat.messages[-2:]

@@ -53,45 +53,52 @@ async def press_command(player, command: str) -> None:
 
 async def test_daily_result_shows_the_chart_the_streak_and_the_time_of_the_next_puzzle(game):
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
-    await win_daily(ira)
+    for _ in range(2):
+        await win_daily(ada)
+        await win_daily(ira)
+        await game.pass_time(days=1)
+    for player in [ira, *[await game.person(name) for name in ("Bo", "Cy", "Di")]]:
+        await win_daily(player)
     await ada.says("/daily", "/hint")
-    secret = game.games[0].secret
+    secret = game.games[-1].secret
 
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
     result = ada.chat.messages[-1]
-    await press_command(ada, f"/coach {game.games[0].id}")
+    await ada.says("/coach")
 
     assert ada.saw(message_text("coach-after-each"))
     cracked, hints = message_text("daily-cracked", n=2), message_text("share-hints", n=1)
     assert result.text.startswith(f"{cracked} {hints}\n")
-    assert message_text("daily-chart", n=2) in result.text
-    assert "\n⬜⬜✅⬜⬜⬜⬜" in result.text
-    assert "\n⬜✅⬜⬜⬜⬜⬜" in ira.last
-    midnight = int(datetime(2026, 12, 2, tzinfo=UTC).timestamp())
+    assert message_text("daily-chart", n=5) in result.text
+    assert "\n⬜⬜✅✅✅⬜⬜" in result.text
+    assert "\n⬜✅✅✅⬜⬜⬜" in ira.last
+    midnight = int(datetime(2026, 12, 4, tzinfo=UTC).timestamp())
     assert [each["unix_time"] for each in result.entities if each["type"] == "date_time"] == [midnight] * 2
 
 
 async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calendar(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/daily")
+    await win_daily(bo)
+    await game.pass_time(days=2)
+    await ada.says("/daily")
     await bo.says("/daily")
-    played = game.games[0]
+    played = game.games[-1]
 
     await bo.guesses(*wrong_guesses(played, 10))
 
     assert spoiler_text(bo.chat.messages[-1]) == played.secret
-    assert "\n⬜⬜❌⬜⬜⬜⬜" in bo.last
+    assert "\n⬜⬜✅🧊❌⬜⬜" in bo.last
     assert not ada.saw(played.secret)
 
 
-async def test_player_from_a_daily_link_can_open_stats_and_set_a_reminder_with_buttons(game):
+async def test_player_from_a_daily_link_can_set_a_reminder_with_buttons(game):
     ada = await game.person("Ada")
     await ada.starts("daily")
     await ada.composes(game.games[0].secret)
     result, buttons = ada.chat.messages[-1], commands(ada)
     text = result.text
 
-    await ada.presses(buttons["/stats"])
     await ada.presses(buttons["/daily remind usual"])
     for command in ("/daily remind 20:00", "/daily zone Europe/Berlin", "/daily zone Africa/Lagos"):
         await press_command(ada, command)
@@ -156,7 +163,7 @@ async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
 
     assert "13:00 UTC" in chosen
     assert (first, streak, reminder_count(ada), reminder_count(bo)) == (1, True, 1, 0)
-    assert "/daily remind" in commands(ada)
+    assert "/daily remind usual" not in commands(ada)
 
 
 async def test_reminders_stop_after_three_are_ignored(game):

@@ -14,19 +14,15 @@ async def test_the_greeting_is_short_and_its_play_button_starts_a_game(game):
     ada = await game.person("Ada")
 
     await ada.starts()
-    hello, buttons, last = ada.last, ada.chat.buttons, ada.chat.messages[-1]
+    hello, buttons = ada.last, ada.chat.buttons
     await ada.presses(message_text("step-new"))
 
     assert message_text("start-named", name="Ada") in hello
     assert hello.count("\n") < 3
-    assert buttons == [
-        message_text("step-new"),
-        message_text("step-daily"),
-        message_text("step-help"),
-        message_text("start-add"),
-    ]
-    assert last.keyboard[1][1]["url"] == "https://t.me/codemojex_bot?startgroup=hello"
+    assert buttons == [message_text("step-new"), message_text("step-help")]
     assert ada.chat.played.open
+    await ada.says("/help groups")
+    assert ada.chat.messages[-1].keyboard[-2][0]["url"] == "https://t.me/codemojex_bot?startgroup=hello"
 
 
 async def test_help_is_one_message_with_a_button_for_each_page(game):
@@ -58,7 +54,7 @@ async def test_a_refusal_offers_buttons_for_the_next_step(game):
     await ada.presses(message_text("step-new"))
     await ada.says("/new")
 
-    assert idle == [message_text("step-new"), message_text("step-daily")]
+    assert idle == [message_text("step-new")]
     assert message_text("step-board") in ada.chat.buttons
 
 

@@ -181,6 +181,7 @@ async def solo_and_duel_in_app(stage: Stage) -> None:
     duel_id = (await stage.call(rival, f"POST api/challenges/{code}"))["game"]["id"]
     await _guess_in_app(stage, rival, duel_id, NEAR_MISS)
     await stage.call(rival, f"POST api/games/{duel_id}/give-up")
+    await stage.call(rival, f"GET api/friends?game={duel_id}")
     await stage.call(rival, f"POST api/games/{duel_id}/rematch")
     await stage.call(app, "GET api/settings")
     await stage.call(app, "PUT api/settings", {"named": True})

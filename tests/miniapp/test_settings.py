@@ -78,3 +78,26 @@ async def test_an_unregistered_person_keeps_the_defaults(game, api):
     assert (settings["language"], settings["named"], settings["reminder"]) == ("auto", False, NO_REMINDER)
     assert await api.ok(eve, "PUT", "api/reminder", {"enabled": True, "time": "08:00"}) == NO_REMINDER
     assert await game.mentions(eve.id) == []
+
+
+async def test_the_app_lists_and_changes_the_settings_of_the_chats_table(game, api):
+    ada = await game.person("Ada")
+    await ada.says("/settings news off")
+
+    options = (await api.ok(ada, "PUT", "api/settings", {"values": {"friends": "off"}}))["options"]
+
+    assert [(each["name"], each["value"], each["on"]) for each in options] == [
+        ("language", "auto", None),
+        ("name", "hidden", "shown"),
+        ("friends", "off", "on"),
+        ("news", "off", "on"),
+    ]
+    assert {"value": "ru", "label": "Русский"} in options[0]["choices"]
+    await ada.says("/settings")
+    assert f"{options[2]['title']}: off" in ada.chat.buttons
+    for values in ({"news": "on", "friends": "maybe"}, {"news": "on", "level": "hard"}, {"news": 1}):
+        assert (await api.request(ada, "PUT", "api/settings", {"values": values})).error == (
+            400,
+            "bad_request",
+        )
+    assert (await api.ok(ada, "GET", "api/settings"))["options"] == options

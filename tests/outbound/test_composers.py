@@ -25,6 +25,7 @@ from tests.play.makers import FAR as FAR_OFF
 from tests.play.makers import NEAR, SECRET, WRONG
 
 APPLE, BANANA = SECRET[0], SECRET[1]
+TITLE = "🔐 Hard level"
 
 
 async def deliver_all(harness: Harness, *refs: NoticeRef | None) -> None:
@@ -80,7 +81,7 @@ async def test_a_composer_is_the_games_first_message_with_its_buttons(harness: H
 
     [message] = [event.message for event in ada.inbox]
     assert message is not None
-    assert match.table.game.commitment[:16] in message.text
+    assert TITLE in message.text
     assert [len(row) for row in message.keyboard] == [6, 6, 3, 2]
     first = buttons.read_tap(message.keyboard[0][0]["callback_data"])
     assert first == buttons.Tap(match.table.game.id, 0, 0)
@@ -99,7 +100,7 @@ async def test_taps_and_pins_are_shown_by_editing_the_same_message(harness: Harn
 
     [message] = [message for message in ada.messages if message.sender_id == harness.bot.id]
     assert f"{APPLE}{BANANA}" in message.text
-    assert table.game.commitment[:16] in message.text
+    assert TITLE in message.text
 
 
 async def test_result_edits_the_card_and_replaces_its_buttons(harness: Harness) -> None:
@@ -183,7 +184,7 @@ async def test_the_old_card_stays_if_the_new_one_is_rejected(harness: Harness) -
     assert (await match.card()).message_id == old.message_id
 
 
-async def test_card_keeps_its_fingerprint_through_taps_and_the_end_of_the_game(harness: Harness) -> None:
+async def test_card_keeps_its_title_through_taps_and_the_end_of_the_game(harness: Harness) -> None:
     # /new sends the card with a repost.
     ada = await harness.person()
     match = await match_without_tips(harness, ada)
@@ -195,9 +196,9 @@ async def test_card_keeps_its_fingerprint_through_taps_and_the_end_of_the_game(h
     await deliver_all(harness, *await match.end())
 
     first, _ending = [message for message in ada.messages if message.sender_id == harness.bot.id]
-    assert match.table.game.commitment[:16] in tapped
+    assert TITLE in tapped
     assert APPLE in tapped
-    assert match.table.game.commitment[:16] in first.text
+    assert TITLE in first.text
     assert first.keyboard == []
 
 
@@ -216,7 +217,7 @@ async def test_reposted_card_has_the_same_text_and_buttons(harness: Harness) -> 
     assert (again.text, again.keyboard) == (first.text, first.keyboard)
 
 
-async def test_card_keeps_its_fingerprint_and_loses_its_buttons_after_a_composed_winning_guess(
+async def test_card_keeps_its_title_and_loses_its_buttons_after_a_composed_winning_guess(
     harness: Harness,
 ) -> None:
     ada = await harness.person()
@@ -229,10 +230,10 @@ async def test_card_keeps_its_fingerprint_and_loses_its_buttons_after_a_composed
     await deliver_all(harness, *settled.notices)
 
     card, ending = _bot_messages(harness, ada)
-    assert match.table.game.commitment[:16] in card.text
+    assert TITLE in card.text
     assert SECRET in card.text
     assert card.keyboard == []
-    assert [button["callback_data"][0] for row in ending.keyboard for button in row] == ["/"] * 5
+    assert [button["callback_data"][0] for row in ending.keyboard for button in row] == ["/"] * 3
 
 
 async def test_card_with_a_pending_result_is_not_reposted_when_the_game_ends(harness: Harness) -> None:
@@ -251,7 +252,7 @@ async def test_card_with_a_pending_result_is_not_reposted_when_the_game_ends(har
     assert NEAR in card.text
 
 
-async def test_card_of_a_game_that_ended_before_it_was_sent_still_shows_the_fingerprint(
+async def test_card_of_a_game_that_ended_before_it_was_sent_is_still_sent(
     harness: Harness,
 ) -> None:
     # The player gives up before the first message is sent.
@@ -261,13 +262,11 @@ async def test_card_of_a_game_that_ended_before_it_was_sent_still_shows_the_fing
 
     await deliver_all(harness, first, *await match.end())
 
-    [game] = [
-        message for message in _bot_messages(harness, ada) if match.table.game.commitment[:16] in message.text
-    ]
+    [game] = [message for message in _bot_messages(harness, ada) if TITLE in message.text]
     assert game.keyboard == []
 
 
-async def test_fingerprint_is_sent_after_the_game_ends_if_the_first_send_failed(harness: Harness) -> None:
+async def test_card_is_sent_after_the_game_ends_if_the_first_send_failed(harness: Harness) -> None:
     # The first message is claimed, but the connection fails.
     ada = await harness.person()
     match = await match_without_tips(harness, ada)
@@ -280,7 +279,7 @@ async def test_fingerprint_is_sent_after_the_game_ends_if_the_first_send_failed(
     async with harness.running():
         await until(lambda: _nothing_pending(harness, ada.id))
 
-    assert any(match.table.game.commitment[:16] in message.text for message in ada.messages)
+    assert any(TITLE in message.text for message in ada.messages)
 
 
 async def test_a_player_who_has_used_every_guess_has_no_buttons(harness: Harness) -> None:

@@ -95,10 +95,10 @@ def test_an_old_notice_without_marks_shows_no_points_in_marks_mode() -> None:
 
 
 def test_the_next_level_is_the_first_button_only_when_it_is_suggested() -> None:
-    assert button_commands(**_EASY, next_level="normal")[:2] == [["/new normal"], ["/new", "/new first"]]
-    assert button_commands(**_EASY)[:2] == [["/new"], ["/new first", "/new normal"]]
+    assert button_commands(**_EASY, next_level="normal")[:2] == [["/new normal"], ["/new", "/share 7"]]
+    assert button_commands(**_EASY)[0] == ["/new"]
 
 
 @pytest.mark.parametrize("room", list(RoomKind))
 def test_only_a_friends_room_offers_to_compare_dailies(room: RoomKind) -> None:
-    assert (["/friends"] in button_commands(room=room)) is (room is RoomKind.LINK)
+    assert any("/friends" in row for row in button_commands(room=room)) is (room is RoomKind.LINK)

@@ -138,13 +138,12 @@ def test_notice_raises_key_error_for_an_unknown_kind() -> None:
 
 
 @pytest.mark.parametrize("learning", [True, False])
-def test_a_new_game_shows_a_new_player_the_emoji_names_and_others_the_fingerprint(learning: bool) -> None:
+def test_a_new_game_shows_a_new_player_the_emoji_names_and_nobody_the_fingerprint(learning: bool) -> None:
     text = visible_text(TEXTS.card(makers.card(makers.game(minutes=15), learning=learning), makers.NOON).text)
 
     assert text.startswith("🔐 Hard level · 12 guesses left · ⏳ 15 min\n")
     assert ("🍎 apple · 🍌 banana · 🍇 grapes" in text) == learning
-    assert (makers.COMMITMENT[:16] in text) != learning
-    assert makers.COMMITMENT not in text
+    assert makers.COMMITMENT[:16] not in text
 
 
 @pytest.mark.parametrize("mode", Mode)
@@ -232,8 +231,8 @@ def test_the_board_shows_marks_in_pegs_mode_and_no_scores_in_blind_mode() -> Non
     [pegs_board] = TEXTS.board(makers.board(makers.game(Mode.PEGS), pegs_row), makers.NOON)
     [blind_board] = TEXTS.board(makers.board(makers.game(Mode.BLIND), blind_row), makers.NOON)
 
-    assert "1. Ada · 3 in the right spot, 2 in the wrong spot · 3 guesses" in visible_text(pegs_board)
-    assert "– Ada · 3 guesses" in visible_text(blind_board)
+    assert "\nAda · 3 in the right spot, 2 in the wrong spot · 3 guesses" in visible_text(pegs_board)
+    assert "\nAda · 3 guesses" in visible_text(blind_board)
     assert "revealed at the end" in blind_board
 
 

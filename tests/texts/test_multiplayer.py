@@ -78,10 +78,10 @@ def test_a_shared_daily_is_a_grid_of_sorted_marks_with_no_symbols() -> None:
     missed = daily_scorecard(SharedDaily("2026-11-29", 8, 5, ((0, 5),) * 8, False, 0, 7))
 
     assert TEXTS.shared(cracked).startswith(
-        "Codemojex #333 · 2/8 · 🔥 3 days\n🟩🟨🟨⬜⬜⬜\n🟩🟩🟩🟩🟩🟩\n\n"
+        "Codemojex #333 · 2/8 · 🔥 3 days\n🟢🔶🔶⚪⚪⚪\n🟢🟢🟢🟢🟢🟢\n\n"
     )
     assert RUSSIAN.shared(cracked).startswith("Codemojex № 333 · 2/8 · 🔥 3 дня\n")
-    assert TEXTS.shared(missed).splitlines()[:9] == ["Codemojex #333 · X/8", *["🟨🟨🟨🟨🟨"] * 8]
+    assert TEXTS.shared(missed).splitlines()[:9] == ["Codemojex #333 · X/8", *["🔶🔶🔶🔶🔶"] * 8]
 
 
 def test_the_daily_result_shows_par_the_chart_the_streak_and_the_calendar() -> None:
@@ -108,6 +108,7 @@ def test_the_daily_result_shows_par_the_chart_the_streak_and_the_calendar() -> N
 
 🔥 3-day streak! Your best is 7 days.
 🧊 Streak saved! You can skip one day a week.
+🗓 Your days, a week per row:
 ⬜✅⬜✅❌🧊✅
 
 ⏳ Next puzzle in 7 h 12 min, at 00:00 UTC."""

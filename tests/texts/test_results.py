@@ -33,16 +33,20 @@ def test_notices_written_by_an_earlier_release_are_rendered() -> None:
 @pytest.mark.parametrize(
     ("changes", "commands"),
     [
-        ({}, ["/new", "/new easy", "/new hard", "/share 7", "/coach"]),
-        ({"reason": "gave_up", "you_won": False}, ["/new", "/new easy", "/new hard", "/share 7", "/coach"]),
-        ({"reason": "gave_up", "you_won": False, "guesses": 0}, ["/new", "/new easy", "/new hard"]),
-        ({"level": "first", "mode": "blind"}, ["/new", "/new easy", "/share 7"]),
+        ({}, ["/new", "/share 7", "/coach"]),
+        ({"next_level": "hard"}, ["/new hard", "/new", "/share 7"]),
+        ({"next_level": "hard", "daily_unplayed": True}, ["/daily", "/new hard", "/share 7"]),
+        ({"reason": "gave_up", "you_won": False, "easier_level": "easy"}, ["/new easy", "/new", "/coach"]),
+        ({"reason": "gave_up", "you_won": False, "guesses": 0}, ["/new"]),
+        ({"level": "first", "mode": "blind"}, ["/new", "/share 7"]),
+        ({"room": "group"}, ["/new", "/new hard", "/share 7"]),
+        ({"room": "group", "reason": "clock", "you_won": False}, ["/new", "/new easy", "/share 7"]),
         ({"level": "expert", "room": "group", "guesses": 0, "of": 0}, ["/new", "/new hard"]),
         ({"level": "first", "room": "group", "next": True}, [f"/new easy {NEXT}", "/share 7", "/coach"]),
-        ({"room": "daily", "day": "2026-11-29", "you_won": False}, ["/daily", "/top"]),
+        ({"room": "daily", "day": "2026-11-29", "you_won": False}, ["/daily"]),
     ],
 )
-def test_an_ending_offers_other_levels_and_only_buttons_that_work(changes: Any, commands: list[str]) -> None:
+def test_an_ending_offers_at_most_three_buttons_that_work(changes: Any, commands: list[str]) -> None:
     markup = TEXTS.buttons("ended", makers.ended(**changes), 7)
     assert markup is not None
     assert [button["callback_data"] for row in markup["inline_keyboard"] for button in row] == commands

@@ -51,6 +51,6 @@ def _reply(
         case RematchStarted(rivalry):
             turn.show(texts.rematch_started(rivalry))
         case RematchPending(rivalry):
-            turn.reply(texts.rematch_pending(rivalry), texts.step_buttons("new", "daily"))
+            turn.reply(texts.rematch_pending(rivalry), texts.step_buttons("play"))
         case StillPlaying(is_same_game=False):
             turn.show(texts.challenge_postponed(), texts.start_challenge_button(retry_command))

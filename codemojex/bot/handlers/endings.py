@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from codemojex.bot.commands import AdminLookup, command
+from codemojex.bot.commands import AdminLookup, Menu, command
 from codemojex.bot.filters import ANONYMOUS, ANYONE, PERSON
+from codemojex.bot.handlers.games import is_button_older_than_game
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import endings
@@ -26,7 +27,7 @@ def give_up(turn: Turn) -> None:
             turn.show(turn.texts.give_up_cancelled())
             return
         case ["yes"]:
-            is_confirmed = True
+            is_confirmed = not is_button_older_than_game(turn)
         case [number] if number.isascii() and number.isdigit():
             game_id = int(number)
         case ["yes", number] if number.isascii() and number.isdigit():
@@ -43,12 +44,16 @@ def give_up(turn: Turn) -> None:
     if result is GiveUp.NEEDS_CONFIRMATION:
         yes_label, no_label = turn.texts.give_up_buttons()
         confirm_command = "/giveup yes" if game_id is None else f"/giveup yes {game_id}"
-        turn.show(turn.texts.give_up_prompt(), menu([(yes_label, confirm_command), (no_label, "/giveup no")]))
+        # Editing an outdated prompt into the same text would not renew its date.
+        send_prompt = turn.reply if turn.words == ["yes"] else turn.show
+        send_prompt(
+            turn.texts.give_up_prompt(), menu([(yes_label, confirm_command), (no_label, "/giveup no")])
+        )
     elif result is GiveUp.ENDED and turn.pressed is not None:
         turn.show(turn.texts.given_up())
 
 
-@command("verify", order=160, senders=ANYONE, takes_arguments=False)
+@command("verify", menu=Menu.ADVANCED, order=160, senders=ANYONE, takes_arguments=False)
 def verify(turn: Turn) -> None:
     """Prove that the last finished game's code never changed, and show the open game's commitment."""
     last_game = endings.last_game(turn.ctx)

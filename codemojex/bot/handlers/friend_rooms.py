@@ -64,7 +64,7 @@ def leave(turn: Turn) -> None:
     elif result.room is None:
         turn.reply(turn.texts.leave_confirmation(None), turn.texts.step_buttons("invite"))
     else:
-        turn.show(turn.texts.leave_confirmation(result.room), turn.texts.step_buttons("new", "daily"))
+        turn.show(turn.texts.leave_confirmation(result.room), turn.texts.step_buttons("play"))
 
 
 def enter(turn: Turn, code: str) -> None:

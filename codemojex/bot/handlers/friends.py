@@ -26,7 +26,7 @@ def friends_(turn: Turn) -> None:
     ctx, texts = turn.ctx, turn.texts
     match turn.words:
         case []:
-            turn.show(*texts.friends_menu(friends.overview(ctx)))
+            turn.show(*texts.friends_menu(friends.review(ctx)))
         case ["invite"] | ["invite", "new"]:
             is_replaced = turn.words[-1] == "new"
             link = daily_link(turn.bot, friends.link_token(ctx, replace=is_replaced), app=turn.links_open_app)

@@ -56,7 +56,9 @@ def new(turn: Turn) -> None:
         # Edit the message in place only if it is the level chooser, whose buttons are the only ones that pass options
         # with "?". Any other message with a "/new ?" button must not be overwritten.
         send_answer = turn.show if words else turn.reply
-        send_answer(turn.texts.levels(options), _chooser_buttons(turn.texts, options))
+        send_answer(
+            turn.texts.levels(options), _chooser_buttons(turn.texts, options, shows_modes=bool(words))
+        )
         return
     _start(turn, requested_options, _running_game_policy(turn), solo=is_solo)
 
@@ -90,21 +92,27 @@ def board(turn: Turn) -> None:
             turn.reply(part)
 
 
+def is_button_older_than_game(turn: Turn) -> bool:
+    """Return whether the command came from a button that was shown before the open game began."""
+    game = None if turn.pressed is None else games.current(turn.ctx)
+    return game is not None and turn.is_button_older_than(game.opened_at)
+
+
 def _running_game_policy(turn: Turn) -> IfRunning:
     if list(turn.args) == [_SOLO_ARGUMENT]:
         return IfRunning.RESUME
     flags = IfRunning.REFUSE
     if NEXT in turn.args:
         flags |= IfRunning.QUEUE
-    if INSTEAD in turn.args:
+    if INSTEAD in turn.args and not is_button_older_than_game(turn):
         flags |= IfRunning.GIVE_UP
     if turn.pressed is not None:  # "Play" resumes the open game; a level button replaces it if unplayed
         flags |= IfRunning.REPLACE_UNPLAYED if turn.args else IfRunning.RESUME
     return flags
 
 
-def _chooser_buttons(texts: Texts, options: GameOptions) -> dict[str, Any]:
-    """Return a button to start each level, and one to switch to each other mode."""
+def _chooser_buttons(texts: Texts, options: GameOptions, *, shows_modes: bool) -> dict[str, Any]:
+    """Return a button to start each level, and then More or a button to switch to each other mode."""
     levels = [
         (texts.level_name(level), f"/new {option_words(replace(options, level=level))}") for level in Level
     ]
@@ -113,7 +121,8 @@ def _chooser_buttons(texts: Texts, options: GameOptions) -> dict[str, Any]:
         for mode in Mode
         if mode is not options.mode
     ]
-    return menu(levels[:3], levels[3:], modes)
+    more = texts.say("card-more"), f"/new {_CHOOSER_ARGUMENT} {option_words(options)}"
+    return menu(levels[:3], levels[3:], modes if shows_modes else [more])
 
 
 def read_options(words: Sequence[str]) -> RequestedOptions:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from datetime import timedelta
 
+from codemojex.bot import handlers
 from codemojex.bot.commands import Menu, command
 from codemojex.bot.filters import ANYONE
 from codemojex.bot.handlers import challenges, daily, friend_rooms, friends, handover
@@ -81,7 +82,7 @@ def follow_link(turn: Turn, payload: str) -> None:
         case _:
             person = turn.ctx.actor.person
             greeting = turn.texts.start(None if person is None else person.first_name)
-            turn.reply(greeting, turn.texts.start_buttons(group_link(turn.bot)))
+            turn.reply(greeting, turn.texts.start_buttons())
 
 
 @command("help", menu=Menu.EVERYWHERE, order=210, senders=ANYONE)
@@ -90,8 +91,10 @@ def help_(turn: Turn) -> None:
     word = turn.words[0] if turn.args else ""
     tab = closest_match(word, _HELP_PAGES) or HelpTab.START
     is_playing = turn.private and games.current(turn.ctx) is not None
-    buttons = turn.texts.help_buttons(tab, private=turn.private, playing=is_playing)
-    turn.show(turn.texts.help(tab, turn.menu), buttons)
+    buttons = turn.texts.help_buttons(
+        tab, private=turn.private, playing=is_playing, add_to_group_url=group_link(turn.bot)
+    )
+    turn.show(turn.texts.help(tab, turn.menu, handlers.command_table().advanced()), buttons)
 
 
 @command("rules", order=170, senders=ANYONE)
@@ -106,7 +109,7 @@ def rules(turn: Turn) -> None:
     turn.show(text, turn.texts.rules_buttons(playing=turn.private and game is not None))
 
 
-@command("ping", order=200, senders=ANYONE)
+@command("ping", menu=Menu.ADVANCED, order=200, senders=ANYONE)
 def ping(turn: Turn) -> None:
     """Report how long the message took to arrive."""
     delay = max(turn.ctx.now - turn.ctx.at, timedelta(0))

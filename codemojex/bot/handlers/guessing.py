@@ -90,7 +90,8 @@ def _reply_to_unknown_command(turn: Turn) -> None:
     if suggestion := texts.suggest_command(turn.text, turn.menu):
         turn.reply(*suggestion)
     else:
-        turn.reply(texts.unknown_command(turn.text.split()[0]), texts.step_buttons("new", "help"))
+        play = "play" if turn.private else "new"
+        turn.reply(texts.unknown_command(turn.text.split()[0]), texts.step_buttons(play, "help"))
 
 
 def _try_enter_room(turn: Turn) -> bool:
@@ -123,7 +124,8 @@ def _submit_words(turn: Turn) -> None:
         case NotAGuess(suggestion=None) if offer := texts.suggest_command(turn.text, turn.menu):
             turn.reply(*offer)
         case NotAGuess(game=None):
-            turn.reply(texts.not_a_guess(None), texts.step_buttons("new", "daily", "help"))
+            steps = ("play", "help") if turn.private else ("new", "daily", "help")
+            turn.reply(texts.not_a_guess(None), texts.step_buttons(*steps))
         case NotAGuess(suggestion=suggestion) if suggestion is not None:
             turn.reply(*texts.confirm_guess(suggestion))
         case NotAGuess(game=game, unknown_symbols=foreign):

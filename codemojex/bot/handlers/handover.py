@@ -1,4 +1,4 @@
-"""Show in the chat what the Mini App was showing, or would have opened. Its "Play in chat" links lead here."""
+"""Show in the chat what the Mini App was showing, or would have opened. Play and "Play in chat" lead here."""
 
 from __future__ import annotations
 

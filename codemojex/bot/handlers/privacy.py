@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from datetime import timedelta
 
 from codemojex.bot.commands import command, only_in_private
 from codemojex.bot.turn import Turn
 from codemojex.play.actions import privacy
 from codemojex.play.actions.types import RateLimitKind, RequestKind
-from codemojex.texts.buttons import menu
+from codemojex.texts.buttons import Menu, menu
+
+_PROMPT_LIFETIME = timedelta(days=1)
 
 
 def _cost(argument: str) -> Sequence[RateLimitKind]:
@@ -31,16 +34,29 @@ def privacy_(turn: Turn) -> None:
     match turn.words:
         case ["export"]:
             _request(turn, RequestKind.EXPORT)
+        case ["forget", "yes"] if _is_prompt_outdated(turn):
+            turn.reply(*_prompt(turn))
         case ["forget", "yes"]:
             _request(turn, RequestKind.FORGET, turn.texts.forgotten())
         case ["forget", "no"]:
             turn.show(turn.texts.forget_cancelled())
         case ["forget", *_]:
-            forget_label, keep_label = turn.texts.privacy_buttons()
-            buttons = menu([(forget_label, "/privacy forget yes"), (keep_label, "/privacy forget no")])
-            turn.show(turn.texts.forget_prompt(), buttons)
+            turn.show(*_prompt(turn))
         case _:
             turn.reply(turn.texts.privacy())
+
+
+def _prompt(turn: Turn) -> Menu:
+    forget_label, keep_label = turn.texts.privacy_buttons()
+    return turn.texts.forget_prompt(), menu(
+        [(forget_label, "/privacy forget yes"), (keep_label, "/privacy forget no")]
+    )
+
+
+def _is_prompt_outdated(turn: Turn) -> bool:
+    """Return whether the pressed prompt has expired, or was about an earlier account."""
+    moments = turn.ctx.now - _PROMPT_LIFETIME, privacy.registered_at(turn.ctx)
+    return any(moment is not None and turn.is_button_older_than(moment) for moment in moments)
 
 
 def _request(turn: Turn, kind: RequestKind, confirmation: str = "") -> None:

@@ -42,7 +42,7 @@ def stats(turn: Turn) -> None:
 @command(
     "top",
     aliases=["leaderboard"],
-    menu=Menu.EVERYWHERE,
+    menu=Menu.GROUPS,
     order=130,
     senders=ANYONE,
     completions={"": (tuple(Period),)},

@@ -57,7 +57,9 @@ def _show_result(turn: Turn, result: SharedResult, requested_format: ShareFormat
     summary = partial(texts.shared, card, challenge=result.challenge_code is not None)
     text = rows(summary(words=share_format is not ShareFormat.MARKS), link)
     # A share link can carry only text, so the Send button under a picture shares the marks as text.
-    markup = texts.share_menu(card, summary(words=share_format is ShareFormat.WORDS), link, share_format)
+    markup = texts.share_menu(
+        card, summary(words=share_format is ShareFormat.WORDS), link, share_format, in_words=texts.in_words
+    )
     if share_format is ShareFormat.PICTURE:
         turn.send_picture({"text": text, "card": texts.picture(card), "markup": markup})
     elif requested_format is None:  # the button is on another message, which must not be overwritten

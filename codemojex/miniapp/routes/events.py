@@ -14,7 +14,7 @@ from aiohttp import web
 
 from codemojex.game.refusals import GameRefused
 from codemojex.miniapp import serializers
-from codemojex.miniapp.call import Call, parse_id
+from codemojex.miniapp.call import Call
 from codemojex.miniapp.errors import ApiError, error_object
 from codemojex.miniapp.push.reads import Watch
 from codemojex.miniapp.push.stream import Stream
@@ -42,8 +42,7 @@ _PING = b": ping\n\n"
 
 async def stream_events(call: Call) -> web.StreamResponse:
     """Stream the current snapshots, then every change. A refusal before the first event becomes an HTTP error."""
-    services, game = call.services, call.request.query.get("game")
-    game_id = None if game is None else parse_id("game", game)
+    services, game_id = call.services, call.query_number("game")
     services.runner.charge(call.actor, [RateLimitKind.TAP])
     watch = Watch(call.actor, game_id)
     with services.hub.open(watch, call.launch.expires_at) as stream:

@@ -34,8 +34,13 @@ class NewFriend(Body):
 
 
 async def get_friends(call: Call) -> web.Response:
-    """Return today's comparison, with the player's requests and suggestions."""
-    return json_response({"friends": await _load_friends(call)})
+    """Return today's comparison, with the player's requests and suggestions.
+
+    If the query names a game, also return the keys of their opponents in it.
+    """
+    game_id = call.query_number("game")
+    opponent_keys = [] if game_id is None else await call.run(friends.opponent_keys, game_id)
+    return json_response({"friends": await _load_friends(call), "opponents": opponent_keys})
 
 
 async def get_inviter(call: Call) -> web.Response:
@@ -66,7 +71,7 @@ async def add_friend(call: Call) -> web.Response:
 async def remove_friend(call: Call) -> web.Response:
     """Remove a friend, or decline or withdraw a request."""
     await call.run(friends.remove, call.code())
-    return await get_friends(call)
+    return json_response({"friends": await _load_friends(call)})
 
 
 async def get_link(call: Call) -> web.Response:

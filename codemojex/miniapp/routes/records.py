@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from aiohttp import web
 
 from codemojex.miniapp import serializers
@@ -33,7 +35,15 @@ async def get_stats(call: Call) -> web.Response:
             "games_until_rated": stats.games_until_rated,
             "streak": stats.streak,
             "best_streak": stats.best_streak,
-            "distribution": [{"guesses": guesses, "games": count} for guesses, count in stats.distribution],
+            "distribution": _distribution(stats.distribution),
+            "levels": [
+                {
+                    "level": each.level,
+                    "games": each.games,
+                    "distribution": _distribution(each.cracked.items()),
+                }
+                for each in stats.levels
+            ],
             "calendar": {
                 "today": stats.today,
                 "first_weekday": call.language.first_weekday,
@@ -41,6 +51,10 @@ async def get_stats(call: Call) -> web.Response:
             },
         }
     )
+
+
+def _distribution(counts: Iterable[tuple[int, int]]) -> list[Json]:
+    return [{"guesses": guesses, "games": count} for guesses, count in sorted(counts)]
 
 
 async def get_leaderboard(call: Call) -> web.Response:

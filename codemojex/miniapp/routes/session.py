@@ -34,7 +34,7 @@ async def get_session(call: Call) -> web.Response:
             "room": session.room and serializers.room(session.room, player_language, call.services.bot),
             "rivals": [serializers.rivalry(standing, player_language) for standing in session.rivals],
             "group": None if call.actor.private else {"title": call.actor.chat.title or ""},
-            "daily": {"day": session.day, "state": session.daily},
+            "daily": {"day": session.day, "state": session.daily, "opens_first": session.opens_daily},
             "levels": [{"name": level, "places": level.places, "keys": level.size} for level in Level],
             "modes": list(Mode),
             "themes": [

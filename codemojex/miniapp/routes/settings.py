@@ -14,8 +14,9 @@ from codemojex.miniapp.call import Call
 from codemojex.miniapp.responses import json_response
 from codemojex.miniapp.serializers import Json
 from codemojex.play.actions.miniapp import settings
-from codemojex.play.actions.miniapp.settings import AppSettings
+from codemojex.play.actions.miniapp.settings import APP_SETTINGS, AppSettings
 from codemojex.play.actions.miniapp.types import Reminder
+from codemojex.texts import texts_in
 from codemojex.texts.language import native_name
 
 
@@ -24,6 +25,7 @@ class NewSettings(Body):
 
     language: str | None = None
     named: bool | None = None
+    values: dict[str, str] = Field(default_factory=dict)
 
 
 class NewReminder(Body):
@@ -41,14 +43,21 @@ class NewReminder(Body):
 
 async def get_settings(call: Call) -> web.Response:
     """Return the player's settings."""
-    return _settings_response(await call.run(settings.show))
+    return _settings_response(call, await call.run(settings.show))
 
 
 async def change_settings(call: Call) -> web.Response:
     """Change the settings in the body, and return all of them."""
     body = call.body(NewSettings)
-    check_choice("language", body.language, ("auto", *LANGUAGES))
-    return _settings_response(await call.run(settings.change, body.language, body.named))
+    values = dict(body.values)
+    if body.language is not None:
+        values["language"] = body.language
+    if body.named is not None:
+        values["name"] = "shown" if body.named else "hidden"
+    for name, value in values.items():
+        check_choice("values", name, APP_SETTINGS)
+        check_choice(name, value, APP_SETTINGS[name].words)
+    return _settings_response(call, await call.run(settings.change, values))
 
 
 async def set_reminder(call: Call) -> web.Response:
@@ -58,13 +67,26 @@ async def set_reminder(call: Call) -> web.Response:
     return json_response(_reminder(reminder))
 
 
-def _settings_response(values: AppSettings) -> web.Response:
+def _settings_response(call: Call, current: AppSettings) -> web.Response:
+    texts = texts_in(call.language.code)
+    options = [
+        {
+            "name": name,
+            "title": texts.setting_title(name),
+            "about": texts.setting_description(name),
+            "value": current.values[name],
+            "choices": [{"value": word, "label": texts.setting_word(name, word)} for word in setting.words],
+            "on": setting.on_word,
+        }
+        for name, setting in APP_SETTINGS.items()
+    ]
     return json_response(
         {
-            "language": values.language,
+            "options": options,
+            "language": current.values["language"],
             "languages": [{"code": code, "name": native_name(code)} for code in LANGUAGES],
-            "named": values.named,
-            "reminder": _reminder(values.reminder),
+            "named": current.values["name"] == "shown",
+            "reminder": _reminder(current.reminder),
         }
     )
 

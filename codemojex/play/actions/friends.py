@@ -7,13 +7,17 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from codemojex.play.actions.action import action
+from codemojex.play.actions.miniapp.access import require_seat
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
 from codemojex.play.friends import comparison, friendships, links
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import AddOutcome, Contact
+from codemojex.play.outbox import reports
 from codemojex.play.rooms import members, rivalries
+from codemojex.play.views import boards
+from codemojex.play.views.miniapp.snapshots import GameKind
 
 _MAX_SUGGESTIONS = 5
 _KEY_LENGTH = 12
@@ -88,6 +92,27 @@ def overview(ctx: Context) -> FriendsView:
     )
 
 
+@action()
+def review(ctx: Context) -> FriendsView:
+    """Return the `overview` because the player asked for it, which counts as an answer to their reports."""
+    reports.record_interest(ctx.tx, ctx.actor.id)
+    return overview(ctx)
+
+
+@action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
+def opponent_keys(ctx: Context, game_id: int) -> list[str]:
+    """Return the keys of the player's rival in a duel, or of the other guessers in a room's game.
+
+    Raises:
+        NoSuchGame, NotYourGame: see `seats.find`.
+    """
+    if require_seat(ctx, game_id).kind is GameKind.ROOM:
+        ids: list[int | None] = [row.player_id for row in boards.board(ctx.tx, game_id).rows]
+    else:
+        ids = [rivalries.find_opponent_id(ctx.tx, game_id, ctx.actor.id)]
+    return [_key(ctx, id) for id in ids if id is not None and id != ctx.actor.id]
+
+
 @action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
 def inspect_link(ctx: Context, token: str) -> LinkOffer:
     """Return what a link offers the player."""
@@ -112,7 +137,12 @@ def open_link(ctx: Context, token: str) -> LinkOffer:
 @action()
 def accept_link(ctx: Context, token: str) -> Addition | None:
     """Become friends with the sender of a link. Return None if the link is invalid or is the player's own."""
-    return _add(ctx, _other_sender(ctx, token), invited=True)
+    sender = _other_sender(ctx, token)
+    were_friends = sender is not None and friendships.are_friends(ctx.tx, ctx.actor.id, sender.player_id)
+    addition = _add(ctx, sender, invited=True)
+    if addition is not None and addition.outcome is AddOutcome.FRIENDS and not were_friends:
+        reports.mark_joined(ctx.tx, ctx.actor.id, addition.contact.player_id, ctx.today)
+    return addition
 
 
 @action()
@@ -152,6 +182,7 @@ def link_token(ctx: Context, *, replace: bool = False) -> str:
     player = ctx.player()
     if replace:
         links.revoke_tokens(ctx.tx, player.id)
+    reports.record_interest(ctx.tx, player.id)
     return links.get_or_create_token(ctx.tx, player.id, ctx.now, ctx.rules.rng)
 
 

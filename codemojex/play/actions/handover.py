@@ -1,4 +1,4 @@
-"""Decide where a player continues when they leave the Mini App for the chat."""
+"""Decide what the chat shows when a player taps Play, or leaves the Mini App for the chat."""
 
 from __future__ import annotations
 
@@ -32,6 +32,8 @@ def destination(ctx: Context, game_id: int | None) -> Destination:
         return Destination.SOLO
     if kind is GameKind.ROOM and session.room is not None and session.room.game_id == game_id:
         return Destination.RACE
+    if session.opens_daily:
+        return Destination.DAILY
     if session.game is not None:
         return Destination.CURRENT_GAME
     # In a room, a new game would start the other members' timer too.

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from datetime import datetime
+
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
+from codemojex.play.people import players
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
 
@@ -26,3 +29,10 @@ def request(ctx: Context, kind: RequestKind, confirmation: str = "") -> Request 
     pending_request = requests.ask(ctx.tx, Request(player.id, kind, confirmation), ctx.now)
     ctx.effects.requests = True
     return pending_request
+
+
+@action(private_only=True, open_to_banned=True)
+def registered_at(ctx: Context) -> datetime | None:
+    """Return when the actor's account was created; None if they have none."""
+    player = players.known_player(ctx.tx, ctx.actor.id)
+    return None if player is None else player.created_at

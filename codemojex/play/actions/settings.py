@@ -9,7 +9,7 @@ from codemojex.game.refusals import AdminsOnly, NotASetting
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.lifecycle import schedules
-from codemojex.play.outbox import addressees
+from codemojex.play.outbox import addressees, reports
 from codemojex.play.rooms import preferences
 from codemojex.play.rooms.preferences import Setting
 
@@ -64,6 +64,8 @@ def change(ctx: Context, name: str, value: str) -> ChangedSettings:
     preferences.choose(ctx.tx, chat_id, setting, word, ctx.actor.thread_id)
     if setting.name == "daily":
         schedules.plan_daily(ctx.tx, ctx.room(), ctx.now, ctx.rules.tz)
+    elif setting.name == reports.SETTING:
+        reports.record_interest(ctx.tx, chat_id)
     return ChangedSettings(
         _current_settings(ctx, chat_id), addressees.languages_by_chat(ctx.tx, [chat_id])[chat_id]
     )

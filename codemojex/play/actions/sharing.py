@@ -10,6 +10,7 @@ from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
 from codemojex.play.friends import links
+from codemojex.play.outbox import reports
 from codemojex.play.people import players
 from codemojex.play.people.players import Player
 from codemojex.play.rooms import challenges, games
@@ -87,6 +88,7 @@ def _share_daily(ctx: Context, day: str) -> SharedResult | None:
     puzzle = daily.shareable_result(ctx.tx, ctx.actor.id, day)
     if puzzle is None:
         return None
+    reports.record_interest(ctx.tx, ctx.actor.id)
     token = links.get_or_create_token(ctx.tx, ctx.actor.id, ctx.now, ctx.rules.rng)
     return SharedResult(scorecards.daily_scorecard(puzzle, is_past=day < ctx.today), friend_token=token)
 

@@ -19,7 +19,7 @@ from codemojex.game.calendar import day_end, local_date, local_day
 from codemojex.game.streaks import Run
 from codemojex.play.daily import streaks
 from codemojex.play.daily.streaks import Finish
-from codemojex.play.outbox import kinds, payloads
+from codemojex.play.outbox import kinds, payloads, reports
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.results.result import Result
 from codemojex.play.results.standings import PlayerStanding, Standings, standings_among
@@ -146,6 +146,10 @@ def finish_puzzles(
         return []
     new_finishes, all_finishes = streaks.record(tx, finishes.values())
     _add_to_tallies(tx, new_finishes)
+    for day in sorted({finish.day for finish in new_finishes}):
+        reports.mark_finished(
+            tx, [each.player_id for each in new_finishes if each.day == day], day.isoformat()
+        )
     finishes_by_player: dict[int, list[Finish]] = {}
     for finish in all_finishes:
         finishes_by_player.setdefault(finish.player_id, []).append(finish)

@@ -6,7 +6,7 @@ neither concurrent processes nor a crash can cause a second reminder.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cache
@@ -33,7 +33,7 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.schema import AnyRow, TelegramId, UtcDateTime, players, reminders
-from codemojex.store.statements import rows_from_json, upsert
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 MAX_UNANSWERED_REMINDERS = 3
 """Reminders stop once the player has ignored this many in a row, by not finishing the puzzle."""
@@ -108,6 +108,12 @@ def load_reminder(tx: Connection, player_id: int, now: datetime, tz: str) -> Rem
         zone,
         settings.offset_minutes is not None,
     )
+
+
+def known_zones(tx: Connection, player_ids: Collection[int], now: datetime, tz: str) -> dict[int, str]:
+    """Return the time zone of each of these players who has set one, by id."""
+    rows = tx.execute(_SELECT_KNOWN_ZONES, {"players": player_ids})
+    return {row.player_id: _Settings.of(row).zone_at(now, tz) for row in rows}
 
 
 def choose(tx: Connection, player_id: int, minute: int | None, now: datetime, tz: str) -> None:
@@ -241,6 +247,9 @@ def _save(tx: Connection, player_id: int, **values: Any) -> None:
 
 # These statements are built once, because building them takes longer than running them.
 _SELECT_SETTINGS = select(reminders).where(reminders.c.player_id == bindparam("player"))
+_SELECT_KNOWN_ZONES = select(reminders).where(
+    in_list(reminders.c.player_id, "players"), reminders.c.ahead.is_not(None)
+)
 _SELECT_DUE_REMINDERS = (
     select(reminders, players.c.unreachable_at)
     .join(players, players.c.id == reminders.c.player_id)

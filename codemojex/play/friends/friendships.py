@@ -4,6 +4,7 @@ A row of `friendships` records one player's decision about another. Two players 
 one has, that is a request, which reveals nothing about either player's games. Removing a friend leaves a row that has
 not agreed, so that reopening an old link only makes a request.
 
+A request shows its sender the name that the other player had at the time, so a removed friend learns nothing new.
 Nothing here sends a message, so no number of requests can flood a chat. Banned players are left out of every list.
 """
 
@@ -16,7 +17,7 @@ from enum import StrEnum
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, bindparam, delete, func, literal_column, select
+from sqlalchemy import Connection, bindparam, case, delete, func, literal_column, select
 
 from codemojex.play.people.players import full_name
 from codemojex.store.engine import TryAgain
@@ -138,16 +139,22 @@ def _is_full(tx: Connection, player_id: int) -> bool:
 
 
 def _save(tx: Connection, player_id: int, other_id: int, now: datetime, *, agreed: bool) -> None:
-    values = {"player_id": player_id, "friend_id": other_id, "agreed": agreed, "decided_at": now}
+    values = {"player_id": player_id, "other": other_id, "agreed": agreed, "decided_at": now}
     tx.execute(_upsert_decision(tx.dialect.name), values)
 
 
 @cache
 def _upsert_decision(dialect: str) -> Any:
-    statement = upsert(dialect, friendships)
+    is_other = players.c.id == bindparam("other")
+    statement = upsert(dialect, friendships).values(
+        friend_id=bindparam("other"),
+        known_first_name=select(players.c.first_name).where(is_other).scalar_subquery(),
+        known_last_name=select(players.c.last_name).where(is_other).scalar_subquery(),
+    )
+    changed_columns = "agreed", "decided_at", "known_first_name", "known_last_name"
     return statement.on_conflict_do_update(
         index_elements=["player_id", "friend_id"],
-        set_={name: statement.excluded[name] for name in ("agreed", "decided_at")},
+        set_={name: statement.excluded[name] for name in changed_columns},
         where=friendships.c.agreed != statement.excluded.agreed,
     )
 
@@ -160,6 +167,14 @@ _IS_MUTUAL = (
     .scalar_subquery()
     .is_(True)
 )
+ARE_FRIENDS = friendships.c.agreed & _IS_MUTUAL
+"""Matches the rows of `friendships` whose two players are friends."""
+_SHOWS_CURRENT_NAME = ARE_FRIENDS | friendships.c.known_first_name.is_(None)
+VISIBLE_NAMES = [
+    case((_SHOWS_CURRENT_NAME, players.c[name]), else_=friendships.c[f"known_{name}"]).label(name)
+    for name in ("first_name", "last_name")
+]
+"""The other player's name as a row's owner may see it. Join `players` on ``friend_id``."""
 _SHARE_PLAYER = (
     select(players.c.id).where(players.c.id == bindparam("player")).with_for_update(read=True, key_share=True)
 )
@@ -178,7 +193,11 @@ _SELECT_AGREEMENTS = _SELECT_CONTACTS.select_from(
 ).where(_IS_OWN, friendships.c.agreed)
 _COUNT_AGREEMENTS = select(func.count()).select_from(_SELECT_AGREEMENTS.subquery())
 _SELECT_FRIENDS = _SELECT_AGREEMENTS.where(_IS_MUTUAL).order_by(friendships.c.friend_id)
-_SELECT_SENT_REQUESTS = _SELECT_AGREEMENTS.where(~_IS_MUTUAL).order_by(friendships.c.friend_id)
+_SELECT_SENT_REQUESTS = (
+    _SELECT_AGREEMENTS.with_only_columns(players.c.id, *VISIBLE_NAMES)
+    .where(~_IS_MUTUAL)
+    .order_by(friendships.c.friend_id)
+)
 _SELECT_RECEIVED_REQUESTS = (
     _SELECT_CONTACTS.select_from(friendships.outerjoin(players, players.c.id == friendships.c.player_id))
     .where(friendships.c.friend_id == bindparam("player"), friendships.c.agreed, ~_IS_MUTUAL)

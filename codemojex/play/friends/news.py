@@ -1,4 +1,4 @@
-"""Add friends' results to a daily result or a reminder just before it is sent.
+"""Add friends' results to a daily result, a reminder or a report just before it is sent.
 
 They are not stored in the notice. The outbox therefore never holds a friend's name, a message that has waited shows
 current results, and a removed or forgotten friend is not mentioned.
@@ -6,7 +6,7 @@ current results, and a removed or forgotten friend is not mentioned.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
@@ -18,7 +18,7 @@ from codemojex.play.friends import comparison, friendships, links
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import Contact
 from codemojex.play.friends.links import Invitation
-from codemojex.play.outbox import kinds
+from codemojex.play.outbox import kinds, outbox, reports
 from codemojex.play.outbox.outbox import Notice
 
 
@@ -32,6 +32,7 @@ class News:
         distribution: see `comparison.distribution`.
         requests: the players who have asked to compare with the recipient.
         invitation: the link that brought the recipient to this daily, if they have not answered it.
+        joined_ids: the friends who accepted the recipient's link on that day.
     """
 
     results: Sequence[FriendResult] = ()
@@ -39,16 +40,41 @@ class News:
     distribution: Mapping[int, int] = field(default_factory=dict)
     requests: Sequence[Contact] = ()
     invitation: Invitation | None = None
+    joined_ids: Collection[int] = ()
+
+    @property
+    def newsmakers(self) -> list[FriendResult]:
+        """The friends whom a report is about, best first: those who joined, or else those who have finished."""
+        return [row for row in self.results if row.player_id in self.joined_ids] or [
+            row for row in self.results if row.progress.is_finished and not row.is_viewer
+        ]
 
 
-def with_news(tx: Connection, notice: Notice, now: datetime) -> Notice:
-    """Return a daily result or a reminder with its `News` in the field ``news``, and any other notice unchanged."""
+def with_news(tx: Connection, notice: Notice, now: datetime) -> Notice | None:
+    """Return a notice about friends with its `News` in the field ``news``, and any other notice unchanged.
+
+    Returns:
+        None for a report that must no longer be sent.
+    """
+    if notice.kind == kinds.FRIEND_REPORT.name:
+        return _complete_report(tx, notice)
     if notice.kind not in (kinds.DAILY_DONE.name, kinds.REMINDER.name) or "day" not in notice.data:
         return notice
     player_id, day = notice.chat_id, notice.data["day"]  # a private chat has the id of its player
     is_result = notice.kind == kinds.DAILY_DONE.name
     news = _result_news(tx, player_id, day, now) if is_result else _reminder_news(tx, player_id, day)
     return notice._replace(data={**notice.data, "news": news})
+
+
+def _complete_report(tx: Connection, notice: Notice) -> Notice | None:
+    player_id, data = notice.chat_id, notice.data
+    message_id = outbox.message_id_of(tx, data["updates"]) if "updates" in data else None
+    if ("updates" in data and message_id is None) or not reports.is_wanted(tx, player_id):
+        return None
+    results = comparison.compare(tx, player_id, data["day"])
+    friend_ids = [row.player_id for row in results if not row.is_viewer]
+    news = News(results, joined_ids=reports.joined_ids(tx, player_id, friend_ids, data["day"]))
+    return notice._replace(data={**data, "news": news, "edits": message_id}) if news.newsmakers else None
 
 
 def _result_news(tx: Connection, player_id: int, day: str, now: datetime) -> News:

@@ -16,6 +16,10 @@ from datetime import datetime
 from sqlalchemy import Connection, select
 
 from codemojex.game.calendar import day_end, local_day
+from codemojex.game.duels import DuelResult
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import Mode
+from codemojex.game.par import easier_level, harder_level
 from codemojex.play.daily.daily import GRACE_PERIOD
 from codemojex.play.lifecycle import closing, daily_ending, duels, ending_notices, progress, schedules
 from codemojex.play.lifecycle.scores import (
@@ -277,27 +281,30 @@ def _complete_endings(
     duel_notices: Sequence[NewNotice],
     today: str,
 ) -> list[NewNotice]:
-    """Add the recipient's rating change, streak, next level and duel outcome to each ending in a private chat."""
-    game_ids = {game.id for game in batch.games if game.kind in (RoomKind.PRIVATE, RoomKind.LINK)}
+    """Add the recipient's rating change, streak, next steps and duel outcome to each ending in a private chat."""
+    games_by_id = {game.id: game for game in batch.games if game.kind in (RoomKind.PRIVATE, RoomKind.LINK)}
 
     def is_personal_ending(draft: NewNotice) -> bool:
-        return draft.kind == kinds.ENDED.name and draft.game_id in game_ids
+        return draft.kind == kinds.ENDED.name and draft.game_id in games_by_id
 
-    streaks = progress.load_streaks(
+    dailies = progress.load_daily_progress(
         tx, {draft.chat_id for draft in drafts if is_personal_ending(draft)}, today
-    )
-    next_levels = progress.load_next_levels(
-        tx, [game.id for game in batch.games if game.kind == RoomKind.PRIVATE and game.id in batch.winners]
     )
     duel_losers = duels.losers(duel_notices)
 
     def complete(draft: NewNotice) -> NewNotice:
-        key = draft.game_id, draft.chat_id
-        fields = {
-            "streak": streaks.get(draft.chat_id, 0),
-            "next_level": next_levels.get(draft.data["game"]),
-            "lost_duel": key in duel_losers,
-        }
+        key, game, daily = (
+            (draft.game_id, draft.chat_id),
+            games_by_id[draft.data["game"]],
+            dailies[draft.chat_id],
+        )
+        fields: dict[str, object] = {"streak": daily.streak, "lost_duel": key in duel_losers}
+        if game.kind == RoomKind.PRIVATE:
+            fields["daily_unplayed"] = not daily.has_finished_today
+        if game.kind == RoomKind.PRIVATE and game.challenge_id is None and game.rematch_of is None:
+            result = DuelResult(draft.data["you_won"], draft.data["guesses"], draft.data["hints"])
+            fields["next_level"] = harder_level(Level(game.level), Mode(game.mode), result)
+            fields["easier_level"] = easier_level(Level(game.level), result)
         return replace(draft, data={**draft.data, **recorded_results.ratings.get(key, {}), **fields})
 
     return [complete(draft) if is_personal_ending(draft) else draft for draft in drafts]

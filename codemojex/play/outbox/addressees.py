@@ -9,6 +9,9 @@ from datetime import datetime
 
 from sqlalchemy import Connection, select
 
+from codemojex.play.outbox import kinds
+from codemojex.play.outbox.outbox import Notice
+from codemojex.play.outbox.priority import Priority
 from codemojex.play.people import players as player_queries
 from codemojex.play.people.languages import DEFAULT, SCREEN_READER_SUFFIX, language_for
 from codemojex.play.rooms import rooms
@@ -64,12 +67,19 @@ class Addressee:
         reachable: False if the chat has blocked or removed the bot.
         sees_all: the bot receives every message of this group, according to Telegram's last report.
         settings: the group's stored settings, for `preferences.is_chosen`.
+        banned: the chat belongs to a banned player.
     """
 
     language: str = DEFAULT
     reachable: bool = True
     sees_all: bool = False
     settings: str | None = None
+    banned: bool = False
+
+    def accepts(self, notice: Notice) -> bool:
+        """Return whether to send a notice. A banned player gets only the answers to their own requests."""
+        is_answer = notice.kind in (kinds.TEXT.name, kinds.DOCUMENT.name) and notice.priority != Priority.BULK
+        return not self.banned or is_answer or notice.guess_id is not None
 
 
 def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
@@ -80,7 +90,9 @@ def addressees(tx: Connection, ids: Collection[int]) -> dict[int, Addressee]:
         for person in fetch(tx, _SELECT_PLAYERS, {"ids": people}):
             language = person.locale or language_for(person.language)
             language += SCREEN_READER_SUFFIX if _uses_screen_reader(person.settings) else ""
-            result[person.id] = Addressee(language, person.unreachable_at is None)
+            result[person.id] = Addressee(
+                language, person.unreachable_at is None, banned=person.banned_at is not None
+            )
     if groups:
         for group in fetch(tx, _SELECT_GROUPS, {"ids": groups}):
             is_reachable = group.unreachable_at is None
@@ -96,7 +108,12 @@ def _uses_screen_reader(settings: str | None) -> bool:
 
 
 _SELECT_PLAYERS = select(
-    players.c.id, players.c.locale, players.c.language, players.c.settings, players.c.unreachable_at
+    players.c.id,
+    players.c.locale,
+    players.c.language,
+    players.c.settings,
+    players.c.unreachable_at,
+    players.c.banned_at,
 ).where(in_list(players.c.id, "ids"))
 _SELECT_GROUPS = select(
     chats.c.id, chats.c.locale, chats.c.unreachable_at, chats.c.sees_all, chats.c.settings

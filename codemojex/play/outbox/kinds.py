@@ -26,6 +26,7 @@ class Trait(Enum):
     ON_CARD = auto()  # it is delivered as part of its game's card
     REVEALS_SECRET = auto()  # it reveals the secret, so it must not exist while its game is open
     FILE = auto()  # it is sent as a file, and is not merged with other notices
+    EDITED = auto()  # a later notice may replace its message, so it is not merged with other notices
 
 
 @dataclass(frozen=True)
@@ -118,6 +119,7 @@ IN_DAILY = define("in_daily", payloads.Empty)
 DAILY_DONE = define("daily_done", payloads.DailyDone)
 REMIND_ASK = define("remind_ask", payloads.ReminderOffer, Trait.MENU)  # only earlier releases write it
 REMINDER = define("reminder", payloads.Reminder, Trait.MENU, Trait.SENT_ONCE)
+FRIEND_REPORT = define("friend_report", payloads.FriendReport, Trait.SENT_ONCE, Trait.EDITED)
 
 COACH_HELPS = define("coach_helps", payloads.CoachTip)
 COACH_REVIEWS = define("coach_reviews", payloads.CoachReview)

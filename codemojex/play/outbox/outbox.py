@@ -16,7 +16,18 @@ from functools import cache
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from sqlalchemy import ColumnElement, Connection, bindparam, case, func, literal_column, select, true, update
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    bindparam,
+    case,
+    delete,
+    func,
+    literal_column,
+    select,
+    true,
+    update,
+)
 
 from codemojex.play.outbox import kinds, version_0_2
 from codemojex.play.outbox.kinds import Trait
@@ -36,7 +47,7 @@ NEVER_RESENT_KINDS = kinds.names_with_trait(Trait.SENT_ONCE)
 ANSWER_LOST = "answer lost"
 UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
-"""The maximum number of pending reminders and broadcast notices.
+"""The maximum number of pending notices of bulk priority.
 
 More are written only as these are sent, so that none is out of date by the time it is sent.
 """
@@ -352,6 +363,16 @@ def drop(tx: Connection, ids: Sequence[str], failure: str, now: datetime, *, ref
     """
     for chunk in chunks(ids):
         _drop(tx, notices.c.id.in_(chunk) & _STILL_PENDING, failure, now, refused=refused)
+
+
+def withdraw(tx: Connection, id: str) -> None:
+    """Delete a pending notice that reports no guess and is no longer wanted. Unlike a dropped one, it is no failure."""
+    tx.execute(delete(notices).where(notices.c.id == id, _STILL_PENDING))
+
+
+def message_id_of(tx: Connection, id: str) -> int | None:
+    """Return the id of the message that delivered a notice; None if there is none, or its id is unknown."""
+    return tx.scalar(select(notices.c.message_id).where(notices.c.id == id))
 
 
 def drop_chat(

@@ -116,12 +116,15 @@ class OwnResult(RatingChange):
 
     Attributes:
         streak: their current streak in the daily.
-        next_level: the level to suggest first, after their first win on this one.
+        next_level, easier_level: the level to suggest after a solo game; see `game.par`.
+        daily_unplayed: the game was a solo game, and they have not finished today's daily.
         lost_duel: the game was a challenge in which their rival did better.
     """
 
     streak: NotRequired[int]
     next_level: NotRequired[str | None]
+    easier_level: NotRequired[str | None]
+    daily_unplayed: NotRequired[bool]
     lost_duel: NotRequired[bool]
     you_won: bool
     guesses: int
@@ -295,6 +298,21 @@ class Reminder(TypedDict):
     now: int
     ends_at: int
     last: bool
+
+
+class FriendReport(Replacing):
+    """A report about a player's friends on one day; see `lifecycle.friend_reports`.
+
+    Attributes:
+        last: no more reports are sent unless the player answers this one.
+        silent: it is night for the player.
+        updates: the id of the day's first report, whose message this one edits.
+    """
+
+    day: str
+    last: bool
+    silent: NotRequired[bool]
+    updates: NotRequired[str]
 
 
 class Ranked(TypedDict):

@@ -26,6 +26,7 @@ from sqlalchemy import (
     tuple_,
 )
 
+from codemojex.play.friends.friendships import ARE_FRIENDS, VISIBLE_NAMES
 from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import IS_CLOSED, IS_OPEN, any_row, is_not_about_a_guess
 from codemojex.store.schema import (
@@ -225,18 +226,10 @@ _SELECT_SEASONS = select(
 _HAS_ONLY_LATE_GUESSES = guesses.c.late, ~exists().where(_FINISH_MATCHES_GUESS)
 
 
-_reverse = friendships.alias("reverse")
 # The other player is named as the game names them. Their id is not exported.
 _SELECT_FRIENDSHIPS = (
-    select(players.c.first_name, players.c.last_name, friendships.c.agreed, friendships.c.decided_at)
-    .add_columns(
-        exists()
-        .where(
-            _reverse.c.player_id == friendships.c.friend_id, _reverse.c.friend_id == friendships.c.player_id
-        )
-        .where(_reverse.c.agreed, friendships.c.agreed)
-        .label("is_friend")
-    )
+    select(*VISIBLE_NAMES, friendships.c.agreed, friendships.c.decided_at, friendships.c.joined_day)
+    .add_columns(ARE_FRIENDS.label("is_friend"))
     .join_from(friendships, players, players.c.id == friendships.c.friend_id)
 )
 

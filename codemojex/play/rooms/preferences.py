@@ -1,7 +1,8 @@
 """The options in `/settings` for a player, a group or a topic, and their stored values.
 
 To add one, add an entry to `PERSONAL_SETTINGS` or `GROUP_CHAT_SETTINGS` and the catalog messages `setting-NAME` and
-`setting-NAME-about`. Add `setting-NAME-WORD` for each value that needs a label.
+`setting-NAME-about`. Add `setting-NAME-WORD` for each value that needs a label. The chat and the Mini App both list
+it from here.
 """
 
 from __future__ import annotations
@@ -39,6 +40,7 @@ class Setting:
         per_topic: each forum topic may have its own value.
         inherited: a topic without its own value uses the group's, rather than the default.
         parse_other: normalizes a typed value that is not in ``words``, or returns None if it is invalid.
+        in_app: the Mini App's settings show this personal setting.
     """
 
     name: str
@@ -48,6 +50,13 @@ class Setting:
     per_topic: bool = False
     inherited: bool = True
     parse_other: Callable[[str], str | None] = lambda _: None
+    in_app: bool = True
+
+    @property
+    def on_word(self) -> str | None:
+        """The value that turns the setting on, if it has only that one and another; otherwise None."""
+        on_words = [word for word, value in self.words.items() if value in (True, "on")]
+        return on_words[0] if on_words and len(self.words) == 2 else None
 
     def word(self, text: str) -> str | None:
         """Return the normalized form of a typed value; None if it is invalid."""
@@ -86,9 +95,10 @@ def _by_name(*settings: Setting) -> Mapping[str, Setting]:
 
 PERSONAL_SETTINGS = _by_name(
     Setting("language", {**_identity_mapping(LANGUAGES), "auto": None}, "auto", column="locale"),
-    Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode"),
+    Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode", in_app=False),
     Setting("name", {"shown": True, "hidden": False}, "hidden", column="named"),
-    Setting("reader", _identity_mapping(["off", "on"]), "off"),
+    Setting("reader", _identity_mapping(["off", "on"]), "off", in_app=False),
+    Setting("friends", _identity_mapping(["on", "off"]), "on"),
     Setting("news", _identity_mapping(["on", "off"]), "on"),
 )
 """The settings of a player."""

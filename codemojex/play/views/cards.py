@@ -154,6 +154,11 @@ def is_learning(tx: Connection, player_id: int, game_id: int | None) -> bool:
     return bool(tx.execute(_SELECT_IS_LEARNING, {"player": player_id, "game": game_id or 0}).scalar_one())
 
 
+def has_played(tx: Connection, player_id: int) -> bool:
+    """Return whether a player has ever guessed in their private chat or in the Mini App."""
+    return bool(tx.execute(_SELECT_HAS_PLAYED, {"player": player_id}).scalar_one())
+
+
 def _is_learning_condition(game: ColumnElement[int], player: ColumnElement[int]) -> ColumnElement[bool]:
     has_played_before = exists().where(guesses.c.chat_id == player, guesses.c.game_id != game)
     has_skipped_tips = exists().where(told_once.c.chat_id == player, told_once.c.subject == NO_TIPS_SUBJECT)
@@ -201,4 +206,5 @@ def _count_later_messages(table: FromClause, *conditions: ColumnElement[bool]) -
 
 
 _SELECT_CARD_ROWS = _card_query()
+_SELECT_HAS_PLAYED = select(exists().where(guesses.c.chat_id == bindparam("player")))
 _SELECT_IS_LEARNING = select(_is_learning_condition(bindparam("game"), bindparam("player")))

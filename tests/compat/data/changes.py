@@ -26,6 +26,12 @@ _HIDDEN_SCORE = re.compile(
     r"|^Skill \d+/99 · Luck \d+/99$| · (skill|luck) \d+| 50 is average\.",  # in a review
     re.MULTILINE,
 )
+# Since 0.4.0, a private board shows its fingerprint only under More, and a daily's chart needs five players.
+_FOLDED_LINES = re.compile(
+    r"^🔒 Code fingerprint: \w+$|^🏅 You're #\d of [2-4] players so far today\.$"
+    r"|^🌍 (Both|All [34]) players so far:(\n▰.*)+",
+    re.MULTILINE,
+)
 
 
 def migrated(release: str, tables: Tables) -> Tables:
@@ -74,6 +80,11 @@ def hidden_ratings(text: str) -> list[int]:
 def without_hidden_scores(text: str) -> str:
     """Remove from a release's text the scores that chats no longer show."""
     return _HIDDEN_SCORE.sub("", _HIDDEN_RATING.sub("", text))
+
+
+def without_folded_lines(text: str) -> str:
+    """Remove from a release's private chat the lines that are now shown elsewhere, or only to a larger crowd."""
+    return _FOLDED_LINES.sub("", text)
 
 
 def with_challenges(release: str, reply: str, tables: Tables, player_id: int) -> str:

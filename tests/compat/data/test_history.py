@@ -116,7 +116,7 @@ async def check_work_in_flight_is_finished_once(upgraded, game):
                 [each["chats"][chat_id] for each in upgraded.restarts],
                 await chat_text(game, int(chat_id)),
             )
-            shown = map(changes.without_hidden_scores, old)
+            shown = map(changes.without_folded_lines, map(changes.without_hidden_scores, old))
             expected = common(facts_in(text, upgraded.expected) for text in shown)
             assert expected <= facts_in(new, upgraded.expected), f"{old[0]}\n\nbecame\n\n{new}"
             check_hidden_rating_is_stored(old[0], tables, int(chat_id))

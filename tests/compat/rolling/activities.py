@@ -121,6 +121,7 @@ async def compare_the_daily_with_a_friend(crowd: Crowd) -> None:
     await bo.win()
     for _ in BOTS:
         await ada.say("/friends")
+    await ada.sees("a report about the friend", lambda each: "/settings friends off" in callback_data(each))
     await ada.sees("the friend's result", lambda each: re.search(rf"{bo.name}\D+2\b", each.text))
 
 

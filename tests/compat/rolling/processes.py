@@ -14,10 +14,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from tests.compat.rolling.releases import Release
+from tests.compat.rolling.releases import OLD, Release
 from tests.system.deployment import until
 
 _FORK_SERVER = Path(__file__).with_name("fork_server.py")
+_NEW_NOTICE_KINDS = {"friend_report"}  # those that the previous release cannot render
 
 
 class Launcher:
@@ -102,7 +103,19 @@ class Process:
 
     def errors(self) -> list[dict[str, Any]]:
         errors = (event for event in self.events() if event.get("level") in ("error", "critical"))
-        return [event for event in errors if event.get("event_key") not in self.tolerated_errors]
+        return [
+            event
+            for event in errors
+            if event.get("event_key") not in self.tolerated_errors and not self._skips_newer_notice(event)
+        ]
+
+    def _skips_newer_notice(self, event: dict[str, Any]) -> bool:
+        """Return whether the old release left a new kind of notice to the sweep. An activity waits for its arrival."""
+        return (
+            self.launcher.release is OLD
+            and event.get("event_key") == "notice.render_failed"
+            and event.get("kind") in _NEW_NOTICE_KINDS
+        )
 
     def send(self, number: signal.Signals) -> None:
         if self.code is None:

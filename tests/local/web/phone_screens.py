@@ -88,8 +88,8 @@ async def _first_game(album: Album, ada: Tab) -> None:
     await ada.sees("🏆")
     await album.take("win", ada)
     messages = await ada.log.locator("[data-id]").count()
-    await ada.presses("Review")
-    await expect(ada.log.locator("[data-id]")).to_have_count(messages + 1)
+    await ada.says("/coach")
+    await expect(ada.log.locator("[data-id]")).to_have_count(messages + 2)
     await album.take("coach", ada)
 
 

@@ -126,14 +126,14 @@ async def test_a_banned_player_is_refused_every_action_except_privacy_requests(r
     await ban(runner, ADA)
     announced = []
 
-    for name in ACTIONS.keys() - {"privacy.request"}:
+    for name in ACTIONS.keys() - {"privacy.request", "privacy.registered_at"}:
         with pytest.raises(Banned) as refused:
             await runner.run(ADA, ACTIONS[name])  # without arguments: the function must not be reached
         announced.append(refused.value.tell)
     await runner.run(ADA, privacy.request, RequestKind.EXPORT)
 
     assert {"guesses.submit", "miniapp.guesses.submit"} <= ACTIONS.keys()
-    assert announced == [True] + [False] * (len(ACTIONS) - 2)
+    assert announced == [True] + [False] * (len(ACTIONS) - 3)
     assert [row.player_id for row in await rows(runner.store, schema.requests)] == [ADA.id]
 
 

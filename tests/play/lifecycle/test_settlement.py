@@ -80,7 +80,7 @@ async def test_winner_gets_the_result_and_then_the_ending(table):
         "best": 600, "exact": 6, "misplaced": 0, "mode": "classic", "secret": list(SECRET), "nonce": NONCE,
         "commitment": commitment(tuple(SECRET), NONCE), "level": "hard", "hints": 0, "rank": 1, "of": 1,
         "room": "private", "day": None, "next": False, "rating": 1617, "moved": 117,
-        "streak": 0, "next_level": "expert", "lost_duel": False,
+        "streak": 0, "next_level": "expert", "easier_level": None, "daily_unplayed": True, "lost_duel": False,
     }  # fmt: skip
 
 

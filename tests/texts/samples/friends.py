@@ -13,6 +13,19 @@ from codemojex.texts.language import language, rows
 from codemojex.texts.markup import Html
 
 
+def _pairs(name: str) -> list[list[FriendResult]]:
+    """Return comparisons of two friends and the reader, with every outcome."""
+    own_results = [(Progress.CRACKED, 4), (Progress.CRACKED, 5), (Progress.CRACKED, 6), (Progress.MISSED, 0)]
+    return [
+        [
+            *(FriendResult(id, name, False, progress, 4, 1, False, 7) for id in (1, 2)),
+            FriendResult(3, "", True, *own_result, 0, False, 0),
+        ]
+        for progress in Progress
+        for own_result in own_results
+    ]
+
+
 def samples(texts: Texts, name: str) -> list[Html]:
     contacts = [Contact(id, name) for id in range(1, MAX_FRIENDS + 1)]
     results = [
@@ -36,5 +49,13 @@ def samples(texts: Texts, name: str) -> list[Html]:
         rows(*friends.result_lines(lang, News(results, requests=requests))),
         rows(*friends.reminder_lines(lang, News(results))),
         rows(*friends.reminder_lines(lang, News(results, is_from_yesterday=True))),
+        *(
+            friends.render_report(
+                lang, {"day": "2026-12-01", "last": True, "news": News(pair, joined_ids=joined_ids)}
+            )
+            for pair in _pairs(name)
+            for joined_ids in ({1}, {1, 2}, set())
+            if joined_ids or pair[0].progress.is_finished
+        ),
         render_chart(lang, dict.fromkeys(range(13), 10**6), 5),
     ]

@@ -15,7 +15,7 @@ def samples(texts: Texts, name: str) -> list[Html]:
         *(texts.about(), texts.about_short(), texts.menu_button()),
         *(texts.start(who) for who in (name, None)),
         *(texts.greet_group("codemojex_bot", sees_all) for sees_all in (True, False)),
-        *(texts.help(tab, command_table().listed()) for tab in HelpTab),
+        *(texts.help(tab, command_table().listed(), command_table().advanced()) for tab in HelpTab),
         *(texts.rules(makers.game(level=level).keyboard) for level in Level),
         *(texts.rules(theme=theme) for theme in THEMES),
         texts.ping(12_345),

@@ -5,6 +5,7 @@ They do not register anyone. For a person who is not registered, they change not
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal
 
@@ -18,41 +19,36 @@ from codemojex.play.daily.reminders import Reminder
 from codemojex.play.people import players
 from codemojex.play.rooms import preferences
 
+APP_SETTINGS = {name: setting for name, setting in preferences.PERSONAL_SETTINGS.items() if setting.in_app}
+
 
 @dataclass(frozen=True, slots=True)
 class AppSettings:
-    """The personal settings that the app offers.
+    """The value of each of the `APP_SETTINGS` by its name, and the daily reminder."""
 
-    Attributes:
-        language: a language code, or ``auto`` to follow Telegram.
-        named: the global leaderboard shows the player's name.
-    """
-
-    language: str
-    named: bool
+    values: Mapping[str, str]
     reminder: Reminder
 
 
 @action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
 def show(ctx: Context) -> AppSettings:
     """Return the player's own settings, even if the app was opened from a group."""
-    values = preferences.chosen(ctx.tx, ctx.actor.id)
-    return AppSettings(values.get("language", "auto"), values.get("name") == "shown", _load_reminder(ctx))
+    chosen_values = preferences.chosen(ctx.tx, ctx.actor.id)
+    values = {name: chosen_values.get(name, setting.default) for name, setting in APP_SETTINGS.items()}
+    return AppSettings(values, _load_reminder(ctx))
 
 
 @action()
-def change(ctx: Context, language: str | None = None, named: bool | None = None) -> AppSettings:
-    """Change the settings that are not None.
+def change(ctx: Context, values: Mapping[str, str]) -> AppSettings:
+    """Change the named settings.
 
     Raises:
-        NotASetting: there is no such language.
+        NotASetting: there is no such setting or value.
     """
     with in_private(ctx) as chat_ctx:
         if chat_ctx.find_player() is not None:
-            if language is not None:
-                settings.change(chat_ctx, "language", language)
-            if named is not None:
-                settings.change(chat_ctx, "name", "shown" if named else "hidden")
+            for name, value in values.items():
+                settings.change(chat_ctx, name, value)
     return show(ctx)
 
 

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
 
+from codemojex.game.calendar import local_day
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver, GameRefused
@@ -36,8 +37,9 @@ from codemojex.play.views.miniapp import games as game_views
 from codemojex.play.views.miniapp import rooms as room_views
 from codemojex.play.views.miniapp import versions as version_views
 from codemojex.play.views.miniapp.seats import Seat
-from codemojex.play.views.miniapp.snapshots import GameSnapshot, RoomSnapshot
+from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot, RoomSnapshot
 from codemojex.play.views.miniapp.versions import Version
+from codemojex.play.views.stats import LevelStats
 
 _MAX_RIVALS = 5
 
@@ -62,6 +64,7 @@ class AppSession:
         learning: this is the player's first game in their private chat, and they have not turned tips off.
         game: in a group, its latest game; otherwise the open game that guesses in the chat would go to.
         day: today in DAILY_TZ, as YYYY-MM-DD.
+        opens_daily: Play, and a launch without a payload, open today's daily instead of ``game``.
         level, mode, theme: the defaults for a new game in the actor's chat.
         is_reachable_again: the launch data allows messages, but the player is stored as unreachable.
     """
@@ -73,6 +76,7 @@ class AppSession:
     room: RoomSnapshot | None
     day: str
     daily: DailyState
+    opens_daily: bool
     level: Level
     mode: Mode
     theme: str
@@ -86,6 +90,7 @@ class AppStats:
 
     Attributes:
         distribution: (guess count, codes cracked) pairs, ascending.
+        levels: the games of each level that has been played.
         calendar: the recent dailies, oldest first, ending with ``today``.
     """
 
@@ -98,6 +103,7 @@ class AppStats:
     games_until_rated: int
     today: str
     calendar: Sequence[Mark]
+    levels: Sequence[LevelStats]
 
 
 @_read_action
@@ -111,15 +117,18 @@ def session(ctx: Context) -> AppSession:
     current_game = _current_game(ctx, room, sender)
     options = options_for(tx, room, actor.id, chosen_settings.get("mode"), ctx.rules.defaults)
     player = players.known_player(tx, actor.id)
+    game_snapshot = None if current_game is None else snapshot(ctx, current_game.id)
+    daily_state = _daily_state(ctx, sender)
     return AppSession(
         registered_at=None if player is None else player.created_at,
         language=chosen_settings.get("language")
         or language_for(None if actor.person is None else actor.person.language),
         learning=card_views.is_learning(tx, actor.id, None if current_game is None else current_game.id),
-        game=None if current_game is None else snapshot(ctx, current_game.id),
+        game=game_snapshot,
         room=room_views.snapshots(tx, [actor.id]).get(actor.id) if sender.is_in_room else None,
         day=ctx.today,
-        daily=_daily_state(ctx, sender),
+        daily=daily_state,
+        opens_daily=_opens_daily(ctx, daily_state, game_snapshot),
         level=options.level,
         mode=options.mode,
         theme=options.theme,
@@ -150,6 +159,7 @@ def stats(ctx: Context) -> AppStats:
         streak=view.streak.days,
         best_streak=view.streak.best,
         distribution=sorted(cracks.items()),
+        levels=view.levels,
         games_until_rated=view.games_until_ranked,
         today=ctx.today,
         calendar=[Mark(mark) for mark in streaks.calendar(ctx.tx, ctx.actor.id, ctx.today)],
@@ -188,6 +198,21 @@ def _current_game(ctx: Context, room: Room, sender: SenderState) -> GameView | N
     with suppress(DayOver):
         room = routing.find_room(ctx.tx, ctx.actor.id, room, ctx.at, ctx.rules.tz, sender)
     return games.find_open_game(ctx.tx, room)
+
+
+def _opens_daily(ctx: Context, state: DailyState, current_game: GameSnapshot | None) -> bool:
+    """Return whether a player who is past their first game has nothing to finish before today's daily."""
+    if not ctx.actor.private or state is DailyState.FINISHED:
+        return False
+    if current_game is not None and not _was_left_untouched(ctx, current_game):
+        return False
+    return state is DailyState.PLAYING or card_views.has_played(ctx.tx, ctx.actor.id)
+
+
+def _was_left_untouched(ctx: Context, game: GameSnapshot) -> bool:
+    """Return whether a solo game from an earlier day has no moves. Merely opening the app can start such a game."""
+    is_from_today = local_day(game.game.opened_at, ctx.rules.tz) == ctx.today
+    return game.kind is GameKind.SOLO and not (game.guesses or game.hints or is_from_today)
 
 
 def _daily_state(ctx: Context, sender: SenderState) -> DailyState:

@@ -10,7 +10,7 @@ from sqlalchemy import Connection, select
 
 from codemojex.game.calendar import day_end, local_day
 from codemojex.game.duels import DuelResult
-from codemojex.game.par import par_for
+from codemojex.game.par import easier_level, harder_level, par_for
 from codemojex.play.daily import puzzles
 from codemojex.play.daily.puzzles import FinishedDaily
 from codemojex.play.lifecycle import progress
@@ -63,26 +63,27 @@ def read(
         endings[seat.key] = _daily_ending(
             seat, finished_daily, _rating_change(finish_rows.get(seat.key)), now, tz
         )
-    return _with_progress(tx, [seat for seat in seats if seat.key in endings], endings, local_day(now, tz))
-
-
-def _with_progress(
-    tx: Connection, seats: Sequence[Seat], endings: Mapping[_Key, Ending], today: str
-) -> dict[_Key, Ending]:
-    """Return the endings of these seats with their par, streak and next level."""
-    streaks = progress.load_streaks(tx, {seat.player_id for seat in seats}, today)
-    next_levels = progress.load_next_levels(
-        tx, {seat.game.id for seat in seats if seat.kind is GameKind.SOLO and endings[seat.key].won}
-    )
+    ended_seats = [seat for seat in seats if seat.key in endings]
+    dailies = progress.load_daily_progress(tx, {seat.player_id for seat in ended_seats}, local_day(now, tz))
     return {
-        seat.key: replace(
-            endings[seat.key],
-            par=None if seat.kind is GameKind.GROUP else par_for(seat.game.level, seat.game.mode),
-            streak=streaks.get(seat.player_id, 0),
-            next_level=next_levels.get(seat.game.id),
+        seat.key: _with_progress(
+            seat, endings[seat.key], finish_rows.get(seat.key), dailies[seat.player_id].streak
         )
-        for seat in seats
+        for seat in ended_seats
     }
+
+
+def _with_progress(seat: Seat, ending: Ending, finish: AnyRow | None, streak: int) -> Ending:
+    """Return an ending with its par, the streak and, after a solo game, the level to suggest."""
+    level, mode, result = seat.game.level, seat.game.mode, _duel_result(finish)
+    is_solo = seat.kind is GameKind.SOLO
+    return replace(
+        ending,
+        par=None if seat.kind is GameKind.GROUP else par_for(level, mode),
+        streak=streak,
+        next_level=harder_level(level, mode, result) if is_solo else None,
+        easier_level=easier_level(level, result) if is_solo else None,
+    )
 
 
 def _closed_game_ending(seat: Seat, finish: AnyRow | None) -> Ending:

@@ -126,7 +126,7 @@ class Ending:
         winner: the name of the player who cracked the code; None in a daily.
         par: see `par_for`; None in a group's game.
         streak: the player's current streak in the daily.
-        next_level: the level to suggest first, after their first win on this one.
+        next_level, easier_level: the level to suggest after a solo game; see `game.par`.
     """
 
     reason: EndReason
@@ -142,6 +142,7 @@ class Ending:
     par: int | None = None
     streak: int = 0
     next_level: Level | None = None
+    easier_level: Level | None = None
 
 
 @dataclass(frozen=True, slots=True)

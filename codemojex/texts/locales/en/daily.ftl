@@ -12,15 +12,12 @@ daily-missed = 🏁 <b>Out of guesses.</b> Better luck tomorrow!
 daily-code = The code was <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 You're the first to finish today!
 # The chart of all players' results. A bar is drawn before each of its rows.
-daily-chart =
-    { $n ->
-        [2] 🌍 Both players so far:
-       *[other] 🌍 All { NUMBER($n) } players so far:
-    }
+daily-chart = 🌍 All { NUMBER($n) } players so far:
 daily-chart-range = { $least }–{ $n } guesses · { $percent }%
 daily-chart-missed = not cracked · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← you
 daily-kept = 🧊 Streak saved! You can skip one day a week.
+daily-calendar = 🗓 Your days, a week per row:
 daily-next = ⏳ Next puzzle { $left }, at { $time }.
 daily-next-now = 📅 A new puzzle is ready: /daily
 daily-streak =
@@ -42,7 +39,6 @@ button-daily = ▶️ Play
 button-in-chat = 💬 Play in chat
 button-daily-in-chat = 💬 Daily in chat
 button-resume-daily = 📅 Resume the daily puzzle
-button-stats = 📊 My stats
 button-play-on = ▶️ New game
 
 ## A group's daily post.

@@ -40,10 +40,9 @@ ended-streak =
     }
 ended-next = ▶️ The next round starts in a minute.
 step-again = 🔁 Play again
-step-next-level = ⬆️ Next level: { $level }
+step-todays-puzzle = 📅 Play today's puzzle
 step-level-down = ⬇️ { $level } level
 step-level-up = ⬆️ { $level } level
 step-coach = 🧠 Review
 step-solo = 👤 Play solo
 step-compare = 👥 Compare dailies
-step-top = 🏆 Leaderboard

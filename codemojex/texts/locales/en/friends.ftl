@@ -37,6 +37,24 @@ reminder-friends-more =
 reminder-friend-won = 👑 { $name } won yesterday: { $result }. Your turn!
 reminder-you-won = 👑 You won yesterday. Can you do it again?
 
+## The day's one message about friends. $outcome is one of the five phrases that follow report-finished.
+
+report-joined = 🤝 <b>{ $name }</b> joined through your link!
+report-joined-and-finished = 🤝 <b>{ $name }</b> joined, and { $outcome }.
+report-finished = 📅 <b>{ $name }</b> { $outcome }.
+report-beat-you = beat you { $theirs } to { $yours }
+report-lost = lost to you { $theirs } to { $yours }
+report-tied = tied with you at { $theirs }
+report-cracked = cracked today's code in { $result }
+report-missed = couldn't crack today's code
+report-more-joined =
+    { $n ->
+        [1] One more friend joined today.
+       *[other] { $n } more friends joined today.
+    }
+report-last = I'll pause these messages until you next share a result or open /friends.
+report-stop = 🔕 Turn these off
+
 ## Adding and removing friends.
 
 friend-offer =

@@ -103,6 +103,9 @@ help-commands =
     <b>All commands</b>
     { $commands }
 
+    <b>Advanced</b>
+    { $advanced }
+
 rules =
     <b>Rules</b>
     Find the right emojis in the right order. No emoji repeats.

@@ -14,7 +14,7 @@ setting-changed = ✅ { $what }
 ## Each setting has a name, a description and labels for its values
 
 setting-language = Language
-setting-language-about = Choose the language for this chat.
+setting-language-about = Choose the language that I use here.
 language-auto = same as Telegram
 setting-mode = Mode
 setting-mode-about =
@@ -35,6 +35,10 @@ setting-reader = Screen reader
 setting-reader-about = Turn this on to get results in words, with each emoji written out by name.
 setting-reader-off = off
 setting-reader-on = on
+setting-friends = Friends' results
+setting-friends-about = Get one message a day when friends join you or finish the daily puzzle.
+setting-friends-on = on
+setting-friends-off = off
 setting-news = Announcements
 setting-news-about = Get occasional news about the game.
 setting-news-on = on

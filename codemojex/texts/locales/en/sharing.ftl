@@ -2,7 +2,7 @@
 
 share-button = 💌 Share
 share-send = 📤 Send to a friend
-share-marks = 🟩 Emojis
+share-marks = 🟢 Emojis
 share-picture = 🖼 Picture
 share-words = 📝 Words
 share-not-yet = Nothing to share yet. Try today's puzzle: /daily

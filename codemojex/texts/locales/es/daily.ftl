@@ -16,6 +16,7 @@ daily-chart-range = { $least }–{ $n } intentos · { $percent }%
 daily-chart-missed = sin descifrar · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← tú
 daily-kept = 🧊 ¡Racha a salvo! Puedes saltarte un día por semana.
+daily-calendar = 🗓 Tus días, una semana por fila:
 daily-next = ⏳ Próximo reto { $left }, a las { $time }.
 daily-next-now = 📅 Ya hay un reto nuevo: /daily
 daily-streak =
@@ -37,7 +38,6 @@ button-daily = ▶️ Jugar
 button-in-chat = 💬 Jugar en el chat
 button-daily-in-chat = 💬 Reto en el chat
 button-resume-daily = 📅 Retomar el reto diario
-button-stats = 📊 Estadísticas
 button-play-on = ▶️ Otra partida
 
 ## La publicación diaria de un grupo.

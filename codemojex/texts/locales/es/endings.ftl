@@ -38,10 +38,9 @@ ended-streak =
     }
 ended-next = ▶️ La próxima partida empieza en un minuto.
 step-again = 🔁 Otra partida
-step-next-level = ⬆️ Siguiente nivel: { $level }
+step-todays-puzzle = 📅 Jugar el reto de hoy
 step-level-down = ⬇️ Nivel { $level }
 step-level-up = ⬆️ Nivel { $level }
 step-coach = 🧠 Ver análisis
 step-solo = 👤 Jugar a solas
 step-compare = 👥 Comparar retos
-step-top = 🏆 Clasificación

@@ -37,6 +37,24 @@ reminder-friends-more =
 reminder-friend-won = 👑 Ayer ganó { $name } con { $result }. ¡Te toca!
 reminder-you-won = 👑 Ayer ganaste tú. ¿Repetirás hoy?
 
+## The day's one message about friends. $outcome is one of the five phrases that follow report-finished.
+
+report-joined = 🤝 ¡<b>{ $name }</b> se unió con tu enlace!
+report-joined-and-finished = 🤝 <b>{ $name }</b> se unió y { $outcome }.
+report-finished = 📅 <b>{ $name }</b> { $outcome }.
+report-beat-you = te ganó: { $theirs } contra { $yours }
+report-lost = quedó detrás de ti: { $theirs } contra { $yours }
+report-tied = empató contigo a { $theirs }
+report-cracked = descifró el código de hoy en { $result }
+report-missed = no pudo descifrar el código de hoy
+report-more-joined =
+    { $n ->
+        [1] Hoy se unió una persona más.
+       *[other] Hoy se unieron { $n } personas más.
+    }
+report-last = Pausaré estos avisos hasta que vuelvas a compartir un resultado o abras /friends.
+report-stop = 🔕 Desactivar estos avisos
+
 ## Añadir y quitar amigos.
 
 friend-offer =

@@ -111,6 +111,9 @@ help-commands =
     <b>Todos los comandos</b>
     { $commands }
 
+    <b>Avanzados</b>
+    { $advanced }
+
 rules =
     <b>Reglas</b>
     Encuentra los emojis correctos en el orden correcto. Ningún emoji se repite.

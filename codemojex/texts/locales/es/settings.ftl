@@ -14,7 +14,7 @@ setting-changed = ✅ { $what }
 ## Cada ajuste tiene un nombre, una descripción y etiquetas para sus valores
 
 setting-language = Idioma
-setting-language-about = Elige el idioma de este chat.
+setting-language-about = Elige el idioma que uso aquí.
 language-auto = el de Telegram
 setting-mode = Modo
 setting-mode-about =
@@ -35,6 +35,10 @@ setting-reader = Lector de pantalla
 setting-reader-about = Actívalo para recibir los resultados en palabras, con el nombre de cada emoji.
 setting-reader-off = no
 setting-reader-on = sí
+setting-friends = Avisos de amigos
+setting-friends-about = Recibe un mensaje al día cuando tus amigos se unan o terminen el reto diario.
+setting-friends-on = sí
+setting-friends-off = no
 setting-news = Novedades
 setting-news-about = Recibe de vez en cuando novedades del juego.
 setting-news-on = sí

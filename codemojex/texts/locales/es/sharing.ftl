@@ -2,7 +2,7 @@
 
 share-button = 💌 Compartir
 share-send = 📤 Enviar a alguien
-share-marks = 🟩 Emojis
+share-marks = 🟢 Emojis
 share-picture = 🖼 Imagen
 share-words = 📝 Texto
 share-not-yet = Aún no hay nada que compartir. Prueba el reto de hoy: /daily

@@ -17,6 +17,7 @@ daily-chart-range = { $least }–{ $n } palpites · { $percent }%
 daily-chart-missed = não decifraram · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← você
 daily-kept = 🧊 Sequência salva! Você pode pular um dia por semana.
+daily-calendar = 🗓 Seus dias, uma semana por linha:
 daily-next = ⏳ Próximo enigma { $left }, às { $time }.
 daily-next-now = 📅 Já tem enigma novo: /daily
 daily-streak =
@@ -38,7 +39,6 @@ button-daily = ▶️ Jogar
 button-in-chat = 💬 Jogar no chat
 button-daily-in-chat = 💬 Enigma no chat
 button-resume-daily = 📅 Continuar o enigma do dia
-button-stats = 📊 Estatísticas
 button-play-on = ▶️ Nova partida
 
 ## A group's daily post.

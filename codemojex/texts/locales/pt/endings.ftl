@@ -40,10 +40,9 @@ ended-streak =
     }
 ended-next = ▶️ A próxima partida começa em um minuto.
 step-again = 🔁 Jogar de novo
-step-next-level = ⬆️ Próximo nível: { $level }
+step-todays-puzzle = 📅 Jogar o enigma de hoje
 step-level-down = ⬇️ Nível { $level }
 step-level-up = ⬆️ Nível { $level }
 step-coach = 🧠 Ver análise
 step-solo = 👤 Jogar solo
 step-compare = 👥 Comparar enigmas
-step-top = 🏆 Ranking

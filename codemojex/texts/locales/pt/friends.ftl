@@ -37,6 +37,24 @@ reminder-friends-more =
 reminder-friend-won = 👑 { $name } venceu ontem: { $result }. Agora é com você!
 reminder-you-won = 👑 Você venceu ontem. Vai repetir a dose?
 
+## The day's one message about friends. $outcome is one of the five phrases that follow report-finished.
+
+report-joined = 🤝 <b>{ $name }</b> entrou pelo seu link!
+report-joined-and-finished = 🤝 <b>{ $name }</b> entrou e { $outcome }.
+report-finished = 📅 <b>{ $name }</b> { $outcome }.
+report-beat-you = venceu você: { $theirs } contra { $yours }
+report-lost = ficou atrás de você: { $theirs } contra { $yours }
+report-tied = empatou com você em { $theirs }
+report-cracked = decifrou o código de hoje com { $result }
+report-missed = não conseguiu decifrar o código de hoje
+report-more-joined =
+    { $n ->
+        [1] Mais uma pessoa entrou hoje.
+       *[other] Mais { $n } pessoas entraram hoje.
+    }
+report-last = Vou pausar estes avisos até você compartilhar um resultado ou abrir /friends.
+report-stop = 🔕 Desativar estes avisos
+
 ## Adding and removing friends.
 
 friend-offer =

@@ -111,6 +111,9 @@ help-commands =
     <b>Todos os comandos</b>
     { $commands }
 
+    <b>Avançados</b>
+    { $advanced }
+
 rules =
     <b>Regras</b>
     Descubra os emojis certos na ordem certa. Nenhum emoji se repete.

@@ -14,7 +14,7 @@ setting-changed = ✅ { $what }
 ## Each setting has a name, a description and labels for its values
 
 setting-language = Idioma
-setting-language-about = Escolha o idioma deste chat.
+setting-language-about = Escolha o idioma que eu uso aqui.
 language-auto = igual ao Telegram
 setting-mode = Modo
 setting-mode-about =
@@ -35,6 +35,10 @@ setting-reader = Leitor de tela
 setting-reader-about = Ative para receber os resultados por extenso, com o nome de cada emoji.
 setting-reader-off = não
 setting-reader-on = sim
+setting-friends = Avisos de amigos
+setting-friends-about = Receba uma mensagem por dia quando amigos entrarem ou terminarem o enigma do dia.
+setting-friends-on = sim
+setting-friends-off = não
 setting-news = Novidades
 setting-news-about = Receba novidades do jogo de vez em quando.
 setting-news-on = sim

@@ -2,7 +2,7 @@
 
 share-button = 💌 Compartilhar
 share-send = 📤 Enviar para alguém
-share-marks = 🟩 Emojis
+share-marks = 🟢 Emojis
 share-picture = 🖼 Imagem
 share-words = 📝 Texto
 share-not-yet = Nada para compartilhar ainda. Tente o enigma de hoje: /daily

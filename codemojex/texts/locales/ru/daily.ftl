@@ -23,6 +23,7 @@ daily-chart-range =
 daily-chart-missed = не разгадали · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← ты
 daily-kept = 🧊 Серия сохранена! Один день в неделю можно пропустить.
+daily-calendar = 🗓 Твои дни, по неделе в строке:
 daily-next = ⏳ Следующая загадка { $left }, в { $time }.
 daily-next-now = 📅 Новая загадка уже ждёт: /daily
 daily-streak =
@@ -47,7 +48,6 @@ button-daily = ▶️ Играть
 button-in-chat = 💬 Играть в чате
 button-daily-in-chat = 💬 Загадка в чате
 button-resume-daily = 📅 Продолжить загадку дня
-button-stats = 📊 Статистика
 button-play-on = ▶️ Новая игра
 
 ## Загадка дня в группе.

@@ -44,10 +44,9 @@ ended-streak =
     }
 ended-next = ▶️ Следующий раунд начнётся через минуту.
 step-again = 🔁 Играть ещё
-step-next-level = ⬆️ Следующий уровень: { $level }
+step-todays-puzzle = 📅 Сыграть загадку дня
 step-level-down = ⬇️ { $level }
 step-level-up = ⬆️ { $level }
 step-coach = 🧠 Разбор игры
 step-solo = 👤 Одиночная игра
 step-compare = 👥 Сравнить загадки дня
-step-top = 🏆 Лидеры

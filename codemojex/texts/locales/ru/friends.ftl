@@ -39,6 +39,25 @@ reminder-friends-more =
 reminder-friend-won = 👑 Лучший результат вчера: { $name }, { $result }. Твой ход!
 reminder-you-won = 👑 Вчера победа была за тобой. Повторишь?
 
+## The day's one message about friends. $outcome is one of the five phrases that follow report-finished.
+
+report-joined = 🤝 <b>{ $name }</b> теперь играет с тобой!
+report-joined-and-finished = 🤝 <b>{ $name }</b> теперь с тобой и { $outcome }.
+report-finished = 📅 <b>{ $name }</b> { $outcome }.
+report-beat-you = обходит тебя: { $theirs } против { $yours }
+report-lost = уступает тебе: { $theirs } против { $yours }
+report-tied = идёт с тобой вровень: у вас по { $theirs }
+report-cracked = разгадывает код дня: { $result }
+report-missed = сегодня остаётся без разгадки
+report-more-joined =
+    { $n ->
+        [one] Сегодня по твоей ссылке пришёл ещё { $n } друг.
+        [few] Сегодня по твоей ссылке пришли ещё { $n } друга.
+       *[other] Сегодня по твоей ссылке пришли ещё { $n } друзей.
+    }
+report-last = Я приостановлю эти сообщения, пока ты не поделишься результатом или не откроешь /friends.
+report-stop = 🔕 Не сообщать о друзьях
+
 ## Добавление и удаление друзей.
 
 friend-offer =

@@ -19,8 +19,8 @@ result-classic = { $symbols }  { $total }/{ $most } · { $percent }%
 result-pegs = { $symbols } 🟢{ $exact } 🔶{ $misplaced }
 result-blind = { $symbols }  принято
 result-crack = 🎉 <b>Код разгадан!</b>
-result-best = рекорд { $best }
-result-best-now = ✨ новый рекорд
+result-best = лучшая: { $best }
+result-best-now = ✨ пока лучшая попытка
 result-left =
     { $n ->
         [one] осталась { $n } попытка

@@ -60,7 +60,7 @@ refused-room-not-yours = Это может сделать только тот, �
 
 refused-game-running = Игра уже идёт. Показать поле – /board, сдаться – /giveup.
 refused-game-running-alone = У тебя уже идёт игра. Продолжить её или сдаться и начать новую?
-refused-game-running-here = Игра уже идёт. Сыграть твою следующей?
+refused-game-running-here = Игра уже идёт. Начать твою, когда эта закончится?
 button-instead = Сдаться и начать новую
 button-next = ⏭ Сыграть следующей
 refused-nothing-to-give-up = Сейчас нет игры. Начни новую: /new.

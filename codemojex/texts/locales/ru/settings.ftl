@@ -14,7 +14,7 @@ setting-changed = ✅ { $what }
 ## У каждой настройки есть название, описание и подписи значений
 
 setting-language = Язык
-setting-language-about = Выбери язык для этого чата.
+setting-language-about = Выбери язык, на котором я здесь говорю.
 language-auto = как в Telegram
 setting-mode = Режим
 setting-mode-about =
@@ -35,6 +35,10 @@ setting-reader = Экранный диктор
 setting-reader-about = Включи, чтобы получать результаты словами, с названиями вместо эмодзи.
 setting-reader-off = выключен
 setting-reader-on = включён
+setting-friends = Итоги друзей
+setting-friends-about = Раз в день я сообщаю, что друзья присоединились или закончили загадку дня.
+setting-friends-on = включены
+setting-friends-off = выключены
 setting-news = Новости
 setting-news-about = Изредка я присылаю новости об игре.
 setting-news-on = включены

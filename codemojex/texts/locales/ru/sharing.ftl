@@ -2,7 +2,7 @@
 
 share-button = 💌 Поделиться
 share-send = 📤 Отправить другу
-share-marks = 🟩 Эмодзи
+share-marks = 🟢 Эмодзи
 share-picture = 🖼 Картинкой
 share-words = 📝 Словами
 share-not-yet = Делиться пока нечем. Сыграй в загадку дня: /daily

@@ -7,6 +7,7 @@ not moved, because the notifier would give up on that message.
 
 from __future__ import annotations
 
+import re
 from datetime import timedelta
 from functools import partial
 from unittest import mock
@@ -53,6 +54,7 @@ class InFlight(Stage):
             await self.finish_a_duel(hal)
             await self.race_in_a_room(kim, lev, mia, noa)
             await self.finish_the_tenth_game(pia)
+            await mia.says(f"/friends accept {self.friend_token}")
             await self.ask_for_help(tom)
             await self.ask_for_privacy(rex, sam)
             await self.command("broadcast", "Back in 15 minutes", "--yes")
@@ -60,6 +62,7 @@ class InFlight(Stage):
 
             for name in (QUEUE, f"{QUEUE}.coach"):
                 await conn.queue(name).admin.pause()
+            await lev.says(f"/friends accept {self.friend_token}")  # no sweep reports this
             await gil.says("/coach")
             await guesser.guesses(miss(guesser.chat.played))
             await self.game.taken()
@@ -81,6 +84,8 @@ class InFlight(Stage):
         await (await hal.open_app((await app.share())["link"])).close()
         await app.close()
 
+        await kim.says("/friends invite")
+        [self.friend_token] = re.findall(r"=daily_(\w+)", kim.last)
         await kim.says("/invite")
         code = await self.room_code(kim)
         for person in (lev, mia):

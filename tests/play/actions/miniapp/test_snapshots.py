@@ -157,7 +157,7 @@ async def test_the_daily_ends_for_each_player_when_they_finish_it(app):
     assert (unfinished.reason, unfinished.winner, unfinished.can_share) == (EndReason.DAY_OVER, None, False)
 
 
-async def test_an_ending_has_par_and_the_next_level_after_the_first_solo_win_only(app):
+async def test_an_ending_has_par_and_the_next_level_after_each_solo_win_within_par(app):
     game_ids = []
     for _ in range(2):
         game_ids.append(await app.solo(ADA))
@@ -167,7 +167,7 @@ async def test_an_ending_has_par_and_the_next_level_after_the_first_solo_win_onl
 
     assert first.ending.par == par_for(first.game.level, first.game.mode) is not None
     assert first.ending.rating.change > 0
-    assert (first.ending.next_level, second.ending.next_level) == (Level.EXPERT, None)
+    assert (first.ending.next_level, second.ending.next_level) == (Level.EXPERT, Level.EXPERT)
 
 
 async def test_a_duel_and_its_rematch_show_the_rival_and_the_score(app):
@@ -233,7 +233,7 @@ async def test_snapshots_take_a_constant_number_of_statements(app, statements):
         return sum(statement.startswith("SELECT") for statement in sent)
 
     await app.runner.load_gate()
-    assert await count(views.game_snapshots, watched[:4]) == await count(views.game_snapshots, watched) == 11
+    assert await count(views.game_snapshots, watched[:4]) == await count(views.game_snapshots, watched) == 10
     assert await count(views.game_snapshots, [(ADA, await app.solo())]) == 3
     assert await count(views.versions, watched) == 2
     assert await app.batch(views.game_snapshots, watched) == [await app.see(*pair) for pair in watched]

@@ -1,0 +1,133 @@
+"""Turn the marks of `outbox.reports` into one message a day for each player, which later news edits.
+
+One transaction clears the marks, records the report and writes its notice, so neither a crash nor a second process can
+cause a second message. The names and results are read when the message is sent; see `friends.news`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from sqlalchemy import Connection, bindparam, select, update
+
+from codemojex.game.calendar import local_date, local_day, minute_of_day
+from codemojex.play.daily import reminders, streaks
+from codemojex.play.daily.streaks import Finish
+from codemojex.play.friends.friendships import ARE_FRIENDS
+from codemojex.play.outbox import kinds, outbox, payloads
+from codemojex.play.outbox.outbox import Mint, NoticeRef
+from codemojex.play.outbox.priority import Priority
+from codemojex.play.outbox.reports import IS_PAIR, accepts_reports
+from codemojex.store.schema import AnyRow, friendships, players
+from codemojex.store.statements import in_list
+
+MAX_IGNORED_REPORTS = 3
+"""Reports stop once a player has ignored this many in a row; see `reports.record_interest`."""
+
+_WAKING_MINUTES = range(8 * 60, 22 * 60)
+
+
+def any_due(tx: Connection) -> bool:
+    """Return whether there is news to report, and the outbox has room for more bulk messages."""
+    return tx.execute(_ANY_MARK).first() is not None and outbox.bulk_capacity(tx) > 0
+
+
+def report(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
+    """Clear up to ``limit`` marks, and write or update today's report for each player whom they concern."""
+    today = local_day(now, tz)
+    marks = tx.execute(_LOCK_MARKS, {"limit": limit}).all()
+    recipient_ids = {mark.friend_id for mark in marks if mark.are_friends and mark.unreported_day == today}
+    recipients = tx.execute(_LOCK_PLAYERS, {"players": recipient_ids}).all()
+    # A player who is busy in another transaction keeps their marks for the next batch.
+    busy_ids = recipient_ids - {player.id for player in recipients}
+    if done_marks := [mark for mark in marks if mark.friend_id not in busy_ids]:
+        tx.execute(_CLEAR_MARK, [{"player": mark.player_id, "other": mark.friend_id} for mark in done_marks])
+
+    reported_players, other_players = list[AnyRow](), list[AnyRow]()
+    for player in filter(accepts_reports, recipients):
+        has_report = player.reported_at is not None and local_day(player.reported_at, tz) == today
+        (reported_players if has_report else other_players).append(player)
+    updates = [
+        kinds.FRIEND_REPORT.to(
+            player.id,
+            {
+                "day": today,
+                "last": player.reports_ignored >= MAX_IGNORED_REPORTS,
+                "updates": player.report_id,
+            },
+            priority=Priority.BULK,
+        )
+        for player in reported_players
+    ]
+    return outbox.write_many(tx, mint, now, updates) + _write_reports(tx, other_players, mint, now, tz)
+
+
+def _write_reports(
+    tx: Connection, recipients: Sequence[AnyRow], mint: Mint, now: datetime, tz: str
+) -> list[NoticeRef]:
+    """Write today's report for each of these locked players, unless they have ignored too many."""
+    if not recipients:
+        return []
+    ids = [player.id for player in recipients]
+    finishes = streaks.recent_finishes(tx, ids, local_date(now, tz))
+    zones = reminders.known_zones(tx, ids, now, tz)
+    counts = {
+        player.id: count + 1
+        for player in recipients
+        if (count := _count_ignored(player, finishes, tz)) < MAX_IGNORED_REPORTS
+    }
+    drafts = [
+        kinds.FRIEND_REPORT.to(
+            id,
+            payloads.FriendReport(
+                day=local_day(now, tz),
+                last=count == MAX_IGNORED_REPORTS,
+                silent=id in zones and minute_of_day(now, zones[id]) not in _WAKING_MINUTES,
+            ),
+            priority=Priority.BULK,
+        )
+        for id, count in counts.items()
+    ]
+    refs = outbox.write_many(tx, mint, now, drafts)
+    if refs:
+        rows = [
+            {"player": ref.chat_id, "notice": ref.id, "count": counts[ref.chat_id], "now": now}
+            for ref in refs
+        ]
+        tx.execute(_RECORD_REPORT, rows)
+    return refs
+
+
+def _count_ignored(player: AnyRow, finishes: Sequence[Finish], tz: str) -> int:
+    """Return how many reports in a row a player has ignored. Going on to finish that day's daily answers a report."""
+    has_answered = player.reported_at is not None and any(
+        finish.player_id == player.id
+        and finish.at > player.reported_at
+        and finish.day == local_date(player.reported_at, tz)
+        for finish in finishes
+    )
+    return 0 if has_answered else int(player.reports_ignored)
+
+
+_MARKS = (
+    select(friendships.c.player_id, friendships.c.friend_id, friendships.c.unreported_day)
+    .where(friendships.c.unreported_day.is_not(None))
+    .order_by(friendships.c.unreported_day)
+)
+_ANY_MARK = _MARKS.limit(1)
+_LOCK_MARKS = (
+    _MARKS.add_columns(ARE_FRIENDS.label("are_friends"))
+    .limit(bindparam("limit"))
+    .with_for_update(of=friendships, key_share=True, skip_locked=True)
+)
+_CLEAR_MARK = update(friendships).where(IS_PAIR).values(unreported_day=None)
+
+_LOCK_PLAYERS = (
+    select(players).where(in_list(players.c.id, "players")).with_for_update(key_share=True, skip_locked=True)
+)
+_RECORD_REPORT = (
+    update(players)
+    .where(players.c.id == bindparam("player"))
+    .values(reported_at=bindparam("now"), report_id=bindparam("notice"), reports_ignored=bindparam("count"))
+)

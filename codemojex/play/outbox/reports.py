@@ -1,0 +1,75 @@
+"""Record the news that a player is told about: a friend has accepted their link, or has finished the daily after them.
+
+Either event only marks the friend's own row of `friendships`, so a crowd never waits for one player's row. The sweep
+turns the marks into messages, called reports; see `lifecycle.friend_reports`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from sqlalchemy import Connection, bindparam, select, update
+
+from codemojex.play.rooms.preferences import PERSONAL_SETTINGS, chosen_values
+from codemojex.store.predicates import any_row
+from codemojex.store.schema import AnyRow, days, friendships, players
+from codemojex.store.statements import in_list
+
+SETTING = "friends"
+"""The personal setting that turns reports off."""
+
+
+def mark_joined(tx: Connection, player_id: int, sender_id: int, day: str) -> None:
+    """Record that a player has become the friend of a link's sender."""
+    tx.execute(_MARK_JOINED, {"player": player_id, "other": sender_id, "day": day})
+
+
+def mark_finished(tx: Connection, player_ids: Collection[int], day: str) -> None:
+    """Record that these players have finished a daily, for their friends who had already finished it."""
+    tx.execute(_MARK_FINISHED, {"players": player_ids, "day": day})
+
+
+def record_interest(tx: Connection, player_id: int) -> None:
+    """Record that a player has shared a link or asked about their friends, which answers all earlier reports."""
+    tx.execute(_RESET_IGNORED, {"player": player_id})
+
+
+def joined_ids(tx: Connection, player_id: int, friend_ids: Collection[int], day: str) -> set[int]:
+    """Return those of a player's friends who accepted the player's link on ``day``."""
+    return set(tx.scalars(_SELECT_JOINED, {"players": friend_ids, "other": player_id, "day": day}))
+
+
+def is_wanted(tx: Connection, player_id: int) -> bool:
+    """Return whether a player exists and accepts reports."""
+    player = tx.execute(_SELECT_PLAYER, {"player": player_id}).one_or_none()
+    return player is not None and accepts_reports(player)
+
+
+def accepts_reports(player: AnyRow) -> bool:
+    """Return whether the player in a row of `players` can and wants to get reports."""
+    is_off = chosen_values(player, PERSONAL_SETTINGS).get(SETTING) == "off"
+    return not is_off and player.unreachable_at is None and player.banned_at is None
+
+
+IS_PAIR = (friendships.c.player_id == bindparam("player")) & (friendships.c.friend_id == bindparam("other"))
+_MARK_JOINED = (
+    update(friendships).where(IS_PAIR).values(joined_day=bindparam("day"), unreported_day=bindparam("day"))
+)
+# A report about a friend who joined today is updated even if its reader has not finished.
+_MARK_FINISHED = (
+    update(friendships)
+    .where(in_list(friendships.c.player_id, "players"), friendships.c.agreed)
+    .where(
+        (friendships.c.joined_day == bindparam("day"))
+        | any_row(days.c.day, days.c.player_id == friendships.c.friend_id, days.c.day == bindparam("day"))
+    )
+    .values(unreported_day=bindparam("day"))
+)
+_SELECT_JOINED = select(friendships.c.player_id).where(
+    in_list(friendships.c.player_id, "players"),
+    friendships.c.friend_id == bindparam("other"),
+    friendships.c.joined_day == bindparam("day"),
+)
+_IS_PLAYER = players.c.id == bindparam("player")
+_SELECT_PLAYER = select(players).where(_IS_PLAYER)
+_RESET_IGNORED = update(players).where(_IS_PLAYER, players.c.reports_ignored > 0).values(reports_ignored=0)
