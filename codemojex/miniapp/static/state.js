@@ -2,10 +2,10 @@
 
 /** @import { Draft } from "./logic/draft.js" */
 /** @import { Outgoing } from "./logic/snapshots.js" */
-/** @import { Contact, Friends, Game, Leaderboard, Notes, Review, Room, Session, Settings, Stats } from "./types.js" */
+/** @import { Contact, Friends, Game, Notes, Review, Room, Session, Settings, Stats } from "./types.js" */
 
 /** @typedef {"friends" | "manage-friends" | "remove-friend" | "replace-link"} FriendsSheet */
-/** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "leaderboard" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave" | "start-chat"} Sheet */
+/** @typedef {FriendsSheet | "games" | "levels" | "menu" | "help" | "stats" | "settings" | "rivals" | "hint" | "give-up" | "replace" | "leave" | "start-chat"} Sheet */
 /** @typedef {"outside" | "expired" | "banned" | "maintenance" | "not-member" | "unrecognized" | "link" | "gone" | "forgotten" | "offline" | "unreachable" | "down" | "broken" | "wait"} ProblemKind */
 /** @typedef {{ level?: string, mode?: string, theme?: string }} GameOptions */
 
@@ -14,11 +14,12 @@ const initial = {
   room: /** @type {Room | null} */ (null),
   game: /** @type {Game | null} */ (null),
   stats: /** @type {Stats | "failed" | null} */ (null),
-  leaderboard: /** @type {Leaderboard | "failed" | null} */ (null),
-  /** The period that the leaderboard shows. */
-  period: "today",
+  /** The level that the stats chart shows, if the player has picked one. */
+  statsLevel: /** @type {string | null} */ (null),
   settings: /** @type {Settings | "failed" | null} */ (null),
   friends: /** @type {Friends | "failed" | null} */ (null),
+  /** The keys of the other players in the finished game, which match those in `friends`. */
+  opponents: /** @type {string[]} */ ([]),
   /** The sender of the link that opened the daily, until the player agrees to compare with them. */
   inviter: /** @type {{ token: string, name: string } | null} */ (null),
   /** Whether the player has closed that offer on the board. The ending repeats it. */

@@ -47,6 +47,7 @@
  * @property {number | null} par
  * @property {number} streak
  * @property {string | null} next_level
+ * @property {string | null} easier_level
  * @property {DailyResult | null} daily
  * @property {Duel | null} duel
  * @property {boolean} can_review
@@ -56,6 +57,7 @@
 
 /**
  * @typedef {object} DailyResult
+ * @property {number} best_streak
  * @property {string | null} next_at
  * @property {boolean} reminder
  */
@@ -116,7 +118,7 @@
  * @property {Room | null} room
  * @property {Rivalry[]} rivals
  * @property {{ title: string } | null} group
- * @property {{ day: string, state: "new" | "playing" | "finished" }} daily
+ * @property {{ day: string, state: "new" | "playing" | "finished", opens_first: boolean }} daily
  * @property {{ name: string, places: number, keys: number }[]} levels
  * @property {string[]} modes
  * @property {string} level
@@ -142,19 +144,25 @@
  * @property {number | null} rating
  * @property {number} streak
  * @property {number} best_streak
- * @property {{ guesses: number, games: number }[]} distribution
+ * @property {{ level: string, games: number, distribution: { guesses: number, games: number }[] }[]} levels
  * @property {number} games_until_rated
  * @property {{ today: string, first_weekday: number, days: DayState[] }} calendar
  */
 
 /** @typedef {"cracked" | "missed" | "skipped" | "frozen" | "open"} DayState */
 
-/** @typedef {{ rank: number, name: string | null, you: boolean, value: number }} LeaderRow */
-/** @typedef {{ rows: LeaderRow[], mine: LeaderRow | null }} Board */
-/** @typedef {{ named: boolean, points: Board, ratings: Board | null }} Leaderboard */
-
 /** @typedef {{ enabled: boolean, time: string, usual: boolean, time_zone: string }} Reminder */
-/** @typedef {{ language: string, languages: { code: string, name: string }[], reminder: Reminder }} Settings */
+/** @typedef {{ options?: Option[], reminder: Reminder }} Settings Version 0.3.0 sends no options. */
+
+/**
+ * @typedef {object} Option
+ * @property {string} name
+ * @property {string} title
+ * @property {string} about
+ * @property {string} value
+ * @property {{ value: string, label: string }[]} choices
+ * @property {string | null} on
+ */
 
 /**
  * @typedef {object} Strings

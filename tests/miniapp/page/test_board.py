@@ -7,7 +7,7 @@ from playwright.async_api import Locator, expect
 
 from tests.miniapp.page.app import FAR, NEAR, SECRET
 from tests.miniapp.page.devices import LARGE_DARK, SMALL_DARK, SMALL_LIGHT, on
-from tests.wording import message_text
+from tests.wording import level_name, message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 
@@ -102,9 +102,9 @@ async def test_a_game_can_be_played_with_a_keyboard_and_a_screen_reader(phones):
     await keyboard.press("Enter")
     await app.shows("ending")
     await expect(app.title).to_be_focused()
-    await tab_to(app.button(message_text("app-play-again")))
+    await tab_to(app.button(message_text("app-next-level", level=level_name("easy"))))
     await keyboard.press("Enter")
-    await app.has_draft("....")
+    await app.has_draft(".....")
 
 
 @on(SMALL_DARK)

@@ -1,4 +1,4 @@
-"""What the app shares with the chat: launch buttons, settings, the leaderboard and the way back."""
+"""What the app shares with the chat: launch buttons, settings and the way back."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 from playwright.async_api import expect
 
 from tests.miniapp.page.devices import SMALL_LIGHT, on
-from tests.wording import message_text, option_name
+from tests.wording import level_name, message_text, option_name
 
 
 @pytest.mark.game(at=datetime.now(UTC).replace(hour=12))
@@ -18,7 +18,7 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
     await ada.says("/daily")
     (daily,) = await game.played()
     await ada.guesses(daily.secret)
-    await ada.says("/new")
+    await ada.says("/new first")
     await ada.guesses(ada.chat.played.secret)
     phone = await phones.of("Ada", timezone_id="Asia/Tokyo")
     phone.expected.append("status of 404")
@@ -36,6 +36,8 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
     await app.shows("board")
 
     await app.switches_to(message_text("app-change-level"))
+    await app.sheet.locator("summary", has_text=message_text("app-more")).tap()
+    await app.check("handover-0-levels")
     await app.sheet.get_by_role("button", name=option_name("animals")).tap()
     await app.sheet.locator(".primary").tap()
     await expect(app.key("🐶")).to_be_visible()
@@ -43,17 +45,17 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
     await app.taps(message_text("app-stats"))
     await expect(app.sheet.locator(".day.cracked[aria-current]")).to_have_count(1)
     await expect(app.sheet.locator(".figures")).not_to_contain_text(message_text("app-rating"))
+    for level in (daily.level, ada.chat.games[0].level):  # one win on each, which the chart keeps apart
+        await app.taps(level_name(level))
+        await expect(app.sheet.locator(".distribution li:not(.empty) .bar")).to_have_text(["1"])
     await app.check("handover-1-stats")
 
-    await app.taps(*map(message_text, ("app-close", "app-menu", "app-leaderboard", "app-period-all")))
-    await expect(app.sheet).to_contain_text(message_text("app-ratings-none"))
-    await expect(app.sheet.locator(".leaders li")).to_contain_text([message_text("app-you")])
-    await app.sheet.get_by_role("switch").tap()
-    await expect(app.sheet.get_by_role("switch")).to_be_checked()
-    await app.check("handover-2-leaderboard")
-
     await app.taps(*map(message_text, ("app-close", "app-menu", "app-settings")))
-    await app.sheet.get_by_role("switch").tap()
+    for label in ("setting-name", "setting-friends"):
+        switch = app.sheet.get_by_role("switch", name=message_text(label))
+        await switch.tap()
+        await expect(switch).to_be_checked(checked=label == "setting-name")
+    await app.sheet.get_by_role("switch", name=message_text("app-remind")).tap()
     async with phone.page.expect_response(
         lambda response: "19:00" in (response.request.post_data or "")
     ) as saved:
@@ -62,6 +64,7 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
     await expect(app.frame.locator("#app[data-busy]")).to_have_count(0)
     await app.taps("Русский")
     await expect(app.sheet).to_contain_text(message_text("app-settings", language="ru"))
+    await expect(app.sheet).to_contain_text(message_text("setting-friends", language="ru"))
     await expect(app.sheet.get_by_role("combobox")).to_have_value("19:00")
     await app.check("handover-3-settings")
 

@@ -74,7 +74,7 @@ async def test_a_game_is_won_in_an_iframe_while_every_other_host_hangs(game, pho
     await phone.shares_to("Fruit")
     await phone.closes_app()
     await phone.switches_to("Fruit")
-    await phone.sees("🟩🟩🟩🟩")
+    await phone.sees("🟢🟢🟢🟢")
     assert SECRET not in "".join(group.texts)
 
 

@@ -43,10 +43,11 @@ async def test_a_first_game_teaches_the_rules_and_sends_no_chat_message(game, ph
     await app.frame.locator(".hero").scroll_into_view_if_needed()
     await app.check("first-3-won")
 
-    await app.taps(message_text("app-change-level"))
+    await app.switches_to(message_text("app-change-level"))
     await app.check("first-4-levels")
     await app.taps(message_text("app-close"))
-    next_level = app.frame.locator(".actions .primary")
+    await expect(app.frame.locator(".actions .primary")).to_have_text(message_text("app-daily-play-new"))
+    next_level = app.frame.locator(".actions .secondary").first
     await expect(next_level).to_have_text(message_text("app-next-level", level=level_name("easy")))
     await next_level.tap()
     await expect(app.slots).to_have_count(5)
@@ -85,7 +86,7 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
 
     bo_phone = await phones.of("Bo", chat="Fruit")
     shared = await (await bo_phone.sees("2/1")).inner_text()
-    assert "🟩" * len(secret) in shared
+    assert "🟢" * len(secret) in shared
     assert not set(secret) & set(shared.replace("🔥 1 day", ""))  # 🔥 is also on one keyboard
     bo = await bo_phone.follows_invitation()
     offer = bo.button(message_text("app-compare", name="Ada"))
@@ -98,11 +99,14 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
     await offer.tap()
     await bo.reads(message_text("app-lead-you"))
     await expect(bo.frame.locator(".people li")).to_contain_text([message_text("app-you"), "Ada"])
-    await expect(bo.frame.locator(".chart .own .number")).to_have_text("1")
+    await expect(bo.frame.locator(".chart")).to_have_count(0)  # two players are too few
     await expect(offer).to_be_hidden()
+    for name in ("Cy", "Di", "Ed"):
+        await (await game.person(name)).says("/daily", secret)
 
     await app.frame.evaluate("dispatchEvent(new Event('focus'))")
     await app.reads(message_text("app-lead-friend", name="Bo"))
+    await expect(app.frame.locator(".chart .own .number")).to_have_text("2")
     await app.check("daily-4-friends")
     await app.taps(*map(message_text, ("app-friends-all", "app-friends-manage", "app-friend-remove")))
     await expect(app.sheet).to_contain_text(message_text("app-friend-remove-text", name="Bo"))

@@ -12,11 +12,12 @@ let latestRequest = 0;
 export async function loadFriends() {
   const request = ++latestRequest;
   if (state.friends === "failed") update({ friends: null });
-  const friends = await call("GET", "api/friends").then(
-    (body) => body.friends,
-    () => state.friends ?? "failed",
-  );
-  if (request === latestRequest) update({ friends });
+  const { game } = state;
+  const query = game?.ending && (game.rival || game.kind === "room") ? `?game=${game.id}` : "";
+  const { friends, opponents } = await call("GET", `api/friends${query}`).catch(() => ({
+    friends: state.friends ?? "failed",
+  }));
+  if (request === latestRequest) update({ friends, opponents: opponents ?? state.opponents });
 }
 
 /**

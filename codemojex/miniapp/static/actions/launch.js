@@ -73,14 +73,14 @@ async function resumeAfterRefusal() {
 }
 
 /** @param {Session} session */
-async function openFirstScreen({ launch: link, game, room, group, registered_at: registeredAt }) {
+async function openFirstScreen({ launch: link, daily, game, room, group, registered_at: registeredAt }) {
   if (await reopenAfterReload()) return;
   if ((link?.kind === "game" || link?.kind === "rematch") && (await followGameLink(link))) return;
   if (link?.kind === "solo") await enter("POST", "api/games", { solo: true });
   else if (link?.kind === "challenge")
     await enter("POST", `api/challenges/${encodeURIComponent(link.code ?? "")}`);
   else if (link?.kind === "room") await enterRoom(link.code ?? "");
-  else if (link?.kind === "daily") await enter("POST", "api/daily");
+  else if (link?.kind === "daily" || daily.opens_first) await enter("POST", "api/daily");
   else if (group && game?.playing && !registeredAt) await enter("POST", "api/games", { group: true });
   else if (game) open(game);
   // In a group or a room, a new game would start the timer for other players too, so show the lobby instead.

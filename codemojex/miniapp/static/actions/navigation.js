@@ -3,7 +3,6 @@
 import { state, update } from "../state.js";
 import { loadStats } from "./ending.js";
 import { loadFriends } from "./friends.js";
-import { loadLeaderboard } from "./leaderboard.js";
 import { loadSettings } from "./settings.js";
 
 /** @import { Sheet } from "../state.js" */
@@ -20,7 +19,6 @@ export function showSheet(sheet) {
   update({ sheet, toast: null });
   if (sheet === "stats") loadStats();
   if (sheet === "friends") loadFriends();
-  if (sheet === "leaderboard") loadLeaderboard();
   if (sheet === "settings") loadSettings();
 }
 

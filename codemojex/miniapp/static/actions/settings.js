@@ -1,4 +1,4 @@
-/** Load and change the player's settings: the language and the daily reminder. */
+/** Load and change the player's settings and their daily reminder. */
 
 import { t } from "../i18n.js";
 import { state, update } from "../state.js";
@@ -13,14 +13,19 @@ export async function loadSettings() {
   update({ settings: await call("GET", "api/settings").catch(() => state.settings ?? "failed") });
 }
 
-/** @param {string} language A language code, or "auto" to follow Telegram. */
-export function setLanguage(language) {
+/**
+ * @param {string} name
+ * @param {string} value
+ */
+export function changeSetting(name, value) {
   return command(async () => {
-    update({ settings: await call("PUT", "api/settings", { language }) });
+    update({ settings: await call("PUT", "api/settings", { values: { [name]: value } }) });
+    if (name !== "language") return;
     /** @type {Session} */
     const session = await call("GET", "api/session");
     await applyLanguage(session.language);
-    update({ review: null }); // the server wrote it in the previous language
+    update({ review: null }); // the server wrote it, and the settings' labels, in the previous language
+    await loadSettings();
   });
 }
 

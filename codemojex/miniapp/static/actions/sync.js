@@ -142,9 +142,10 @@ function receiveRoom(room) {
   const before = state.room;
   update({ room });
   if (!room || room.code !== before?.code) return;
+  const earlierNames = before.members.map(({ name }) => name); // two members can have the same name
   for (const { name } of room.members) {
-    if (!before.members.some((each) => each.name === name))
-      announce(t("room-joined", { name: isolate(name) }));
+    if (earlierNames.includes(name)) earlierNames.splice(earlierNames.indexOf(name), 1);
+    else announce(t("room-joined", { name: isolate(name) }));
   }
   if (room.game_id === null || room.game_id === before.game_id || room.game_id === state.game?.id) return;
   announce(t("race-started"));

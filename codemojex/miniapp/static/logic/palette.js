@@ -1,8 +1,7 @@
 /**
- * Derive the page's colours from a Telegram theme.
+ * Derive the page's colours from a Telegram theme's background and text, and from the game's own violet accent.
  *
- * Telegram's own hint and button colours fail WCAG AA in the default themes (white on #007aff is 4.0:1), and
- * users can install any theme. Each colour is therefore moved towards black or white until it is readable.
+ * Users can install any theme, so each colour is moved towards black or white until it meets WCAG AA.
  */
 
 /** @typedef {number[]} Rgb */
@@ -10,13 +9,14 @@
 const AA = 4.6; // 4.5:1, plus a margin for rounding
 const BLACK = [0, 0, 0];
 const WHITE = [255, 255, 255];
+const VIOLET = { light: [91, 66, 224], dark: [116, 92, 245] };
 const FALLBACKS = {
-  light: { background: WHITE, text: [20, 23, 28], button: [36, 129, 204] },
-  dark: { background: [23, 33, 43], text: [245, 245, 245], button: [82, 136, 193] },
+  light: { background: WHITE, text: [20, 23, 28] },
+  dark: { background: [23, 33, 43], text: [245, 245, 245] },
 };
 
 /**
- * @param {{ bg_color?: string, text_color?: string, button_color?: string }} theme
+ * @param {{ bg_color?: string, text_color?: string }} theme
  * @param {boolean} prefersDark Used only if the theme has no background colour.
  * @returns {{ dark: boolean, colors: Record<string, string> }} Colours by the name of their CSS custom property.
  */
@@ -25,29 +25,26 @@ export function palette(theme, prefersDark) {
   const dark = contrast(background, WHITE) > contrast(background, BLACK);
   const fallback = FALLBACKS[dark ? "dark" : "light"];
   const ink = dark ? WHITE : BLACK;
-  const button = parse(theme.button_color) ?? fallback.button;
-  const shade = mix(ink, button, 0.3);
+  const button = VIOLET[dark ? "dark" : "light"];
+  const shade = mix(ink, button, dark ? 0.5 : 0.8);
   // Text that is readable on `raised`, the surface closest to the text colour, is readable on all other surfaces.
-  const raised = mix(background, shade, dark ? 0.22 : 0.13);
+  const raised = mix(background, shade, dark ? 0.25 : 0.15);
   const text = readable(parse(theme.text_color) ?? fallback.text, raised, ink);
-  // On a pale button, use black text. Darkening the button to suit white text would make it look disabled on a dark
-  // page.
-  const onButton = contrast(button, WHITE) < (dark ? 3 : 2) ? BLACK : WHITE;
-  const surface = mix(background, shade, dark ? 0.11 : 0.06);
-  const tint = mix(background, button, dark ? 0.2 : 0.11);
+  const surface = mix(background, shade, dark ? 0.12 : 0.07);
+  const tint = mix(background, button, dark ? 0.22 : 0.13);
   const colors = {
     background,
     surface,
     raised,
-    line: mix(background, shade, dark ? 0.36 : 0.26),
+    line: mix(background, shade, dark ? 0.42 : 0.3),
     tint,
     text,
     muted: readable(mix(background, text, 0.5), raised, ink),
     accent: readable(readable(button, surface, ink), tint, ink),
     danger: readable([229, 57, 53], surface, ink),
     success: readable([34, 170, 85], surface, ink),
-    button: readable(button, onButton, onButton === WHITE ? BLACK : WHITE),
-    "on-button": onButton,
+    button: readable(button, WHITE, BLACK),
+    "on-button": WHITE,
   };
   return {
     dark,

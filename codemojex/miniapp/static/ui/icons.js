@@ -14,7 +14,6 @@ const PATHS = {
   menu: "M4 7h16M4 12h16M4 17h16",
   next: "M9 5l7 7-7 7",
   pencil: "M4 20l1-5L16 4l4 4L9 19zM13.5 6.5l4 4",
-  person: "M8 8a4 4 0 1 0 8 0 4 4 0 0 0-8 0M5 21a7 6 0 0 1 14 0",
   share: "M12 15V3M8 7l4-4 4 4M5 12v6a2 2 0 0 0 2 2h10a2 2 0 0 0 2-2v-6",
 };
 

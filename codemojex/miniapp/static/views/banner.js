@@ -46,7 +46,7 @@ export function banner() {
     return view(t("other-game"), t("continue"), () => resume(other.id));
   }
   // Do not interrupt a game with news about a rival. During a game, only a dot in the header indicates the news.
-  const idle = screen === "ending" || (game.kind === "solo" && game.guesses.length === 0);
+  const idle = screen === "ending" || (["solo", "daily"].includes(game.kind) && game.guesses.length === 0);
   const news = idle && rivalNews();
   return news ? view(rivalHeadline(news), t("rivals-open"), showRivals) : null;
 }

@@ -8,7 +8,6 @@ import { composer } from "./composer.js";
 import { screenTitle } from "./controls.js";
 import { history } from "./history.js";
 import { playerStrip } from "./players.js";
-import { tip } from "./tip.js";
 
 /** @param {import("../types.js").Game} game */
 export function board(game) {
@@ -18,7 +17,6 @@ export function board(game) {
     playerStrip(game),
     isWeekend(game.day) && game.guesses.length === 0 && h("p.weekend.muted.small.centered", {}, t("weekend")),
     history(game),
-    tip(game),
     waiting ? h("p.waiting", {}, t("waiting")) : composer(game, canGuess(game)),
   ];
 }

@@ -1,4 +1,4 @@
-/** The controls for composing a guess: its spots, the emoji keys and the toolbar. */
+/** The controls for composing a guess: the board's current row, the emoji keys and the toolbar. */
 
 import {
   clear,
@@ -35,16 +35,30 @@ export function composer(game, active) {
     "div.composer",
     { class: [state.noting && "noting", !active && "inactive"], "data-keys": game.keys.length },
     h(
-      "div.slots",
-      { role: "group", "aria-label": t("draft"), vars: { places: game.places } },
-      state.draft.slots.map((symbol, index) => slot(symbol, index, game)),
-    ),
-    h(
       "div.keys",
       { role: "group", "aria-label": t("keys"), vars: { columns } },
       game.keys.map((symbol, index) => key(symbol, index, game)),
     ),
     toolbar(game, active),
+  );
+}
+
+/**
+ * The board's current row, which holds the draft.
+ * @param {Game} game
+ * @param {number} number The number of the guess.
+ */
+export function draftRow(game, number) {
+  return h(
+    "div.row.draft",
+    { class: state.noting && "noting" },
+    icon("next"),
+    h(
+      "div.slots",
+      { role: "group", "aria-label": t("draft") },
+      state.draft.slots.map((symbol, index) => slot(symbol, index, game)),
+    ),
+    h("span.score.count", { "aria-hidden": true }, h("b", {}, number), `/${game.limit}`),
   );
 }
 
@@ -112,7 +126,12 @@ function toolbar(game, active) {
     {},
     h(
       "button.tool",
-      { id: "hint", class: game.offers_hint && "offered", "aria-haspopup": "dialog", onclick: () => showSheet("hint") },
+      {
+        id: "hint",
+        class: game.offers_hint && "offered",
+        "aria-haspopup": "dialog",
+        onclick: () => showSheet("hint"),
+      },
       icon("bulb"),
       t("hint"),
     ),

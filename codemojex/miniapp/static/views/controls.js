@@ -110,16 +110,16 @@ export function whenLoaded(data, load, view) {
 }
 
 /**
- * @param {IconName} iconName
  * @param {string} label
  * @param {boolean} checked
  * @param {(checked: boolean) => unknown} onchange
+ * @param {IconName} [iconName]
  */
-export function toggle(iconName, label, checked, onchange) {
+export function toggle(label, checked, onchange, iconName) {
   return h(
     "button.switch",
     { role: "switch", "aria-checked": checked, onclick: () => void onchange(!checked) },
-    icon(iconName),
+    iconName && icon(iconName),
     h("span.item-text", {}, label),
     h("span.track"),
   );

@@ -7,20 +7,22 @@ import { msUntil } from "../net/api.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { button, card, spoken, toggle } from "./controls.js";
-import { figure } from "./stats.js";
 
 /** @import { DailyResult, Friends } from "../types.js" */
 
 const MIN_COLUMNS = 8;
+const MIN_PLAYERS = 5; // a chart of fewer says nothing
 
 /** @param {DailyResult} daily */
 export function dailyCard({ next_at: nextAt, reminder }) {
   const ms = nextAt ? msUntil(nextAt) : 0;
   return h(
-    "section.card",
+    "section.card.reminder",
     { key: "daily", "aria-label": t("daily") },
-    ms > 0 ? figure(formatDuration(ms), t("daily-next")) : button("primary", t("daily-play-new"), playDaily),
-    toggle("bell", t("remind"), state.reminder ?? reminder, setReminder),
+    toggle(t("remind"), state.reminder ?? reminder, setReminder, "bell"),
+    ms > 0
+      ? h("p.muted.small.caption", {}, h("b", {}, formatDuration(ms)), ` ${t("daily-next")}`)
+      : button("primary", t("daily-play-new"), playDaily),
   );
 }
 
@@ -32,7 +34,7 @@ export function dailyCard({ next_at: nextAt, reminder }) {
 export function playersChart({ distribution }, own) {
   const counts = new Map(distribution?.map(({ guesses, players }) => [guesses, players]));
   const total = [...counts.values()].reduce((sum, n) => sum + n, 0);
-  if (total < 2) return null;
+  if (total < MIN_PLAYERS) return null;
   const highest = Math.max(...counts.values());
   const length = Math.max(MIN_COLUMNS, ...[...counts.keys()].map(Number));
   const columns = [...Array.from({ length }, (_, index) => index + 1), null].map((guesses) => {

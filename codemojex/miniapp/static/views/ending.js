@@ -1,14 +1,14 @@
 /** The screen shown after a game, with the secret code, friends' results, the review and what to play next. */
 
 import { shareResult } from "../actions/ending.js";
-import { chooseLevel, play, playDaily, playInGroup, playWith, rematch } from "../actions/games.js";
-import { showRoom, startRace } from "../actions/room.js";
+import { play, playDaily, playInGroup, playWith, rematch } from "../actions/games.js";
+import { startRace } from "../actions/room.js";
 import { levelName, symbolNames, t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { reducedMotion } from "../ui/effects.js";
 import { headline, isVictory, winningGuessNumber } from "../wording.js";
-import { button, card, emoji, menuItem, screenTitle } from "./controls.js";
+import { button, card, emoji, screenTitle } from "./controls.js";
 import { dailyCard } from "./daily.js";
 import { duelCard } from "./duel.js";
 import { endingOffers, friendsCards } from "./friends.js";
@@ -18,37 +18,40 @@ import { reviewSection } from "./review.js";
 import { endingStats } from "./stats.js";
 
 /** @import { Ending, Game } from "../types.js" */
+/** @typedef {{ label: string, onclick: () => unknown }} Step */
 
 const CONFETTI_PIECES = 28;
-const MAX_BUTTONS = 3;
 
 /**
  * @param {Game} game
  * @param {Ending} result
  */
 export function ending(game, result) {
-  const steps = nextSteps(game, result);
+  const daily = result.daily && dailyCard(result.daily);
+  // Until the player has built a streak, the reminder matters more than their friends' results.
+  const isNew = (result.daily?.best_streak ?? 0) < 2;
   return [
     h(
       "div.scroll",
       {},
       hero(game, result),
+      isNew && daily,
       duelCard(game, result),
       standings(game),
       h("div.stack", {}, endingOffers(game), game.kind === "daily" && friendsCards(game)),
-      result.daily && dailyCard(result.daily),
+      !isNew && daily,
       result.can_review && reviewSection(game),
       game.guesses.length + game.feed.length > 0 && card(t("guesses"), finalHistory(game)),
       // Group games do not count in the stats.
-      game.kind !== "group" && card(t("stats"), endingStats(result.won ? game.guesses.length : null)),
-      moreGames(game, steps.length > MAX_BUTTONS),
+      game.kind !== "group" &&
+        card(t("stats"), endingStats(game.level, result.won ? game.guesses.length : null)),
     ),
     h(
       "div.actions",
       {},
-      steps
-        .slice(0, MAX_BUTTONS)
-        .map(({ label, onclick }, index) => button(index ? "secondary" : "primary", label, onclick)),
+      nextSteps(game, result).map(({ label, onclick }, index) =>
+        button(index ? "secondary" : "primary", label, onclick),
+      ),
     ),
     state.celebrating && !reducedMotion.matches && confetti(result.secret),
   ];
@@ -98,23 +101,7 @@ function parChip(game, par) {
 }
 
 /**
- * @param {Game} game
- * @param {boolean} offerLevels
- */
-function moreGames(game, offerLevels) {
-  return h(
-    "div.menu",
-    {},
-    game.kind !== "daily" &&
-      state.session?.daily.state !== "finished" &&
-      menuItem({ symbol: "📅", title: t("daily"), detail: t("daily-new"), onclick: playDaily }),
-    offerLevels && menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
-    menuItem({ symbol: "🏁", title: t("race"), detail: t("race-about"), onclick: showRoom }),
-  );
-}
-
-/**
- * Return what the player can do next, most important first.
+ * Return what the player can do next: the main action, and at most two others.
  * @param {Game} game
  * @param {Ending} result
  */
@@ -126,24 +113,32 @@ function nextSteps(game, result) {
     else if (game.kind === "solo" && !state.session?.game) playWith({ level: game.level, mode, theme });
     else play();
   };
-  const challenge = game.kind === "solo" && !game.rival;
-  const share = () => shareResult(game);
-  const level = result.next_level;
-  return [
+  const isSolo = game.kind === "solo" || game.kind === "challenge";
+  const shareLabel = game.kind === "solo" ? t("challenge") : t("share");
+  const share = result.can_share && { label: shareLabel, onclick: () => shareResult(game) };
+  const daily = state.session?.daily.state !== "finished" && {
+    label: t("daily-play-new"),
+    onclick: playDaily,
+  };
+  if (game.kind === "daily")
+    return [share || daily, { label: t("play-more"), onclick: again }].filter(isStep);
+
+  const level = result.next_level ?? result.easier_level;
+  const values = { level: levelName(level ?? "") };
+  const nextGames = [
+    isSolo && daily,
     result.can_rematch && { label: t("rematch"), onclick: () => rematch(game.id, game.rival?.name ?? "") },
-    level !== null &&
-      !result.can_rematch &&
-      game.kind !== "daily" && {
-        label: t("next-level", { level: levelName(level) }),
-        onclick: () => playWith({ level, mode, theme }),
-      },
-    game.kind === "daily" && result.can_share && { label: t("share"), onclick: share },
-    { label: game.kind === "daily" ? t("play-more") : t("play-again"), onclick: again },
-    game.kind !== "daily" &&
-      result.can_share && { label: challenge ? t("challenge") : t("share"), onclick: share },
-    { label: t("change-level"), onclick: chooseLevel },
-  ].filter((each) => each !== false);
+    Boolean(level) && {
+      label: result.next_level ? t("next-level", values) : t("easier-level", values),
+      onclick: () => playWith({ level: level ?? undefined, mode, theme }),
+    },
+    { label: t("play-again"), onclick: again },
+  ].filter(isStep);
+  return [...nextGames.slice(0, 2), share].filter(isStep);
 }
+
+/** @type {(step: Step | false) => step is Step} */
+const isStep = (step) => step !== false;
 
 /** @param {string[]} symbols */
 function confetti(symbols) {

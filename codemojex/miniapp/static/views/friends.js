@@ -1,8 +1,10 @@
 /** The daily's results among friends, and the offers to compare with another player. */
 
 import { compareWith, inviteFriends, loadFriends, removeFriend } from "../actions/friends.js";
+import { allowMessages } from "../actions/messages.js";
 import { showSheet } from "../actions/navigation.js";
 import { isolate, t } from "../i18n.js";
+import { hasWriteAccess } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
 import { winningGuessNumber } from "../wording.js";
@@ -36,17 +38,18 @@ export function compareOffer(name, player) {
  * The offers on an ending: to compare with the sender of a link, a rival or the other players in a race.
  * @param {Game} game
  */
-export function endingOffers({ id, kind, rival, players }) {
+export function endingOffers({ id, kind, rival }) {
   const { friends, inviter } = state;
   if (kind === "daily" && inviter) return [compareOffer(inviter.name, { token: inviter.token })];
   if (!friends || friends === "failed") return [];
-  // A game names its players without their keys, so they are matched to the lists by name.
+  /** @param {{ key: string | null }} player */
+  const isOpponent = ({ key }) => key !== null && state.opponents.includes(key);
   if (rival) {
-    const isAdded = [...friends.results, ...friends.sent].some(({ name }) => name === rival.name);
+    const isAdded = [...friends.results, ...friends.sent].some(isOpponent);
     return isAdded ? [] : [compareOffer(rival.name, { game_id: id })];
   }
   return [...friends.received, ...friends.suggestions]
-    .filter(({ name }) => kind === "room" && players.some((each) => !each.you && each.name === name))
+    .filter((each) => kind === "room" && isOpponent(each))
     .map(({ key, name }) => compareOffer(name, { key }));
 }
 
@@ -59,11 +62,13 @@ export function friendsCards(game) {
     const { day, results, received } = friends;
     if (day !== game.day) return [];
     const rows = results.filter(({ you }, index) => you || index < ENDING_ROWS);
+    // Without this permission, the bot cannot say that a friend has joined.
+    const allowButton = !hasWriteAccess() && button("quiet", t("friends-notify"), allowMessages);
     const open = () => showSheet("friends");
     return [
       results.length > 0
         ? card(verdict(results), resultList(rows), button("quiet", t("friends-all"), open))
-        : !state.inviter && card(t("friends-none-title"), h("p.muted", {}, t("friends-none"))),
+        : !state.inviter && card(t("friends-none-title"), h("p.muted", {}, t("friends-none")), allowButton),
       received.length > 0 &&
         menuItem({ symbol: "📨", title: t("friends-received"), fresh: true, onclick: open }),
       playersChart(friends, game.ending?.won ? winningGuessNumber(game) : null),

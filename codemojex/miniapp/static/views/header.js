@@ -1,4 +1,4 @@
-/** The top bar: the current game, guesses left, the timer and the connection. */
+/** The top bar: the wordmark, the current game, guesses left, the timer and the connection. */
 
 import { goBack, showSheet } from "../actions/navigation.js";
 import { rivalNews } from "../actions/rivals.js";
@@ -27,19 +27,34 @@ export function header() {
     h(
       "button.switcher",
       { id: "switcher", "aria-haspopup": "dialog", onclick: () => showSheet("games") },
-      h(
-        "span.switcher-title",
-        {},
-        h("b", {}, title),
-        icon("down"),
-        (state.session?.daily.state === "new" || rivalNews()) && h("span.dot"),
-      ),
-      h("span.status", {}, state.connection === "online" ? game && status(game) : connection()),
+      wordmark(),
+      subtitle(title, game),
       spoken(t("games")),
     ),
     game && timer(game),
     iconButton("chart", t("stats"), () => showSheet("stats")),
     iconButton("menu", t("menu"), () => showSheet("menu")),
+  );
+}
+
+/** The game's name, with the two marks of a result in place of its two o's. */
+function wordmark() {
+  return h("span.wordmark", { "aria-hidden": true }, "c", h("i.exact"), "dem", h("i.misplaced"), "jex");
+}
+
+/**
+ * @param {string} title
+ * @param {Game | null} game
+ */
+function subtitle(title, game) {
+  const isOnline = state.connection === "online";
+  return h(
+    "span.switcher-title",
+    { class: !isOnline && "offline" },
+    h("b", {}, title),
+    icon("down"),
+    (state.session?.daily.state === "new" || rivalNews()) && h("span.dot"),
+    h("span.status", {}, isOnline ? game && status(game) : connection()),
   );
 }
 

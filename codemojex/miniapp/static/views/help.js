@@ -11,7 +11,8 @@ const CODE = ["🍎", "🍌", "🍇", "🍓"];
 const GUESS = ["🍎", "🍇", "🍒", "🍓"];
 
 export function help() {
-  const reveals = state.game?.reveals ?? ["misplaced"];
+  const { game } = state;
+  const reveals = game?.reveals ?? ["misplaced"];
   return [
     h("p", {}, t("help-goal")),
     reveals.includes("misplaced") ? example() : h("p", {}, explainResults(reveals)),
@@ -28,6 +29,9 @@ export function help() {
       [t("help-swap"), t("help-reuse"), t("help-notes")].map((text) => h("li", {}, text)),
     ),
     h("div.keyboard-only", {}, h("h3", {}, t("help-keyboard")), h("p", {}, t("help-shortcuts"))),
+    game && h("h3", {}, t("fingerprint")),
+    game && h("code.fingerprint", {}, game.fingerprint.slice(0, 16)),
+    game && h("p.muted.small", {}, t("fingerprint-about")),
   ];
 }
 

@@ -1,57 +1,75 @@
-/** The list of past guesses with their results, followed by an empty row for each remaining guess. */
+/** The board's rows: the hidden code, past guesses with their results, the draft, and the guesses that remain. */
 
 import { startFrom } from "../actions/compose.js";
+import { canGuess } from "../actions/guesses.js";
 import { isolate, symbolNames, t } from "../i18n.js";
 import { findGuess, ownGuesses } from "../logic/snapshots.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { gestures } from "../ui/gestures.js";
+import { icon } from "../ui/icons.js";
 import { describeGuess, describeScore } from "../wording.js";
+import { draftRow } from "./composer.js";
 import { avatar, emoji, spoken } from "./controls.js";
-import { legend, mark, score } from "./score.js";
+import { legend, score } from "./score.js";
+import { tip } from "./tip.js";
 
 /** @import { Game, Score } from "../types.js" */
 /** @typedef {Score & { symbols: string[], pending?: boolean, key: string, label: string, number?: number, name?: string, author?: string }} Row */
 
-const MAX_OUTLINES = 14;
+const MAX_EMPTY_ROWS = 13;
 
 /** @param {Game} game */
 export function history(game) {
   const rows = rowsOf(game);
   const used = ownGuesses(game, state.outbox).length;
-  const outlines = Array.from({ length: Math.min(game.limit - used, MAX_OUTLINES) }, (_, index) =>
-    outline(game, used + index + 1, index === 0 && !game.ending),
+  const emptyRows = Array.from({ length: Math.min(game.limit - used - 1, MAX_EMPTY_ROWS) }, () =>
+    h(
+      "div.row",
+      {},
+      h(
+        "span.tiles",
+        {},
+        Array.from({ length: game.places }, () => h("i")),
+      ),
+    ),
   );
   return h(
     "section.history",
-    { "aria-label": t("guesses"), vars: { places: game.places, rows: Math.min(game.limit, MAX_OUTLINES) } },
+    {
+      class: [showsFeed(game) && "feed", rows.length === 0 && "unplayed"],
+      "aria-label": t("guesses"),
+      vars: { places: game.places, rows: rows.length + 1 },
+    },
+    hiddenCode(game),
     legend(game),
     h(
       "ol.rows",
       {},
       rows.map((row) => rowView(row, game, true)),
     ),
-    h("div.outlines", { "aria-hidden": true }, outlines),
+    canGuess(game) && draftRow(game, used + 1),
+    tip(game),
+    h("div.outlines", { "aria-hidden": true }, emptyRows),
     h("span.visually-hidden", { id: "row-action", "aria-hidden": true }, t("start-from")),
   );
 }
 
 /**
+ * Draw the code face down above the guesses. It turns over when the game ends.
  * @param {Game} game
- * @param {number} number
- * @param {boolean} current Whether the row shows the draft, so that the draft lines up with the earlier guesses.
  */
-function outline(game, number, current) {
-  const tiles = state.draft.slots.map((symbol) => h("span.tile", {}, current && symbol && emoji(symbol)));
-  const marks = game.reveals.includes("exact")
-    ? [mark("exact", null), game.reveals.includes("misplaced") && mark("misplaced", null)]
-    : [h("span.blank")];
+function hiddenCode({ places, ending }) {
+  const tiles = Array.from({ length: places }, (_, index) => {
+    const symbol = ending?.secret[index];
+    return h("span.tile", { key: symbol, vars: { index } }, symbol ? emoji(symbol) : "?");
+  });
   return h(
-    "div.row.outline",
-    { key: number, class: [current && "current", showsFeed(game) && "named"] },
-    showsFeed(game) ? h("span.avatar") : h("span.number", {}, number),
+    "div.row.code",
+    { class: ending && "revealed", "aria-hidden": true },
+    icon("lock"),
     h("span.tiles", {}, tiles),
-    h("span.score", {}, marks),
+    h("span.score", {}, t("help-code")),
   );
 }
 

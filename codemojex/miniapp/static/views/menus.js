@@ -8,6 +8,7 @@ import { showRoom } from "../actions/room.js";
 import { isolate, levelName, modeDescription, modeName, t, themeName } from "../i18n.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
+import { icon } from "../ui/icons.js";
 import { button, menuItem, segmented } from "./controls.js";
 import { rivalHeadline } from "./rivals.js";
 
@@ -33,19 +34,19 @@ export function gamesMenu({ daily, group, game: latest, rivals }) {
         onclick: () => (latest ? resume(latest.id) : playInGroup()),
       }),
     menuItem({
-      symbol: "🎯",
-      title: t("solo"),
-      detail: t("solo-about"),
-      current: kind === "solo" || kind === "challenge",
-      onclick: play,
-    }),
-    menuItem({
       symbol: "📅",
       title: t("daily"),
       detail: dailyStates[daily.state],
       current: kind === "daily",
       fresh: daily.state === "new",
       onclick: playDaily,
+    }),
+    menuItem({
+      symbol: "🎯",
+      title: t("solo"),
+      detail: t("solo-about"),
+      current: kind === "solo" || kind === "challenge",
+      onclick: play,
     }),
     menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
     menuItem({
@@ -87,18 +88,29 @@ export function levelsMenu({ levels, modes, themes }) {
         }),
       ),
     ),
-    h("h3", {}, t("theme")),
     h(
-      "div.themes",
+      "details.more",
       {},
-      segmented(t("theme"), themeChoices, options.theme, (theme) =>
-        update({ options: { ...options, theme } }),
+      h(
+        "summary",
+        {},
+        t("more"),
+        h("small.muted", {}, `${themeName(options.theme ?? "")} · ${modeName(options.mode ?? "")}`),
+        icon("down"),
       ),
+      h("h3", {}, t("theme")),
+      h(
+        "div.themes",
+        {},
+        segmented(t("theme"), themeChoices, options.theme, (theme) =>
+          update({ options: { ...options, theme } }),
+        ),
+      ),
+      h("h3", {}, t("mode")),
+      segmented(t("mode"), modeChoices, options.mode, (mode) => update({ options: { ...options, mode } })),
+      h("p.muted.small.centered", {}, options.mode && modeDescription(options.mode)),
+      button("primary", t("play"), () => playWith(options)),
     ),
-    h("h3", {}, t("mode")),
-    segmented(t("mode"), modeChoices, options.mode, (mode) => update({ options: { ...options, mode } })),
-    h("p.muted.small.centered", {}, options.mode && modeDescription(options.mode)),
-    button("primary", t("play"), () => playWith(options)),
   ];
 }
 
@@ -107,26 +119,17 @@ export function mainMenu({ registered_at: registeredAt }) {
   const game = state.screen === "board" || state.screen === "ending" ? state.game : null;
   const canGiveUp = game && !game.ending && game.kind !== "daily" && !game.vote?.voted;
   const [chatLabel, goToChat] = playInChat();
-  return [
-    h(
-      "div.menu",
-      {},
-      menuItem({ symbol: "🎲", title: t("games"), onclick: () => showSheet("games") }),
-      menuItem({ symbol: "🪜", title: t("change-level"), onclick: chooseLevel }),
-      // Friends and settings need a stored player, and a visitor in a group's lobby is not one yet.
-      registeredAt && menuItem({ symbol: "👥", title: t("friends"), onclick: () => showSheet("friends") }),
-      menuItem({ symbol: "📊", title: t("stats"), onclick: () => showSheet("stats") }),
-      menuItem({ symbol: "🏆", title: t("leaderboard"), onclick: () => showSheet("leaderboard") }),
-      menuItem({ symbol: "📖", title: t("help"), onclick: () => showSheet("help") }),
-      registeredAt && menuItem({ symbol: "⚙️", title: t("settings"), onclick: () => showSheet("settings") }),
-      menuItem({ symbol: "💬", title: chatLabel, onclick: goToChat }),
-      canGiveUp && menuItem({ symbol: "🏳️", title: t("give-up"), onclick: () => showSheet("give-up") }),
-      game?.kind === "room" &&
-        state.room &&
-        menuItem({ symbol: "🚪", title: t("room-leave"), onclick: () => showSheet("leave") }),
-    ),
-    game && h("h3", {}, t("fingerprint")),
-    game && h("code.fingerprint", {}, game.fingerprint.slice(0, 16)),
-    game && h("p.muted.small", {}, t("fingerprint-about")),
-  ];
+  return h(
+    "div.menu",
+    {},
+    // Friends and settings need a stored player, and a visitor in a group's lobby is not one yet.
+    registeredAt && menuItem({ symbol: "👥", title: t("friends"), onclick: () => showSheet("friends") }),
+    menuItem({ symbol: "📖", title: t("help"), onclick: () => showSheet("help") }),
+    registeredAt && menuItem({ symbol: "⚙️", title: t("settings"), onclick: () => showSheet("settings") }),
+    menuItem({ symbol: "💬", title: chatLabel, onclick: goToChat }),
+    canGiveUp && menuItem({ symbol: "🏳️", title: t("give-up"), onclick: () => showSheet("give-up") }),
+    game?.kind === "room" &&
+      state.room &&
+      menuItem({ symbol: "🚪", title: t("room-leave"), onclick: () => showSheet("leave") }),
+  );
 }

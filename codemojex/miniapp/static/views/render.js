@@ -49,7 +49,7 @@ export function render() {
 
   // Scroll to the newest guess only when a row is added or the list is resized, so that other renders do not interrupt
   // a player who is reading earlier rows.
-  const history = root.querySelector(".history");
+  const history = root.querySelector(".history .rows");
   const layout = [screen, history?.clientHeight, history?.querySelector("li:last-child")?.textContent].join();
   if (history && layout !== shownHistory) scrollToNewest(history);
   shownHistory = layout;

@@ -1,30 +1,39 @@
-/** The settings sheet: the language and the daily reminder. */
+/** The settings sheet: the daily reminder, and the options that the server lists. */
 
-import { loadSettings, setLanguage, setReminder } from "../actions/settings.js";
+import { changeSetting, loadSettings, setReminder } from "../actions/settings.js";
 import { formatTime, t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { card, segmented, toggle, whenLoaded } from "./controls.js";
 
-/** @import { Reminder } from "../types.js" */
+/** @import { Option, Reminder } from "../types.js" */
 
 const HOURS = Array.from({ length: 24 }, (_, hour) => `${String(hour).padStart(2, "0")}:00`);
 
 export function settingsSheet() {
-  return whenLoaded(state.settings, loadSettings, ({ language, languages, reminder }) => {
-    const choices = [
-      { value: "auto", label: t("language-auto") },
-      ...languages.map(({ code, name }) => ({ value: code, label: name })),
-    ];
-    return [
-      card(t("language"), segmented(t("language"), choices, language, setLanguage)),
-      card(
-        t("daily"),
-        toggle("bell", t("remind"), reminder.enabled, setReminder),
-        reminder.enabled && timeField(reminder),
-      ),
-    ];
-  });
+  return whenLoaded(state.settings, loadSettings, ({ options = [], reminder }) => [
+    h(
+      "section.card",
+      {},
+      toggle(t("remind"), reminder.enabled, setReminder, "bell"),
+      reminder.enabled && timeField(reminder),
+    ),
+    ...options.map(optionCard),
+  ]);
+}
+
+/** @param {Option} option */
+function optionCard({ name, title, about, value, choices, on }) {
+  /** @param {string} [choice] */
+  const choose = (choice) => choice && changeSetting(name, choice);
+  if (on === null) return card(title, segmented(title, choices, value, choose));
+  const otherChoice = choices.find((each) => each.value !== value);
+  return h(
+    "section.card",
+    { key: name },
+    toggle(title, value === on, () => choose(otherChoice?.value)),
+    h("p.muted.small.caption", {}, about),
+  );
 }
 
 /** @param {Reminder} reminder */

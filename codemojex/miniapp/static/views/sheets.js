@@ -12,7 +12,6 @@ import { describeHint } from "../wording.js";
 import { button, iconButton, toastView } from "./controls.js";
 import { friendsSheet, manageFriendsSheet } from "./friends.js";
 import { help } from "./help.js";
-import { leaderboardSheet } from "./leaderboard.js";
 import { gamesMenu, levelsMenu, mainMenu } from "./menus.js";
 import { rivalsList } from "./rivals.js";
 import { settingsSheet } from "./settings.js";
@@ -70,8 +69,6 @@ function contentOf() {
       return [t("help"), help()];
     case "stats":
       return [t("stats"), statsSheet()];
-    case "leaderboard":
-      return [t("leaderboard"), leaderboardSheet()];
     case "settings":
       return [t("settings"), settingsSheet()];
     case "rivals":

@@ -1,10 +1,10 @@
 /** The player's totals, how many guesses their wins took, and their streak calendar. */
 
 import { loadStats } from "../actions/ending.js";
-import { formatDay, formatNumber, t } from "../i18n.js";
-import { state } from "../state.js";
+import { formatDay, formatNumber, levelName, t } from "../i18n.js";
+import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
-import { spoken, whenLoaded } from "./controls.js";
+import { card, segmented, spoken, whenLoaded } from "./controls.js";
 
 /** @import { Stats } from "../types.js" */
 
@@ -12,49 +12,63 @@ const DAY_MS = 86_400_000;
 
 export function statsSheet() {
   return whenLoaded(state.stats, loadStats, (stats) => {
-    const n = stats.games_until_rated;
+    const { levels, games_until_rated: n } = stats;
+    const choices = levels.map(({ level }) => ({ value: level, label: levelName(level) }));
+    const level = [state.statsLevel, state.game?.level, levels[0]?.level].find((name) =>
+      levels.some((each) => each.level === name),
+    );
+    const choose = (/** @type {string} */ statsLevel) => update({ statsLevel });
     return [
-      ...summary(stats, null, n > 0 ? null : stats.rating),
-      stats.calendar.days.length > 0 && h("h3", {}, t("calendar")),
-      ...calendar(stats.calendar),
+      figures(stats, n > 0 ? null : stats.rating),
+      card(
+        choices.length > 1 ? t("stats-distribution") : chartTitle(level),
+        choices.length > 1 && segmented(t("level"), choices, level ?? undefined, choose),
+        distribution(stats, level, null),
+      ),
+      stats.calendar.days.length > 0 && card(t("calendar"), calendar(stats.calendar)),
       n > 0 && h("p.muted.small.centered", {}, t("rating-pending", { n })),
     ];
   });
 }
 
-/** @param {number | null} highlight How many guesses the player needed in the game that they just won. */
-export const endingStats = (highlight) =>
-  whenLoaded(state.stats, loadStats, (stats) => summary(stats, highlight, null));
+/**
+ * @param {string} level
+ * @param {number | null} highlight How many guesses the player needed in the game that they just won.
+ */
+export const endingStats = (level, highlight) =>
+  whenLoaded(state.stats, loadStats, (stats) => [
+    figures(stats, null),
+    h("h3", {}, chartTitle(level)),
+    distribution(stats, level, highlight),
+  ]);
+
+/** @param {string | null} [level] */
+const chartTitle = (level) => t("stats-distribution") + (level ? ` · ${levelName(level)}` : "");
 
 /**
  * @param {Stats} stats
- * @param {number | null} highlight
  * @param {number | null} rating
  */
-function summary(stats, highlight, rating) {
-  return [
-    h(
-      "div.figures",
-      {},
-      figure(formatNumber(stats.games), t("stats-played")),
-      figure(stats.games ? `${Math.round((100 * stats.cracked) / stats.games)}%` : "–", t("stats-cracked")),
-      rating !== null && figure(String(rating), t("rating")),
-      figure(
-        String(stats.streak),
-        t("stats-streak"),
-        stats.best_streak > stats.streak && t("stats-best", { best: stats.best_streak }),
-      ),
+function figures({ games, cracked, streak, best_streak: best }, rating) {
+  return h(
+    "div.figures",
+    {},
+    figure(formatNumber(games), t("stats-played")),
+    figure(games ? `${Math.round((100 * cracked) / games)}%` : "–", t("stats-cracked")),
+    rating !== null && figure(String(rating), t("rating")),
+    figure(
+      `${streak > 0 ? "🔥" : ""}${streak}`,
+      t("stats-streak"),
+      best > streak && t("stats-best", { best }),
     ),
-    h("h3", {}, t("stats-distribution")),
-    distribution(stats.distribution, highlight),
-  ];
+  );
 }
 
 /**
  * @param {string} value
  * @param {(string | false)[]} labels
  */
-export function figure(value, ...labels) {
+function figure(value, ...labels) {
   return h(
     "p.figure",
     {},
@@ -64,10 +78,13 @@ export function figure(value, ...labels) {
 }
 
 /**
- * @param {Stats["distribution"]} counts
+ * Chart the wins on one level. Guess counts from different levels cannot be compared.
+ * @param {Stats} stats
+ * @param {string | null | undefined} level
  * @param {number | null} highlight
  */
-function distribution(counts, highlight) {
+function distribution({ levels }, level, highlight) {
+  const counts = levels.find((each) => each.level === level)?.distribution ?? [];
   const games = new Map(counts.filter((each) => each.games > 0).map((each) => [each.guesses, each.games]));
   if (games.size === 0) return h("p.muted", {}, t("stats-empty"));
   const first = Math.max(1, Math.min(...games.keys()) - 1);
@@ -78,9 +95,9 @@ function distribution(counts, highlight) {
     const n = games.get(guesses) ?? 0;
     return h(
       "li",
-      { class: guesses === highlight && n > 0 && "latest" },
+      { class: [guesses === highlight && "latest", n === 0 && "empty"] },
       h("span.number", { "aria-hidden": true }, guesses),
-      h("span.bar", { "aria-hidden": true, vars: { share: n / most } }, n),
+      h("span.bar", { "aria-hidden": true, vars: { share: n / most } }, n || ""),
       spoken(`${t("guess-count", { n: guesses })}: ${t("game-count", { n })}`),
     );
   });
@@ -92,7 +109,6 @@ function distribution(counts, highlight) {
  * @param {Stats["calendar"]} calendar
  */
 function calendar({ today, first_weekday: firstWeekday, days }) {
-  if (days.length === 0) return [];
   const firstDayMs = Date.parse(today) - (days.length - 1) * DAY_MS;
   // JavaScript numbers the weekdays from Sunday, and the API from Monday.
   const offset = (new Date(firstDayMs).getUTCDay() + 13 - firstWeekday) % 7;

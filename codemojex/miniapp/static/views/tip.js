@@ -1,4 +1,4 @@
-/** The tip above the draft, which explains notes mode, offers a hint or guides a new player. */
+/** The tip below the draft, which explains notes mode, offers a hint or guides a new player. */
 
 import { hideTips } from "../actions/compose.js";
 import { t } from "../i18n.js";
@@ -19,8 +19,7 @@ export function tip(game) {
   return h(
     "div.tip-area",
     { "aria-live": "polite" },
-    text &&
-      h("div.tip", {}, h("p", {}, text), !note && iconButton("close", t("hide-tips"), hideTips)),
+    text && h("div.tip", {}, h("p", {}, text), !note && iconButton("close", t("hide-tips"), hideTips)),
   );
 }
 

@@ -1,7 +1,5 @@
 ### The Mini App. These messages are plain text, not HTML. The page formats them itself, so a message may contain
-### only text and variables, optionally inside one selector on $n.
-
-## The top bar and menus
+### The top bar and menus
 
 app-title-solo = { $level } level
 app-title-challenge = Challenge
@@ -38,6 +36,7 @@ app-group-about = Everyone works on the same code and sees every guess. The firs
 app-change-level = Change level
 app-level = Level
 app-level-size = { $places } out of { $keys } emojis
+app-more = More
 app-theme = Emojis
 app-mode = Mode
 app-play-in-chat = Play in chat
@@ -195,6 +194,7 @@ app-days-won =
 app-friends-all = All friends
 app-friends-none-title = Can your friends beat you?
 app-friends-none = Share the daily puzzle, and see who cracks it in the fewest guesses each day.
+app-friends-notify = Tell me when they play
 app-friends-invite = Invite friends
 app-friends-received = Friend requests
 app-friends-suggestions = You've played with
@@ -262,6 +262,7 @@ app-play = Play
 app-play-again = Play again
 app-play-more = Play another
 app-next-level = Next level: { $level }
+app-easier-level = Easier level: { $level }
 app-share = Share
 app-challenge = Send challenge
 app-other-game = You have a game in progress.
@@ -342,27 +343,9 @@ app-day-cracked = cracked
 app-day-frozen = streak saved
 app-day-skipped = not played
 
-## The leaderboard. The five periods share one or two lines, so keep them short.
-
-app-leaderboard = Leaderboard
-app-period = Period
-app-period-today = Today
-app-period-week = Week
-app-period-month = Month
-app-period-last = Last month
-app-period-all = All time
-app-points = Points
-app-points-none = No points yet. Be the first!
-app-ratings-none = No one has a rating yet.
-app-anonymous = Anonymous
-app-show-name = Show my name
-app-show-name-about = While this is off, other players see you here as Anonymous.
-
 ## Settings
 
 app-settings = Settings
-app-language = Language
-app-language-auto = Automatic
 # $zone is a time zone, such as Europe/Paris.
 app-reminder-time = Time ({ $zone })
 app-reminder-usual = When I usually play

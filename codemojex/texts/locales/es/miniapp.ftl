@@ -1,7 +1,5 @@
 ### La Mini App. Estos mensajes son texto plano, no HTML. La página les da formato por sí misma, así que solo pueden
-### contener texto y variables, y como mucho un selector sobre $n.
-
-## La barra superior y los menús
+### La barra superior y los menús
 
 app-title-solo = Nivel { $level }
 app-title-challenge = Duelo
@@ -38,6 +36,7 @@ app-group-about = Todo el grupo juega con el mismo código y ve todos los intent
 app-change-level = Cambiar nivel
 app-level = Nivel
 app-level-size = { $places } de { $keys } emojis
+app-more = Más
 app-theme = Emojis
 app-mode = Modo
 app-play-in-chat = Jugar en el chat
@@ -194,6 +193,7 @@ app-days-won =
 app-friends-all = Todos tus amigos
 app-friends-none-title = ¿Podrán ganarte tus amigos?
 app-friends-none = Comparte el reto diario y descubre quién lo descifra cada día en menos intentos.
+app-friends-notify = Avisarme cuando jueguen
 app-friends-invite = Invitar amigos
 app-friends-received = Solicitudes de amistad
 app-friends-suggestions = Has jugado con
@@ -259,7 +259,8 @@ app-streak-days =
 app-play = Jugar
 app-play-again = Otra partida
 app-play-more = Jugar otra
-app-next-level = Siguiente nivel: { $level }
+app-next-level = Subir a { $level }
+app-easier-level = Bajar a { $level }
 app-share = Compartir
 app-challenge = Desafiar
 app-other-game = Tienes una partida en curso.
@@ -316,7 +317,7 @@ app-skill = Habilidad
 app-luck = Suerte
 app-stats = Estadísticas
 app-stats-played = Partidas
-app-stats-cracked = Ganadas
+app-stats-cracked = Descifrados
 app-stats-streak = Racha
 app-stats-best = récord: { $best }
 app-stats-distribution = Intentos por victoria
@@ -339,27 +340,9 @@ app-day-cracked = descifrado
 app-day-frozen = racha a salvo
 app-day-skipped = sin jugar
 
-## La clasificación. Los cinco periodos comparten una o dos líneas, así que deben ser cortos.
-
-app-leaderboard = Clasificación
-app-period = Periodo
-app-period-today = Hoy
-app-period-week = Semana
-app-period-month = Mes
-app-period-last = Mes pasado
-app-period-all = Total
-app-points = Puntos
-app-points-none = Aún nadie tiene puntos. ¡Estrena la tabla!
-app-ratings-none = Aún nadie tiene rating.
-app-anonymous = De incógnito
-app-show-name = Mostrar mi nombre
-app-show-name-about = Si no lo activas, aquí apareces de incógnito para los demás.
-
 ## Ajustes
 
 app-settings = Ajustes
-app-language = Idioma
-app-language-auto = Automático
 app-reminder-time = Hora ({ $zone })
 app-reminder-usual = Cuando suelo jugar
 

@@ -1,7 +1,5 @@
 ### The Mini App. These messages are plain text, not HTML. The page formats them itself, so a message may contain
-### only text and variables, optionally inside one selector on $n.
-
-## The top bar and menus
+### The top bar and menus
 
 app-title-solo = Nível { $level }
 app-title-challenge = Desafio
@@ -38,6 +36,7 @@ app-group-about = Todo mundo tenta o mesmo código e vê todos os palpites. Venc
 app-change-level = Mudar nível
 app-level = Nível
 app-level-size = { $places } de { $keys } emojis
+app-more = Mais
 app-theme = Emojis
 app-mode = Modo
 app-play-in-chat = Jogar no chat
@@ -195,6 +194,7 @@ app-days-won =
 app-friends-all = Todos os amigos
 app-friends-none-title = Seus amigos ganham de você?
 app-friends-none = Compartilhe o enigma e veja, a cada dia, quem decifra com menos palpites.
+app-friends-notify = Avisar quando jogarem
 app-friends-invite = Convidar amigos
 app-friends-received = Pedidos de amizade
 app-friends-suggestions = Você já jogou com
@@ -261,7 +261,8 @@ app-streak-days =
 app-play = Jogar
 app-play-again = Jogar de novo
 app-play-more = Jogar outra
-app-next-level = Próximo nível: { $level }
+app-next-level = Subir para { $level }
+app-easier-level = Voltar ao { $level }
 app-share = Compartilhar
 app-challenge = Desafiar alguém
 app-other-game = Você tem uma partida em andamento.
@@ -342,27 +343,9 @@ app-day-cracked = decifrou
 app-day-frozen = sequência salva
 app-day-skipped = não jogou
 
-## The leaderboard. The five periods share one or two lines, so keep them short.
-
-app-leaderboard = Ranking
-app-period = Período
-app-period-today = Hoje
-app-period-week = Semana
-app-period-month = Mês
-app-period-last = Mês passado
-app-period-all = Geral
-app-points = Pontos
-app-points-none = Ninguém pontuou ainda. Saia na frente!
-app-ratings-none = Ninguém tem rating ainda.
-app-anonymous = Anônimo
-app-show-name = Mostrar meu nome
-app-show-name-about = Com isto desativado, os outros veem “Anônimo” no lugar do seu nome.
-
 ## Settings
 
 app-settings = Ajustes
-app-language = Idioma
-app-language-auto = Automático
 # $zone is a time zone, such as Europe/Paris.
 app-reminder-time = Horário ({ $zone })
 app-reminder-usual = Quando costumo jogar

@@ -1,7 +1,5 @@
 ### Мини-приложение. Это простой текст, не HTML. Страница форматирует сообщения сама, поэтому в них допустимы
-### только текст и переменные, при необходимости внутри одного селектора по $n.
-
-## Верхняя панель и меню
+### Верхняя панель и меню
 
 app-title-solo = Уровень: { $level }
 app-title-challenge = Вызов
@@ -39,6 +37,7 @@ app-group-about = Код один на всех, и все попытки на �
 app-change-level = Выбор уровня
 app-level = Уровень
 app-level-size = { $places } из { $keys } эмодзи
+app-more = Ещё
 app-theme = Эмодзи
 app-mode = Режим
 app-play-in-chat = Играть в чате
@@ -199,6 +198,7 @@ app-days-won =
 app-friends-all = Все друзья
 app-friends-none-title = А друзья смогут лучше?
 app-friends-none = Поделись загадкой дня и узнавай, кому хватило меньше попыток.
+app-friends-notify = Сообщить, когда сыграют
 app-friends-invite = Позвать друзей
 app-friends-received = Заявки в друзья
 app-friends-suggestions = Вы играли вместе
@@ -270,6 +270,7 @@ app-play = Играть
 app-play-again = Играть ещё
 app-play-more = Сыграть ещё
 app-next-level = Дальше: { $level }
+app-easier-level = Попроще: { $level }
 app-share = Поделиться
 app-challenge = Бросить вызов
 app-other-game = У тебя есть начатая игра.
@@ -316,7 +317,7 @@ app-player-count =
        *[many] { $players } игроков
     }
 app-daily-next = до новой загадки
-app-daily-play-new = Открыть новую загадку
+app-daily-play-new = Сыграть загадку дня
 app-remind = Напоминать каждый день
 app-reminder-needs-access = Чтобы получать напоминания, разреши боту писать тебе.
 app-review = Разбор
@@ -330,10 +331,10 @@ app-skill = Мастерство
 app-luck = Удача
 app-stats = Статистика
 app-stats-played = Сыграно
-app-stats-cracked = Побед
+app-stats-cracked = Разгадано
 app-stats-streak = Серия
 app-stats-best = рекорд: { $best }
-app-stats-distribution = Попыток до победы
+app-stats-distribution = Попыток до разгадки
 app-stats-empty = Разгадай код, и здесь появится график.
 app-game-count =
     { $n ->
@@ -355,27 +356,9 @@ app-day-cracked = разгадано
 app-day-frozen = серия сохранена
 app-day-skipped = пропущено
 
-## Таблица лидеров
-
-app-leaderboard = Таблица лидеров
-app-period = Период
-app-period-today = Сегодня
-app-period-week = Неделя
-app-period-month = Месяц
-app-period-last = Прошлый месяц
-app-period-all = Всё время
-app-points = Очки
-app-points-none = Очков пока ни у кого нет. Открой счёт!
-app-ratings-none = Рейтинга пока ни у кого нет.
-app-anonymous = Аноним
-app-show-name = Показывать моё имя
-app-show-name-about = Пока это выключено, для других игроков ты здесь Аноним.
-
 ## Настройки
 
 app-settings = Настройки
-app-language = Язык
-app-language-auto = Авто
 app-reminder-time = Время ({ $zone })
 app-reminder-usual = Когда обычно играю
 
