@@ -108,7 +108,7 @@ async def _longest_message(chat: TrialChat) -> str | None:
 def _board_keys(chat: TrialChat) -> dict[str, list[list[dict[str, str]]]]:
     symbols = keyboard()
     keys = key_rows(_UNUSED_GAME_ID, symbols, 1, used=symbols.chars[:1], complete=True)
-    links = menu([("Share", share_url("🟩🟨⬜", bot_link(chat.bot)))])
+    links = menu([("Share", share_url("🟢🔶⚪", bot_link(chat.bot)))])
     return {"inline_keyboard": [*keys["inline_keyboard"], *links["inline_keyboard"]]}
 
 
