@@ -45,7 +45,7 @@ async def play_alone(crowd: Crowd) -> None:
     await ada.tap(r"g:\d+:hint:.+")
     await ada.say("/coach yes")
     await ada.win()
-    await ada.tap(r"/coach.*")
+    await ada.say("/coach")
     await ada.say("/privacy export")
     await ada.sees("a file", lambda message: "document" in message.raw)
 
