@@ -92,7 +92,7 @@ app-lock-empty = Primero pon un emoji en ese lugar.
 
 ## Consejos de la primera partida
 
-app-tip-begin = Escondí un código de { $n } emojis distintos. Toca { $n } para hacer tu primer intento.
+app-tip-begin = Escondí un código de { $n } emojis distintos. Elige { $n } para hacer tu primer intento.
 app-tip-submit = ¡Muy bien! Toca Enviar para ver cuánto te acercas.
 app-tip-marks = { $exact } en su lugar, { $misplaced } en otro lugar. Pero ¿cuáles? ¡Prueba otra vez!
 app-tip-none = Ninguno de esos está en el código. ¡Eso descarta mucho!

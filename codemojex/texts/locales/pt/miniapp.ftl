@@ -332,8 +332,8 @@ app-game-count =
     }
 app-rating-pending =
     { $n ->
-        [1] Falta { $n } partida valendo rating para o seu aparecer.
-       *[other] Faltam { $n } partidas valendo rating para o seu aparecer.
+        [1] Falta { $n } partida ranqueada para ver seu rating.
+       *[other] Faltam { $n } partidas ranqueadas para ver seu rating.
     }
 
 ## The streak calendar

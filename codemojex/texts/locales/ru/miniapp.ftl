@@ -175,7 +175,7 @@ app-rival-next = { $name } получит этот код после тебя
 ## Загадка дня с друзьями
 
 app-friends = Друзья
-app-compare = Сравнивать: { $name }
+app-compare = { $name }: сравним итоги?
 app-compare-short = Сравнить
 app-compare-about = Вы увидите имена и число попыток в загадке дня, но не сами попытки.
 app-friend-added = Теперь ты и { $name } сравниваете результаты!
