@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_ENQUEUE = "Task.enqueue"
+_ENQUEUE, _APP_ENQUEUE = "Task.enqueue", "AppSender.aenqueue"
 _BEST_EFFORT_CALLS = ("HeldJob.progress", "HeldJob.log")
 
 
@@ -72,7 +72,9 @@ def _coroutine_names() -> frozenset[str]:
         for owner in (*queue_classes, Connector, HeldJob, TaskHandle)
         for _, method in inspect.getmembers(owner, inspect.iscoroutinefunction)
     )
-    return frozenset({_ENQUEUE, *(function.__qualname__ for function in (*methods, jobs.send_until_landed))})
+    return frozenset(
+        {_ENQUEUE, _APP_ENQUEUE, *(function.__qualname__ for function in (*methods, jobs.send_until_landed))}
+    )
 
 
 def watched(send: Callable[[], Awaitable[T]], payload: str) -> Coroutine[Any, Any, T]:
@@ -97,7 +99,7 @@ def _log_dropped(payload: str) -> None:
         "task %s was not enqueued: with an async queue, enqueue() returns a coroutine, and nothing ran it. "
         "Await it in an async function, or declare the task with emq.App, whose enqueue() works in any thread",
         task_name(payload.encode()),
-        extra={"event_key": "emq.tasks.call_dropped"},
+        extra={"event_key": "emq.tasks.enqueue_dropped"},
     )
 
 

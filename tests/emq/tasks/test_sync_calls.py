@@ -22,7 +22,12 @@ pytestmark = pytest.mark.usefixtures("recwarn")  # it keeps Python's own warning
 async def ship() -> None: ...
 
 
+@emq.App().task
+def notify() -> None: ...
+
+
 MISTAKES = [
+    ("aenqueue", lambda job: notify.aenqueue()),
     ("enqueue", lambda job: ship.enqueue(job.source)),
     ("enqueue", lambda job: ship.using(delay=1).enqueue(job.state)),
     ("enqueue_many", lambda job: job.source.conn.queue("other").enqueue_many([ship.job()])),
