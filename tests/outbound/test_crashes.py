@@ -8,12 +8,13 @@ from collections.abc import Sequence
 
 import pytest
 
+from codemojex.concurrency.retry import database_backoff
 from codemojex.outbound.claims import ClaimedMessage
 from codemojex.outbound.limits.bot_budget import BotBudget
 from codemojex.outbound.limits.throttle import Throttle
 from codemojex.outbound.messages import Expired
 from codemojex.outbound.next_message import ChatSelection, MessageGroup
-from codemojex.outbound.outage import Outage
+from codemojex.outbound.outage import Outage, send_backoff
 from codemojex.outbound.send import MessageSender, deliver
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.outbox.priority import Priority
@@ -111,8 +112,8 @@ async def test_stalled_sender_does_not_send_after_its_claim_expires(harness: Har
     sender = MessageSender(
         harness.bot,
         slow,
-        Outage("Telegram"),
-        Outage("the database"),
+        Outage("Telegram", send_backoff(OPTIONS.rng)),
+        Outage("the database", database_backoff()),
         harness.clock,
         OPTIONS.send_timeout_s,
         throttle,

@@ -235,7 +235,7 @@ def test_send_backoff_doubles_up_to_a_minute() -> None:
 
 
 def test_concurrent_failures_extend_the_backoff_once() -> None:
-    outage = Outage("Telegram", max_jitter)
+    outage = Outage("Telegram", send_backoff(max_jitter))
 
     for _ in range(5):
         outage.failed(0.0, "ConnectError")

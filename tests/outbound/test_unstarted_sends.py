@@ -290,7 +290,7 @@ async def test_a_reread_during_a_database_outage_waits_for_the_backoff(
         notifier.reread()
         await until(lambda: len(timeouts_s) > 1)
 
-    assert timeouts_s == [1.0, 1.0]
+    assert timeouts_s == [0.5, 0.5]
 
 
 async def test_stopping_releases_a_claim_whose_commit_was_uncertain(harness: Harness) -> None:

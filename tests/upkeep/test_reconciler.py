@@ -23,6 +23,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment, schema
 from codemojex.store.engine import Store
 from codemojex.testing import queues
+from codemojex.upkeep.daily_check.inspection import known_audit
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from emq.keys import Keyspace
@@ -269,13 +270,17 @@ DAMAGE: dict[str, tuple[Callable[[Harness], Awaitable[None]], set[str]]] = {
 }
 
 
-async def test_audit_without_damage_passes_and_only_saves_a_checkpoint(harness: Harness) -> None:
+async def test_audit_without_damage_passes_and_only_saves_a_checkpoint_and_its_result(
+    harness: Harness,
+) -> None:
     await harness.save_checkpoint(CHECKPOINT)
     expected = await harness.snapshot()
     await harness.save_checkpoint(None)
 
     assert await harness.audit() == set()
 
+    assert (await harness.store.read(known_audit)).violations == {}
+    await harness.execute(schema.monitor_state.delete())
     assert await harness.snapshot() == expected
 
 
