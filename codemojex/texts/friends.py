@@ -216,7 +216,8 @@ def _result_row(language: Language, row: FriendResult) -> Html:
 
 def _short_result(language: Language, row: FriendResult) -> str:
     if row.progress is Progress.CRACKED:
-        return f"{row.guesses}{'💡' * row.hints}{f' {_CROWN}' if row.is_leading else ''}"
+        hints = f"+{row.hints}💡" if row.hints else ""  # each counts as a guess
+        return f"{row.guesses}{hints}{f' {_CROWN}' if row.is_leading else ''}"
     return (
         _PROGRESS_ICONS[row.progress] if row.progress is Progress.MISSED else language.say("friend-playing")
     )

@@ -73,7 +73,7 @@ coach-against = It didn't fit the result of guess { $number }.
 coach-against-hint = The guess didn't fit the hint about { $symbol }.
 coach-fitted = It fit everything you knew.
 coach-useful = It was still a useful test.
-coach-best = { $symbols } was a stronger guess, and it could have won.
+coach-best = { $symbols } was a stronger guess, and it fit every result so far.
 coach-best-only = Only { $symbols } still fit.
 # $symbols is a guess that could not be the code. It leaves $n possible codes on average.
 coach-probe =

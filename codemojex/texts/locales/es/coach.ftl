@@ -73,7 +73,7 @@ coach-against = No encajaba con el resultado del intento { $number }.
 coach-against-hint = El intento no encajaba con la pista sobre { $symbol }.
 coach-fitted = El intento encajaba con todo lo que sabías.
 coach-useful = Aun así, fue una prueba útil.
-coach-best = { $symbols } era un intento mejor, y podía ganar.
+coach-best = { $symbols } era un intento mejor, y encajaba con todos los resultados.
 coach-best-only = Solo encajaba { $symbols }.
 coach-probe =
     { $n ->

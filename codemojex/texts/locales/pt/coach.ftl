@@ -73,7 +73,7 @@ coach-against = Não batia com o resultado do palpite { $number }.
 coach-against-hint = O palpite não batia com a dica sobre { $symbol }.
 coach-fitted = O palpite batia com tudo o que você sabia.
 coach-useful = Mesmo assim, foi um teste útil.
-coach-best = { $symbols } era um palpite mais forte e podia ter vencido.
+coach-best = { $symbols } era um palpite mais forte e batia com todos os resultados.
 coach-best-only = Só restava { $symbols }.
 # $symbols is a guess that could not be the code. It leaves $n possible codes on average.
 coach-probe =
