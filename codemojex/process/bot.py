@@ -187,7 +187,8 @@ def _daily_parts(app: App, bot_id: int) -> list[Part]:
     if app.overrides.simulated:
         return []
     check = DailyCheck(app.store, partial(inspect_in_child, settings.store_url, database_file), app.clock)
-    parts = [Part("daily check", check.run, check.stop)]
+    # The check runs in another process, which would judge the data by another time than a test's clock.
+    parts = [Part("daily check", check.run, check.stop)] if app.overrides.clock is None else []
     if settings.backup_folder is None:
         return parts
     may_span_machines = database_file is None and settings.redis_url is not None

@@ -102,7 +102,9 @@ async def test_only_a_real_bot_with_a_backup_folder_takes_backups(deployment, tm
         values = {name.lower(): value for name, value in deployment.environment.items()}
         async with AsyncExitStack() as stack:
             _, parts = await open_parts(stack, Settings(None, **values | options), roles, overrides)
-        return "backups" in [part.name for part in parts]
+        names = [part.name for part in parts]
+        assert ("daily check" in names) == (roles.bot and not overrides.simulated)
+        return "backups" in names
 
     assert await has_part(Roles(bot=True), Overrides(), backup_dir=tmp_path)
     assert not await has_part(Roles(bot=True), Overrides())
