@@ -102,7 +102,7 @@ async def test_dispatcher_frees_capacity_when_leases_expire_before_dispatch():
 
     options = emq.WorkerOptions(concurrency=1)
     records, policies = LocalRecords(None, None), Policies(options, work)
-    dispatcher = Dispatcher(work, 10, _ExpiredKeeper(), _IdleCompleter(), options, records, policies)
+    dispatcher = Dispatcher(work, 10, _ExpiredKeeper(), None, _IdleCompleter(), options, records, policies)
     claims = [emq.Claim(emq.mint("JOB"), b"{}", 1, None, 0) for _ in range(3)]
 
     dispatcher.dispatch(claims, time.monotonic())

@@ -81,6 +81,17 @@ def test_standalone_emq_needs_only_redis_and_hiredis(machine, archive, request, 
     # redis-py needs async-timeout before Python 3.11.3.
     assert machine.distributions() - {"async_timeout"} == {"emq", "hiredis", "redis"}
     output = machine.run(machine.script("python"), "-W", "error", "-c", program)
-    assert output.endswith("completed completed completed\n")
+    assert output == "pending\nenqueued enqueued\nduplicate duplicate\n"
+    work = (
+        "import asyncio, emq, letters\n"
+        "async def work():\n"
+        "    async with emq.connect(letters.app.url) as conn:\n"
+        "        worker = emq.Worker(conn.queue(letters.send.queue_name), emq.tasks(letters.app))\n"
+        "        await worker.run(until_empty=True)\n"
+        "        print(worker.stats.completed)\n"
+        "asyncio.run(work())"
+    )
+    (machine.folder / "letters.py").write_text(program)
+    assert machine.run(machine.script("python"), "-W", "error", "-c", work) == "3\n"
     error = machine.run(machine.script("emq"), "stats", queue, status=1)
     assert re.fullmatch(r"emq: .+: pip install typer rich\n", error)

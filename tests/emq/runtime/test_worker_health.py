@@ -28,14 +28,15 @@ def stuck_soon(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.slow
 async def test_a_worker_is_stuck_only_while_a_timed_out_thread_runs(jobs: emq.Queue) -> None:
     long, cancelled, hung = await enqueued(jobs, 3)
-    ends = {id: threading.Event() for id in (long, cancelled, hung)}
+    ends, started = {id: threading.Event() for id in (long, cancelled, hung)}, set()
 
     async def handle(job: emq.HeldJob) -> None:
+        started.add(job.id)
         await asyncio.to_thread(ends[job.id].wait, 90)
 
     options = emq.WorkerOptions(timeout_ms=lambda claim: 50 if claim.id == hung else None, max_attempts=1)
     async with running(emq.Worker(jobs, handle, options=options)) as worker:
-        await until(lambda: worker.stats.claimed == 3)
+        await until(lambda: len(started) == 3)
         await jobs.cancel(cancelled)
         await until(lambda: worker.stats.overdue == 2)
         await until(lambda: worker.stuck == Stuck.HANDLER)

@@ -190,6 +190,8 @@ async def test_an_open_page_survives_upgrades_with_its_draft(
             patch.setattr(site, "STATIC_DIR", released)
             server.site = site.Site(gateway.url)
     app = await visitor.opens()
+    # These releases define their receiver too late for Android's first call.
+    visitor.phone.faults[:] = [fault for fault in visitor.phone.faults if "(reading 'WebView')" not in fault]
     await app.composes(FAR[:2])
     server.site = current_site
     gateway.restart()
