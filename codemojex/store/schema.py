@@ -485,7 +485,9 @@ friendships = Table(
     Column("known_first_name", Text),  # null in a row that version 0.3.0 wrote during an upgrade
     Column("known_last_name", Text),
     Column("joined_day", String(10)),  # the day on which the player accepted the other's link
-    Column("unreported_day", String(10)),  # the other has yet to be told what the player did on this day
+    Column(
+        "unreported_day", String(10)
+    ),  # the day of the player's activity that is not yet reported to the friend
     Index(None, "friend_id", "agreed", "decided_at"),
 )
 

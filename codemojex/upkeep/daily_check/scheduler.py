@@ -71,7 +71,7 @@ class DailyCheck:
             )
 
     async def check(self) -> bool:
-        """Run the check now, and return whether it came to its end."""
+        """Run the check now, and return whether it completed."""
         try:
             await self._inspect()
         except (child.WorkFailed, OSError) as error:
