@@ -1,6 +1,7 @@
 """Blocking access to queues, for Django, Flask and scripts. It works with threads, forks and gevent.
 
-Each method runs the `emq.Queue` method of the same name on an event loop in a background thread.
+Each method runs the `emq.Queue` method of the same name on an event loop in a background thread. Enqueueing one job
+usually bypasses that thread; see `emq.connection.direct`.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ import weakref
 from _thread import RLock  # gevent does not patch this lock, so code that holds it must not yield
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from types import TracebackType
-from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar
+from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar, cast
 
 from .backoff import until_reached
 from .connection.connector import REMEMBER_MS, Connector, connect, log
@@ -71,8 +72,9 @@ class Producer:
 
     def queue(self, name: str) -> Queue:
         """Return the queue with this name. This does not connect."""
-        # Reusing the async queue lets all callers that wait for results share one subscription.
-        return Queue(self, name, functools.lru_cache(maxsize=1)(lambda conn: conn.queue(name)))
+        # Reusing the async queue lets all callers that wait for results share one subscription. There is one for
+        # the loop's connector, and one for the direct connector.
+        return Queue(self, name, functools.lru_cache(maxsize=2)(lambda conn: conn.queue(name)))
 
     def close(self) -> None:
         """Close the connection permanently. Closing again has no effect."""
@@ -124,6 +126,16 @@ class _Blocking(Generic[Target]):
         thread = self._producer.line()
         return thread.run(self._run(thread, operation))
 
+    def _enqueue(self, operation: Callable[[Target], Coroutine[Any, Any, T]]) -> T:
+        """Like `call`, for an operation that only enqueues one job, and can therefore run in this thread."""
+        if (direct := self._producer.line().direct) is None:
+            return self.call(operation)
+        try:
+            operation(self._resolve(cast("Connector", direct))).send(None)
+        except StopIteration as finished:
+            return cast("T", finished.value)
+        raise AssertionError("a coroutine on a direct connector never suspends")
+
     async def acall(self, operation: Callable[[Target], Awaitable[T]]) -> T:
         """Like `call`, but await it on any event loop."""
         thread = self._producer.line()
@@ -168,6 +180,18 @@ def _blocking(
     return call
 
 
+def _enqueueing(
+    method: Callable[Concatenate[Target, P], Coroutine[Any, Any, T]],
+) -> Callable[Concatenate[_Blocking[Target], P], T]:
+    """Return the blocking form of an async method that enqueues one job."""
+
+    @functools.wraps(method)
+    def call(self: _Blocking[Target], /, *args: P.args, **kwargs: P.kwargs) -> T:
+        return self._enqueue(lambda target: method(target, *args, **kwargs))
+
+    return call
+
+
 def _materialize(value: object) -> object:
     """Read a lazy iterable in the caller's thread. A generator over a QuerySet must not run on the event loop."""
     return list(value) if isinstance(value, Iterable) and not isinstance(value, Sequence | Mapping) else value
@@ -176,10 +200,10 @@ def _materialize(value: object) -> object:
 class Lanes(_BlockingEnqueuer[lanes.Lanes, lanes.Item]):
     """The lanes of a queue; see `Queue.lanes`."""
 
-    enqueue: Final = _blocking(lanes.Lanes.enqueue)
+    enqueue: Final = _enqueueing(lanes.Lanes.enqueue)
     enqueue_many: Final = _blocking(lanes.Lanes.enqueue_many)
-    enqueue_in: Final = _blocking(lanes.Lanes.enqueue_in)
-    enqueue_at: Final = _blocking(lanes.Lanes.enqueue_at)
+    enqueue_in: Final = _enqueueing(lanes.Lanes.enqueue_in)
+    enqueue_at: Final = _enqueueing(lanes.Lanes.enqueue_at)
 
 
 class Flows(_BlockingEnqueuer[flows.Flows, flows.Flow]):
@@ -201,10 +225,10 @@ class Repeats(_Blocking[repeats.Repeats]):
 class Queue(_BlockingEnqueuer[jobs.Queue, tuple[str, str | bytes]]):
     """A queue whose methods block; see `Producer.queue`."""
 
-    enqueue: Final = _blocking(jobs.Queue.enqueue)
+    enqueue: Final = _enqueueing(jobs.Queue.enqueue)
     enqueue_many: Final = _blocking(jobs.Queue.enqueue_many)
-    enqueue_in: Final = _blocking(jobs.Queue.enqueue_in)
-    enqueue_at: Final = _blocking(jobs.Queue.enqueue_at)
+    enqueue_in: Final = _enqueueing(jobs.Queue.enqueue_in)
+    enqueue_at: Final = _enqueueing(jobs.Queue.enqueue_at)
     result: Final = _blocking(jobs.Queue.result)
     cancel: Final = _blocking(jobs.Queue.cancel)
     counts: Final = _blocking(jobs.Queue.counts)

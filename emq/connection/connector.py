@@ -31,7 +31,10 @@ from .subscription import Subscription, subscribe
 from .urls import parse_url
 
 if TYPE_CHECKING:
+    import socket
+
     from ..queue.jobs import Queue
+    from .server import Server
     from .topology import Topology
 
 P = ParamSpec("P")
@@ -487,6 +490,17 @@ class Connector:
             self._topology, slot(keys[0]), frames, _load_command(script), self._timeout_s
         ).run()
         return checked(reply)
+
+    async def _lend_socket(self, key: str) -> tuple[Server, socket.socket] | None:
+        """Give up an idle connection to the server of ``key``. It counts against the limit until `_end_loan`."""
+        server = await self._topology.server(slot(key))
+        if self._connection_slots.locked() or (sock := await server.detach_idle()) is None:
+            return None
+        await self._connection_slots.acquire()
+        return server, sock
+
+    def _end_loan(self) -> None:
+        self._connection_slots.release()
 
     def _delivery(
         self, frames: Frames, slot: int, script: Script | None, migration_timeout_s: float = math.inf

@@ -282,3 +282,8 @@ def _is_readonly_error(reply: Reply) -> bool:
     if type(reply) is list:
         return ServerError in map(type, reply) and any(map(_is_readonly_error, reply))
     return type(reply) is ServerError and reply.code == "READONLY"
+
+
+def has_error(reply: Reply) -> bool:
+    """Return whether this reply, or any reply nested in it, is an error."""
+    return any(map(has_error, reply)) if type(reply) is list else type(reply) is ServerError

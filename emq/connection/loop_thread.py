@@ -17,11 +17,14 @@ from ..clock import unfrozen
 from ..errors import Closed, EmqError, Uncertain
 from . import greenlets
 from .connector import Connector
+from .direct import INTERRUPTED_MESSAGE, DirectConnector
 
 T = TypeVar("T")
 
 CLOSED_MESSAGE = "this producer is closed; make another one"
 
+
+_get_ident = greenlets.get_original("_thread", "get_ident")
 
 _running_threads: set[LoopThread] = set()
 
@@ -45,6 +48,7 @@ class LoopThread:
         self._connect = connect
         self._connect_lock = asyncio.Lock()
         self._conn: Connector | None = None
+        self._direct: DirectConnector | None = None
         self._lock = RLock()
         self._closing = False
         self._close_requested = asyncio.Event()
@@ -61,8 +65,15 @@ class LoopThread:
     async def conn(self) -> Connector:
         """Return the connector, opening it if necessary."""
         async with self._connect_lock:
-            self._conn = self._conn or await self._connect()
+            if self._conn is None:
+                self._conn = await self._connect()
+                self._direct = DirectConnector(self._conn, self)
             return self._conn
+
+    @property
+    def direct(self) -> DirectConnector | None:
+        """The connector for enqueueing in the calling thread, if one is open and that thread may block on a socket."""
+        return None if greenlets.is_patched() or self._is_own_thread() else self._direct
 
     def run(self, work: Coroutine[Any, Any, T]) -> T:
         """Run ``work`` and return its result. If the caller is interrupted, ``work`` is cancelled.
@@ -106,23 +117,23 @@ class LoopThread:
 
         def result() -> T:
             if tasks[0].cancelled():
-                raise Uncertain("the producer was closed before the reply arrived; retry with a new producer")
+                raise Uncertain(INTERRUPTED_MESSAGE)
             return tasks[0].result()
 
-        if not self._call_soon(start):
+        if not self.call_soon(start):
             work.close()
             raise Closed(CLOSED_MESSAGE)
         try:
             yield result
         except BaseException:
-            self._call_soon(lambda: tasks[0].cancel())
+            self.call_soon(lambda: tasks[0].cancel())
             raise
 
     def leave(self) -> None:
         """Start closing without waiting. The garbage collector may call this on any thread, including the loop's
         own."""
         with self._lock:
-            self._call_soon(self._close_requested.set)
+            self.call_soon(self._close_requested.set)
             self._closing = True
 
     def close(self) -> None:
@@ -136,12 +147,9 @@ class LoopThread:
         exit_signal.wait()
 
     def _is_own_thread(self) -> bool:
-        try:
-            return asyncio.get_running_loop() is self._loop
-        except RuntimeError:
-            return False
+        return _get_ident() == self._ident
 
-    def _call_soon(self, callback: Callable[[], object]) -> bool:
+    def call_soon(self, callback: Callable[[], object]) -> bool:
         """Schedule a callback and return true. Once closing has begun, schedule nothing and return false."""
         with self._lock:
             if not self._closing:
@@ -150,7 +158,7 @@ class LoopThread:
 
     def _main(self, startup_lock: threading.Lock, errors: list[Exception]) -> None:
         try:
-            self._loop = _Loop()
+            self._loop, self._ident = _Loop(), _get_ident()
             _running_threads.add(self)
         except Exception as error:  # no file descriptors are left, for example
             errors.append(error)
@@ -162,6 +170,7 @@ class LoopThread:
                 self._loop.run_until_complete(self._serve())
         finally:
             self._loop.close()
+            self._ident = 0  # another thread may get the same id
             greenlets.destroy_hub()
             _running_threads.discard(self)
             with self._lock:
@@ -171,6 +180,8 @@ class LoopThread:
 
     async def _serve(self) -> None:
         await self._close_requested.wait()
+        if self._direct is not None:
+            self._direct.close()
         other_tasks = asyncio.all_tasks() - {asyncio.current_task()}
         for task in other_tasks:
             task.cancel()

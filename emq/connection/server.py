@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import socket
 from collections.abc import Iterator
 from typing import Any
 
@@ -102,6 +103,17 @@ class Server:
             await self._drop(wire.connection)
         else:
             self._idle.append(wire)
+
+    async def detach_idle(self) -> socket.socket | None:
+        """Remove an idle connection from the pool, and return its socket. The connection must not use TLS."""
+        if (wire := await self._take_idle()) is None:
+            return None
+        try:
+            return wire.duplicate_socket()
+        except OSError:  # no file descriptors are left
+            return None
+        finally:
+            await self._drop(wire.connection)
 
     async def close_idle(self) -> None:
         """Close the idle connections, because this address may no longer be the primary."""

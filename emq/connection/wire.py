@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import select
+import socket
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
@@ -105,6 +106,11 @@ class Wire(asyncio.Protocol):
             self._replies_future, self._replies = None, []
             if self._timer is not None:
                 self._timer.cancel()
+
+    def duplicate_socket(self) -> socket.socket:
+        """Return a socket that keeps the connection open after this wire is closed."""
+        duplicate: socket.socket = self._transport.get_extra_info("socket").dup()
+        return duplicate
 
     def abort(self) -> None:
         """Close the connection immediately, discarding unsent data."""

@@ -86,7 +86,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         payload = with_trace(adapt(find(task.module_path)).payload(call))
         options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
         queue = _producer(self.active_url).queue(task.queue_name)
-        job_id, _ = queue.call(lambda queue: options.send_with_retry(queue, payload))
+        job_id, _ = queue._enqueue(lambda queue: options.send_with_retry(queue, payload))
         result = build_result(task, job_id, records.Record(task.module_path, call))
         signals.task_enqueued.send(type(self), task_result=result)
         return result

@@ -10,8 +10,18 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overload
 
 from ..backoff import Outage
+from ..connection.resp import pack_script
 from ..durations import Duration, Milliseconds, as_ms, as_seconds
-from ..errors import Closed, EmptyPipeline, Gone, NotSent, ServerRefused, Uncertain, reason_of
+from ..errors import (
+    Closed,
+    EmptyPipeline,
+    Gone,
+    MalformedPayload,
+    NotSent,
+    ServerRefused,
+    Uncertain,
+    reason_of,
+)
 from ..ids import is_valid, mint
 from ..results import Admission, Claim, Counts, KeyVerdict, Refused, Verdict
 from ..scripts import script
@@ -20,6 +30,7 @@ from .events import Events
 from .flow_outbox import finish_cancellations
 from .lanes import Lanes
 from .validation import (
+    encode_payload,
     encode_payloads,
     incomplete_item_error,
     item_shape_error,
@@ -169,14 +180,29 @@ class Queue(QueueBase):
         if payload is None and (isinstance(id, tuple) or not (is_keyed or is_valid(id, "JOB"))):
             raise incomplete_item_error(id)
         if not is_keyed:
-            (verdict,) = await self.enqueue_many([(id, payload)])
-            return raise_if_refused(id, verdict)
+            return raise_if_refused(id, await self._enqueue_one(id, payload))
         if payload is None:
             id, payload = mint("JOB"), id
         verdicts = refuse_invalid_ids([id])
         (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms)
         raise_if_refused(id, answer.verdict)
         return answer
+
+    async def _enqueue_one(self, id: str, payload: str | bytes) -> Verdict:
+        """Enqueue a valid job without the bookkeeping of a batch, which takes as long as the rest of the call."""
+        try:
+            body = encode_payload(payload)
+        except MalformedPayload:
+            body = None
+        if body is None or not is_valid(id, "JOB"):
+            return (await self.enqueue_many([(id, payload)]))[0]  # which words the refusal
+        k, lua_script = self._keys, script("enqueue")
+        frame = pack_script(lua_script.sha, (k.pending, k.base), (id, body))
+        try:
+            (reply,) = await self._conn.flush_frames(lua_script, k.base, (frame,))
+        except Uncertain as error:
+            raise Uncertain(error.cause, verdicts=[None], replies=[None]) from error
+        return read_verdict(reply[0] if type(reply) is list else reply)
 
     @overload
     async def enqueue_many(self, pairs: Iterable[tuple[str, str | bytes]]) -> list[Verdict]: ...

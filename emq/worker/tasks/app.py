@@ -46,8 +46,9 @@ class AppSender(Generic[P, R]):
             Uncertain: a reply was lost and one resend failed, so the job may have been enqueued.
         """
         task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
-        id, duplicate = task.queue.call(lambda queue: self._options.send_with_retry(queue, payload))
-        return SyncTaskHandle(task.queue, id, task.decode_result, duplicate)
+        sync_queue = task.queue
+        id, duplicate = sync_queue._enqueue(lambda queue: self._options.send_with_retry(queue, payload))
+        return SyncTaskHandle(sync_queue, id, task.decode_result, duplicate)
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Coroutine
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
@@ -81,20 +81,20 @@ class SendOptions:
 
     async def send_with_retry(self, queue: Queue, payload: str) -> tuple[str, bool]:
         """Like `send`, but if the reply is lost, resend once with the same id."""
-        options = self if self.id else replace(self, id=mint("JOB"))
+        id = self.id or mint("JOB")
         try:
-            return await options.send(queue, payload)
+            return await self.send(queue, payload, id)
         except Uncertain as first_error:
             try:
-                id, duplicate = await options.send(queue, payload)
+                holder_id, duplicate = await self.send(queue, payload, id)
             except EmqError as error:
-                first_error.add_note(f"Resending job {options.id} failed: {error}")
+                first_error.add_note(f"Resending job {id} failed: {error}")
                 raise first_error from error
-        return id, duplicate and id != options.id  # it is no duplicate of its own first send
+        return holder_id, duplicate and holder_id != id  # it is no duplicate of its own first send
 
-    async def send(self, queue: Queue, payload: str) -> tuple[str, bool]:
+    async def send(self, queue: Queue, payload: str, id: str | None = None) -> tuple[str, bool]:
         """Enqueue a payload. Return the id of the job that will run, and whether that job already existed."""
-        id = self.id or mint("JOB")
+        id = id or self.id or mint("JOB")
         target: Any = queue if self.lane is None else queue.lanes
         job = (id, payload) if self.lane is None else (self.lane, id, payload)
         try:
@@ -148,7 +148,7 @@ class Sender(Generic[EnqueueParams, R]):
             payload = with_trace(self._task.payload(*args, **kwargs))
             return watched(lambda: self._enqueue(queue, payload), payload)
         sync_queue, payload = require_sync(queue), with_trace(self._task.payload(*args, **kwargs))
-        id, duplicate = sync_queue.call(lambda queue: self._options.send(queue, payload))
+        id, duplicate = sync_queue._enqueue(lambda queue: self._options.send(queue, payload))
         return SyncTaskHandle(sync_queue, id, self._task.decode_result, duplicate)
 
     async def _enqueue(self, queue: Queue, payload: str) -> TaskHandle[R]:
