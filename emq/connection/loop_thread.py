@@ -24,7 +24,7 @@ T = TypeVar("T")
 CLOSED_MESSAGE = "this producer is closed; make another one"
 
 
-_get_ident = greenlets.get_original("_thread", "get_ident")
+_get_ident: Callable[[], int] = greenlets.get_original("_thread", "get_ident")
 
 _running_threads: set[LoopThread] = set()
 

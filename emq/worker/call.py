@@ -9,36 +9,47 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import repeat
 
-from ..results import Again, Claim, Suspect
-from .completer import Release
+from ..results import Again, Claim
+from .endings import Postponed, Release
 from .job import HeldJob, JobRecords
 from .lease import Lease
 from .lease_keeper import LeaseKeeper
+from .policy import Admitted
 from .slots import Slot
-from .triage import Admitted
 
 
 @dataclass(eq=False, slots=True)
 class Call:
-    """One call of the handler, waiting or running. Times are in seconds of ``time.monotonic()``."""
+    """One call of the handler, from the claim of its jobs to its end. Times are in seconds of ``time.monotonic()``."""
 
+    claim: Claim  # of its first job
     start_by: float
     cancel: Callable[[Slot], None]
     jobs: Sequence[HeldJob] = ()  # empty once the call is over
     slot: Slot | None = None
     started_at: float = 0.0
     timeout_s: float = math.inf
-    blocked_s: float = 0.0  # how long the call has waited for its start mark or for a blocked event loop
+    blocked_s: float = 0.0  # how long the call was held back, or has waited for a blocked event loop
     lost: int = 0
-    has_single_attempt: bool = False
-    may_have_run: bool = False  # its job may have started under an earlier lease that expired
+    needs_mark: bool = False  # it is held back until the server has marked its jobs as started
+    is_trial: bool = False
     timer: asyncio.TimerHandle | None = None
-    override: Again | Release | None = None  # replaces the handler's outcome, as after a timeout
+    override: Again | Postponed | Release | None = None  # replaces the handler's outcome, as after a timeout
 
     @property
     def time_left_s(self) -> float:
         """The time until the call times out."""
         return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
+
+    def set_timer(self, seconds: float, callback: Callable[[Slot], None], slot: Slot) -> None:
+        """Replace the call's timer."""
+        self.cancel_timer()
+        self.timer = asyncio.get_running_loop().call_later(seconds, callback, slot)
+
+    def cancel_timer(self) -> None:
+        """Cancel the call's timer, if it has one."""
+        if self.timer is not None:
+            self.timer.cancel()
 
     def on_lease_lost(self, lease: Lease) -> None:
         """Count a lost lease, and cancel the call once the leases of all its jobs are lost."""
@@ -56,25 +67,20 @@ class CallBuilder:
     records: JobRecords
     cancel: Callable[[Slot], None]
 
-    def build(self, admitted: Admitted, leased_at: float, start_by: float) -> list[Call]:
-        """Return the calls for these jobs, in order."""
-        (claims, limits, timeouts), size = admitted, self.size
-        starts = range(0, len(claims), size)
-        calls = list(map(Call, repeat(start_by, len(starts)), repeat(self.cancel)))
-        owners = calls if size == 1 else [calls[index // size] for index in range(len(claims))]
-        on_lost = [call.on_lease_lost for call in owners]
-        ids, tokens = [claim.id for claim in claims], [claim.token for claim in claims]
-        leases = self.keeper.track_many(zip(ids, tokens, on_lost, strict=True), leased_at)
-        jobs = _held_jobs(claims, limits, leases, self.records)
+    def build(self, admitted: Sequence[Admitted], leased_at: float, start_by: float) -> list[Call]:
+        """Return the calls for one or more jobs, in order."""
+        (claims, limits, timeouts), size = zip(*admitted, strict=True), self.size
+        calls = list(map(Call, claims[::size], repeat(start_by), repeat(self.cancel)))
+        held = [
+            (claim.id, claim.token, calls[index // size].on_lease_lost) for index, claim in enumerate(claims)
+        ]
+        jobs = _held_jobs(claims, limits, self.keeper.track_many(held, leased_at), self.records)
         has_options = min(timeouts) < math.inf or 1 in limits
-        for index, call in zip(starts, calls, strict=True):
+        for index, call in zip(range(0, len(claims), size), calls, strict=True):
             call.jobs = jobs[index : index + size]
             if has_options:
                 call.timeout_s = max(timeouts[index : index + size])
-                call.has_single_attempt = 1 in limits[index : index + size]
-        if size == 1 and max(tokens) > 1:
-            for call, claim in zip(calls, claims, strict=True):
-                call.may_have_run = isinstance(claim, Suspect) and claim.may_have_run
+                call.needs_mark = 1 in limits[index : index + size]
         return calls
 
 

@@ -28,7 +28,7 @@ def has_stuck_handler(dispatcher: Dispatcher, lease_ms: int) -> bool:
     running: it occupies a lane after its job was cancelled, or such handlers occupy every slot.
     """
     cutoff = time.monotonic() - STUCK_AFTER_LEASES * lease_ms / 1000
-    handlers = [handler for handler in dispatcher.overdue if handler.since <= cutoff]
+    handlers = [handler for handler in dispatcher.settler.overdue if handler.since <= cutoff]
     return len(handlers) >= dispatcher.slots.size or any(
         handler.timed_out or any(job.group and job.lease.cancelled for job in handler.jobs)
         for handler in handlers

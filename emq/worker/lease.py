@@ -7,7 +7,7 @@ import contextlib
 import logging
 import os
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 
 from ..clock import now as now
 from ..errors import LeaseLost
@@ -167,12 +167,6 @@ class Lease:
                 self.id,
                 extra={"event_key": "emq.leases.callback_failed"},
             )
-
-
-def held_flags(leases: Sequence[Lease]) -> list[bool]:
-    """Return whether each lease is still held, reading the clock once."""
-    moment = now()
-    return [(moment < lease._until and not lease._is_lost) or lease.held for lease in leases]
 
 
 def _wake(future: asyncio.Future[None]) -> None:

@@ -15,9 +15,12 @@ from functools import partial
 from ..errors import EmqError
 from ..queue.jobs import Queue
 from ..results import Again
-from .completer import Completer, Ending, settle_unfinished
-from .dispatcher import Call, Dispatcher
+from .call import Call
+from .completer import Completer
+from .dispatcher import Dispatcher
+from .endings import Ending, send_endings
 from .health import STUCK_AFTER_LEASES
+from .job import HeldJob
 from .lease import Lease
 from .slots import slot_for_task
 
@@ -57,7 +60,6 @@ class LoopGuard:
         self._blocker: tuple[object, Call | None] = (None, None)
         self._has_logged = False
         self._given_up_ping: float | None = None
-        self._failing = asyncio.Lock()
         self._is_idle = False  # changed only on the watched loop, where jobs are also dispatched
         self._wake_thread: Callable[[], object] = lambda: None
 
@@ -79,10 +81,6 @@ class LoopGuard:
     def _has_given_up(self) -> bool:
         return self._given_up_ping is not None and self._given_up_ping == self._pinged_at
 
-    @property
-    def _is_blocked_too_long(self) -> bool:
-        return time.monotonic() - self._blocker_since >= self._limit_s
-
     def _neighbours(self) -> list[LoopGuard]:
         return [guard for guard in list(_guards) if guard._loop is self._loop and guard is not self]
 
@@ -100,8 +98,8 @@ class LoopGuard:
                             await woken.wait()
                 if not self._is_idle:
                     await asyncio.sleep(min(SAMPLE_INTERVAL_S, self._lease_s / 6))
-                if self._sample() >= BLOCKED_THRESHOLD_S:
-                    await self._act_for_loop(connect)
+                if (blocked_s := self._sample()) >= BLOCKED_THRESHOLD_S:
+                    await self._act_for_loop(connect, blocked_s)
         finally:
             _guards.discard(self)
 
@@ -112,56 +110,54 @@ class LoopGuard:
             with contextlib.suppress(RuntimeError):  # the keeper's thread has ended
                 self._wake_thread()
 
-    async def _act_for_loop(self, connect: Callable[[], Awaitable[Queue]]) -> None:
-        ping, must_give_up = self._pinged_at, self._is_blocked_too_long and not self._has_given_up
-        self._dispatcher.release_overdue(is_blocked=True)
-        if len(self._completer) or must_give_up:
+    async def __call__(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
+        """Return the leases that the keeper must not extend: all of them, once the worker is stuck."""
+        return leases if self._has_given_up else ()
+
+    async def _act_for_loop(self, connect: Callable[[], Awaitable[Queue]], blocked_s: float) -> None:
+        ping, must_give_up = self._pinged_at, time.monotonic() - self._blocker_since >= self._limit_s
+        self._dispatcher.release_late()
+        failed_jobs = self._blocking_jobs(must_give_up) if blocked_s >= self._lease_s / 4 else []
+        failures = self._report(failed_jobs, blocked_s)
+        if len(self._completer) or failures:
             with contextlib.suppress(EmqError, OSError):  # the next sample or the worker's loop will retry
                 async with asyncio.timeout(max(self._lease_s / 4, MIN_SETTLE_TIMEOUT_S)):
-                    conn = (await connect()).conn
-                    queue = Queue(conn, self._queue.name, remember_ms=self._queue.remember_ms)
+                    queue = Queue(
+                        (await connect()).conn, self._queue.name, remember_ms=self._queue.remember_ms
+                    )
                     await self._completer.flush_from_thread(queue)
-                    if must_give_up:
-                        await self(queue, ())
+                    await send_endings(queue, failures)
+        for job in failed_jobs:
+            job.lease.lose()
         if must_give_up:
             self._given_up_ping = ping
 
-    async def __call__(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
-        """Fail the job that has blocked the loop for too long. Return the leases that must not be extended."""
-        async with self._failing:
-            return await self._fail_blocker(jobs, leases)
-
-    async def _fail_blocker(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
-        blocked_s = self._sample()
-        if blocked_s < self._lease_s / 4:
-            return ()
-        blocked_too_long = self._is_blocked_too_long
+    def _blocking_jobs(self, must_give_up: bool) -> list[HeldJob]:
+        """Return the jobs of the call that blocks the loop, if it is time to fail them."""
         _, call = self._blocker
-        frame = sys._current_frames().get(self._loop_thread_id)
-        stack = "".join(traceback.format_stack(frame)) if frame is not None else ""
-        endings: list[Ending] = []
-        if call is not None and (
-            blocked_too_long or (call.time_left_s < 0 and not any(job.group for job in call.jobs))
-        ):
-            reason = f"the event loop of its worker was blocked for at least {blocked_s * 1000:.0f} ms"
-            failure = Again(error=reason, traceback=stack)
-            endings = [self._dispatcher.ending(job, failure) for job in call.jobs if job.lease.held]
-        if endings or (blocked_s >= self._lease_s and not self._has_logged):
-            self._has_logged = True
-            log.error(
-                "the event loop of the worker of %s has been blocked for at least %d ms; %d jobs were failed. "
-                "Run blocking code with `await asyncio.to_thread(...)`. The loop is here:\n%s",
-                self._queue.name,
-                blocked_s * 1000,
-                len(endings),
-                stack,
-                extra={"event_key": "emq.worker.loop_blocked"},
-            )
-        await asyncio.gather(*(self._fail(jobs, ending) for ending in endings))
-        failed_leases = [ending.lease for ending in endings if ending.lease is not None]
-        for lease in failed_leases:
-            lease.lose()
-        return leases if blocked_too_long else failed_leases
+        if call and (must_give_up or (call.time_left_s < 0 and not any(job.group for job in call.jobs))):
+            return [job for job in call.jobs if job.lease.held]
+        return []
+
+    def _report(self, failed_jobs: Sequence[HeldJob], blocked_s: float) -> list[Ending]:
+        """Log where the loop is if jobs fail, and once after a lease. Return the requests that fail those jobs."""
+        if not failed_jobs and (blocked_s < self._lease_s or self._has_logged):
+            return []
+        self._has_logged = True
+        stack = "".join(traceback.format_stack(sys._current_frames().get(self._loop_thread_id)))
+        log.error(
+            "the event loop of the worker of %s has been blocked for at least %d ms; %d jobs were failed. "
+            "Run blocking code with `await asyncio.to_thread(...)`. The loop is here:\n%s",
+            self._queue.name,
+            blocked_s * 1000,
+            len(failed_jobs),
+            stack,
+            extra={"event_key": "emq.worker.loop_blocked"},
+        )
+        reason = f"the event loop of its worker was blocked for at least {blocked_s * 1000:.0f} ms"
+        return [
+            self._dispatcher.settler.ending(job, Again(error=reason, traceback=stack)) for job in failed_jobs
+        ]
 
     def _sample(self) -> float:
         """Return how long the loop has been blocked, and extend the timeouts of the calls that are not blocking it."""
@@ -188,14 +184,3 @@ class LoopGuard:
         self._pinged_at = None
         self._has_logged = False
         self._is_idle = self._dispatcher.is_idle
-
-    async def _fail(self, jobs: Queue, ending: Ending) -> None:
-        try:
-            await settle_unfinished(jobs, ending)
-        except (EmqError, OSError) as error:
-            log.warning(
-                "cannot fail %s, so its lease will expire: %s",
-                ending.id,
-                error,
-                extra={"event_key": "emq.worker.settle_failed"},
-            )

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
+from itertools import repeat
+from typing import Any, TypeAlias, cast
 
 from ..backoff import Backoff
 from ..results import Claim, Unrunnable
@@ -39,7 +41,14 @@ class JobPolicy:
             require_backoff(self.backoff)
 
 
+Admitted: TypeAlias = tuple[Claim, int, float]
+"""A claimed job, its attempt limit, and its timeout in seconds (``inf`` if it has none)."""
+
 _DEFAULT_POLICY = JobPolicy()
+
+
+def _nothing(claim: Claim) -> None:
+    """Stands in for a method that the handler does not have."""
 
 
 def _claim_of(job: HeldJob) -> Claim:
@@ -58,16 +67,13 @@ class Policies:
     def __init__(self, options: WorkerOptions, handler: object) -> None:
         self._options = options
         # Look at the class and the instance dict, because hasattr() on a mock handler is always true.
-        has_job_policy = hasattr(type(handler), "job_policy") or "job_policy" in getattr(
-            handler, "__dict__", ()
+        attributes = getattr(handler, "__dict__", {})
+        has_job_policy = attributes.get("job_policy", getattr(type(handler), "job_policy", None)) is not None
+        self._job_policy: Callable[[Claim], object] = (
+            cast(Any, handler).job_policy if has_job_policy else _nothing
         )
-        self._job_policy: Callable[[Claim], object] | None = (
-            getattr(handler, "job_policy", None) if has_job_policy else None
-        )
-        self._refusal_for: Callable[[Claim], Unrunnable | None] | None = getattr(handler, "__dict__", {}).get(
-            "refusal_for"
-        )
-        self.turn: asyncio.Lock | None = getattr(handler, "__dict__", {}).get("turn")
+        self._refusal_for: Callable[[Claim], Unrunnable | None] = attributes.get("refusal_for", _nothing)
+        self.turn: asyncio.Lock | None = attributes.get("turn")
         self.late: dict[Lease, JobPolicy] = {}
 
     def is_at_most_once(self, limit: int) -> bool:
@@ -77,32 +83,22 @@ class Policies:
     def refusal(self, claim: Claim) -> Unrunnable | None:
         """Return why the handler cannot run a job, if it can tell in advance."""
         try:
-            return None if self._refusal_for is None else self._refusal_for(claim)
+            return self._refusal_for(claim)
         except Exception:  # such as a payload that is not a task call; running the job reports the error
             return None
 
-    def has_policy(self, job: HeldJob, payload: bytes) -> bool:
+    def has_policy(self, claim: Claim, payload: bytes) -> bool:
         """Return whether the handler's ``job_policy`` covers a job, which arrived at its task with ``payload``."""
-        return self._job_policy is not None and (
-            payload is job.payload or self._policy_for(_claim_of(job)) is not _DEFAULT_POLICY
+        return self._job_policy is not _nothing and (
+            payload is claim.payload or self._policy_for(claim) is not _DEFAULT_POLICY
         )
 
-    def limits(self, claims: Sequence[Claim]) -> tuple[list[int], list[float]]:
-        """Return the attempt limit of each job, and its timeout in seconds (``inf`` if it has none)."""
-        options = self._options
-        if not claims or callable(options.max_attempts) or callable(options.timeout_ms):
-            attempts = list(map(options.attempts_of, claims))
-            timeouts = [options.timeout_of([claim]) for claim in claims]
-        else:
-            attempts = [options.max_attempts] * len(claims)
-            timeouts = [options.timeout_of(claims[:1])] * len(claims)
-        if self._job_policy is not None:
-            for index, policy in enumerate(map(self._policy_for, claims)):
-                if policy.max_attempts is not None:
-                    attempts[index] = policy.max_attempts
-                if policy.timeout_ms is not None:
-                    timeouts[index] = policy.timeout_ms / 1000
-        return attempts, timeouts
+    def admit(self, claims: Sequence[Claim]) -> Iterable[Admitted]:
+        """Return each job with its attempt limit and its timeout."""
+        limit, timeout_ms = self._options.max_attempts, self._options.timeout_ms
+        if self._job_policy is not _nothing or callable(limit) or callable(timeout_ms):
+            return map(self._admit, claims)
+        return zip(claims, repeat(limit), repeat(self._options.timeout_of(claims[:1])))
 
     def delay_of(self, job: HeldJob) -> int:
         """Return the milliseconds until the next attempt of a job that failed."""
@@ -110,9 +106,14 @@ class Policies:
         options = self._options if backoff is None else replace(self._options, backoff=backoff)
         return options.delay_of(job.attempt)
 
+    def _admit(self, claim: Claim) -> Admitted:
+        policy = self._policy_for(claim)
+        timeout_s = policy.timeout_ms / 1000 if policy.timeout_ms else self._options.timeout_of([claim])
+        return claim, policy.max_attempts or self._options.attempts_of(claim), timeout_s
+
     def _policy_for(self, claim: Claim) -> JobPolicy:
         try:
-            policy = None if self._job_policy is None else self._job_policy(claim)
+            policy = self._job_policy(claim)
             if policy is None or isinstance(policy, JobPolicy):
                 return policy or _DEFAULT_POLICY
             raise TypeError(f"job_policy must return a JobPolicy or None, not {policy!r:.40}")

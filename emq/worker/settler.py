@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from ..results import DONE, Again, Dead, Outcome
-from .completer import Completer, Ending, Place, Release
+from .completer import Completer
+from .endings import Ending, Place, Release
 from .handlers import Outcomes, describe_jobs
 from .job import HeldJob
-from .lease import held_flags
 from .lease_keeper import LeaseKeeper
 from .policy import Policies
 from .slots import Slot
@@ -73,12 +73,11 @@ class Settler:
 
     def settle(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
         """Settle each job with its outcome. Drop a job that has none, or whose lease is lost."""
-        if (len(jobs) == 1 and outcomes.get(jobs[0].id) is DONE and jobs[0].lease.held) or (
-            list(outcomes.values()).count(DONE) == len(jobs) and all(held_flags([job.lease for job in jobs]))
-        ):
-            self._completer.complete(jobs)
-        elif endings := self._endings(jobs, outcomes):
-            self._completer.settle(endings)
+        for job in jobs:
+            if outcomes.get(job.id) is not DONE or not job.lease.held:
+                self._completer.settle(self._endings(jobs, outcomes))
+                return
+        self._completer.complete(jobs)
 
     def settle_running(self, handler: Overdue, outcomes: Outcomes) -> None:
         """List a handler as overdue. If it was cancelled, keep the leases of its jobs, and settle them when it ends.
@@ -86,9 +85,7 @@ class Settler:
         A job without a lane is settled now if nothing can overlap with a thread: it will not be retried, or the handler
         is a coroutine that ignores its cancellation.
         """
-        if (
-            not handler.timed_out and not handler.slot.task.cancelling()
-        ):  # it returned, and left a thread behind
+        if not (handler.timed_out or handler.slot.task.cancelling()):  # it only left a thread behind
             self.settle(handler.jobs, outcomes)
             self.overdue = [*self.overdue, handler]
             return
@@ -113,7 +110,7 @@ class Settler:
         for handler in self.overdue:
             if handler.slot.is_running and not even_if_running:
                 running.append(handler)
-            elif handler.endings:
+            else:
                 self._completer.settle(handler.endings)
         self.overdue = running
 
@@ -124,7 +121,8 @@ class Settler:
         stays valid until its next claim. This is thread-safe for such jobs.
         """
         endings: list[Ending] = []
-        for job, is_held in zip(jobs, held_flags([job.lease for job in jobs]), strict=True):
+        for job in jobs:
+            is_held = job.lease.held
             endings += self._drop(job, is_held)
             if reason is Release.UNSTARTED or (
                 is_held and not self._policies.is_at_most_once(job.max_attempts)
@@ -138,8 +136,8 @@ class Settler:
 
     def _endings(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> list[Ending]:
         endings: list[Ending] = []
-        for job, is_held in zip(jobs, held_flags([job.lease for job in jobs]), strict=True):
-            if is_held and job.id in outcomes:
+        for job in jobs:
+            if (is_held := job.lease.held) and job.id in outcomes:
                 endings.append(self.ending(job, outcomes[job.id]))
             else:
                 endings += self._drop(job, is_held)
@@ -154,6 +152,6 @@ class Settler:
 
     def _revoke(self, jobs: Sequence[HeldJob]) -> None:
         """Mark leases as lost. A thread cannot be cancelled, but it can check its lease."""
-        self._keeper.untrack(*(job.lease for job in jobs))
         for job in jobs:
+            self._keeper.untrack(job.lease)
             job.lease.lose()

@@ -12,14 +12,17 @@ import contextlib
 import itertools
 import sys
 import threading
+import time
 import traceback
 from collections.abc import Awaitable, Callable, Iterator
-from concurrent.futures import Executor, Future, ThreadPoolExecutor
+from concurrent.futures import Executor
 from contextvars import ContextVar
+from functools import partial
 from typing import Any
 
 from .job import HeldJob
 from .policy import JobPolicy
+from .threads import JobThreads
 
 _current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
 _slot_by_task: dict[asyncio.Task[Any], Slot] = {}
@@ -27,9 +30,14 @@ _slot_by_thread_id: dict[int, Slot] = {}
 
 
 class Slot:
-    """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished."""
+    """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished.
 
-    __slots__ = ("on_policy", "open", "pool", "task", "threads")
+    Attributes:
+        threads: the number of its blocking calls that have not ended.
+        resumed_at: when its task is last known to have let the event loop run, in seconds of ``time.monotonic()``.
+    """
+
+    __slots__ = ("on_policy", "open", "pool", "resumed_at", "task", "threads")
 
     task: asyncio.Task[None]
     on_policy: Callable[[Slot, HeldJob, JobPolicy], Awaitable[HeldJob]]
@@ -37,7 +45,8 @@ class Slot:
     def __init__(self, pool: SlotPool) -> None:
         self.pool: SlotPool = pool
         self.open: bool = True
-        self.threads: set[Future[Any]] = set()
+        self.threads: int = 0
+        self.resumed_at: float = 0.0
 
     @property
     def is_running(self) -> bool:
@@ -48,6 +57,7 @@ class Slot:
         """Make this the slot of the current task and of the tasks that it creates."""
         _current_slot.set(self)
         _slot_by_task[self.task] = self
+        self.resumed_at = time.monotonic()
 
     def format_thread_stacks(self) -> str:
         """Format the current stack of each of the slot's threads, without the thread pool's frames."""
@@ -108,10 +118,10 @@ class SlotPool:
         self.size = size
         self._on_free = on_free
         self._occupied_slots: set[Slot] = set()
-        self._threads = ThreadPoolExecutor(size, "emq-job")
+        self._threads = JobThreads(size, "emq-job")
         # A slot's additional concurrent threads come from a separate pool, so that they never use up the threads
         # reserved for other slots.
-        self._extra_threads = ThreadPoolExecutor(None, "emq-job-extra")
+        self._extra_threads = JobThreads(None, "emq-job-extra")
 
     @property
     def free(self) -> int:
@@ -132,18 +142,11 @@ class SlotPool:
 
     def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
         """Run a function in a thread that counts against ``slot``."""
-        loop = asyncio.get_running_loop()
-
-        def on_done(thread: Future[Any]) -> None:
-            with contextlib.suppress(RuntimeError):  # the loop is closed
-                loop.call_soon_threadsafe(self._on_thread_done, slot, thread)
-
-        thread = (self._extra_threads if slot.threads else self._threads).submit(
-            _run_in_slot, slot, function, *args
+        threads = self._extra_threads if slot.threads else self._threads
+        slot.threads += 1
+        return threads.submit(
+            partial(_run_in_slot, slot, function, *args), partial(self._on_thread_done, slot)
         )
-        slot.threads.add(thread)
-        thread.add_done_callback(on_done)
-        return asyncio.wrap_future(thread)
 
     @contextlib.contextmanager
     def serving(self) -> Iterator[None]:
@@ -152,11 +155,12 @@ class SlotPool:
             with _ExecutorRouter.installed(asyncio.get_running_loop()):
                 yield
         finally:
-            self._threads.shutdown(wait=False)
-            self._extra_threads.shutdown(wait=False)
+            self._threads.close()
+            self._extra_threads.close()
 
-    def _on_thread_done(self, slot: Slot, thread: Future[Any]) -> None:
-        slot.threads.discard(thread)
+    def _on_thread_done(self, slot: Slot) -> None:
+        slot.threads -= 1
+        slot.resumed_at = time.monotonic()
         self._free_if_unused(slot)
 
     def _free_if_unused(self, slot: Slot) -> None:

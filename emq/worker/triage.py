@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import operator
 from collections.abc import Sequence
-from typing import NamedTuple
 
 from ..results import Claim, Dead, Suspect
-from .completer import Completer, Ending
-from .policy import Policies
+from .completer import Completer
+from .endings import Ending
+from .policy import Admitted, Policies
 
 SUSPECT_AFTER_EXPIRIES = 2
 """A job is a suspect after this many expired leases. A single expiry usually means a killed worker, not a bad job."""
@@ -27,33 +26,27 @@ LEASE_EXPIRED_REASON = (
 )
 
 
-class Admitted(NamedTuple):
-    """Claimed jobs that may run, each with its attempt limit and its timeout in seconds."""
-
-    claims: Sequence[Claim]
-    limits: Sequence[int]
-    timeouts: Sequence[float]
-
-
-def triage(claims: Sequence[Claim], policies: Policies, completer: Completer) -> tuple[Admitted, Admitted]:
+def triage(
+    claims: Sequence[Claim], policies: Policies, completer: Completer
+) -> tuple[list[Admitted], list[Admitted]]:
     """Return the ordinary jobs and the suspects. Settle the jobs that must not run."""
-    everything = Admitted(claims, *policies.limits(claims))
-    attempts = [claim.token - claim.uncounted for claim in claims]
-    if Suspect not in map(type, claims) and all(map(operator.le, attempts, everything.limits)):
-        return everything, Admitted((), (), ())
-    ordinary, suspects = list[int](), list[int]()
-    for index, (claim, limit) in enumerate(zip(claims, everything.limits, strict=True)):
+    ordinary: list[Admitted] = []
+    suspects: list[Admitted] = []
+    for job in policies.admit(claims):
+        claim, limit, _ = job
+        if claim.token == 1:
+            ordinary.append(job)
+            continue
         is_at_most_once = policies.is_at_most_once(limit)
-        reason = _dead_letter_reason(claim, limit, is_at_most_once)
+        reason = dead_letter_reason(claim, limit, is_at_most_once)
         if reason is None and (is_at_most_once or _strikes(claim) < min(SUSPECT_AFTER_EXPIRIES, limit)):
-            ordinary.append(index)
-        elif refusal := policies.refusal(claim):  # only a worker that can run the job knows its limit
-            completer.settle([Ending.of(claim, refusal)])
-        elif reason is not None:
-            completer.settle([Ending.of(claim, Dead(reason))])
+            ordinary.append(job)
+        # Only a worker that can run the job knows its limit, so a refusal comes first.
+        elif outcome := policies.refusal(claim) or (reason and Dead(reason)):
+            completer.settle([Ending.of(claim, outcome)])
         else:
-            suspects.append(index)
-    return _select(everything, ordinary), _select(everything, suspects)
+            suspects.append(job)
+    return ordinary, suspects
 
 
 def must_run_alone(suspect: Claim, limit: int) -> bool:
@@ -66,18 +59,11 @@ def _strikes(claim: Claim) -> int:
     return claim.strikes if isinstance(claim, Suspect) else 0
 
 
-def _dead_letter_reason(claim: Claim, limit: int, is_at_most_once: bool) -> str | None:
+def dead_letter_reason(claim: Claim, limit: int, is_at_most_once: bool) -> str | None:
+    """Return why a job with this attempt limit must not run again, or ``None`` if it may."""
     if is_at_most_once and isinstance(claim, Suspect) and claim.may_have_run:
         return LEASE_EXPIRED_REASON
     if claim.attempt <= limit:
         return None
     reason = f"no attempts left ({min(claim.attempt - 1, limit)} of {limit} used)"
     return f"{reason}: its lease expired. {_EXPIRY_CAUSES}" if _strikes(claim) else reason
-
-
-def _select(jobs: Admitted, indexes: Sequence[int]) -> Admitted:
-    return Admitted(
-        [jobs.claims[index] for index in indexes],
-        [jobs.limits[index] for index in indexes],
-        [jobs.timeouts[index] for index in indexes],
-    )

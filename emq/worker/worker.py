@@ -9,8 +9,8 @@ import logging
 import math
 import time
 from collections.abc import Sequence
-from dataclasses import asdict, replace
-from typing import Literal, TypeAlias, overload
+from dataclasses import replace
+from typing import Any, Literal, TypeAlias, cast, overload
 
 from ..backoff import Outage
 from ..compat.calls import argument_aliases
@@ -26,7 +26,7 @@ from ..queue.validation import non_negative_ms
 from ..results import Claim
 from . import handlers, isolation, sentry
 from .cancellations import watch_cancellations
-from .completer import Completer, Release
+from .completer import Completer
 from .dispatcher import Dispatcher
 from .handlers import BatchHandler, EachHandler
 from .health import Stuck, has_stuck_handler
@@ -137,6 +137,7 @@ class Worker:
             jobs_per_call,
             self._keeper,
             self._starter,
+            isolation.Isolator(queue, self._completer, self._options.lease_ms),
             self._completer,
             self._options,
             self._records,
@@ -148,7 +149,9 @@ class Worker:
         self._has_started = False
         self._claim_reply_lost = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
+        self._claimed_count = 0
         self._claimed_at: float | None = None
+        self._has_claimed = asyncio.Event()
         # A handler can replace the alternation of lanes and other jobs with a `claim_order` attribute.
         claim_order: Sequence[ClaimSource] = handler_attributes.get("claim_order", ("lanes", "pending"))
         self._first_sources = itertools.cycle(claim_order)
@@ -161,7 +164,6 @@ class Worker:
         self._ended_stuck = False
         self._stopping = asyncio.Event()
         self._ended = asyncio.Event()
-        self._isolator = isolation.Isolator(queue, self._dispatcher, self._options.lease_ms, self._stopping)
 
     def __repr__(self) -> str:
         return f"<Worker of {self._jobs.name}, {self._dispatcher.held} jobs held>"
@@ -171,9 +173,9 @@ class Worker:
         """The counters since the worker was created."""
         dispatcher, maintenance = self._dispatcher, self._maintenance
         return WorkerStats(
-            claimed=dispatcher.claimed,
-            lost=dispatcher.lost,
-            cancelled=dispatcher.cancelled,
+            claimed=self._claimed_count,
+            lost=dispatcher.settler.lost,
+            cancelled=dispatcher.settler.cancelled,
             reaped=maintenance.reaped,
             promoted=maintenance.promoted,
             executor=self._keeper.executor,
@@ -181,9 +183,9 @@ class Worker:
             claimed_at=self._claimed_at,
             leases=self._keeper.stats,
             running=len(dispatcher.running),
-            overdue=len(dispatcher.overdue),
+            overdue=len(dispatcher.settler.overdue),
             stuck=self.stuck is not None,
-            **asdict(self._completer.counts),
+            **cast("Any", dict(self._completer.counts)),
         )
 
     @property
@@ -220,7 +222,10 @@ class Worker:
         try:
             async with (self._options.lifespan or contextlib.nullcontext)() as self._records.state:
                 try:
-                    with self._dispatcher.slots.serving(), self._isolator.registered():
+                    with (
+                        self._dispatcher.slots.serving(),
+                        isolation.registered(self._dispatcher.count_unfinished),
+                    ):
                         await self._serve(until_empty)
                 finally:
                     if self._handler_cleanup is not None:
@@ -234,11 +239,9 @@ class Worker:
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
         self._keeper.start(guard, guard.watch)
-        helpers = [
-            asyncio.create_task(helper.run())
-            for helper in (self._maintenance, self._relay, self._starter, self._completer, self._publisher)
-        ]
-        helpers.append(asyncio.create_task(watch_cancellations(self._queue, self._dispatcher)))
+        parts = (self._maintenance, self._relay, self._starter, self._completer, self._publisher)
+        watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
+        helpers = [*(asyncio.create_task(part.run()) for part in parts), asyncio.create_task(watch)]
         for helper in helpers:
             helper.add_done_callback(self._on_helper_done)
         try:
@@ -290,7 +293,6 @@ class Worker:
             async with asyncio.timeout(None) as self._grace_timeout:
                 self._start_grace_period()
                 await self._claim_until_stopped(until_empty)
-                self._dispatcher.return_suspect(Release.UNSTARTED)
                 await self._dispatcher.idle()
                 await self._completer.drained()
                 await self._publisher.finish(SHORT_WAIT_S)
@@ -307,22 +309,16 @@ class Worker:
             # Decide whether the worker is idle before claiming. A job that fails while the claim is in flight may be
             # due for retry immediately, so an empty claim alone does not prove that no work remains.
             suspects_due_s = self._completer.postponed_until - time.monotonic()
-            is_idle = until_empty and not (
-                self._dispatcher.held or len(self._completer) or suspects_due_s > 0
-            )
+            is_idle = until_empty and suspects_due_s <= 0 and not self._dispatcher.count_unfinished()
             if is_idle:
                 await self._maintenance.reap_now()
                 is_idle = await self._relay.deliver()
                 await self._maintenance.promote_now()
             if until_empty and await self._only_stuck_handlers_remain():
                 self.stop(grace_ms=0)
-                return
-            capacity = self._dispatcher.capacity
-            if (suspect := self._dispatcher.suspect) is not None:
-                await self._isolator.run(suspect.jobs[0])
             elif isolation.in_progress():
                 await self._pause(isolation.POLL_INTERVAL_S)
-            elif not capacity:
+            elif not (capacity := self._dispatcher.capacity):
                 # Threads that outlived their jobs may occupy every slot. The worker cannot claim then, so it checks the
                 # job counts to find out whether the queue is empty.
                 if is_idle and not self._dispatcher.slots.free and await self._is_empty():
@@ -373,7 +369,7 @@ class Worker:
                     size,
                     lease_ms=self._options.lease_ms,
                     first=next(self._first_sources),
-                    max_bytes=self._dispatcher.claim_bytes,
+                    max_bytes=self._dispatcher.prefetch.claim_bytes,
                     marks=True,
                 )
             )
@@ -390,11 +386,15 @@ class Worker:
         self._claim_reply_lost = False
         self._claimed_at = time.monotonic()
         self._outage.succeeded("claiming")
-        should_start = not self._stopping.is_set() and not isolation.in_progress()
-        self._dispatcher.dispatch(claims, leased_at, start=should_start)
-        if claims and self._guard is not None:
-            self._guard.wake()
+        self._dispatch(claims, leased_at)
         return bool(claims)
+
+    def _dispatch(self, claims: Sequence[Claim], leased_at: float) -> None:
+        if claims:
+            self._claimed_count += len(claims)
+            self._dispatcher.dispatch(claims, leased_at, start=not self._stopping.is_set())
+            self._has_claimed.set()
+            cast(LoopGuard, self._guard).wake()
 
     async def _wait_for_work(self, max_s: float = math.inf) -> bool:
         """Wait for a wake token, a tick, ``max_s`` or ``stop()``. Return whether a token arrived."""
@@ -425,6 +425,7 @@ class Worker:
 
     async def _release_remaining(self) -> None:
         """Interrupt the jobs that are still running, and give the server a moment to confirm their settlement."""
+        self._stopping.set()
         await self._dispatcher.interrupt()
         if self._helper_error is None:
             with contextlib.suppress(TimeoutError):
@@ -449,7 +450,7 @@ class Worker:
             await asyncio.wait([self._claiming])
             if not self._claiming.cancelled() and self._claiming.exception() is None:
                 claims, _ = self._claiming.result()
-                self._dispatcher.dispatch(claims, time.monotonic(), start=False)
+                self._dispatch(claims, time.monotonic())
 
     async def _stop_helpers(self, helpers: Sequence[asyncio.Task[object]]) -> None:
         """Stop the background tasks and the lease keeper.

@@ -102,11 +102,13 @@ async def test_dispatcher_frees_capacity_when_leases_expire_before_dispatch():
 
     options = emq.WorkerOptions(concurrency=1)
     records, policies = LocalRecords(None, None), Policies(options, work)
-    dispatcher = Dispatcher(work, 10, _ExpiredKeeper(), None, _IdleCompleter(), options, records, policies)
+    dispatcher = Dispatcher(
+        work, 10, _ExpiredKeeper(), None, None, _IdleCompleter(), options, records, policies
+    )
     claims = [emq.Claim(emq.mint("JOB"), b"{}", 1, None, 0) for _ in range(3)]
 
     dispatcher.dispatch(claims, time.monotonic())
     await asyncio.wait_for(dispatcher.idle(), 60)
 
     assert dispatcher.capacity > 0
-    assert dispatcher.lost == 3
+    assert dispatcher.settler.lost == 3

@@ -10,7 +10,7 @@ import contextlib
 import functools
 import logging
 import sys
-from collections.abc import Awaitable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextvars import ContextVar
 from typing import Any, TypeVar
 
@@ -42,6 +42,14 @@ def fresh_connections() -> Iterator[None]:
             if connection not in borrowed:
                 with _discard_on_error(connection):
                     _release(connection)
+
+
+def call_with_fresh_connections(function: Callable[[], T]) -> T:
+    """Call a plain ``def`` task in a `fresh_connections` block."""
+    if "django.db" not in sys.modules:
+        return function()
+    with fresh_connections():
+        return function()
 
 
 def with_fresh_connections(call: Awaitable[T]) -> Awaitable[T]:

@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 import inspect
 from collections.abc import Callable, Coroutine
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from typing import Any, TypeVar
 
 from ...errors import EmqError, MalformedArgument
 from ..handlers import require_async
 from ..lease import current_loop
-from .django_connections import fresh_connections, with_fresh_connections
+from .django_connections import call_with_fresh_connections, with_fresh_connections
 
 T = TypeVar("T")
 
@@ -29,17 +29,9 @@ def is_async(function: object) -> bool:
 
 async def run_in_thread(function: Callable[[], object]) -> object:
     """Call ``function`` in a thread and return its result."""
-    loop = asyncio.get_running_loop()
-
-    def call() -> object:
-        worker_loop.set(loop)
-        try:
-            with fresh_connections():
-                return function()
-        except StopIteration as error:  # a future cannot raise StopIteration, so the job would hang
-            raise RuntimeError("the task raised StopIteration") from error
-
-    value = await asyncio.to_thread(call)
+    loop, context = asyncio.get_running_loop(), copy_context()
+    context.run(worker_loop.set, loop)
+    value = await loop.run_in_executor(None, context.run, call_with_fresh_connections, function)
     # An async function wrapped by a synchronous decorator looks synchronous but returns an awaitable, so await it.
     return await with_fresh_connections(value) if inspect.isawaitable(value) else value
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import select
 import socket
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -47,7 +48,7 @@ def test_single_enqueues_do_not_wake_the_event_loop(
 async def test_a_lost_reply_is_uncertain_and_the_resend_is_a_duplicate(
     proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, fault: str
 ) -> None:
-    with sync.Producer(proxy.url + ("?socket_timeout=1" if fault == "silence" else "")) as producer:
+    with sync.Producer(proxy.url + ("&socket_timeout=1" if fault == "silence" else "")) as producer:
         mail, (id,) = await asyncio.to_thread(warmed_up, producer.queue(queue)), ids(1)
         if fault == "cut":
             proxy.cut_after_commands(1, match=script("enqueue").sha)
@@ -93,7 +94,7 @@ async def test_an_error_reply_is_raised_and_later_calls_work(valkey_url: str, qu
 async def test_close_interrupts_a_call_and_leaves_no_connection(
     proxy: FaultProxy, direct_jobs: emq.Queue, queue: str
 ) -> None:
-    producer = sync.Producer(proxy.url + "?socket_timeout=600")
+    producer = sync.Producer(proxy.url + "&socket_timeout=600")
     mail = await asyncio.to_thread(warmed_up, producer.queue(queue))
     proxy.swallow_replies(match=script("enqueue").sha)
     before = proxy.counts.commands
@@ -115,7 +116,7 @@ async def test_borrowed_sockets_count_against_max_connections(
         with ThreadPoolExecutor(12) as threads:
             return set(threads.map(lambda id: mail.enqueue(id, ""), ids(200)))
 
-    with sync.Producer(f"{proxy.url}?max_connections={limit}") as producer:
+    with sync.Producer(f"{proxy.url}&max_connections={limit}") as producer:
         mail = producer.queue(queue)
 
         assert await asyncio.to_thread(enqueue_from_threads) == {emq.ENQUEUED}
@@ -129,6 +130,8 @@ def test_a_call_after_an_interrupt_does_not_read_the_interrupted_calls_reply(
     valkey_url: str, queue: str, direct_jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def interrupt(sock: socket.socket, size: int) -> bytes:
+        if threading.current_thread() is not threading.main_thread():
+            return super(socket.socket, sock).recv(size)
         select.select([sock], [], [], 60)  # the server has run the command
         raise KeyboardInterrupt
 

@@ -83,7 +83,7 @@ async def test_timed_out_handler_keeps_its_ordered_lane(
         await until(lambda: worker.stats.completed == attempts + 1)
 
     assert handler.written[1:] == [first] * attempts + [second]
-    assert (worker.stats.retried + worker.stats.dead, worker._dispatcher.overdue) == (1, [])
+    assert (worker.stats.retried + worker.stats.dead, worker._dispatcher.settler.overdue) == (1, [])
 
 
 @pytest.mark.slow
@@ -96,7 +96,9 @@ async def test_timed_out_thread_keeps_its_lease_and_is_charged_at_shutdown(
     async with running(emq.Worker(make.jobs, handler, options=options)) as worker:
         await handler.until_revoked()
         await until_extended(make, make.keys.active)
-        assert [(each.jobs[0].id, each.timed_out) for each in worker._dispatcher.overdue] == [(id, True)]
+        assert [(each.jobs[0].id, each.timed_out) for each in worker._dispatcher.settler.overdue] == [
+            (id, True)
+        ]
 
     assert (worker.stats.retried, worker.stats.released) == (1, 0)
     assert await make.field(id, "last_error") == b"the handler took longer than 100 ms"
