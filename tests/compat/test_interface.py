@@ -17,7 +17,7 @@ from tests.compat.probes import (
 from tests.compat.signatures import breaks, defaults_of
 
 # 2272a5b inserted fields into these result types, so the two releases disagree and the later one stands.
-# docs/operating/upgrade.md lists them. A new break never belongs here.
+# docs/reference/releases.md lists them. A new break never belongs here.
 CONFLICTS = {
     "80f80da": {
         "codemojex.testing.facts:Played changed its positional order",

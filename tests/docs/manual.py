@@ -14,7 +14,11 @@ from markdown_it import MarkdownIt
 from codemojex.cli.main import _cached_command, app
 
 ROOT = Path(__file__).parents[2]
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/operating").rglob("*.md"))]
+PAGES = [
+    ROOT / "README.md",
+    *sorted((ROOT / "docs/operating").rglob("*.md")),
+    ROOT / "docs/reference/releases.md",
+]
 PROGRAM = _cached_command(app)
 
 _SHELL_LANGUAGES = ("sh", "bash", "shell", "console")
