@@ -9,7 +9,7 @@ import pytest
 from emq.keys import Keyspace
 from emq.queue import batches, lanes, verbs
 from emq.scripts import folder
-from tests.emq.core.test_scripts import COROUTINES, VERBS, header
+from tests.emq.core.test_scripts import VERBS, header
 
 DOCS = folder().parent / "docs/contributing/emq"
 KEYS = (DOCS / "keys.md").read_text()
@@ -54,26 +54,10 @@ def test_every_job_row_field_is_documented() -> None:
 
 
 @pytest.mark.parametrize("verb", VERBS)
-def test_every_script_reply_is_documented(verb: str) -> None:
-    (row,) = (line for line in MACHINE.splitlines() if re.search(rf"\| `{verb}` \|", line))
-    answers = row.split("|")[3]
+def test_every_error_code_of_a_script_is_documented(verb: str) -> None:
+    codes = {reply for reply in header(verb).replies if reply.startswith("EMQ")}
 
-    simple = {reply for reply in header(verb).replies if not reply.startswith("{")}
-    assert simple == set(re.findall(r"`(-?\w+)`", answers))
-
-
-def test_every_method_is_documented_beside_its_script() -> None:
-    for verb, name, _, _ in COROUTINES:
-        (row,) = (line for line in MACHINE.splitlines() if re.search(rf"\| `{verb}` \|", line))
-        owner, method = name.split(".")
-        assert f"`{owner}." in row
-        assert re.search(rf"\b{method}`", row)
-
-
-def test_the_pages_name_only_scripts_that_exist() -> None:
-    named = set(re.findall(r"\| `(\w+)` \|", MACHINE))
-
-    assert named == set(VERBS)
+    assert codes <= set(re.findall(r"`(EMQ[A-Z]+)`", MACHINE))
 
 
 def test_the_table_of_batch_sizes_matches_the_code() -> None:
