@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import dataclasses
 import shutil
 import sys
 import time
@@ -11,13 +12,15 @@ from pathlib import Path
 
 from bench import game, page, records
 from bench.baseline import measuring
+from bench.everyday import measuring as everyday
+from bench.everyday.roster import CONTENDERS
 from bench.peers import comparing
 from bench.peers.installing import NotInstalled
 from bench.records import ROOT, Raw, Record
 from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
-DEFAULT_SECTIONS = ("baseline", "load", "scenarios", "miniapp", "profile", "release", "queues")
+DEFAULT_SECTIONS = ("baseline", "load", "scenarios", "miniapp", "profile", "release", "queues", "everyday")
 LONG_SECTIONS = ("soak", "groups")
 
 _PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS) - {"release"}
@@ -98,9 +101,16 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         "queues": lambda: runtime.run(
             lambda: comparing.compare(comparison, "make bench", run_folder / _PEERS_REPORT, is_appendix=True)
         ),
+        "everyday": lambda: runtime.run(lambda: everyday.compare(_everyday_plan(options))),
         "soak": lambda: game.soak(plan),
         "groups": lambda: game.groups(plan),
     }[name]
+
+
+def _everyday_plan(options: argparse.Namespace) -> everyday.Plan:
+    plan = everyday.SMOKE if options.smoke else everyday.Plan()
+    contenders = [one for one in CONTENDERS if not options.only or one.key in options.only]
+    return dataclasses.replace(plan, contenders=contenders, rounds=options.rounds or plan.rounds)
 
 
 def _options() -> argparse.Namespace:
@@ -114,7 +124,15 @@ def _options() -> argparse.Namespace:
     parser.add_argument("--release", metavar="PYTHON", help="the interpreter of a release to compare with")
     parser.add_argument("--smoke", action="store_true", help="run briefly and write to build/bench-smoke")
     parser.add_argument("--render", action="store_true", help="only write the page from the saved results")
+    keys = [contender.key for contender in CONTENDERS]
+    group = parser.add_argument_group("options for the everyday section alone")
+    group.add_argument("--only", nargs="+", choices=keys, metavar="NAME", help=f"any of {', '.join(keys)}")
+    group.add_argument("--rounds", type=int, help="runs of each contender")
     options = parser.parse_args()
+    if (options.only or options.rounds is not None) and options.sections != ["everyday"]:
+        parser.error("--only and --rounds must follow the section everyday, and no other")
+    if options.rounds is not None and options.rounds < 1:
+        parser.error(f"--rounds must be at least 1, not {options.rounds}")
     if unknown_sections := [
         name for name in options.sections if name not in (*DEFAULT_SECTIONS, *LONG_SECTIONS)
     ]:

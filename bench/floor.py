@@ -6,8 +6,10 @@ The calls to emq's Lua scripts are encoded in advance and written directly to a 
 from __future__ import annotations
 
 import socket
+import statistics
 import time
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlsplit
 
 import emq
@@ -21,6 +23,8 @@ MAX_CALLS_IN_FLIGHT = 4
 
 _LEASE_MS = 30_000
 _REMEMBER_MS = 300_000
+_IDLE_S = 0.05
+_BLOCK_S = 5
 
 
 class BareConnection:
@@ -81,8 +85,7 @@ def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
     keys, ids, size = Keyspace(queue), emq.mint_many("JOB", jobs), CLAIM_SLICE["pending"]
     with BareConnection(url) as server:
         server.exchange(_pack_enqueues(server, keys, ids, payload))
-        claim_keys = (keys.pending, keys.ring, keys.active, keys.base)
-        claim_call = pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0, 0, 0))
+        claim_call = _pack_claim(server, keys, size)
         complete_sha, calls = server.load("complete"), []
         # Jobs are claimed in id order and a first claim always gets lease token 1, so the calls that complete them can
         # also be encoded in advance.
@@ -93,6 +96,53 @@ def drain_rate(url: str, queue: str, jobs: int, payload: bytes) -> float:
                 *_pack_in_chunks(complete_sha, (keys.active, keys.base), leases, _REMEMBER_MS),
             ]
         return _measure_rate(server, calls, jobs)
+
+
+def script_calls(url: str, queue: str, jobs: int, payload: bytes) -> tuple[list[bytes], list[bytes]]:
+    """Return one call of emq's enqueue script for each job, and the pipeline that waits for a job and claims it."""
+    keys = Keyspace(queue)
+    with BareConnection(url) as server:
+        sha, claim_call = server.load("enqueue"), _pack_claim(server, keys, 1)
+    sends = [pack_script(sha, (keys.pending, keys.base), (id, payload)) for id in emq.mint_many("JOB", jobs)]
+    return sends, [pack(("BLPOP", keys.own_wake, _BLOCK_S)), claim_call]
+
+
+def list_calls(url: str, queue: str, jobs: int, payload: bytes) -> tuple[list[bytes], list[bytes]]:
+    """Return the equivalent of `script_calls` for a plain list."""
+    return [pack(("LPUSH", queue, payload))] * jobs, [pack(("BLPOP", queue, _BLOCK_S))]
+
+
+def round_trip_rate(url: str, calls: Sequence[bytes]) -> float:
+    """Return the calls per second when each one waits for its reply."""
+    with BareConnection(url) as server:
+        started_at = time.perf_counter()
+        for call in calls:
+            server.exchange((call,))
+        return len(calls) / (time.perf_counter() - started_at)
+
+
+def pickup_s(url: str, sends: Sequence[bytes], receive: Sequence[bytes]) -> float:
+    """Return the median time from sending a job until another connection, blocked in ``receive``, has it."""
+    with BareConnection(url) as producer, BareConnection(url) as consumer, ThreadPoolExecutor(1) as thread:
+
+        def wait_for_job() -> float:
+            if not all(consumer.exchange(receive)):
+                raise RuntimeError("the waiting connection received no job")
+            return time.perf_counter()
+
+        latencies = []
+        for send in sends:
+            received_at = thread.submit(wait_for_job)
+            time.sleep(_IDLE_S)
+            sent_at = time.perf_counter()
+            producer.exchange((send,))
+            latencies.append(received_at.result() - sent_at)
+    return statistics.median(latencies)
+
+
+def _pack_claim(server: BareConnection, keys: Keyspace, size: int) -> bytes:
+    claim_keys = (keys.pending, keys.ring, keys.active, keys.base)
+    return pack_script(server.load("claim"), claim_keys, (_LEASE_MS, size, "pending", 0, 0, 0))
 
 
 def _pack_enqueues(server: BareConnection, keys: Keyspace, ids: Sequence[str], payload: bytes) -> list[bytes]:

@@ -32,7 +32,7 @@ class Usage:
 
     @classmethod
     def of(cls, root_pid: int) -> Usage:
-        pids = _tree(root_pid)
+        pids = process_tree(root_pid)
         return cls(
             time.monotonic(),
             sum(map(_cpu_s, pids)),
@@ -41,7 +41,8 @@ class Usage:
         )
 
 
-def _tree(root_pid: int) -> list[int]:
+def process_tree(root_pid: int) -> list[int]:
+    """Return the ids of a process and its descendants, parents first."""
     children: dict[int, list[int]] = {}
     for path in _PROC.glob("[0-9]*"):
         with contextlib.suppress(OSError):  # the process has exited

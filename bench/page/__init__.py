@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench.page import baseline, chat, cpu, miniapp, queues, release, summary
+from bench.page import baseline, chat, cpu, everyday, miniapp, queues, release, summary
 from bench.page.markdown import blocks
-from bench.page.summary import Headline
+from bench.page.summary import Headline, Standing
 from bench.records import Raw, Record
 
 _INTRO = """# Benchmarks
@@ -34,6 +34,7 @@ class _Section:
     render: Callable[[Raw], str]
     title: str = ""
     headlines: Callable[[Raw], list[Headline]] = lambda _: []
+    standings: Callable[[Raw], list[Standing]] = lambda _: []
 
 
 _SECTIONS = {
@@ -45,7 +46,8 @@ _SECTIONS = {
     "miniapp": _Section(miniapp.section, miniapp.TITLE, miniapp.headlines),
     "release": _Section(release.section),
     "profile": _Section(cpu.section, cpu.TITLE),
-    "queues": _Section(queues.section, queues.TITLE, queues.headlines),
+    "queues": _Section(queues.section, queues.TITLE, standings=queues.standings),
+    "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),
 }
 
 
@@ -77,11 +79,8 @@ def render_part(records: Mapping[str, Record]) -> str:
 
 
 def _summary(records: Mapping[str, Record]) -> str:
+    measured = [(section, records[name].data) for name, section in _SECTIONS.items() if name in records]
     return summary.section(
-        [
-            headline
-            for name, section in _SECTIONS.items()
-            if name in records
-            for headline in section.headlines(records[name].data)
-        ]
+        [headline for section, data in measured for headline in section.headlines(data)],
+        [standing for section, data in measured for standing in section.standings(data)],
     )

@@ -1,32 +1,38 @@
-"""Render the section of bench/README.md that compares emq with other job queues."""
+"""Render the part of bench/README.md that compares emq with other job queues in bulk and async code."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from statistics import median
 
-from bench.page import summary
 from bench.page.markdown import blocks, format_rate, table
-from bench.page.summary import Headline
+from bench.page.summary import Standing
 from bench.peers.measuring import BASELINE, BATCH, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
 from bench.peers.roster import PEERS
 from bench.records import Raw
 
 TITLE = "## emq compared with other job queues"
+_PATH = "[Bulk and async](#bulk-enqueue-and-async-handlers)"
 _REPORT = "The [appendix](results/peers.md) has flows, and each library's settings and guarantees."
 _TASK_FRAMEWORKS = frozenset({TASKS, *(peer.name for peer in PEERS if peer.tasks)})
 
 
-def headlines(data: Raw) -> list[Headline]:
-    """Return emq's rates with raw payloads, each compared with the fastest peer of any kind."""
-    lines = []
-    for operation in ("enqueue", "drain"):
-        rates = _rates(data, operation)
-        peers = [peer.name for peer in PEERS if peer.name in rates]
-        if RAW in rates:
-            comparison = _speedup(RAW, peers, rates) if peers else ""
-            lines.append(Headline(f"emq: {operation} jobs in one process", rates[RAW], comparison=comparison))
-    return lines
+def standings(data: Raw) -> list[Standing]:
+    """Compare raw payloads with all peers, and typed tasks with the task frameworks."""
+    enqueue_rates, drain_rates = _rates(data, "enqueue"), _rates(data, "drain")
+    results = {
+        name: {"enqueue": rate, "drain": drain_rates[name]}
+        for name, rate in enqueue_rates.items()
+        if name in drain_rates
+    }
+    peers = {peer.name: results[peer.name] for peer in PEERS if peer.name in results}
+    frameworks = {name: rates for name, rates in peers.items() if name in _TASK_FRAMEWORKS}
+    rows = ((RAW, "raw payloads", "all", peers), (TASKS, "typed tasks", "task frameworks", frameworks))
+    return [
+        Standing(f"{_PATH}: {label}", among, results[name], others)
+        for name, label, among, others in rows
+        if name in results
+    ]
 
 
 def section(data: Raw) -> str:
@@ -51,10 +57,8 @@ def section(data: Raw) -> str:
         [
             name,
             "tasks" if name in _TASK_FRAMEWORKS else "payloads",
-            *(
-                summary.LINK if name == RAW else format_rate(rates[name])
-                for rates in (enqueue_rates, drain_rates)
-            ),
+            format_rate(enqueue_rates[name]),
+            format_rate(drain_rates[name]),
             f"{max(0, median(results['drain'][name]['bytes_left'])) / results['drain'][name]['jobs']:.0f}",
             f"{extend_ms[lease]:.1f}" if (lease := SCRIPT if name == RAW else name) in extend_ms else "",
         ]
@@ -63,14 +67,15 @@ def section(data: Raw) -> str:
     columns = ("", "Jobs are", "Enqueue, jobs/s", "Drain, jobs/s", "Bytes left per job", "Extend leases, ms")
     return blocks(
         TITLE,
+        "### Bulk enqueue and async handlers",
         f"One process enqueues jobs of {data['payload_bytes']} bytes, using the library's bulk call if it has one. "
-        "One worker then drains them, with one handler call per job.\n"
+        "One worker then drains them, with one handler call per job, async where the library supports it.\n"
         "The handler does nothing, so real handlers narrow the differences. Each result is the median of "
         f"{data['rounds']} runs "
         f"with {data['setup']}, without persistence.\n"
         f"A single run differed from its median by up to {deviation:.0%}.",
         table(columns, rows, labels=2),
-        _ratios(names, enqueue_rates, drain_rates),
+        _notes(names, enqueue_rates, drain_rates),
         "**Bytes left** is server memory still in use after the drain. emq keeps a marker for each "
         "completed job for `remember_ms`, "
         "so that a repeated enqueue is recognized as a duplicate.\n"
@@ -89,25 +94,10 @@ def _rates(data: Raw, operation: str) -> dict[str, float]:
     return {name: runs["jobs"] / median(runs["times_s"]) for name, runs in _measured(data, operation).items()}
 
 
-def _speedup(emq_variant: str, others: Sequence[str], rates: Mapping[str, float]) -> str:
-    fastest_peer = max(others, key=rates.__getitem__)
-    return f"{rates[emq_variant] / rates[fastest_peer]:.2f}× as fast as {fastest_peer}"
-
-
-def _ratios(
-    names: Sequence[str], enqueue_rates: Mapping[str, float], drain_rates: Mapping[str, float]
-) -> str:
-    frameworks = [name for name in names if name in _TASK_FRAMEWORKS and name != TASKS]
-    lines = [f"- The {summary.LINK} compares emq with raw payloads with the fastest peer of any kind."]
+def _notes(names: Sequence[str], enqueue_rates: Mapping[str, float], drain_rates: Mapping[str, float]) -> str:
+    lines = ["- Task frameworks also encode arguments and dispatch by name."]
     if BATCH in drain_rates:
         lines.append(f"- With a batch handler, emq drains {format_rate(drain_rates[BATCH])} jobs/s.")
-    if TASKS in names and frameworks:
-        lines.append(
-            "- Task frameworks also encode arguments and dispatch by name. Against the fastest of them, "
-            "emq's typed tasks "
-            f"enqueue {_speedup(TASKS, frameworks, enqueue_rates)} "
-            f"and drain {_speedup(TASKS, frameworks, drain_rates)}."
-        )
     if RAW in names:
         lines.append(
             "- The baseline sends emq's own batched script calls, packed in advance, over a bare socket: "

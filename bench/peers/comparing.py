@@ -41,6 +41,7 @@ class ComparisonOptions:
     Attributes:
         jobs: the maximum number of jobs in a run.
         rounds: the number of runs for each contender.
+        release: the interpreter of an environment with another release of emq, to measure as well.
     """
 
     peers: Sequence[Peer] = HEADLINE_PEERS
@@ -48,6 +49,7 @@ class ComparisonOptions:
     rounds: int = 5
     server: Kind = Kind.VALKEY
     leases_only: bool = False
+    release: str | None = None
 
 
 async def compare(
@@ -61,9 +63,9 @@ async def compare(
         is_appendix: leave out of the report the tables that bench/README.md has.
     """
     operations, tables = {}, {}
-    with _server(options.server) as url:
+    with tcp_server(options.server, native=True) as url:
         setup = f"Python {interpreter().version} and {await server_name(url)} on loopback TCP"
-        async with emq.connect(url) as conn, start_lineup(conn, options.peers) as lineup:
+        async with emq.connect(url) as conn, start_lineup(conn, options.peers, options.release) as lineup:
             for operation, title, text in () if options.leases_only else _RATE_SECTIONS:
                 operations[operation] = await lineup.compare(operation, options.jobs, options.rounds)
                 tables[operation] = page.render_rates(
@@ -95,18 +97,19 @@ async def compare(
 
 
 @contextlib.contextmanager
-def _server(kind: Kind) -> Iterator[str]:
+def tcp_server(kind: Kind, *, native: bool) -> Iterator[str]:
     """Run a temporary queue server on loopback TCP and yield its URL.
 
-    Persistence is off. The server loads emq's native module if the module can be compiled.
+    Persistence is off. With ``native``, the server loads emq's native module if the module can be compiled.
     """
     (port,) = free_ports(1)
     with tempfile.TemporaryDirectory(prefix="emq-peers-") as folder:
         options = ["--port", str(port), "--bind", "127.0.0.1", "--appendonly", "no"]
         module = Path(folder, "emq.so")
-        with contextlib.suppress(NoNative):
-            compile_module(module)
-            options += ["--loadmodule", str(module)]
+        if native:
+            with contextlib.suppress(NoNative):
+                compile_module(module)
+                options += ["--loadmodule", str(module)]
         server = ServerProcess(kind, Path(folder, "s"), *options).start()
         try:
             yield f"redis://127.0.0.1:{port}/0"

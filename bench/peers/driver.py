@@ -30,6 +30,18 @@ class DriverError(Exception):
     """The driver failed or exited."""
 
 
+def environment(program: Program) -> dict[str, str]:
+    """Return all the environment variables to start a program with."""
+    inherited = {name: os.environ[name] for name in _INHERITED_ENV_VARS if name in os.environ}
+    return inherited | {"PYTHONUNBUFFERED": "1"} | program.env
+
+
+def last_line(log: Path) -> str:
+    """Return the last line of a process's log, which usually says why it exited."""
+    lines = log.read_text(errors="replace").strip().splitlines()
+    return lines[-1] if lines else "no output"
+
+
 class Driver:
     """A driver process that runs for the duration of an `async with` block.
 
@@ -47,7 +59,6 @@ class Driver:
 
     async def __aenter__(self) -> Driver:
         pipe = asyncio.subprocess.PIPE
-        inherited_env = {name: os.environ[name] for name in _INHERITED_ENV_VARS if name in os.environ}
         with self._log.open("wb") as log:
             self._process = await asyncio.create_subprocess_exec(
                 *self._program.words,
@@ -55,7 +66,7 @@ class Driver:
                 stdin=pipe,
                 stdout=pipe,
                 stderr=log,
-                env=inherited_env | {"PYTHONUNBUFFERED": "1"} | self._program.env,
+                env=environment(self._program),
             )
         return self
 
@@ -101,5 +112,4 @@ class Driver:
         return answer
 
     def _exit_message(self) -> str:
-        lines = self._log.read_text(errors="replace").strip().splitlines()
-        return f"the driver exited: {lines[-1] if lines else 'no output'}"
+        return f"the driver exited: {last_line(self._log)}"

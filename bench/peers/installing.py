@@ -43,7 +43,7 @@ class Program:
 
 @dataclass(frozen=True, slots=True)
 class Interpreter:
-    """A Python executable and its version."""
+    """A Python executable and its version, which ends in "t" for a free-threaded build."""
 
     program: str
     version: str
@@ -65,10 +65,23 @@ def interpreter() -> Interpreter:
         for candidate in map(_probe, _candidates()):
             if candidate is not None and candidate.release >= (3, 12):
                 return candidate
-    program = os.environ.get(PYTHON_ENV_VAR, sys.executable)
-    if (candidate := _probe(program)) is None:
-        raise NotInstalled(f"{PYTHON_ENV_VAR} must be a Python with venv and ensurepip, not {program!r}")
-    return candidate
+    return _selected_by(PYTHON_ENV_VAR)
+
+
+def interpreter_for(name: str) -> Interpreter:
+    """Return the interpreter for a table of pins.toml.
+
+    Raises:
+        NotInstalled: the interpreter is unusable, or too old for those packages.
+    """
+    pins = _pins()[name]
+    variable, min_version = pins.get("python_variable", PYTHON_ENV_VAR), tuple(pins.get("python", (3, 11)))
+    python = _selected_by(variable) if variable in os.environ else interpreter()
+    if python.release < min_version:
+        raise NotInstalled(
+            f"it needs Python {min_version[0]}.{min_version[1]} or later; set {variable} to one"
+        )
+    return python
 
 
 def install(peer: Peer) -> Program:
@@ -81,11 +94,7 @@ def install(peer: Peer) -> Program:
     folder = INSTALL_ROOT / peer.pins
     if "npm" in pins:
         return _install_node_peer(peer, folder, pins["npm"])
-    python, min_version = interpreter(), tuple(pins.get("python", (3, 11)))
-    if python.release < min_version:
-        raise NotInstalled(
-            f"it needs Python {min_version[0]}.{min_version[1]} or later; set {PYTHON_ENV_VAR} to one"
-        )
+    python = interpreter_for(peer.pins)
     # emq itself is imported from this checkout.
     env = {"PYTHONPATH": str(ROOT)} if peer is EMQ else {}
     return Program((install_environment(peer.pins, python), str(DRIVERS / peer.driver)), env)
@@ -149,9 +158,20 @@ def _candidates() -> Iterator[str]:
         yield from map(str, sorted(Path(sys.base_prefix).parent.glob(f"*/bin/{name}")))
 
 
+@cache
+def _selected_by(variable: str) -> Interpreter:
+    program = os.environ.get(variable, sys.executable)
+    if (python := _probe(program)) is None:
+        raise NotInstalled(f"{variable} must be a Python with venv and ensurepip, not {program!r}")
+    return python
+
+
 def _probe(program: str) -> Interpreter | None:
     """Return the interpreter at ``program``, if it runs and can create virtual environments."""
-    code = "import ensurepip, platform, venv; print(platform.python_version())"
+    code = (
+        "import ensurepip, platform, sysconfig, venv\n"
+        "print(platform.python_version() + ('t' if sysconfig.get_config_var('Py_GIL_DISABLED') else ''))"
+    )
     try:
         result = subprocess.run([program, "-c", code], capture_output=True, text=True, check=True)
     except (OSError, subprocess.CalledProcessError):

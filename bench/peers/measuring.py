@@ -12,7 +12,7 @@ from functools import partial
 import emq
 from bench import floor
 from bench.peers.driver import Driver, DriverError, UnsupportedOperation
-from bench.peers.installing import INSTALL_ROOT, NotInstalled, install
+from bench.peers.installing import DRIVERS, INSTALL_ROOT, NotInstalled, Program, install
 from bench.peers.roster import EMQ, Peer
 from bench.records import Raw
 
@@ -29,6 +29,7 @@ WARM_UP_JOBS = 1_000
 BASELINE, RAW, TASKS = "Baseline", "emq, raw payloads", "emq, typed tasks"
 BATCH = "emq, batch handler"
 SCRIPT = "emq, Lua script"
+RELEASE = "release"
 NATIVE_FIRST, NATIVE_LATER = "emq, native, first extension", "emq, native, later extensions"
 
 # For each operation, the label of each emq variant and the function in drivers/drive_emq.py that runs it.
@@ -132,7 +133,12 @@ class Lineup:
             [Contender(BASELINE, partial(self._baseline, operation))] if operation in _BASELINES else []
         )
         for library, driver in self.drivers.items():
-            variants = _VARIANTS[operation] if library == EMQ.name else {library: operation}
+            variants = {library: operation}
+            if library in (EMQ.name, RELEASE):
+                variants = {
+                    name.replace(EMQ.name, library): function
+                    for name, function in _VARIANTS[operation].items()
+                }
             contenders += [
                 Contender(name, partial(driver.seconds, driver_operation))
                 for name, driver_operation in variants.items()
@@ -159,8 +165,13 @@ class Lineup:
 
 
 @contextlib.asynccontextmanager
-async def start_lineup(conn: emq.Connector, peers: Sequence[Peer]) -> AsyncIterator[Lineup]:
-    """Install emq's dependencies and the peers, and start their drivers. Skip a peer that cannot be installed."""
+async def start_lineup(
+    conn: emq.Connector, peers: Sequence[Peer], release: str | None
+) -> AsyncIterator[Lineup]:
+    """Install emq's dependencies and the peers, and start their drivers. Skip a peer that cannot be installed.
+
+    ``release`` is the interpreter of an environment with another release of emq, which also runs emq's driver.
+    """
     lineup = Lineup(conn)
     async with contextlib.AsyncExitStack() as stack:
         for peer in (EMQ, *peers):
@@ -174,4 +185,8 @@ async def start_lineup(conn: emq.Connector, peers: Sequence[Peer]) -> AsyncItera
                 continue
             driver = Driver(program, conn.url, INSTALL_ROOT / f"{peer.pins}.log")
             lineup.drivers[peer.name] = await stack.enter_async_context(driver)
+        if release:
+            program = Program((release, str(DRIVERS / EMQ.driver)), {})
+            driver = Driver(program, conn.url, INSTALL_ROOT / f"{RELEASE}.log")
+            lineup.drivers[RELEASE] = await stack.enter_async_context(driver)
         yield lineup

@@ -15,6 +15,7 @@ import threading
 import time
 import traceback
 from collections.abc import Awaitable, Callable
+from typing import TextIO
 
 URL = sys.argv[1] if len(sys.argv) > 1 else ""
 PAYLOAD = "x" * 100
@@ -85,8 +86,7 @@ async def call_concurrently(jobs: int, call: Callable[[], Awaitable[object]]) ->
 
 def serve(*operations: Operation, use_uvloop: bool = True) -> None:
     """Answer requests until stdin closes. The library's own output is redirected to stderr."""
-    answers = os.fdopen(os.dup(1), "w", buffering=1)
-    os.dup2(2, 1)
+    answers = _take_stdout()
     operations_by_name = {operation.__name__: operation for operation in operations}
 
     async def answer() -> None:
@@ -95,6 +95,20 @@ def serve(*operations: Operation, use_uvloop: bool = True) -> None:
             print(json.dumps(await _reply(operations_by_name, request["do"], request["jobs"])), file=answers)
 
     _runner(use_uvloop)(answer())
+
+
+def serve_blocking(*operations: Callable[[int], float]) -> None:
+    """Answer requests like `serve`, but without an event loop, as in blocking code. An exception ends the driver."""
+    answers = _take_stdout()
+    operations_by_name = {operation.__name__: operation for operation in operations}
+    for request in map(json.loads, sys.stdin):
+        print(json.dumps({"seconds": operations_by_name[request["do"]](request["jobs"])}), file=answers)
+
+
+def _take_stdout() -> TextIO:
+    answers = os.fdopen(os.dup(1), "w", buffering=1)
+    os.dup2(2, 1)
+    return answers
 
 
 async def _reply(operations_by_name: dict[str, Operation], operation: str, jobs: int) -> dict[str, object]:

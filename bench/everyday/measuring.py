@@ -1,0 +1,216 @@
+"""Measures each contender in turn, on one shared server that is emptied before every run."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import signal
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from bench import databases, floor
+from bench.baseline.usage import Usage, process_tree
+from bench.everyday.roster import CONTENDERS, DATABASE_BACKEND, Contender
+from bench.peers import installing
+from bench.peers.comparing import tcp_server
+from bench.peers.driver import Driver, DriverError, environment, last_line
+from bench.peers.installing import NotInstalled, Program
+from bench.peers.measuring import PAYLOAD
+from bench.records import ROOT, Raw
+from bench.rig import server_name
+from tests.servers import Kind
+
+DRIVERS = Path(__file__).with_name("drivers")
+SCRIPT_FLOOR, LIST_FLOOR = "Floor: emq's scripts", "Floor: `LPUSH` and `BLPOP`"
+
+_MIN_JOBS = 100
+_FLOOR_CALLS_PER_S = 10_000
+_DRAIN_TIMEOUT_S = 60
+_SETTLE_S = 0.2  # lets a worker finish acknowledging its backlog before it counts as idle
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """What to measure, and for how long.
+
+    Attributes:
+        seconds: the target length of one enqueue run or drain. Filling the queue for a drain may take twice as long.
+        pickups: the number of jobs sent to the idle worker in each run.
+    """
+
+    contenders: Sequence[Contender] = CONTENDERS
+    rounds: int = 3
+    seconds: float = 1.0
+    pickups: int = 15
+
+
+SMOKE = Plan(rounds=1, seconds=0.02, pickups=2)
+
+
+@dataclass(slots=True)
+class Runner:
+    """Measures one contender, with a producer that lasts for all runs and a new worker for each.
+
+    Attributes:
+        starts: the file in which the worker's tasks log their start times.
+        log: the file that receives the worker's output.
+        backlog: the number of jobs in a drain.
+    """
+
+    url: str
+    producer: Driver
+    worker: Program
+    starts: Path
+    log: Path
+    backlog: int = _MIN_JOBS
+
+    async def calibrate(self, plan: Plan) -> None:
+        """Warm up, and choose the backlog that suits the contender's speed."""
+        await self._fill()  # the first call also connects
+        enqueue_rate = await self._enqueue_rate(_MIN_JOBS)
+        self.backlog = max(_MIN_JOBS, round(enqueue_rate * plan.seconds / 5))
+        await self._fill()
+        with self._running_worker() as worker:
+            drain_rate = await self._drain_rate(worker)
+        self.backlog = max(_MIN_JOBS, round(min(drain_rate, 2 * enqueue_rate) * plan.seconds))
+
+    async def run(self, plan: Plan) -> Raw:
+        """Drain a backlog, send single jobs to the idle worker, and then enqueue without a worker."""
+        fill_rate = self.backlog / await self._fill()
+        with self._running_worker() as worker:
+            drain_rate = await self._drain_rate(worker)
+            await asyncio.sleep(_SETTLE_S)
+            pickup_s = await self.producer.seconds("pickup", plan.pickups)
+            mib = Usage.of(worker.pid).mib
+        return {
+            "backlog": self.backlog,
+            "enqueue": round(await self._enqueue_rate(max(_MIN_JOBS, round(fill_rate * plan.seconds)))),
+            "drain": round(drain_rate),
+            "pickup_ms": round(1_000 * pickup_s, 3),
+            "mib": round(mib, 1),
+        }
+
+    async def _fill(self) -> float:
+        _empty(self.url)
+        return await self.producer.seconds("fill", self.backlog)
+
+    async def _enqueue_rate(self, jobs: int) -> float:
+        return jobs / await self.producer.seconds("enqueue", jobs)
+
+    @contextlib.contextmanager
+    def _running_worker(self) -> Iterator[subprocess.Popen[bytes]]:
+        self.starts.write_text("")
+        env = environment(self.worker) | {"BENCH_BACKLOG": str(self.backlog)}
+        with (
+            self.log.open("wb") as log,
+            subprocess.Popen(
+                self.worker.words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=env, cwd=DRIVERS
+            ) as worker,
+        ):
+            try:
+                yield worker
+            finally:
+                for pid in process_tree(worker.pid) if worker.returncode is None else ():
+                    with contextlib.suppress(ProcessLookupError):
+                        os.kill(pid, signal.SIGKILL)
+
+    async def _drain_rate(self, worker: subprocess.Popen[bytes]) -> float:
+        deadline = time.monotonic() + _DRAIN_TIMEOUT_S
+        while len(starts := self.starts.read_text().split()) < 2:
+            if worker.poll() is not None:
+                raise DriverError(f"the worker exited: {last_line(self.log)}")
+            if time.monotonic() > deadline:
+                raise DriverError(f"the worker did not run {self.backlog} jobs in {_DRAIN_TIMEOUT_S} s")
+            await asyncio.sleep(0.05)
+        if len(starts) > 2:
+            raise DriverError("the worker ran more jobs than were enqueued")
+        return (self.backlog - 1) / (float(starts[1]) - float(starts[0]))
+
+
+async def compare(plan: Plan) -> Raw:
+    """Install and measure the contenders, and return every run. A contender that fails is listed under "absent"."""
+    runners: dict[str, Runner] = {}
+    pythons, absent = {}, {}
+    async with contextlib.AsyncExitStack() as stack:
+        url = stack.enter_context(tcp_server(Kind.VALKEY, native=False))
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="emq-everyday-")))
+        database = ""
+        if any(one.backend for one in plan.contenders) and databases.POSTGRES in databases.available_kinds():
+            database = stack.enter_context(databases.empty_database(databases.POSTGRES))
+        for contender in plan.contenders:
+            print(f"{contender.name} ...", flush=True)
+            try:
+                if contender is DATABASE_BACKEND and not database:
+                    raise NotInstalled("it needs PostgreSQL; set CODEMOJEX_TEST_POSTGRES to a running server")
+                python = installing.interpreter_for(contender.pins)
+                program = installing.install_environment(contender.pins, python)
+                runner = make_runner(contender, program, url, database, folder)
+                await stack.enter_async_context(runner.producer)
+                await runner.calibrate(plan)
+            except (NotInstalled, DriverError) as error:
+                absent[contender.name] = str(error)
+            else:
+                runners[contender.name], pythons[contender.name] = runner, python.version
+        runs: dict[str, list[Raw]] = {}
+        for _ in range(plan.rounds):
+            for name, runner in list(runners.items()):
+                try:
+                    runs.setdefault(name, []).append(await runner.run(plan))
+                except DriverError as error:
+                    absent[name] = str(error)
+                    del runners[name], runs[name]
+            for name, run in _floors(url, plan).items():
+                runs.setdefault(name, []).append(run)
+        return {
+            "server": await server_name(url),
+            "python": installing.interpreter().version,
+            "pythons": pythons,
+            "postgres": bool(database),
+            "rounds": plan.rounds,
+            "payload_bytes": len(PAYLOAD),
+            "absent": absent,
+            "runs": runs,
+        }
+
+
+def make_runner(contender: Contender, python: str, url: str, database: str, folder: Path) -> Runner:
+    """Return the runner of a contender that is installed for ``python``. Its producer is not started yet."""
+    starts, logs = folder / f"{contender.key}.starts", folder / contender.key
+    env = {
+        # emq itself is imported from this checkout.
+        "PYTHONPATH": os.pathsep.join(map(str, (DRIVERS, installing.DRIVERS, ROOT))),
+        "REDIS_URL": url,
+        "BENCH_APP": contender.app,
+        "BENCH_STARTS": str(starts),
+    }
+    if contender.backend:  # Celery sets Django up if it finds these
+        env |= {
+            "DJANGO_SETTINGS_MODULE": "project.settings",
+            "BENCH_BACKEND": contender.backend,
+            "BENCH_DATABASE": database,
+        }
+    producer = Driver(Program((python, "-m", "producer"), env), url, logs.with_suffix(".producer.log"))
+    worker = Program((python, "-m", *contender.worker.split()), env)
+    return Runner(url, producer, worker, starts, logs.with_suffix(".worker.log"))
+
+
+def _floors(url: str, plan: Plan) -> dict[str, Raw]:
+    results = {}
+    for name, calls in ((SCRIPT_FLOOR, floor.script_calls), (LIST_FLOOR, floor.list_calls)):
+        jobs = max(_MIN_JOBS, round(_FLOOR_CALLS_PER_S * plan.seconds))
+        _empty(url)
+        sends, receive = calls(url, "bench", jobs, PAYLOAD)
+        pickup_s = floor.pickup_s(url, sends[: plan.pickups], receive)
+        rate = floor.round_trip_rate(url, sends[plan.pickups :])
+        results[name] = {"enqueue": round(rate), "pickup_ms": round(1_000 * pickup_s, 3)}
+    return results
+
+
+def _empty(url: str) -> None:
+    with floor.BareConnection(url) as server:
+        server.command("FLUSHALL", "SYNC")

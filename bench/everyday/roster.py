@@ -1,0 +1,108 @@
+"""The contenders of the everyday benchmark, their workers' commands and their guarantees."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True)
+class Contender:
+    """A library to measure.
+
+    Attributes:
+        key: its name for `--only`.
+        name: its label in the tables.
+        pins: its section in bench/peers/pins.toml.
+        app: the module in drivers/ that defines its `enqueue`.
+        worker: the arguments of `python -m` that start its worker.
+        settings: how it differs from its defaults, apart from logging.
+        after_kill: what happens to a running job if the worker is killed.
+        backend: its backend for Django's Tasks, if it is one.
+    """
+
+    key: str
+    name: str
+    pins: str
+    app: str
+    worker: str
+    settings: str
+    after_kill: str
+    backend: str = ""
+
+
+APP = Contender(
+    "emq", "emq.App", "emq-dependencies", "app_emq", "emq work app_emq:app", "defaults", "runs again"
+)
+DJANGO = Contender(
+    "emq-django",
+    "emq's Django backend",
+    "emq-django-dependencies",
+    "app_django",
+    "django emq_worker",
+    "defaults",
+    "fails, or runs again with `attempts`",
+    "emq.django.EmqBackend",
+)
+DATABASE_BACKEND = Contender(
+    "django-tasks-db",
+    "django-tasks-db",
+    "django-tasks-db",
+    "app_django",
+    "django db_worker --interval 0.1 --no-startup-delay --verbosity 0",
+    "polls every 0.1 s; durable commits",
+    "stays marked as running",
+    "django_tasks_db.DatabaseBackend",
+)
+
+CONTENDERS = (
+    APP,
+    DJANGO,
+    Contender(
+        "mayu",
+        "mayu",
+        "mayu",
+        "app_mayu",
+        "mayu worker app_mayu:app --mode thread --threads 8 --log-level WARNING",
+        "8 threads",
+        "runs again",
+    ),
+    Contender(
+        "dramatiq",
+        "dramatiq",
+        "dramatiq",
+        "app_dramatiq",
+        "dramatiq app_dramatiq --processes 1 --threads 8",
+        "8 threads",
+        "runs again",
+    ),
+    Contender(
+        "huey",
+        "huey",
+        "huey",
+        "app_huey",
+        "huey.bin.huey_consumer app_huey.huey --workers 8 --quiet",
+        "8 threads",
+        "is lost",
+    ),
+    Contender(
+        "celery",
+        "Celery",
+        "celery",
+        "app_celery",
+        "celery --app app_celery worker --pool threads --concurrency 8 --prefetch-multiplier 64"
+        " --without-gossip --without-mingle --without-heartbeat",
+        "8 threads, prefetch 512",
+        "is lost without `acks_late`",
+    ),
+    Contender(
+        "django-tasks-rq",
+        "django-tasks-rq",
+        "django-tasks-rq",
+        "app_django",
+        "django rqworker --job-class django_tasks_rq.Job --worker-class rq.SimpleWorker --verbosity 0",
+        "`SimpleWorker`, which does not fork",
+        "fails",
+        "django_tasks_rq.RQBackend",
+    ),
+    DATABASE_BACKEND,
+)
