@@ -16,7 +16,7 @@ from ..connection.urls import DEFAULT_URL
 from ..durations import Duration
 from ..errors import MalformedQueue
 from ..queue.validation import to_unix_ms
-from ..sync import Producer
+from ..sync import Producer, Queue
 from ..worker.tasks.sender import SendOptions
 from ..worker.trace_context import with_trace
 from . import records
@@ -85,7 +85,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
         payload = with_trace(adapt(find(task.module_path)).payload(call))
         options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
-        queue = _producer(self.active_url).queue(task.queue_name)
+        queue = _queue(self.active_url, task.queue_name)
         job_id, _ = queue._enqueue(lambda queue: options.send_with_retry(queue, payload))
         result = build_result(task, job_id, records.Record(task.module_path, call))
         signals.task_enqueued.send(type(self), task_result=result)
@@ -127,3 +127,8 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
 def _producer(url: str) -> Producer:
     """Return the process's producer. Django creates a backend for each thread and each ASGI request."""
     return Producer(url)
+
+
+@functools.lru_cache(maxsize=1_000)
+def _queue(url: str, name: str) -> Queue:
+    return _producer(url).queue(name)

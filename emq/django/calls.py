@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import json
 import re
+import secrets
+from base64 import b64encode
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, NamedTuple
-
-from django.utils.crypto import get_random_string
 
 from ..errors import MalformedQueue
 from ..ids import group, is_valid
@@ -20,11 +20,17 @@ QUEUE_CHARS = 32
 
 _SECRET_CHARS = 15
 _RESULT_ID = re.compile(rf"(.{{1,{QUEUE_CHARS}}})-(\w+)-(\w{{{_SECRET_CHARS}}})", re.ASCII)
+_encode = json.JSONEncoder(separators=(",", ":"), allow_nan=False).encode
 
 
 def to_json(value: object) -> str:
     """Encode a value by Django's rules for task arguments. Raise ``TypeError`` or ``ValueError`` if they refuse it."""
-    return json.dumps(normalize_json(value), separators=(",", ":"), allow_nan=False)
+    return _encode(normalize_json(value))
+
+
+def _random_text(length: int) -> str:
+    """Return up to 15 random letters and digits. Django's ``get_random_string`` makes a system call for each."""
+    return b64encode(secrets.token_bytes(36)).translate(None, b"+/")[:length].decode()
 
 
 def check_queue_name(name: str) -> None:
@@ -72,13 +78,13 @@ class Call:
     args: list[Any] = field(default_factory=list)
     kwargs: dict[str, Any] = field(default_factory=dict)
     run_after: str | None = None
-    secret: str = field(default_factory=lambda: get_random_string(_SECRET_CHARS))
+    secret: str = field(default_factory=lambda: _random_text(_SECRET_CHARS))
 
     @classmethod
     def of(cls, task: Any, backend: str, args: list[Any], kwargs: dict[str, Any]) -> Call:
         """Return a new call of a Django task."""
         suffix = f"_{task.priority - base.TASK_MIN_PRIORITY:03.0f}" if task.priority else ""
-        secret = get_random_string(_SECRET_CHARS - len(suffix)) + suffix
+        secret = _random_text(_SECRET_CHARS - len(suffix)) + suffix
         return cls(backend, args, kwargs, task.run_after and task.run_after.isoformat(), secret)
 
     @property
@@ -95,6 +101,11 @@ class Call:
     def enqueued_task(self, declared: Any, queue: str) -> Any:
         """Return the declared task with the settings that it was enqueued with."""
         run_after = None if self.run_after is None else datetime.fromisoformat(self.run_after)
-        return declared.using(
-            backend=self.backend, queue_name=queue, run_after=run_after, priority=self.priority
-        )
+        settings = {
+            "backend": self.backend,
+            "queue_name": queue,
+            "run_after": run_after,
+            "priority": self.priority,
+        }
+        is_as_declared = all(getattr(declared, name) == value for name, value in settings.items())
+        return declared if is_as_declared else declared.using(**settings)

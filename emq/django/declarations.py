@@ -86,12 +86,18 @@ def options_of(task: Any) -> Options:
 
 def check_arguments(task: Any, args: Sequence[object], kwargs: Mapping[str, object]) -> None:
     """Raise ``TypeError`` if the task's function does not accept these arguments."""
-    context = [None] if task.takes_context else []
     try:
-        # A decorator may supply arguments itself, so only the outermost signature counts.
-        inspect.signature(task.func, follow_wrapped=False).bind(*context, *args, **kwargs)
+        _bind(task.func, task.takes_context + len(args), frozenset(kwargs))
     except TypeError as error:
         raise TypeError(f"invalid arguments for task {task.module_path}: {error}") from None
+
+
+@functools.lru_cache(maxsize=1_000)
+def _bind(function: Callable[..., object], positional_count: int, keywords: frozenset[str]) -> None:
+    # A decorator may supply arguments itself, so only the outermost signature counts.
+    inspect.signature(function, follow_wrapped=False).bind(
+        *range(positional_count), **dict.fromkeys(keywords)
+    )
 
 
 def declare(task: Any) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import inspect
 import json
 import logging
@@ -15,13 +16,14 @@ from contextvars import ContextVar
 from typing import Any, TypeAlias
 
 from asgiref.sync import sync_to_async
+from django.utils.module_loading import import_string
 
 from ..errors import EmqError, LeaseLost
 from ..escaping import printable
 from ..results import Again, Dead, Later, Result, described
 from ..worker.job import HeldJob
 from .calls import Call, to_json
-from .framework import PACKAGE, base, signals
+from .framework import PACKAGE, base, signals, task_backends
 from .progress import ProgressReporter
 from .records import Attempt, Error, Record, load
 from .results import TaskResult, build_result
@@ -59,7 +61,8 @@ class Execution:
     def __init__(self, job: HeldJob, task: Any, call: Call) -> None:
         self._job = job
         self._task = task
-        self._sender = type(task.get_backend())
+        # `task.get_backend()` would create a backend for each job's context.
+        self._sender = import_string(task_backends.settings[task.backend]["BACKEND"])
         self._record = Record(task.module_path, call)
         self._progress = ProgressReporter(job)
         self._is_interrupted = False
@@ -90,7 +93,7 @@ class Execution:
                 raise Later(RELOAD_DELAY_MS) from error
             if earlier is not None:
                 self._record.attempts, self._record.progress = earlier.attempts, earlier.progress
-        self._record.add_attempt(Attempt(job.token, f"{socket.gethostname()[:50]}:{os.getpid()}", _now_ms()))
+        self._record.add_attempt(Attempt(job.token, _worker_id(os.getpid()), _now_ms()))
         await self._save()
         job.lease.check()
 
@@ -164,6 +167,11 @@ class Execution:
 
 class _InvalidReturnValue(Dead):
     """The task returned a value that cannot be stored. Django reports the cause as the task's error."""
+
+
+@functools.cache
+def _worker_id(pid: int) -> str:
+    return f"{socket.gethostname()[:50]}:{pid}"
 
 
 def _now_ms() -> int:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import json
 import traceback
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..digits import read_number
@@ -102,11 +102,11 @@ class Record:
 
     def to_checkpoint(self) -> str:
         """Encode what the job's row does not already hold."""
-        return _dumps({"attempts": [asdict(attempt) for attempt in self.attempts]})
+        return _dumps({"attempts": self.attempts})
 
     def to_result(self) -> str:
         """Encode the whole record of a task that has succeeded."""
-        return _dumps(asdict(self))
+        return _dumps(self)
 
 
 async def load(queue: Queue, job_id: str) -> Record | None:
@@ -154,5 +154,9 @@ def _read_attempts(fields: dict[str, Any]) -> list[Attempt]:
     ]
 
 
-def _dumps(fields: dict[str, Any]) -> str:
-    return json.dumps(fields, separators=(",", ":"))
+def _fields_of(record: Any) -> dict[str, Any]:
+    """Like ``dataclasses.asdict``, which is slow because it copies every value."""
+    return {name: getattr(record, name) for name in record.__slots__}
+
+
+_dumps = json.JSONEncoder(separators=(",", ":"), default=_fields_of).encode

@@ -8,7 +8,7 @@ from itertools import compress
 from typing import Any, Literal, TypeVar
 
 from ..connection.connector import Connector
-from ..connection.resp import Reply, checked, pack_script
+from ..connection.resp import Call, Reply, checked, pack_script
 from ..digits import short_repr
 from ..durations import Milliseconds
 from ..errors import (
@@ -385,11 +385,9 @@ class QueueBase:
 
         Source: lua/checkpoint.lua
         """
-        k = self._keys
-        args = (id, _format_token(token), positive_ms(lease_ms, "lease_ms"), encode_payload(data))
-        with about(id):
-            if await self._conn.run(script("checkpoint"), (k.active, k.job(id), k.base), args) == 0:
-                raise Gone(_GONE_MESSAGE)
+        call = checkpoint_call(self._keys, id, token, data, lease_ms)
+        (reply,) = await self._conn.flush(script("checkpoint"), [call])
+        require_checkpoint(id, reply)
 
     async def restore(self, id: str) -> bytes | None:
         """Return a job's last checkpoint, or ``None`` if it has none or is gone.
@@ -563,6 +561,19 @@ def about(id: str) -> Iterator[None]:
         if error.code.startswith("EMQ"):
             raise type(error)(error.code, f"{id}: {error.message}") from None
         raise
+
+
+def checkpoint_call(keys: Keyspace, id: str, token: int, data: str | bytes, lease_ms: Milliseconds) -> Call:
+    """Return the keys and arguments of lua/checkpoint.lua."""
+    args = (id, _format_token(token), positive_ms(lease_ms, "lease_ms"), encode_payload(data))
+    return (keys.active, keys.job(id), keys.base), args
+
+
+def require_checkpoint(id: str, reply: Reply) -> None:
+    """Raise the error, if any, in a reply of lua/checkpoint.lua."""
+    with about(id):
+        if checked(reply) == 0:
+            raise Gone(_GONE_MESSAGE)
 
 
 def _split_held_jobs(

@@ -8,10 +8,9 @@ import logging
 import math
 import time
 from collections import Counter, deque
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
-from ..backoff import Outage
 from ..errors import Closed, EmqError, ServerRefused, Uncertain
 from ..queue.events import EventPublisher
 from ..queue.verbs import QueueBase
@@ -19,6 +18,7 @@ from ..results import Later, Refused, Settlement
 from .endings import Answer, Ending, Place, Postponed, Release, answers_to, send_endings
 from .job import HeldJob
 from .lease import Lease
+from .retries import Retries
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -44,8 +44,7 @@ class Completer:
 
     Args:
         jobs: the queue.
-        outage: logs outages and chooses the retry delay.
-        pause: sleeps for some seconds, or less if the worker is stopping.
+        retries: logs outages, and waits before a resend.
         on_settled: called after each flush with the leases of the settled jobs.
         publisher: publishes an event for each settlement.
 
@@ -57,14 +56,12 @@ class Completer:
     def __init__(
         self,
         jobs: QueueBase,
-        outage: Outage,
-        pause: Callable[[float], Awaitable[None]],
+        retries: Retries,
         on_settled: Callable[[Sequence[Lease]], None],
         publisher: EventPublisher,
     ) -> None:
         self._jobs = jobs
-        self._outage = outage
-        self._pause = pause
+        self._retries = retries
         self._on_settled = on_settled
         self._publisher = publisher
         self._queued_endings: list[Ending] = []
@@ -129,10 +126,10 @@ class Completer:
             self._in_flight, self._done_in_flight, self._releases_in_flight = [], [], 0
             self._flush_ended.set()
             if error is None:
-                self._outage.succeeded("settling")
+                self._retries.succeeded("settling")
                 await asyncio.sleep(0)
             else:
-                await self._pause(self._outage.failed("settling", error))
+                await self._retries.pause(self._retries.failed("settling", error))
 
     async def flush_from_thread(self, jobs: QueueBase) -> None:
         """Settle every unsettled job from another thread, over that thread's connection, while the loop is blocked.

@@ -7,10 +7,15 @@ from collections.abc import AsyncIterator, Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
+from ..connection.resp import Call, Reply
 from ..errors import EmqError, Gone, LeaseLost, NotActive, Stale
+from ..keys import Keyspace
 from ..limits import note
 from ..queue.jobs import Queue
+from ..queue.verbs import checkpoint_call, require_checkpoint
 from ..results import Children, brief
+from ..scripts import script
+from .batcher import Batcher
 from .lease import Lease, now
 from .notes import NoteWriter
 
@@ -34,7 +39,9 @@ class JobRecords:
     def __init__(self, queue: Queue, lease_ms: int) -> None:
         self._queue = queue
         self._lease_ms = lease_ms
+        self._keys = Keyspace(queue.name)
         self._notes = NoteWriter()
+        self._checkpoints = Batcher[Call, Reply](partial(queue.conn.flush, script("checkpoint")))
 
     @property
     def queue(self) -> str:
@@ -60,7 +67,8 @@ class JobRecords:
         """Store a checkpoint and extend the lease."""
         sent_at, lease_s = now(), self._lease_ms / 1000
         async with self._require_lease(lease):
-            await self._queue.checkpoint(lease.id, lease.token, data, self._lease_ms)
+            call = checkpoint_call(self._keys, lease.id, lease.token, data, self._lease_ms)
+            require_checkpoint(lease.id, await self._checkpoints.submit(call))
         lease.renew(sent_at + lease_s, sent_at + lease_s / 3)
 
     async def restore(self, lease: Lease) -> bytes | None:

@@ -10,12 +10,12 @@ import time
 from collections.abc import Awaitable, Callable
 from functools import partial
 
-from ..backoff import Outage
 from ..keys import Keyspace
 from ..queue.flow_sweep import sweep_page
 from ..queue.jobs import Queue
 from ..queue.lane_sweep import LaneSweep
 from .options import WorkerOptions
+from .retries import Retries
 
 BATCH_SIZE = 1_000
 
@@ -80,8 +80,7 @@ class Maintenance:
         queue: the queue, with its repeats.
         options: ``beat_ms`` is the interval between ticks. It has 25% jitter, so that workers started together drift
             apart.
-        outage: tracks failures and gives the delay before a retry.
-        pause: waits for a number of seconds.
+        retries: logs outages, and waits before a retry.
         wake_relay: called at each tick at which the queue's outboxes may have signals.
     """
 
@@ -89,8 +88,7 @@ class Maintenance:
         self,
         queue: Queue,
         options: WorkerOptions,
-        outage: Outage,
-        pause: Callable[[float], Awaitable[None]],
+        retries: Retries,
         wake_relay: Callable[[], None],
     ) -> None:
         from ..queue.repeat_copies import RepeatCopies  # deferred: producers do not need it
@@ -98,8 +96,7 @@ class Maintenance:
         self._jobs = queue.lanes
         self._repeats = queue.repeats
         self._tick_s = options.beat_ms / 1000
-        self._outage = outage
-        self._pause = pause
+        self._retries = retries
         self._wake_relay = wake_relay
         self._conn, keys = queue.conn, Keyspace(queue.name)
         self._watched_keys = (
@@ -142,16 +139,12 @@ class Maintenance:
 
     async def reap_now(self) -> None:
         """Requeue jobs with expired leases without waiting for the next tick."""
-        _, retry_s = await self._reap()
-        if retry_s:
-            await self._pause(retry_s)
+        await self._retries.attempt("reaping", self._reap(), 0)
 
     async def promote_now(self) -> bool:
         """Promote without waiting for the next tick. Return whether any job became ready."""
-        promoted_count, retry_s = await self._promote()
+        promoted_count = await self._retries.attempt("promoting", self._promote(), 0)
         self._rescheduled.set()
-        if retry_s:
-            await self._pause(retry_s)
         return promoted_count > 0
 
     def tick_interval_s(self) -> float:
@@ -160,7 +153,7 @@ class Maintenance:
 
     async def _has_nothing_to_do(self) -> bool:
         # Only a successful reap and promotion end an outage, so never skip them during one.
-        if self._due_at < math.inf or self._outage.lasts:
+        if self._due_at < math.inf or self._retries.lasts:
             return False
         try:
             return not await self._conn.command("EXISTS", *self._watched_keys)
@@ -169,15 +162,12 @@ class Maintenance:
 
     async def _move_jobs(self, is_tick: bool) -> bool:
         """Promote a batch of jobs, and at a tick also reap one. Return false if this must be repeated at once."""
-        reaped_count, retry_s = 0, 0.0
+        counts = []
         if is_tick:
             self._wake_relay()
-            reaped_count, retry_s = await self._reap()
-        promoted_count, promote_retry_s = await self._promote()
-        if retry_s := max(retry_s, promote_retry_s):
-            await self._pause(retry_s)
-            return False
-        return max(reaped_count, promoted_count) < BATCH_SIZE
+            counts.append(await self._retries.attempt("reaping", self._reap(), BATCH_SIZE))
+        counts.append(await self._retries.attempt("promoting", self._promote(), BATCH_SIZE))
+        return max(counts) < BATCH_SIZE  # a failure counts as a full batch
 
     async def _sleep_until(self, tick_at: float) -> None:
         """Sleep until the next tick or the next due job, whichever comes first."""
@@ -206,26 +196,17 @@ class Maintenance:
         interval_s = self._repeat_copies.interval_s or SWEEP_INTERVAL_TICKS * self._tick_s
         self._next_copy_at = time.monotonic() + interval_s
 
-    async def _reap(self) -> tuple[int, float]:
-        """Return the number of jobs reaped, and the seconds to wait after a failure."""
-        try:
-            reaped_count = await self._jobs.reap(BATCH_SIZE)
-        except Exception as error:  # an error here must not stop the worker
-            return 0, self._outage.failed("reaping", error)
-        self._outage.succeeded("reaping")
+    async def _reap(self) -> int:
+        reaped_count = await self._jobs.reap(BATCH_SIZE)
         self.reaped += reaped_count
-        return reaped_count, 0.0
+        return reaped_count
 
-    async def _promote(self) -> tuple[int, float]:
-        """Promote due jobs and record the next due time. Return the number promoted and the retry delay in seconds."""
-        try:
-            promoted_count, next_due_ms = await self._jobs.promote_and_look(BATCH_SIZE)
-            if next_due_ms == 0 and promoted_count < BATCH_SIZE and not await self._repeats.fire():
-                next_due_ms = None  # this worker cannot fire the due repeat; the next tick checks again
-        except Exception as error:  # an error here must not stop the worker
-            return 0, self._outage.failed("promoting", error)
-        self._outage.succeeded("promoting")
+    async def _promote(self) -> int:
+        """Promote due jobs and record the next due time. Return the number promoted."""
+        promoted_count, next_due_ms = await self._jobs.promote_and_look(BATCH_SIZE)
+        self.promoted += promoted_count
+        if next_due_ms == 0 and promoted_count < BATCH_SIZE and not await self._repeats.fire():
+            next_due_ms = None  # this worker cannot fire the due repeat; the next tick checks again
         # Add 1 ms, because server time is in whole milliseconds, and waking slightly early would find no job due.
         self._due_at = math.inf if next_due_ms is None else time.monotonic() + (next_due_ms + 1) / 1000
-        self.promoted += promoted_count
-        return promoted_count, 0.0
+        return promoted_count

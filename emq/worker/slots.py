@@ -118,10 +118,7 @@ class SlotPool:
         self.size = size
         self._on_free = on_free
         self._occupied_slots: set[Slot] = set()
-        self._threads = JobThreads(size, "emq-job")
-        # A slot's additional concurrent threads come from a separate pool, so that they never use up the threads
-        # reserved for other slots.
-        self._extra_threads = JobThreads(None, "emq-job-extra")
+        self._threads = JobThreads(size)
 
     @property
     def free(self) -> int:
@@ -142,11 +139,10 @@ class SlotPool:
 
     def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
         """Run a function in a thread that counts against ``slot``."""
-        threads = self._extra_threads if slot.threads else self._threads
+        call, on_end = partial(_run_in_slot, slot, function, *args), partial(self._on_thread_done, slot)
+        future = self._threads.submit(call, on_end, is_extra=slot.threads > 0)
         slot.threads += 1
-        return threads.submit(
-            partial(_run_in_slot, slot, function, *args), partial(self._on_thread_done, slot)
-        )
+        return future
 
     @contextlib.contextmanager
     def serving(self) -> Iterator[None]:
@@ -156,7 +152,6 @@ class SlotPool:
                 yield
         finally:
             self._threads.close()
-            self._extra_threads.close()
 
     def _on_thread_done(self, slot: Slot) -> None:
         slot.threads -= 1

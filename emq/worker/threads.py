@@ -1,8 +1,8 @@
 """Runs the blocking calls of a worker's handlers in threads.
 
 Waking a thread for each call, and the event loop for each result, takes longer than a short task. So a thread that is
-awake takes the next waiting call, and the loop collects all results that are ready. A call never waits for another to
-return: before a thread starts a call, it makes sure that a further thread is on its way to those that wait.
+awake takes the next waiting call, and the loop collects all results that are ready. Nothing waits for a slow call:
+before a thread starts one, it makes sure that another is on its way to any waiting calls and uncollected results.
 """
 
 from __future__ import annotations
@@ -19,41 +19,57 @@ _Work: TypeAlias = tuple[asyncio.Future[Any], Callable[[], object], Callable[[],
 
 
 class JobThreads:
-    """At most ``size`` threads, which start on demand and serve one event loop."""
+    """The threads of one worker, which start on demand.
 
-    def __init__(self, size: int | None, name: str) -> None:
-        self._executor = ThreadPoolExecutor(size, name)
+    Args:
+        size: the number of threads that are reserved for the worker's slots.
+    """
+
+    def __init__(self, size: int) -> None:
+        self._reserved = ThreadPoolExecutor(size, "emq-job")
+        self._extra = ThreadPoolExecutor(None, "emq-job-extra")
         self._waiting: deque[_Work] = deque()
         self._finished: deque[tuple[_Work, object, BaseException | None]] = deque()
         self._is_thread_coming = False
         self._is_loop_coming = False
+        self._loop: asyncio.AbstractEventLoop
 
-    def submit(self, function: Callable[[], object], on_end: Callable[[], object]) -> asyncio.Future[Any]:
+    def submit(
+        self, function: Callable[[], object], on_end: Callable[[], object], *, is_extra: bool
+    ) -> asyncio.Future[Any]:
         """Call ``function`` in a thread, unless the returned future is cancelled first.
 
         Args:
             on_end: called on the loop once no thread runs the function any more, even after a cancellation.
+            is_extra: its slot has a thread already. Such calls have their own pool, so that they never use up the
+                threads that are reserved for other slots.
         """
-        future = asyncio.get_running_loop().create_future()
-        self._waiting.append((future, function, on_end))
-        self._wake_thread()
+        self._loop = asyncio.get_running_loop()
+        work = (future := self._loop.create_future(), function, on_end)
+        if is_extra:
+            self._extra.submit(self._run, work).add_done_callback(lambda _: self._wake_loop())
+        else:
+            self._waiting.append(work)
+            self._wake_thread()
         return future
 
     def close(self) -> None:
         """Let the threads end, without waiting for them."""
-        self._executor.shutdown(wait=False)
+        self._reserved.shutdown(wait=False)
+        self._extra.shutdown(wait=False)
 
     def _wake_thread(self) -> None:
-        if self._waiting and not self._is_thread_coming:
+        if not self._is_thread_coming and (self._waiting or self._finished):
             self._is_thread_coming = True
             try:
-                self._executor.submit(self._run_waiting)
+                self._reserved.submit(self._run_waiting)
             except RuntimeError as error:  # the process cannot start another thread
-                for work in self._take_waiting():
-                    self._finish(work, None, error)
+                self._finished.extend([(work, None, error) for work in self._take_waiting()])
+                self._wake_loop()
 
     def _take_waiting(self) -> Iterator[_Work]:
         self._is_thread_coming = False
+        self._wake_loop()
         with contextlib.suppress(IndexError):
             while True:
                 yield self._waiting.popleft()
@@ -61,18 +77,21 @@ class JobThreads:
     def _run_waiting(self) -> None:
         for work in self._take_waiting():
             self._wake_thread()
-            future, function, _ = work
-            try:
-                self._finish(work, None if future.cancelled() else function(), None)
-            except BaseException as error:
-                self._finish(work, None, error)
+            self._run(work)
+        self._wake_loop()
 
-    def _finish(self, work: _Work, value: object, error: BaseException | None) -> None:
-        self._finished.append((work, value, error))
-        if not self._is_loop_coming:
+    def _run(self, work: _Work) -> None:
+        future, function, _ = work
+        try:
+            self._finished.append((work, None if future.cancelled() else function(), None))
+        except BaseException as error:
+            self._finished.append((work, None, error))
+
+    def _wake_loop(self) -> None:
+        if self._finished and not self._is_loop_coming:
             self._is_loop_coming = True
             with contextlib.suppress(RuntimeError):  # the loop is closed
-                work[0].get_loop().call_soon_threadsafe(self._collect)
+                self._loop.call_soon_threadsafe(self._collect)
 
     def _collect(self) -> None:
         self._is_loop_coming = False

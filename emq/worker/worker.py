@@ -12,7 +12,6 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Literal, TypeAlias, cast, overload
 
-from ..backoff import Outage
 from ..compat.calls import argument_aliases
 from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
@@ -38,9 +37,9 @@ from .maintenance import Maintenance
 from .options import WorkerOptions, WorkerStats
 from .policy import Policies
 from .relay import Relay
+from .retries import SHORT_WAIT_S, Retries
 from .starter import Starter
 
-SHORT_WAIT_S = 0.1
 KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
 """How long a stopping worker waits for the server to confirm its last releases."""
@@ -114,29 +113,29 @@ class Worker:
         self._queue = queue
         self._jobs = queue.lanes
         self._keys = Keyspace(queue.name)
-        self._outage = Outage(f"the worker of {queue.name}", log)
+        self._stopping = asyncio.Event()
+        self._retries = Retries(queue.name, self._stopping)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
-        self._relay = Relay(queue, self._outage)
-        self._maintenance = Maintenance(queue, self._options, self._outage, self._pause, self._relay.wake)
+        self._relay = Relay(queue, self._retries)
+        self._maintenance = Maintenance(queue, self._options, self._retries, self._relay.wake)
         self._publisher = EventPublisher(queue.events, self._options.events)
-        self._completer = Completer(self._jobs, self._outage, self._pause, self._on_settled, self._publisher)
+        self._completer = Completer(self._jobs, self._retries, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
         middleware = [*sentry.middleware(), *options.middleware]
-        if handler is not None and batch is None:
-            work, jobs_per_call = handlers.each(handler, middleware, policies.delay_of), 1
-        elif batch is not None and handler is None:
-            work, jobs_per_call = handlers.batch(batch, middleware), self._options.batch
-        else:
+        if (handler is None) == (batch is None):
             raise MalformedArgument(
                 "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
             )
+        if batch is None:
+            work, jobs_per_call = handlers.each(cast(EachHandler, handler), middleware, policies.delay_of), 1
+        else:
+            work, jobs_per_call = handlers.batch(batch, middleware), self._options.batch
         self._records = JobRecords(queue, self._options.lease_ms)
-        self._starter = Starter(self._jobs, self._pause)
         self._dispatcher = Dispatcher(
             work,
             jobs_per_call,
             self._keeper,
-            self._starter,
+            Starter(self._jobs, self._retries),
             isolation.Isolator(queue, self._completer, self._options.lease_ms),
             self._completer,
             self._options,
@@ -162,7 +161,6 @@ class Worker:
         self._grace_s = math.inf
         self._guard: LoopGuard | None = None
         self._ended_stuck = False
-        self._stopping = asyncio.Event()
         self._ended = asyncio.Event()
 
     def __repr__(self) -> str:
@@ -239,7 +237,7 @@ class Worker:
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
         self._keeper.start(guard, guard.watch)
-        parts = (self._maintenance, self._relay, self._starter, self._completer, self._publisher)
+        parts = (self._maintenance, self._relay, self._completer, self._publisher)
         watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
         helpers = [*(asyncio.create_task(part.run()) for part in parts), asyncio.create_task(watch)]
         for helper in helpers:
@@ -289,15 +287,16 @@ class Worker:
 
     async def _work(self, until_empty: bool) -> None:
         """Run until every job is settled after a stop, or until the grace period ends."""
+        self._grace_timeout = timeout = asyncio.timeout(None)
         try:
-            async with asyncio.timeout(None) as self._grace_timeout:
+            async with timeout:
                 self._start_grace_period()
                 await self._claim_until_stopped(until_empty)
                 await self._dispatcher.idle()
                 await self._completer.drained()
                 await self._publisher.finish(SHORT_WAIT_S)
         except TimeoutError:
-            if self._grace_timeout is None or not self._grace_timeout.expired():
+            if not timeout.expired():
                 raise
         finally:
             self._grace_timeout = None
@@ -317,7 +316,7 @@ class Worker:
             if until_empty and await self._only_stuck_handlers_remain():
                 self.stop(grace_ms=0)
             elif isolation.in_progress():
-                await self._pause(isolation.POLL_INTERVAL_S)
+                await self._retries.pause(isolation.POLL_INTERVAL_S)
             elif not (capacity := self._dispatcher.capacity):
                 # Threads that outlived their jobs may occupy every slot. The worker cannot claim then, so it checks the
                 # job counts to find out whether the queue is empty.
@@ -328,9 +327,9 @@ class Worker:
                 was_woken = False
             elif self._rate_limit_wait_s is not None:
                 if was_woken:  # the wake token came from a rate-limited job, and more may follow
-                    await self._pause(min(self._rate_limit_wait_s, SHORT_WAIT_S))
+                    await self._retries.pause(min(self._rate_limit_wait_s, SHORT_WAIT_S))
                 was_woken = await self._wait_for_work(self._rate_limit_wait_s)
-            elif is_idle and not self._outage.lasts:
+            elif is_idle and not self._retries.lasts:
                 return
             elif until_empty and suspects_due_s > 0:
                 was_woken = await self._wait_for_work(max(suspects_due_s, SHORT_WAIT_S))
@@ -380,12 +379,12 @@ class Worker:
             raise
         except Exception as error:  # an error here must not stop the worker
             self._claim_reply_lost = self._claim_reply_lost or isinstance(error, Uncertain)
-            await self._pause(self._outage.failed("claiming", error))
+            await self._retries.pause(self._retries.failed("claiming", error))
             return True
         self._rate_limit_wait_s = None if wait_ms is None else wait_ms / 1000
         self._claim_reply_lost = False
         self._claimed_at = time.monotonic()
-        self._outage.succeeded("claiming")
+        self._retries.succeeded("claiming")
         self._dispatch(claims, leased_at)
         return bool(claims)
 
@@ -400,22 +399,19 @@ class Worker:
         """Wait for a wake token, a tick, ``max_s`` or ``stop()``. Return whether a token arrived."""
         if self._stopping.is_set():
             return False
-        self._wait_future = asyncio.ensure_future(
-            self._conn.block_pop(
-                self._keys.own_wake, min(self._maintenance.tick_interval_s(), max_s), self._keys.wake
-            )
-        )
+        task = cast("asyncio.Task[None]", asyncio.current_task())
+        cancel_count = task.cancelling()
+        timeout_s = min(self._maintenance.tick_interval_s(), max_s)
+        pop = self._conn.block_pop(self._keys.own_wake, timeout_s, self._keys.wake)
+        self._wait_future = waiting = asyncio.ensure_future(pop)
         try:
-            await asyncio.wait([self._wait_future])
+            return await self._retries.attempt("waiting for work", waiting, None) is not None
+        except asyncio.CancelledError:
+            if task.cancelling() > cancel_count:
+                raise
+            return False  # `stop_claiming` has cancelled only the wait
         finally:
-            wait_future, self._wait_future = self._wait_future, None
-            wait_future.cancel()
-            (result,) = await asyncio.gather(wait_future, return_exceptions=True)
-        if isinstance(result, Exception):
-            await self._pause(self._outage.failed("waiting for work", result))
-            return False
-        self._outage.succeeded("waiting for work")
-        return isinstance(result, bytes)
+            self._wait_future = None
 
     async def _wait_for_settlement(self) -> None:
         """Wait until a held job is settled, or for about one tick."""
@@ -462,15 +458,6 @@ class Worker:
         self._keeper.signal()
         await asyncio.gather(*helpers, return_exceptions=True)
         await self._keeper.stopped(KEEPER_STOP_TIMEOUT_S)
-
-    async def _pause(self, seconds: float) -> None:
-        """Sleep, but only briefly once the worker is stopping."""
-        with contextlib.suppress(TimeoutError):
-            if self._stopping.is_set():
-                await asyncio.sleep(min(seconds, SHORT_WAIT_S))
-            else:
-                async with asyncio.timeout(seconds):
-                    await self._stopping.wait()
 
     def _on_settled(self, leases: Sequence[Lease]) -> None:
         self._keeper.untrack(*leases)

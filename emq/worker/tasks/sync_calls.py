@@ -37,8 +37,7 @@ def call_checked(function: Callable[[], T], name: str) -> T:
         Dead: it dropped one of emq's coroutines. A retry would do the same, and repeat the function's other work.
             A dropped progress report or log line is only logged.
     """
-    with unawaited.recording(_coroutine_names()) as dropped_calls:
-        value = function()
+    value, dropped_calls = unawaited.call_recording(function, _coroutine_names())
     for call in dropped_calls:
         method = call.rpartition(".")[2]
         problem = (

@@ -6,35 +6,35 @@ runners replace the first two, so they are checked at the start of each block.
 
 from __future__ import annotations
 
-import contextlib
 import gc
 import re
 import threading
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable
 from contextvars import ContextVar
 from dataclasses import dataclass
 from functools import cache
-from typing import Any
+from typing import Any, TypeVar
+
+T = TypeVar("T")
 
 _dropped_names: ContextVar[dict[str, None] | None] = ContextVar("emq_dropped_names", default=None)
 _thread = threading.local()
 
 
-@contextlib.contextmanager
-def recording(names: frozenset[str]) -> Iterator[dict[str, None]]:
-    """Yield an ordered set, which receives each of these qualified names whose coroutine the block drops."""
+def call_recording(function: Callable[[], T], names: frozenset[str]) -> tuple[T, Iterable[str]]:
+    """Return the function's result, and those of these qualified names whose coroutines it dropped."""
     _install_hooks(_warning_pattern(names))
     dropped_names: dict[str, None] = {}
     token = _dropped_names.set(dropped_names)
     try:
-        yield dropped_names
+        return function(), dropped_names
     finally:
         _dropped_names.reset(token)
 
 
 def is_recording() -> bool:
-    """Return whether the caller is inside a `recording` block."""
+    """Return whether the caller is inside `call_recording`."""
     return _dropped_names.get() is not None
 
 

@@ -1,0 +1,39 @@
+"""Sends the requests of concurrent jobs together, because a round trip for each takes longer than a short job."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from contextvars import Context
+from typing import Generic, TypeVar
+
+Request = TypeVar("Request")
+Answer = TypeVar("Answer")
+
+
+class Batcher(Generic[Request, Answer]):
+    """Has one batch in flight at a time. The requests that arrive meanwhile form the next.
+
+    Args:
+        send: returns an answer for each request of a batch. What it raises is raised for each of them.
+    """
+
+    def __init__(self, send: Callable[[list[Request]], Awaitable[Sequence[Answer]]]) -> None:
+        self._send = send
+        self._next: tuple[list[Request], asyncio.Task[Sequence[Answer]]] | None = None
+        self._in_flight = asyncio.Lock()
+
+    async def submit(self, request: Request) -> Answer:
+        """Return the answer to a request. If the caller is cancelled, the request is still sent."""
+        if self._next is None:
+            requests: list[Request] = []
+            self._next = requests, asyncio.create_task(self._send_next(requests), context=Context())
+        requests, sending = self._next
+        index = len(requests)
+        requests.append(request)
+        return (await asyncio.shield(sending))[index]
+
+    async def _send_next(self, requests: list[Request]) -> Sequence[Answer]:
+        async with self._in_flight:
+            self._next = None
+            return await self._send(requests)

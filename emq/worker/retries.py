@@ -1,0 +1,49 @@
+"""Paces the retries of a worker's requests while the server is unavailable."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+from collections.abc import Awaitable
+from typing import TypeVar
+
+from ..backoff import Outage
+
+T = TypeVar("T")
+
+SHORT_WAIT_S = 0.1
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+
+class Retries(Outage):
+    """An `Outage` that also waits out its delays.
+
+    Args:
+        queue: the name of the worker's queue.
+        stopping: set when the worker is stopping.
+    """
+
+    def __init__(self, queue: str, stopping: asyncio.Event) -> None:
+        super().__init__(f"the worker of {queue}", log)
+        self._stopping = stopping
+
+    async def attempt(self, verb: str, request: Awaitable[T], fallback: T) -> T:
+        """Return the result of a request. If it fails, return ``fallback`` once it is time to try again."""
+        try:
+            result = await request
+        except Exception as error:  # an error here must not stop the worker
+            await self.pause(self.failed(verb, error))
+            return fallback
+        self.succeeded(verb)
+        return result
+
+    async def pause(self, seconds: float) -> None:
+        """Sleep, but only briefly once the worker is stopping."""
+        with contextlib.suppress(TimeoutError):
+            if self._stopping.is_set():
+                await asyncio.sleep(min(seconds, SHORT_WAIT_S))
+            else:
+                async with asyncio.timeout(seconds):
+                    await self._stopping.wait()
