@@ -50,3 +50,8 @@ def as_seconds(duration: None) -> None: ...
 def as_seconds(duration: Duration | None) -> float | None:
     """Convert a `timedelta` to seconds. A number or ``None`` is returned unchecked."""
     return duration.total_seconds() if isinstance(duration, timedelta) else duration
+
+
+def optional_ms(duration: Duration | None, name: str, *, allow_zero: bool = True) -> int | None:
+    """Like `to_ms`, for a duration that may be omitted."""
+    return None if duration is None else to_ms(duration, name, allow_zero=allow_zero)

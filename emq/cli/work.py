@@ -12,9 +12,10 @@ import typer
 
 from ..connection.connector import REMEMBER_MS
 from ..connection.urls import parse_url
-from ..durations import to_ms
+from ..durations import optional_ms, to_ms
 from ..keys import Keyspace
-from ..worker.options import MAX_ATTEMPTS, MAX_DELAY_MS
+from ..worker.options import BACKOFF_MS, COMMAND_GRACE_MS, CONCURRENCY, LEASE_MS, MAX_ATTEMPTS, MAX_DELAY_MS
+from ..worker.prefetch import MAX_PREFETCHED
 from .reloader import reload_on_changes
 from .runner.config import Config, start_worker_logging
 from .runner.group import Totals
@@ -26,6 +27,8 @@ from .shell import DEFAULT_URL, Json, Url, parse_host_and_port, print_json
 
 MAX_PROCESSES = 1_024
 """Each process must lease its own node id, and only this many node ids exist."""
+
+_DEFAULT_BACKOFF = ":".join(str(ms // 1_000) for ms in BACKOFF_MS)
 
 
 class LogLevel(StrEnum):
@@ -82,7 +85,7 @@ def work(
         typer.Option(
             min=1,
             help="Maximum concurrent handler calls per queue in each process.",
-            show_default="16, or 1 with --batch",
+            show_default=f"{CONCURRENCY}, or 1 with --batch",
         ),
     ] = None,
     batch: Annotated[
@@ -94,7 +97,7 @@ def work(
         typer.Option(
             min=0,
             help="Maximum number of jobs to claim in advance; 0 turns prefetching off.",
-            show_default="400",
+            show_default=str(MAX_PREFETCHED),
         ),
     ] = None,
     lease: Annotated[
@@ -102,7 +105,7 @@ def work(
         typer.Option(
             min=0.1, callback=_reject_overflow, help="Seconds until a crashed worker's jobs are requeued."
         ),
-    ] = 30,
+    ] = LEASE_MS // 1_000,
     timeout: Annotated[
         float | None,
         typer.Option(
@@ -116,7 +119,7 @@ def work(
         typer.Option(
             min=0, callback=_reject_overflow, help="Seconds that running jobs may continue during a shutdown."
         ),
-    ] = 7,
+    ] = COMMAND_GRACE_MS // 1_000,
     attempts: Annotated[
         int,
         typer.Option(
@@ -136,7 +139,7 @@ def work(
             metavar="FIRST[:MOST]",
             help="Seconds before a retry. With MOST, the delay doubles after each attempt, up to MOST seconds.",
         ),
-    ] = "1:60",
+    ] = _DEFAULT_BACKOFF,
     middleware: Annotated[
         list[str] | None,
         typer.Option(
@@ -233,7 +236,7 @@ def work(
         remember_ms=to_ms(remember, "--remember"),
         max_jobs=max_jobs,
         liveness=parse_host_and_port(liveness, "--liveness") if liveness else None,
-        keep_dead_ms=None if keep_dead is None else to_ms(keep_dead, "--keep-dead"),
+        keep_dead_ms=optional_ms(keep_dead, "--keep-dead"),
         has_url_flag=getattr(context.get_parameter_source("url"), "name", "") == "COMMANDLINE",
         **(context.obj or {}),  # the settings that only `manage.py emq_worker` has
     )

@@ -11,12 +11,12 @@ import traceback
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from types import FrameType
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, cast
 
 from ..errors import MalformedArgument
 from ..escaping import sanitize_record
 from ..queue.dead_letter_log import describe_job
-from ..results import DONE, Again, Dead, Later, Outcome, Result, described
+from ..results import DONE, Again, Dead, Done, Later, Outcome, Result, described
 from .job import HeldJob as HeldJob  # also a public import path
 from .job import JobRecords as JobRecords
 
@@ -34,6 +34,8 @@ Outcomes: TypeAlias = dict[str, Outcome]
 Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awaitable[object]]
 """An ``async (job, call_next)`` function that wraps a handler. With a batch handler, it receives the list of jobs."""
 
+_OUTCOME_TYPES = (Done, Result, Again, Later, Dead)
+
 _WORKER_MODULES = ("emq.worker.", "emq.cli.", "emq.django.", "asyncio.threads", "concurrent.futures.thread")
 """The modules through which a worker calls a task."""
 
@@ -46,11 +48,16 @@ class _OutcomeReader:
 
     def outcome(self, answer: object) -> Outcome:
         """Return the outcome of one job."""
-        if answer is None or answer is DONE:
-            return DONE
-        if isinstance(answer, Result | Again | Later | Dead):
+        if isinstance(answer, _OUTCOME_TYPES):
             return answer
-        self._warn_once(answer)
+        if answer is not None and not self._has_warned:
+            self._has_warned = True
+            log.warning(
+                "the handler returned a value that is not an outcome (%s), so its jobs are done; the outcomes are "
+                "emq.DONE, emq.Result, emq.Again, emq.Later and emq.Dead",
+                type(answer).__name__,
+                extra={"event_key": "emq.worker.unknown_outcome"},
+            )
         return DONE
 
     def outcomes(self, jobs: Sequence[HeldJob], answer: object) -> Outcomes:
@@ -71,19 +78,9 @@ class _OutcomeReader:
             default = Again(error=message)
         return {job.id: self.outcome(answer.get(job.id, default)) for job in jobs}
 
-    def _warn_once(self, answer: object) -> None:
-        if not self._has_warned:
-            self._has_warned = True
-            log.warning(
-                "the handler returned a value that is not an outcome (%s), so its jobs are done; the outcomes are "
-                "emq.DONE, emq.Result, emq.Again, emq.Later and emq.Dead",
-                type(answer).__name__,
-                extra={"event_key": "emq.worker.unknown_outcome"},
-            )
-
 
 def _is_outcome(answer: object) -> bool:
-    return isinstance(answer, Result | Again | Later | Dead) or answer is DONE
+    return isinstance(answer, _OUTCOME_TYPES)
 
 
 def each(
@@ -105,7 +102,7 @@ def each(
         (job,) = jobs
         try:
             answer = await handler(job)
-            return {job.id: DONE if answer is None or answer is DONE else outcome_reader.outcome(answer)}
+            return {job.id: DONE if answer is None else outcome_reader.outcome(answer)}
         except BaseException as error:
             return {job.id: _outcome_for_error(error, jobs, delay_of)}
 
@@ -150,12 +147,16 @@ def _call_middleware(
     return middleware(job_or_jobs, call_next)
 
 
-def require_async(handler: object, name: str) -> None:
-    function = handler
+def is_async(function: object) -> bool:
+    """Return whether a worker can call ``function`` on its event loop."""
     while isinstance(function, partial):
         function = function.func
-    has_async_call = callable(function) and iscoroutinefunction(type(function).__call__)
-    if not has_async_call and not iscoroutinefunction(function):
+    return iscoroutinefunction(function) or iscoroutinefunction(getattr(type(function), "__call__", None))  # noqa: B004
+
+
+def require_async(handler: object, name: str) -> None:
+    """Raise ``MalformedArgument`` unless ``handler`` is async."""
+    if not is_async(handler):
         raise MalformedArgument(
             f"{name} must be an async function, not {handler!r:.80}: define it with `async def`, "
             "and run blocking code with `await asyncio.to_thread(...)`"
@@ -171,12 +172,8 @@ def _outcome_for_error(
         error.traceback = error.traceback or _format_traceback(error)
     if isinstance(error, Again | Later | Dead):
         return error
-    if isinstance(error, KeyboardInterrupt) and _may_be_ctrl_c():
+    if _must_propagate(error):
         raise error
-    if isinstance(error, asyncio.CancelledError):
-        task = asyncio.current_task()
-        if task is None or task.cancelling():
-            raise error
     if not isinstance(error, Exception):
         log.error(
             "the handler of %s raised %s, which does not stop the worker",
@@ -202,10 +199,16 @@ def _outcome_for_error(
     return Again(delay_ms, error=described(error), traceback=_format_traceback(error))
 
 
-def _may_be_ctrl_c() -> bool:
-    """Return whether SIGINT would raise KeyboardInterrupt here. `asyncio.run` and `emq work` handle it differently."""
-    is_main_thread = threading.current_thread() is threading.main_thread()
-    return is_main_thread and signal.getsignal(signal.SIGINT) is signal.default_int_handler
+def _must_propagate(error: BaseException) -> bool:
+    """Return whether this may be a Ctrl-C or the worker's own cancellation, rather than a failure of the handler."""
+    if isinstance(error, asyncio.CancelledError):
+        return bool(cast("asyncio.Task[None]", asyncio.current_task()).cancelling())
+    # `asyncio.run` and `emq work` replace the default handler, so that SIGINT raises no KeyboardInterrupt.
+    return (
+        isinstance(error, KeyboardInterrupt)
+        and threading.current_thread() is threading.main_thread()
+        and signal.getsignal(signal.SIGINT) is signal.default_int_handler
+    )
 
 
 def _strip_worker_frames(error: BaseException) -> None:

@@ -8,12 +8,12 @@ import logging
 import os
 import threading
 from collections.abc import Callable
+from functools import partial
 
 from ..clock import now as now
 from ..errors import LeaseLost
 
 OnLost = Callable[["Lease"], None]
-_Waiter = tuple[asyncio.AbstractEventLoop, "asyncio.Future[None]"]
 
 # One lock serves all leases: it is held only briefly, and thousands of leases may be created each second.
 _lock = threading.Lock()
@@ -74,7 +74,7 @@ class Lease:
         self._loop = loop or home
         self._is_lost = False
         self._was_notified = False
-        self._waiters: list[_Waiter] | None = None
+        self._waiters: tuple[Callable[[], object], ...] = ()
 
     def __repr__(self) -> str:
         return f"<Lease {self.id} token {self.token} {'held' if self.held else 'lost'}>"
@@ -82,12 +82,10 @@ class Lease:
     @property
     def held(self) -> bool:
         """Whether the worker is certain to still hold the job. Once ``False``, it stays ``False``."""
-        if self._is_lost:
-            return False
         if now() < self._until:
-            return True
+            return not self._is_lost
         with _lock:  # check again under the lock, because the keeper may have just renewed the lease
-            self._is_lost = self._is_lost or now() >= self._until
+            self._is_lost |= now() >= self._until
             return not self._is_lost
 
     @property
@@ -108,28 +106,26 @@ class Lease:
 
     async def lost(self) -> None:
         """Wait until the lease is lost."""
-        while self.held:
-            loop = asyncio.get_running_loop()
-            future: asyncio.Future[None] = loop.create_future()
-            entry = (loop, future)
+        loop, lost = asyncio.get_running_loop(), asyncio.Event()
+        wake = partial(loop.call_soon_threadsafe, lost.set)
+        with _lock:
+            self._waiters += (wake,)
+        try:
+            while self.held:
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(self._until - now() + 0.001):
+                        await lost.wait()
+        finally:
             with _lock:
-                waiters = self._waiters = self._waiters or []
-                waiters.append(entry)
-            try:
-                await asyncio.wait([future], timeout=max(0.0, self._until - now()) + 0.001)
-            finally:
-                with _lock, contextlib.suppress(ValueError):
-                    waiters.remove(entry)
+                self._waiters = tuple(waiter for waiter in self._waiters if waiter is not wake)
 
     def renew(self, until: float, renew_at: float) -> bool:
         """Extend the deadline. Return false if the lease is already lost."""
         with _lock:
-            if self._is_lost or now() >= self._until:
-                self._is_lost = True
-                return False
-            self._until = until
-            self.renew_at = renew_at
-            return True
+            self._is_lost |= now() >= self._until
+            if not self._is_lost:
+                self._until, self.renew_at = until, renew_at
+            return not self._is_lost
 
     def lose(self) -> None:
         """Mark the lease as lost, and notify its waiters and its callback once."""
@@ -138,40 +134,25 @@ class Lease:
             if self._was_notified:
                 return
             self._was_notified = True
-            waiters = list(self._waiters or ())
-        for loop, future in waiters:
+        for wake in self._waiters:
             with contextlib.suppress(RuntimeError):  # that loop is closed
-                loop.call_soon_threadsafe(_wake, future)
-        if self._on_lost is None:
-            return
+                wake()
         if self._loop is None:
-            try:
-                self._run_callback()
-            except BaseException:  # keep the keeper's thread alive; otherwise every lease would expire
-                log.exception(
-                    "the callback for the lost lease of %s failed",
-                    self.id,
-                    extra={"event_key": "emq.leases.callback_failed"},
-                )
-            return
-        with contextlib.suppress(RuntimeError):
-            self._loop.call_soon_threadsafe(self._run_callback)
+            self._run_callback()
+        else:
+            with contextlib.suppress(RuntimeError):
+                self._loop.call_soon_threadsafe(self._run_callback)
 
     def _run_callback(self) -> None:
-        assert self._on_lost is not None  # noqa: S101
         try:
-            self._on_lost(self)
-        except Exception:
+            if self._on_lost is not None:
+                self._on_lost(self)
+        except BaseException:  # keep the keeper's thread alive; otherwise every lease would expire
             log.exception(
                 "the callback for the lost lease of %s failed",
                 self.id,
                 extra={"event_key": "emq.leases.callback_failed"},
             )
-
-
-def _wake(future: asyncio.Future[None]) -> None:
-    if not future.done():
-        future.set_result(None)
 
 
 def _after_fork() -> None:

@@ -21,7 +21,7 @@ from ..errors import EmqError, ServerRefused, reason_of
 from ..queue.jobs import Jobs
 from .job import mark_cancelled
 from .lease import Lease, OnLost, current_loop, now
-from .options import LeaseStats
+from .options import LEASE_MS, LeaseStats
 
 log: logging.Logger = logging.getLogger("emq.leases")
 
@@ -76,10 +76,8 @@ class LeaseTable:
         with self._lock:
             self._wake_at = -math.inf  # the keeper is running, so `add` need not wake it
             leases = list(self._leases)
-        held_leases = [lease for lease in leases if lease.held]
-        if len(held_leases) < len(leases):
-            self.lose([lease for lease in leases if not lease.held])
-        return held_leases
+        self.lose([lease for lease in leases if not lease.held])
+        return [lease for lease in leases if lease.held]
 
     def apply_reply(self, leases: Sequence[Lease], failed_ids: Sequence[str], sent_at: float) -> None:
         """Renew ``leases``, counting from ``sent_at``. Mark those with an id in ``failed_ids`` as lost."""
@@ -137,7 +135,9 @@ class LeaseKeeper:
         executor: how leases were last extended: ``native`` or ``scripts``.
     """
 
-    def __init__(self, url: str, queue: str, lease_ms: Milliseconds = 30_000, *, wire: Wire = "auto") -> None:
+    def __init__(
+        self, url: str, queue: str, lease_ms: Milliseconds = LEASE_MS, *, wire: Wire = "auto"
+    ) -> None:
         lease_ms = as_ms(lease_ms, "lease_ms")
         if lease_ms <= 0:
             raise ValueError(f"lease_ms must be at least 1, not {lease_ms}")

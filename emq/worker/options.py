@@ -18,7 +18,16 @@ from ..errors import MalformedArgument
 from ..results import Claim
 from .handlers import Middleware
 
+LEASE_MS = 30_000
 MAX_ATTEMPTS = 20
+BACKOFF_MS = (1_000, 60_000)
+"""The first and the longest delay of the default backoff."""
+
+GRACE_MS = 8_000
+COMMAND_GRACE_MS = 7_000
+"""The grace period of `emq work`. With its cleanup, the process exits within the 10 s that Docker allows."""
+
+CONCURRENCY = 16
 FALLBACK_DELAY_MS = 1_000
 MAX_DELAY_MS = 10**14
 """The longest delay that the protocol accepts, about 3,000 years."""
@@ -104,13 +113,13 @@ class WorkerOptions:
         MalformedArgument: an option is invalid.
     """
 
-    lease_ms: int = 30_000
+    lease_ms: int = LEASE_MS
     batch: int = 100
     concurrency: int | None = None
     beat_ms: int = 1_000
     max_attempts: int | Callable[[Claim], int] = MAX_ATTEMPTS
-    backoff: Backoff = field(default_factory=lambda: exponential(1_000, 60_000))
-    grace_ms: int = 8_000
+    backoff: Backoff = field(default_factory=lambda: exponential(*BACKOFF_MS))
+    grace_ms: int = GRACE_MS
     events: bool = True
     timeout_ms: int | Callable[[Claim], int | timedelta | None] | None = None
     middleware: Sequence[Middleware] = ()

@@ -34,7 +34,7 @@ from .lease import Lease
 from .lease_keeper import LeaseKeeper
 from .loop_guard import LoopGuard
 from .maintenance import Maintenance
-from .options import WorkerOptions, WorkerStats
+from .options import CONCURRENCY, WorkerOptions, WorkerStats
 from .policy import Policies
 from .relay import Relay
 from .retries import SHORT_WAIT_S, Retries
@@ -108,7 +108,7 @@ class Worker:
             raise MalformedArgument(
                 f"options must be emq.WorkerOptions, such as emq.WorkerOptions(max_attempts=3), not {options!r:.80}"
             )
-        self._options = replace(options, concurrency=options.concurrency or (16 if handler else 1))
+        self._options = replace(options, concurrency=options.concurrency or (CONCURRENCY if handler else 1))
         self._conn = conn = queue.conn
         self._queue = queue
         self._jobs = queue.lanes
@@ -378,7 +378,7 @@ class Worker:
         except Closed:
             raise
         except Exception as error:  # an error here must not stop the worker
-            self._claim_reply_lost = self._claim_reply_lost or isinstance(error, Uncertain)
+            self._claim_reply_lost |= isinstance(error, Uncertain)
             await self._retries.pause(self._retries.failed("claiming", error))
             return True
         self._rate_limit_wait_s = None if wait_ms is None else wait_ms / 1000
@@ -443,9 +443,8 @@ class Worker:
 
     async def _release_interrupted_claim(self) -> None:
         if self._claiming is not None:
-            await asyncio.wait([self._claiming])
-            if not self._claiming.cancelled() and self._claiming.exception() is None:
-                claims, _ = self._claiming.result()
+            with contextlib.suppress(Exception):  # `_claim` has reported a failure, or nothing was claimed
+                claims, _ = await asyncio.shield(self._claiming)
                 self._dispatch(claims, time.monotonic())
 
     async def _stop_helpers(self, helpers: Sequence[asyncio.Task[object]]) -> None:

@@ -8,7 +8,7 @@ import logging
 from collections import Counter
 from collections.abc import AsyncIterator, Callable
 from dataclasses import replace
-from typing import Any
+from typing import Any, cast
 
 from ...connection.connector import connect
 from ...connection.urls import parse_url, small_pools
@@ -95,14 +95,18 @@ async def _serve(
         shutdown.start_deadline()
         if group is not None:
             group.stop()
-        if not has_started and startup is not None and not startup.cancelling():
+        if not has_started and not startup.cancelling():
             startup.cancel()
 
     def on_stuck() -> None:
         shutdown.exit_code = 1
         loop.call_soon_threadsafe(retirement.on_stuck)
 
-    loop, startup, has_started = asyncio.get_running_loop(), asyncio.current_task(), False
+    loop, startup, has_started = (
+        asyncio.get_running_loop(),
+        cast("asyncio.Task[None]", asyncio.current_task()),
+        False,
+    )
     group: WorkerGroup | None = None
     shutdown.on_signal(stop)
     async with (

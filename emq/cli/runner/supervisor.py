@@ -62,8 +62,11 @@ class _ProcessRun:
     def __str__(self) -> str:
         if not self.pid:
             return f"cannot start a worker process: {self.error}"
-        reason = f" ({self.error or self.stuck})" if self.error or self.stuck else ""
-        return f"worker process {self.pid} {describe_exit(self.code)}{reason}"
+        description, reason = (
+            f"worker process {self.pid} {describe_exit(self.code)}",
+            self.error or self.stuck,
+        )
+        return f"{description} ({reason})" if reason else description
 
 
 class Supervisor:
@@ -151,7 +154,8 @@ class Supervisor:
                 return
             if until_empty and run.totals is not None and not run.stuck:
                 return
-            has_started, self.failed = True, self.failed or until_empty
+            has_started = True
+            self.failed |= until_empty
             was_stable = run.ready_at is not None and time.monotonic() - run.ready_at >= STABLE_UPTIME_S
             crashes = 1 if was_stable else crashes + 1
             await self._wait_to_restart(run, RESTART_DELAY_MS(crashes) / 1_000)
@@ -179,7 +183,7 @@ class Supervisor:
             if self._stopping.is_set():
                 self._record_shutdown(run)
             elif run.code and run.replaceable.is_set():
-                self.failed = self.failed or self._config.until_empty
+                self.failed |= self._config.until_empty
                 log.error("%s after it was replaced", run, extra={"event_key": "emq.work.retired_failed"})
         finally:
             run.has_exited = True
@@ -237,12 +241,12 @@ class Supervisor:
         return b""
 
     def _record(self, report: dict[str, Any], run: _ProcessRun) -> None:
-        run.is_working = "ready" in report or (run.is_working and "finishing" not in report)
+        run.is_working &= "finishing" not in report
         run.totals, run.error = report.get("totals", run.totals), report.get("error", run.error)
         run.stuck = report.get("stuck", run.stuck)
         run.is_retiring = report.get("retiring", run.is_retiring)
         if "ready" in report:
-            run.ready_at = time.monotonic()
+            run.ready_at, run.is_working = time.monotonic(), True
             self._first_started.set()
         if "handed_over" in report:
             run.replaceable.set()

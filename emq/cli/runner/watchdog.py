@@ -65,15 +65,15 @@ class Watchdog:
         self.stuck = reason
         if reason == Stuck.LOOP:
             threading.Timer(1, os._exit, [1]).start()  # the loop may be blocked in the log, and hold its lock
-        log.error(
-            "this process is stuck, because %s; %s",
-            reason,
-            "exiting" if reason == Stuck.LOOP else self._describe_retirement(),
-            extra={"event_key": "emq.work.stuck"},
-        )
-        if reason == Stuck.LOOP:
+            self._log("exiting")
             exit_now(1)
+        self._log(self._describe_retirement())
         retire()
+
+    def _log(self, plan: str) -> None:
+        log.error(
+            "this process is stuck, because %s; %s", self.stuck, plan, extra={"event_key": "emq.work.stuck"}
+        )
 
     def _describe_retirement(self) -> str:
         plan, config = "exiting once its other jobs have finished", self._config

@@ -7,9 +7,9 @@ from typing import Any, Concatenate, ParamSpec, Protocol, TypeVar, overload
 
 from ...backoff import Backoff
 from ...durations import Duration
+from ..handlers import is_async
 from ..job import HeldJob
 from .definition import SyncTask, Task
-from .threads import is_async
 
 P = ParamSpec("P")
 R = TypeVar("R")

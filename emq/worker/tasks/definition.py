@@ -11,10 +11,11 @@ from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
 from ...backoff import Backoff, fixed
 from ...digits import short_repr
-from ...durations import Duration, to_ms
+from ...durations import Duration, optional_ms, to_ms
 from ...errors import MalformedArgument
 from ...ids import mint
 from ...queue.jobs import Queue
+from ..handlers import is_async
 from ..job import HeldJob
 from ..trace_context import with_trace
 from .arguments import Arguments
@@ -23,7 +24,7 @@ from .returns import Returns
 from .sender import Sender, SendOptions, require_sync
 from .standard_types import Parameters
 from .sync_calls import call_checked, stand_in_loop
-from .threads import is_async, run_in_thread
+from .threads import run_in_thread
 
 if TYPE_CHECKING:
     from ... import sync
@@ -78,7 +79,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         self.function: Callable[CallParams, Any] = function
         self.name: str = name or str(getattr(function, "__name__", type(function).__name__))
         self.attempts: int | None = attempts
-        self.timeout_ms: int | None = None if timeout is None else to_ms(timeout, "timeout", allow_zero=False)
+        self.timeout_ms: int | None = optional_ms(timeout, "timeout", allow_zero=False)
         self.backoff: Backoff | None = (
             backoff if backoff is None or callable(backoff) else fixed(to_ms(backoff, "backoff"))
         )

@@ -73,17 +73,8 @@ class ProcessPool:
             ProcessDied: the child crashed or did not start.
         """
         child = await self._get_ready_child(location)
-        try:
-            await child.send(payload)
-            async with asyncio.timeout(None if timeout_ms is None else timeout_ms / 1_000):
-                reply = await child.receive()
-        except BaseException as error:
-            await child.kill()
-            if isinstance(error, TimeoutError):
-                raise Again(
-                    error=f"the task took longer than {timeout_ms} ms, so its process was killed"
-                ) from None
-            raise
+        too_slow = Again(error=f"the task took longer than {timeout_ms} ms, so its process was killed")
+        reply = await child.ask(payload, None if timeout_ms is None else timeout_ms / 1_000, too_slow)
         self._idle_children.append(child)
         return decode_reply(reply)
 
@@ -124,15 +115,8 @@ class _Child:
 
     async def prepare(self, location: Location) -> _Child:
         """Have the child import a task. If that fails, kill the child."""
-        try:
-            async with asyncio.timeout(START_TIMEOUT_S):
-                await self.send(json.dumps([location, sys.argv]).encode())
-                reply = await self.receive()
-        except BaseException as error:
-            await self.kill()
-            if isinstance(error, TimeoutError):
-                raise ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s") from None
-            raise
+        too_slow = ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s")
+        reply = await self.ask(json.dumps([location, sys.argv]).encode(), START_TIMEOUT_S, too_slow)
         try:
             decode_reply(reply)
         except Exception:
@@ -140,13 +124,19 @@ class _Child:
             raise
         return self
 
-    async def send(self, message: bytes) -> None:
-        with contextlib.suppress(ConnectionError):  # `receive` reports how the child died
-            await asyncio.get_running_loop().sock_sendall(self._channel, frame_message(message))
-
-    async def receive(self) -> bytes:
-        (size,) = LENGTH_PREFIX.unpack(await self._read(LENGTH_PREFIX.size))
-        return bytes(await self._read(size))
+    async def ask(self, message: bytes, timeout_s: float | None, too_slow: Exception) -> bytes:
+        """Send a message and return the reply. If that fails or is cancelled, kill the child."""
+        try:
+            async with asyncio.timeout(timeout_s):
+                with contextlib.suppress(ConnectionError):  # `_read` reports how the child died
+                    await asyncio.get_running_loop().sock_sendall(self._channel, frame_message(message))
+                (size,) = LENGTH_PREFIX.unpack(await self._read(LENGTH_PREFIX.size))
+                return bytes(await self._read(size))
+        except BaseException as error:
+            await self.kill()
+            if isinstance(error, TimeoutError):
+                raise too_slow from None
+            raise
 
     async def kill(self) -> None:
         """Kill the process group, and wait for the child without blocking the event loop."""

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
-from ...durations import Duration, to_ms
+from ...durations import Duration, optional_ms
 from ...errors import EmqError, MalformedArgument, Uncertain
 from ...ids import is_valid, mint
 from ...queue.jobs import Queue
@@ -67,17 +67,11 @@ class SendOptions:
         lane: str | None,
     ) -> SendOptions:
         """Convert the arguments of ``using``."""
-        if at is not None and not isinstance(at, datetime):
+        if not isinstance(at, datetime | None):
             raise MalformedArgument(f"at must be a datetime with a time zone, not {at!r:.60}")
-        return cls(
-            id=id,
-            delay_ms=None if delay is None else to_ms(delay, "delay"),
-            at_ms=None if at is None else to_unix_ms(at),
-            key=key,
-            ttl_ms=None if ttl is None else to_ms(ttl, "ttl", allow_zero=False),
-            debounce_ms=None if debounce is None else to_ms(debounce, "debounce"),
-            lane=lane,
-        )
+        delay_ms, debounce_ms = optional_ms(delay, "delay"), optional_ms(debounce, "debounce")
+        at_ms = None if at is None else to_unix_ms(at)
+        return cls(id, delay_ms, at_ms, key, optional_ms(ttl, "ttl", allow_zero=False), debounce_ms, lane)
 
     async def send_with_retry(self, queue: Queue, payload: str) -> tuple[str, bool]:
         """Like `send`, but if the reply is lost, resend once with the same id."""

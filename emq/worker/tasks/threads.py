@@ -8,23 +8,13 @@ from collections.abc import Callable, Coroutine
 from contextvars import ContextVar, copy_context
 from typing import Any, TypeVar
 
-from ...errors import EmqError, MalformedArgument
-from ..handlers import require_async
+from ...errors import EmqError
 from ..lease import current_loop
 from .django_connections import call_with_fresh_connections, with_fresh_connections
 
 T = TypeVar("T")
 
 worker_loop: ContextVar[asyncio.AbstractEventLoop | None] = ContextVar("emq_worker_loop", default=None)
-
-
-def is_async(function: object) -> bool:
-    """Return whether a worker can call ``function`` on its event loop."""
-    try:
-        require_async(function, "task")
-    except MalformedArgument:
-        return False
-    return True
 
 
 async def run_in_thread(function: Callable[[], object]) -> object:

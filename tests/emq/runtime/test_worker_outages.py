@@ -45,7 +45,7 @@ async def enqueue_with_retries(jobs: emq.Jobs, ids: Sequence[str]) -> None:
 
 def failures(worker: Worker, operation: str) -> int:
     """Return how many times in a row the worker's operation has failed."""
-    return worker._outage._failures.get(operation, 0)
+    return worker._retries._failures.get(operation, 0)
 
 
 @pytest.mark.slow
