@@ -32,8 +32,8 @@ from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.actions.runner import GATE_MAX_AGE_S, Runner
 from codemojex.play.admission import updates
 from codemojex.play.context import Session
+from codemojex.play.people import preferences
 from codemojex.play.people.access import Gate
-from codemojex.play.rooms import preferences
 from codemojex.store.clock import confirm_time
 from codemojex.store.deployment import record_write_check
 from codemojex.store.driver_errors import describe_outage

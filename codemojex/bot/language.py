@@ -9,7 +9,7 @@ from sqlalchemy import Connection
 
 from codemojex.bot.raw_updates import RawUpdate, chat_of, is_id, kind_of, part
 from codemojex.play.outbox.addressees import Addressee, addressees
-from codemojex.play.rooms import preferences
+from codemojex.play.people import preferences
 from codemojex.texts import Texts, texts_in
 
 

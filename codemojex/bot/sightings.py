@@ -12,8 +12,8 @@ from operator import itemgetter
 
 from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, chat_of, is_id, part
 from codemojex.play.context import Session
-from codemojex.play.rooms import sightings
-from codemojex.play.rooms.sightings import Presence, Sighting
+from codemojex.play.people import sightings
+from codemojex.play.people.sightings import Presence, Sighting
 
 _CHAT_INSTANCE = re.compile(r"[!-~]{1,64}")
 

@@ -7,6 +7,7 @@ from datetime import UTC, date, datetime, time, timedelta
 
 from codemojex.game import zones
 
+MIN_MINUTES, MAX_MINUTES = 1, 24 * 60  # the range of a timed game's duration
 _ONE_DAY = timedelta(days=1)
 
 

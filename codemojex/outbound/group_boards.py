@@ -22,7 +22,7 @@ from codemojex.play.outbox.addressees import Addressee
 from codemojex.play.outbox.cards import Card
 from codemojex.play.outbox.outbox import Notice
 from codemojex.play.outbox.priority import Priority
-from codemojex.play.rooms import preferences
+from codemojex.play.people import preferences
 from codemojex.play.views.boards import feed
 from codemojex.play.views.cards import OFF_SCREEN_MESSAGE_COUNT, CardView
 from codemojex.texts import Texts

@@ -104,7 +104,7 @@ players = Table(
     Column("daily", String(10)),  # the date of the daily puzzle that they are playing; null: none
     # Whether the player agreed to be named on the global leaderboard.
     Column("named", Boolean, nullable=False, default=False, server_default=text("false")),
-    Column("settings", Text),  # JSON: other choices from /settings; see play/rooms/preferences.py
+    Column("settings", Text),  # JSON: other choices from /settings; see play/people/preferences.py
     Column("banned_at", UtcDateTime),  # null: not banned
     # The friend link that they last opened in the chat, and on which day. That day's result repeats its offer.
     Column("invitation", String(12)),
@@ -141,7 +141,7 @@ chats = Table(
     Column("instance", String(64)),  # Telegram's `chat_instance`, from a button press; null: unknown
 )
 
-# The latest observation of each person in each group; see play/rooms/sightings.py.
+# The latest observation of each person in each group; see play/people/sightings.py.
 sightings = Table(
     "sightings",
     metadata,
@@ -231,7 +231,7 @@ games = Table(
     Column("challenge_id", RowId),
     # Groups only: the options for the next game, as `/new` arguments; null if none was requested.
     Column("next", String(64)),
-    # The challenge game of which this is a rematch; see play/rooms/rivalries.py. Retention keeps that game.
+    # The challenge game of which this is a rematch; see play/friends/rivalries.py. Retention keeps that game.
     Column("rematch_of", RowId),
     # Enforces at most one open game per room, across all processes.
     Index(

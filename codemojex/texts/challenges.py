@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from codemojex.game.duels import DuelResult, DuelScore, Outcome, outcome
+from codemojex.play.friends.rivalries import Rivalry
 from codemojex.play.outbox import payloads
 from codemojex.play.rooms.challenges import Challenge
-from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html

@@ -6,10 +6,11 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import StrEnum
 from typing import Any
 
+from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard
 from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.game.scoring import HINT_COST
-from codemojex.play.rooms.games import MAX_MINUTES, MIN_MINUTES, GameView
+from codemojex.play.rooms.games import GameView
 from codemojex.texts import marks, options, symbols
 from codemojex.texts.buttons import menu
 from codemojex.texts.commands import describe_commands

@@ -7,10 +7,11 @@ from datetime import date
 from types import MappingProxyType
 from typing import Any
 
+from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
 from codemojex.game.keyboards import CODE_LENGTHS, Keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import GameRefused, GameRunning, GuessRefused, Repeated, TooLong, Unknown
-from codemojex.play.rooms.games import INSTEAD, MAX_MINUTES, MIN_MINUTES, NEXT
+from codemojex.play.rooms.games import INSTEAD, NEXT
 from codemojex.texts import marks
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language

@@ -12,7 +12,7 @@ import structlog
 from sqlalchemy import Connection
 
 from codemojex.config.settings import Settings
-from codemojex.play.rooms import sightings
+from codemojex.play.people import sightings
 from codemojex.store.engine import Store
 from codemojex.upkeep.queries import retention
 from codemojex.upkeep.queries.retention import Key, Step

@@ -10,7 +10,7 @@ import pytest
 
 from codemojex.bot.handlers.settings import read_setting
 from codemojex.game.refusals import NotASetting
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
+from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET
 from tests.play.makers import rows

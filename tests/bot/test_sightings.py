@@ -7,7 +7,7 @@ from datetime import timedelta
 
 import pytest
 
-from codemojex.play.rooms import sightings
+from codemojex.play.people import sightings
 from codemojex.store import schema
 from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, T0, IntakeHarness, person
 from tests.play.makers import rows

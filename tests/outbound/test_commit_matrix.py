@@ -14,7 +14,7 @@ import emq
 from codemojex.outbound import pictures
 from codemojex.outbound.notifier import Notifier
 from codemojex.play.outbox import cards
-from codemojex.play.rooms import preferences
+from codemojex.play.people import preferences
 from codemojex.store import schema
 from tests.commits import SUCCEEDS, FaultyCommits
 from tests.outbound.harness import OPTIONS, Harness

@@ -14,9 +14,9 @@ from codemojex.outbound.messages import Unsent
 from codemojex.play.aids import drafts
 from codemojex.play.outbox import buttons, once
 from codemojex.play.outbox.outbox import NoticeRef
+from codemojex.play.people import preferences
 from codemojex.play.people.players import Person
-from codemojex.play.rooms import preferences
-from codemojex.play.rooms.preferences import PERSONAL_SETTINGS
+from codemojex.play.people.preferences import PERSONAL_SETTINGS
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.outbound.harness import Harness, until

@@ -20,16 +20,17 @@ from codemojex.play.admission import app_keys, enqueued, routing, updates
 from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily, reminders, streaks, unsettled
+from codemojex.play.friends import rivalries
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import addressees, once, outbox, unreadable
 from codemojex.play.outbox.new_notice import NewNotice
-from codemojex.play.people import players
+from codemojex.play.people import players, preferences
+from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
 from codemojex.play.results import points
-from codemojex.play.rooms import challenges, games, members, preferences, rivalries, rooms
+from codemojex.play.rooms import challenges, games, members, rooms
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.play.views import boards, leaderboards, scorecards, stats
 from codemojex.play.views.points import points_board

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from codemojex.bot.handlers import command_table
 from codemojex.play.people.languages import LANGUAGES
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS
+from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language

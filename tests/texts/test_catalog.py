@@ -132,7 +132,7 @@ def test_a_byte_order_mark_and_windows_line_endings_are_accepted() -> None:
 
 
 _USE_GERMAN = """
-from codemojex.play.rooms.preferences import PERSONAL_SETTINGS, GROUP_CHAT_SETTINGS
+from codemojex.play.people.preferences import PERSONAL_SETTINGS, GROUP_CHAT_SETTINGS
 from codemojex.texts import texts_in
 from codemojex.texts.symbols import vocabulary
 

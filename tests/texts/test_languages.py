@@ -16,8 +16,8 @@ from codemojex.game.modes import Mode
 from codemojex.game.tutorial import Lesson
 from codemojex.miniapp.errors import STATUS_BY_REASON
 from codemojex.play.people.languages import LANGUAGES
+from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS, Setting
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS, Setting
 from codemojex.play.views.leaderboards import Period
 from codemojex.texts import Texts, texts_in
 from codemojex.texts.endings import _MULTIPLAYER_REASONS

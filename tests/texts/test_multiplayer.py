@@ -9,8 +9,8 @@ import pytest
 from codemojex.game.modes import Mode
 from codemojex.play.daily.daily import SharedDaily
 from codemojex.play.friends.news import News
+from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.rooms.members import Member
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views.scorecards import daily_scorecard
 from codemojex.texts import Texts, texts_in

@@ -10,7 +10,7 @@ from codemojex.play.daily import reminders
 from codemojex.play.lifecycle import schedules
 from codemojex.play.lifecycle.schedules import ScheduleKind
 from codemojex.play.outbox import outbox
-from codemojex.play.rooms import preferences
+from codemojex.play.people import preferences
 from codemojex.store import schema
 from codemojex.store.ranges import whole_range
 from codemojex.upkeep.queries import future_times, sweep

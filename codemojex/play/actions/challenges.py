@@ -11,11 +11,12 @@ from codemojex.play.actions.games import open_game
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
+from codemojex.play.friends import rivalries
+from codemojex.play.friends.rivalries import Rivalry
 from codemojex.play.people import players
-from codemojex.play.rooms import challenges, games, members, rivalries
+from codemojex.play.rooms import challenges, games, members
 from codemojex.play.rooms.challenges import Challenge
 from codemojex.play.rooms.games import GameOptions, GameView
-from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.play.rooms.rooms import Room
 
 

@@ -10,7 +10,8 @@ from codemojex.play.aids import coaching
 from codemojex.play.aids.coaching import Question
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
-from codemojex.play.rooms import games, preferences, rooms
+from codemojex.play.people import preferences
+from codemojex.play.rooms import games, rooms
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import Room, RoomKind
 

@@ -11,11 +11,11 @@ from codemojex.play.actions.miniapp.access import require_seat
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
-from codemojex.play.friends import comparison, friendships, links
+from codemojex.play.friends import comparison, friendships, links, rivalries
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import AddOutcome, Contact
 from codemojex.play.outbox import reports
-from codemojex.play.rooms import members, rivalries
+from codemojex.play.rooms import members
 from codemojex.play.views import boards
 from codemojex.play.views.miniapp.snapshots import GameKind
 

@@ -13,12 +13,13 @@ from codemojex.game.refusals import NoGame, OnlyAdminsStartGames
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.daily import daily
+from codemojex.play.friends import rivalries
 from codemojex.play.lifecycle import settlement, votes
 from codemojex.play.lifecycle.settlement import SettledGame
 from codemojex.play.outbox import cards, kinds
-from codemojex.play.people import languages
+from codemojex.play.people import languages, preferences
 from codemojex.play.people.players import Player
-from codemojex.play.rooms import games, members, preferences, rivalries
+from codemojex.play.rooms import games, members
 from codemojex.play.rooms.game_options import RequestedOptions, options_for, resolve_options
 from codemojex.play.rooms.games import EndReason, GameOptions, GameView
 from codemojex.play.rooms.members import Membership

@@ -7,10 +7,11 @@ from dataclasses import dataclass
 from codemojex.game.refusals import NotASetting
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
+from codemojex.play.friends import rivalries
+from codemojex.play.friends.rivalries import Rivalry
+from codemojex.play.people import preferences
 from codemojex.play.results.periods import GLOBAL_SCOPE
-from codemojex.play.rooms import preferences, rivalries
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.play.views import leaderboards, stats
 from codemojex.play.views.boards import FeedLine
 from codemojex.play.views.leaderboards import LeaderBoard, Period, ViewerStatus

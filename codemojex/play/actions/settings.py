@@ -10,8 +10,8 @@ from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.lifecycle import schedules
 from codemojex.play.outbox import addressees, reports
-from codemojex.play.rooms import preferences
-from codemojex.play.rooms.preferences import Setting
+from codemojex.play.people import preferences
+from codemojex.play.people.preferences import Setting
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,6 +3,7 @@
 Front ends import them from here, because the modules that define them also write to the database.
 """
 
+from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
 from codemojex.play.aids.drafts import Key as DraftKey
 from codemojex.play.aids.drafts import Remove
 from codemojex.play.context import Actor
@@ -13,13 +14,13 @@ from codemojex.play.outbox.buttons import ButtonAction as Key
 from codemojex.play.outbox.buttons import InlineAnswer, MessageDeletion, Tap, read_tap
 from codemojex.play.people.languages import language_for
 from codemojex.play.people.players import Person, full_name
+from codemojex.play.people.preferences import PERSONAL_SETTINGS, Setting, settings_of
+from codemojex.play.people.sightings import Presence
 from codemojex.play.privacy.requests import RequestKind
 from codemojex.play.rooms.game_options import RequestedOptions
-from codemojex.play.rooms.games import INSTEAD, MAX_MINUTES, MIN_MINUTES, NEXT, GameOptions
+from codemojex.play.rooms.games import INSTEAD, NEXT, GameOptions
 from codemojex.play.rooms.games import format_options as option_words
-from codemojex.play.rooms.preferences import PERSONAL_SETTINGS, Setting, settings_of
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.rooms.sightings import Presence
 from codemojex.play.views.leaderboards import Period
 
 __all__ = [

@@ -1,1 +1,1 @@
-"""Friends, who compare their results in the daily."""
+"""Friends, who compare their results in the daily, and rivals, who play duels."""

@@ -8,11 +8,11 @@ from dataclasses import asdict
 from sqlalchemy import Connection
 
 from codemojex.game.duels import DuelResult, Outcome, outcome
+from codemojex.play.friends import rivalries
 from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players
 from codemojex.play.results.standings import Standings
-from codemojex.play.rooms import rivalries
 from codemojex.store.schema import AnyRow
 
 

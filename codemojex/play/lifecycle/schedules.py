@@ -22,9 +22,9 @@ from codemojex.game.refusals import GameRunning
 from codemojex.play.daily import posts
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Mint, NoticeRef
-from codemojex.play.people import pseudonyms
+from codemojex.play.people import preferences, pseudonyms
 from codemojex.play.people.players import Player
-from codemojex.play.rooms import game_options, games, preferences, rooms
+from codemojex.play.rooms import game_options, games, rooms
 from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.rooms.games import Limits
 from codemojex.play.rooms.rooms import Room, RoomKind

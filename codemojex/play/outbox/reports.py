@@ -10,7 +10,7 @@ from collections.abc import Collection
 
 from sqlalchemy import Connection, bindparam, select, update
 
-from codemojex.play.rooms.preferences import PERSONAL_SETTINGS, chosen_values
+from codemojex.play.people.preferences import PERSONAL_SETTINGS, chosen_values
 from codemojex.store.predicates import any_row
 from codemojex.store.schema import AnyRow, days, friendships, players
 from codemojex.store.statements import in_list

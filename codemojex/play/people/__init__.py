@@ -1,1 +1,1 @@
-"""Players: identity, language, bans and pseudonyms."""
+"""Players: identity, language, settings, bans, pseudonyms and sightings in groups."""

@@ -34,9 +34,8 @@ from sqlalchemy import (
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import kinds, once, outbox
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef, dump_data
-from codemojex.play.people import pseudonyms
+from codemojex.play.people import pseudonyms, sightings
 from codemojex.play.people.players import Player
-from codemojex.play.rooms import sightings
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import changes

@@ -10,8 +10,8 @@ from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.refusals import BadOption
 from codemojex.play.people.players import Player
+from codemojex.play.people.preferences import ChosenSettings, chosen
 from codemojex.play.rooms.games import GameOptions, check_minutes
-from codemojex.play.rooms.preferences import ChosenSettings, chosen
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.store.schema import finishes, games, rooms
 

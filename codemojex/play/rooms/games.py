@@ -10,6 +10,7 @@ from typing import Any
 
 from sqlalchemy import Connection, bindparam, case, exists, select, update
 
+from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
 from codemojex.game.keyboards import DEFAULT_THEME, Keyboard, Level, keyboard, restore_keyboard
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.game.parsing import check_guess
@@ -52,7 +53,6 @@ class Limits:
                 return self.alone or level.guesses
 
 
-MIN_MINUTES, MAX_MINUTES = 1, 24 * 60
 INSTEAD = "instead"  # argument of `/new`: give up the open game
 NEXT = "next"  # argument of `/new`: start after the open game
 _DEFAULT_SHARED_MINUTES = 15

@@ -17,11 +17,11 @@ from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.play.daily import daily, streaks, unsettled
 from codemojex.play.daily.streaks import Streak
 from codemojex.play.daily.unsettled import UnsettledDaily
+from codemojex.play.friends import rivalries
 from codemojex.play.results import trend
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.results.unrated import IS_UNRATED_RESULT, UNRATED_SCOPE
 from codemojex.play.rooms import games as games_
-from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.games import GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import FeedLine, delivered_guesses

@@ -15,7 +15,7 @@ from codemojex.config.settings import Settings
 from codemojex.miniapp.errors import STATUS_BY_REASON
 from codemojex.miniapp.routes import ROUTES
 from codemojex.monitoring.listener import serve_ops_endpoints
-from codemojex.play.rooms import preferences
+from codemojex.play.people import preferences
 from emq.cli.main import app as emq_app
 from emq.django.testing import _run_tasks
 

@@ -13,9 +13,10 @@ from codemojex.audit import audit
 from codemojex.play.lifecycle import migration
 from codemojex.play.outbox import cards, once, outbox
 from codemojex.play.outbox.new_notice import NewNotice
-from codemojex.play.rooms import games, preferences, rooms
+from codemojex.play.people import preferences
+from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS
+from codemojex.play.rooms import games, rooms
 from codemojex.play.rooms.games import GameOptions
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.play.makers import ADA, BO, FAR, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, mint, open_table, rows

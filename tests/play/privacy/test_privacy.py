@@ -18,15 +18,15 @@ from codemojex.play.aids import drafts
 from codemojex.play.daily import daily, reminders
 from codemojex.play.outbox import kinds, once, outbox
 from codemojex.play.outbox.new_notice import NewNotice
-from codemojex.play.people import players
+from codemojex.play.people import players, preferences
 from codemojex.play.people.players import Person
+from codemojex.play.people.preferences import PERSONAL_SETTINGS
 from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, new_pseudonym
 from codemojex.play.privacy import forget as forget_
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
-from codemojex.play.rooms import members, preferences, rooms
+from codemojex.play.rooms import members, rooms
 from codemojex.play.rooms.games import EndReason
-from codemojex.play.rooms.preferences import PERSONAL_SETTINGS
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from codemojex.upkeep.privacy_requests import PrivacyWorker

@@ -6,8 +6,8 @@ from dataclasses import asdict
 from itertools import product
 
 from codemojex.game.duels import DuelResult, DuelScore
+from codemojex.play.friends.rivalries import Rivalry
 from codemojex.play.rooms.challenges import Challenge
-from codemojex.play.rooms.rivalries import Rivalry
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from tests.texts import makers

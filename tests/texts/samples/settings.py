@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.privacy.requests import RequestKind
-from codemojex.play.rooms.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 

@@ -32,7 +32,7 @@ from codemojex.play.aids import hints as given_hints
 from codemojex.play.aids import notes as stored_notes
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
-from codemojex.play.rooms import rivalries
+from codemojex.play.friends import rivalries
 from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.play.views.miniapp.snapshots import GameKind, GameSnapshot
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
-from codemojex.play.rooms import group_links, sightings
+from codemojex.play.people import sightings
+from codemojex.play.people.sightings import Evidence, Presence, Sighting
+from codemojex.play.rooms import group_links
 from codemojex.play.rooms.rooms import ChatRef
-from codemojex.play.rooms.sightings import Evidence, Presence, Sighting
 
 
 @action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)

@@ -16,8 +16,7 @@ from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import reminders
 from codemojex.play.daily.reminders import Reminder
-from codemojex.play.people import players
-from codemojex.play.rooms import preferences
+from codemojex.play.people import players, preferences
 
 APP_SETTINGS = {name: setting for name, setting in preferences.PERSONAL_SETTINGS.items() if setting.in_app}
 

@@ -23,12 +23,13 @@ from codemojex.play.context import Actor, Context, Session
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily, streaks
 from codemojex.play.daily.streaks import Mark
-from codemojex.play.people import players
+from codemojex.play.friends import rivalries
+from codemojex.play.friends.rivalries import Standing
+from codemojex.play.people import players, preferences
 from codemojex.play.people.languages import language_for
-from codemojex.play.rooms import games, preferences, rivalries, rooms
+from codemojex.play.rooms import games, rooms
 from codemojex.play.rooms.game_options import options_for
 from codemojex.play.rooms.games import GameView
-from codemojex.play.rooms.rivalries import Standing
 from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views import cards as card_views
 from codemojex.play.views import stats as stats_view

@@ -13,9 +13,9 @@ from codemojex.game.duels import DuelResult
 from codemojex.game.par import easier_level, harder_level, par_for
 from codemojex.play.daily import puzzles
 from codemojex.play.daily.puzzles import FinishedDaily
+from codemojex.play.friends import rivalries
 from codemojex.play.lifecycle import progress
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
-from codemojex.play.rooms import rivalries
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.miniapp.rivals import Opponent
 from codemojex.play.views.miniapp.seats import Seat

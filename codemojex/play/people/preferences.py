@@ -16,11 +16,10 @@ from typing import Any, Protocol
 
 from sqlalchemy import Connection, Table, bindparam, select, update
 
-from codemojex.game.calendar import format_clock, read_clock
+from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES, format_clock, read_clock
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Level
 from codemojex.game.modes import DEFAULT_MODE, Mode
 from codemojex.play.people.languages import LANGUAGES
-from codemojex.play.rooms.games import MAX_MINUTES, MIN_MINUTES
 from codemojex.store.schema import AnyRow, chats, players
 from codemojex.store.statements import in_list
 

@@ -7,9 +7,9 @@ import asyncio
 import pytest
 
 from codemojex.play.outbox import addressees, once
-from codemojex.play.people import languages
+from codemojex.play.people import languages, preferences
 from codemojex.play.people.players import Person, upsert_player
-from codemojex.play.rooms import preferences, rooms
+from codemojex.play.rooms import rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.play.makers import ADA, GROUP, T0
