@@ -11,6 +11,7 @@ import select
 import socket
 from _thread import RLock
 from collections import defaultdict
+from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 import hiredis
@@ -24,6 +25,7 @@ from .resp import INCOMPLETE, Reply, reader
 from .urls import Kind, parse_url
 
 if TYPE_CHECKING:
+    from ..queue.jobs import Queue
     from .loop_thread import LoopThread
     from .server import Server
 
@@ -68,11 +70,11 @@ class DirectConnector:
     Its coroutine blocks instead of suspending, so the methods of `emq.Queue` run on it without an event loop.
     """
 
-    queue = Connector.queue
+    queue: Callable[..., Queue] = Connector.queue
 
     def __init__(self, conn: Connector, thread: LoopThread) -> None:
         endpoint = parse_url(conn.url)
-        self.remember_ms = conn.remember_ms
+        self.remember_ms: int = conn.remember_ms
         self._conn = conn
         self._thread = thread
         self._timeout_s = endpoint.socket_timeout_s
