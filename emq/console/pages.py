@@ -12,7 +12,7 @@ from ..ids import parse
 from ..limits import REPEAT_CHARS
 from ..previews import Excerpt
 from ..queue.repeats import Repeat
-from ..queue.verbs import ERROR_LENGTH
+from ..queue.settling import ERROR_LENGTH
 from ..queue.views import DeadLetter, Failure, JobRow, LaneRow, State, history
 from ..results import Children
 from .history import History, Snapshot, latencies, rates, series

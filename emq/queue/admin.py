@@ -21,8 +21,8 @@ from .events import Events
 from .flow_outbox import empty_outboxes
 from .lanes import LANES_SLICE, Lanes, drain, set_rate
 from .repair import Orphan, repair_lanes, repair_orphans
+from .tokens import about
 from .validation import encode_payload, require_positive
-from .verbs import about
 from .views import JOB_ROW_FIELDS, Ages, JobRow, LaneRow, Rate, State, Throughput, job_row, rate_of
 
 LOG_LINE_LIMIT = 1_000

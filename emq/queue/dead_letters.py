@@ -13,8 +13,8 @@ from ..results import Refused, Requeued
 from ..scripts import script
 from .admin import Admin, require_row
 from .batches import Progress, flush_each
+from .tokens import about
 from .validation import require_positive, to_unix_ms
-from .verbs import about
 from .views import DeadLetter, State, dead_letter
 
 PAGE_SIZE = 100

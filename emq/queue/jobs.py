@@ -1,44 +1,30 @@
-"""A queue and its methods to enqueue, claim and cancel jobs, and `send_until_landed` to retry a batch."""
+"""The `Queue` class, which claims and cancels jobs, and `send_until_landed`, which retries a batch."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
 from collections.abc import Iterable, Sequence
-from datetime import datetime
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Generic, Protocol, TypeVar, cast
 
 from ..backoff import Outage
-from ..connection.resp import pack_script
-from ..durations import Duration, Milliseconds, as_ms, as_seconds
+from ..durations import Duration, Milliseconds, as_seconds
 from ..errors import (
     Closed,
-    EmptyPipeline,
     Gone,
-    MalformedPayload,
     NotSent,
     ServerRefused,
     Uncertain,
     reason_of,
 )
-from ..ids import is_valid, mint
-from ..results import Admission, Claim, Counts, KeyVerdict, Refused, Verdict
+from ..results import Claim, Counts, Refused, Verdict
 from ..scripts import script
-from .batches import read_verdict
+from .enqueueing import Enqueueing
 from .events import Events
 from .flow_outbox import finish_cancellations
 from .lanes import Lanes
-from .validation import (
-    encode_payload,
-    encode_payloads,
-    incomplete_item_error,
-    item_shape_error,
-    raise_if_refused,
-    refuse_invalid_ids,
-    to_unix_ms,
-)
-from .verbs import QueueBase, about
+from .tokens import about
 
 if TYPE_CHECKING:
     from .admin import Admin
@@ -50,7 +36,7 @@ if TYPE_CHECKING:
 log: logging.Logger = logging.getLogger("emq.sending")
 
 
-class Queue(QueueBase):
+class Queue(Enqueueing):
     """One queue, as returned by ``conn.queue("mail")``.
 
     Further features are available through these attributes: :attr:`lanes`, :attr:`flows`, :attr:`repeats`,
@@ -114,180 +100,6 @@ class Queue(QueueBase):
         from .result_waiter import ResultWaiter
 
         return ResultWaiter(self._conn, self.name)
-
-    @overload
-    async def enqueue(self, id: str, payload: str | bytes) -> Admission: ...
-
-    @overload
-    async def enqueue(
-        self,
-        payload: str | bytes,
-        /,
-        *,
-        key: str,
-        ttl_ms: Milliseconds | None = None,
-        debounce_ms: Milliseconds | None = None,
-    ) -> KeyVerdict: ...
-
-    @overload
-    async def enqueue(
-        self,
-        id: str,
-        payload: str | bytes,
-        /,
-        *,
-        key: str,
-        ttl_ms: Milliseconds | None = None,
-        debounce_ms: Milliseconds | None = None,
-    ) -> KeyVerdict: ...
-
-    async def enqueue(
-        self,
-        id: Any,
-        payload: Any = None,
-        *,
-        key: str | None = None,
-        ttl_ms: Milliseconds | None = None,
-        debounce_ms: Milliseconds | None = None,
-    ) -> Admission | KeyVerdict:
-        """Enqueue one job.
-
-        This is idempotent: enqueueing an existing id changes nothing and is reported as a duplicate.
-
-        If you pass a ``key``, only one job can hold that key at a time, and the result includes that job's id. You may
-        then omit the id: ``await queue.enqueue("…", key="invoice:42")``. Pass an id if retrying the enqueue must not
-        run a completed job again.
-
-        Args:
-            key: a deduplication key. The key is released when its job is completed, dead-lettered, cancelled or
-                removed.
-            ttl_ms: throttle by key. The first job holds the key for this many milliseconds, even if the job ends
-                sooner.
-            debounce_ms: debounce by key. The new payload replaces that of the waiting job, which becomes due once this
-                many milliseconds pass without another enqueue. If the job is already running, a new job starts after it
-                ends. An id whose payload went to the waiting job stands for that job in ``result`` and ``admin.state``,
-                for ``remember_ms``.
-
-        Raises:
-            ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.
-            MalformedArgument: an argument is invalid; nothing was sent.
-            NotSent, Uncertain: the connection failed. Retry with the same id.
-
-        Source: lua/enqueue.lua
-        Source: lua/key_enqueue.lua, with a key
-        """
-        is_keyed = not (key is None and ttl_ms is None and debounce_ms is None)
-        if payload is None and (isinstance(id, tuple) or not (is_keyed or is_valid(id, "JOB"))):
-            raise incomplete_item_error(id)
-        if not is_keyed:
-            return raise_if_refused(id, await self._enqueue_one(id, payload))
-        if payload is None:
-            id, payload = mint("JOB"), id
-        verdicts = refuse_invalid_ids([id])
-        (answer,) = await self._enqueue_keyed([id], [payload], verdicts, [key], ttl_ms, debounce_ms)
-        raise_if_refused(id, answer.verdict)
-        return answer
-
-    async def _enqueue_one(self, id: str, payload: str | bytes) -> Verdict:
-        """Enqueue a valid job without the bookkeeping of a batch, which takes as long as the rest of the call."""
-        try:
-            body = encode_payload(payload)
-        except MalformedPayload:
-            body = None
-        if body is None or not is_valid(id, "JOB"):
-            return (await self.enqueue_many([(id, payload)]))[0]  # which words the refusal
-        k, lua_script = self._keys, script("enqueue")
-        frame = pack_script(lua_script.sha, (k.pending, k.base), (id, body))
-        try:
-            (reply,) = await self._conn.flush_frames(lua_script, k.base, (frame,))
-        except Uncertain as error:
-            raise Uncertain(error.cause, verdicts=[None], replies=[None]) from error
-        return read_verdict(reply[0] if type(reply) is list else reply)
-
-    @overload
-    async def enqueue_many(self, pairs: Iterable[tuple[str, str | bytes]]) -> list[Verdict]: ...
-
-    @overload
-    async def enqueue_many(
-        self,
-        pairs: Iterable[tuple[str, str | bytes]],
-        /,
-        *,
-        keys: Sequence[str],
-        ttl_ms: Milliseconds | None = None,
-        debounce_ms: Milliseconds | None = None,
-    ) -> list[KeyVerdict]: ...
-
-    async def enqueue_many(
-        self,
-        pairs: Iterable[tuple[str, str | bytes]],
-        *,
-        keys: Sequence[str] | None = None,
-        ttl_ms: Milliseconds | None = None,
-        debounce_ms: Milliseconds | None = None,
-    ) -> list[Verdict] | list[KeyVerdict]:
-        """Enqueue jobs in one round trip. This is idempotent, so it is safe to resend a batch.
-
-        The batch is not a transaction: a refused item does not affect the others.
-
-        Args:
-            pairs: any number of (JOB id, payload) pairs.
-            keys: a deduplication key for each pair. Each verdict then comes with the id of the job that holds the key.
-            ttl_ms, debounce_ms: as for :meth:`enqueue`; they apply to all pairs.
-
-        Returns:
-            A verdict per pair, in input order: ``ENQUEUED``, ``DUPLICATE`` (a job with this id exists, in any state) or
-            ``Refused(code, message)``. The code is ``kind`` for an invalid id, ``payload`` for a payload that is
-            neither text nor bytes, and ``size`` for a payload larger than 512 MiB.
-
-        Raises:
-            EmptyPipeline: ``pairs`` is empty.
-            MalformedArgument: an item is not a pair, or the number of ``keys`` differs from the number of items;
-                nothing was sent.
-            NotSent: nothing was sent. Retry with the same ids.
-            Uncertain: some replies were lost; ``.verdicts`` contains ``None`` for the affected items. Retry with the
-                same ids; jobs that were already enqueued are then reported as ``DUPLICATE``.
-
-        Source: lua/enqueue.lua
-        Source: lua/key_enqueue.lua, with keys
-        """
-        ids: list[str] = []
-        payloads: list[object] = []
-        for pair in pairs:
-            try:
-                id, payload = pair
-            except (TypeError, ValueError) as error:
-                raise item_shape_error(pair, "a pair of JOB id and payload") from error
-            ids.append(id)
-            payloads.append(payload)
-        if not ids:
-            raise EmptyPipeline("there is nothing to enqueue")
-        verdicts = refuse_invalid_ids(ids)
-        if not (keys is None and ttl_ms is None and debounce_ms is None):
-            return await self._enqueue_keyed(ids, payloads, verdicts, keys, ttl_ms, debounce_ms)
-        bodies = encode_payloads(payloads, verdicts)
-        keys = (self._keys.pending, self._keys.base)
-        return await self._flush("enqueue", keys, (ids, bodies), verdicts, read_verdict, bodies)
-
-    async def enqueue_at(self, id: str, payload: str | bytes, at_ms: int | datetime) -> Admission:
-        """Schedule a job for ``at_ms``, given as Unix milliseconds or a datetime.
-
-        If that time is in the past, the job is due immediately.
-
-        Once the job is due, :meth:`promote` makes it claimable. Workers call that method automatically.
-
-        Raises:
-            ServerRefused: the job was refused; ``code`` is one of the :class:`emq.Refused` codes.
-            MalformedArgument: an argument is invalid; nothing was sent.
-            NotSent, Uncertain: the connection failed. Retry with the same id.
-
-        Source: lua/schedule.lua
-        """
-        return await self._schedule(id, payload, "at", to_unix_ms(at_ms))
-
-    async def enqueue_in(self, id: str, payload: str | bytes, delay_ms: Milliseconds) -> Admission:
-        """Schedule a job ``delay_ms`` milliseconds from now, by the server's clock. See :meth:`enqueue_at`."""
-        return await self._schedule(id, payload, "in", as_ms(delay_ms, "delay_ms"))
 
     async def claim(self, *, lease_ms: Milliseconds = 30_000) -> Claim | None:
         """Claim the oldest pending job under a lease of ``lease_ms`` milliseconds.

@@ -15,8 +15,11 @@ from ..ids import gate_group, is_valid, surely_valid
 from ..keys import Keyspace
 from ..results import Admission, Claim, KeyVerdict, Verdict
 from ..scripts import script
+from .base import QueueBase
 from .batches import Progress, Source, claim_from, read_verdict
+from .core import MOVE_SLICE
 from .flow_sweep import sweep
+from .tokens import about
 from .validation import (
     NOT_A_GROUP,
     encode_payloads,
@@ -28,7 +31,6 @@ from .validation import (
     require_positive,
     to_unix_ms,
 )
-from .verbs import MOVE_SLICE, QueueBase, about
 
 DRAIN_SLICE = 200
 """The maximum number of jobs that one script call removes."""

@@ -12,8 +12,8 @@ from collections.abc import Callable, Sequence
 from functools import partial
 
 from ..errors import Closed, EmqError, ServerRefused, Uncertain
+from ..queue.base import QueueBase
 from ..queue.events import EventPublisher
-from ..queue.verbs import QueueBase
 from ..results import Later, Refused, Settlement
 from .endings import Answer, Ending, Place, Postponed, Release, answers_to, send_endings
 from .job import HeldJob

@@ -12,8 +12,8 @@ from typing import Literal, NamedTuple, TypeAlias, cast
 
 from ..errors import Gone, NotSent, ServerRefused, Stale, Uncertain
 from ..keys import Keyspace
+from ..queue.base import QueueBase
 from ..queue.dead_letter_log import log_dead_letter
-from ..queue.verbs import QueueBase
 from ..results import (
     DONE,
     Again,

@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from ..errors import EmqError
-from ..queue.verbs import QueueBase
+from ..queue.base import QueueBase
 from .call import Call
 from .completer import Completer
 from .endings import Postponed

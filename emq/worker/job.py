@@ -12,7 +12,7 @@ from ..errors import EmqError, Gone, LeaseLost, NotActive, Stale
 from ..keys import Keyspace
 from ..limits import note
 from ..queue.jobs import Queue
-from ..queue.verbs import checkpoint_call, require_checkpoint
+from ..queue.leases import checkpoint_call, require_checkpoint
 from ..results import Children, brief
 from ..scripts import script
 from .batcher import Batcher

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import chain
 
-from ..queue.verbs import QueueBase
+from ..queue.base import QueueBase
 from .batcher import Batcher
 from .job import HeldJob
 from .retries import Retries

@@ -87,7 +87,7 @@ async def worker_log(case: Case) -> None:
     assert len(log) < 2 * case.limit
 
 
-@exceeds("emq.queue.verbs.ERROR_LENGTH")
+@exceeds("emq.queue.settling.ERROR_LENGTH")
 async def retry_error(case: Case) -> None:
     job = await claimed(case.queue)
     await case.queue.retry(job.id, job.token, max_attempts=1, error=HUGE_TEXT)
@@ -95,7 +95,7 @@ async def retry_error(case: Case) -> None:
     assert len(letter.reason) == case.limit
 
 
-@exceeds("emq.queue.verbs.TRACEBACK_LENGTH")
+@exceeds("emq.queue.settling.TRACEBACK_LENGTH")
 async def retry_traceback(case: Case) -> None:
     job = await claimed(case.queue)
     await case.queue.retry(job.id, job.token, max_attempts=1, traceback=HUGE_TEXT)

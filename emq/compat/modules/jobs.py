@@ -1,8 +1,8 @@
 """A backward-compatible alias that keeps imports from ``emq.jobs`` working."""
 
 from emq.queue import batches
+from emq.queue.core import MOVE_SLICE
 from emq.queue.jobs import Jobs
-from emq.queue.verbs import MOVE_SLICE
 
 __all__ = ["CLAIM_SLICE", "MOVE_SLICE", "Jobs"]
 

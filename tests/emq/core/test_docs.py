@@ -7,7 +7,7 @@ import re
 import pytest
 
 from emq.keys import Keyspace
-from emq.queue import batches, lanes, verbs
+from emq.queue import batches, core, lanes
 from emq.scripts import folder
 from tests.emq.core.test_scripts import VERBS, header
 
@@ -70,7 +70,7 @@ def test_the_table_of_batch_sizes_matches_the_code() -> None:
         "Claim from lanes": batches.CLAIM_SLICE["lanes"],
         "Claim from both": batches.CLAIM_SLICE["lanes+pending"],
         "Drain": lanes.DRAIN_SLICE,
-        "Reap or promote": verbs.MOVE_SLICE,
+        "Reap or promote": core.MOVE_SLICE,
         "Extend by script": batches.EXTEND_SLICE,
         "Extend natively": batches.NATIVE_EXTEND_SLICE,
     }

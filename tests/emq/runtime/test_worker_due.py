@@ -84,7 +84,7 @@ async def test_worker_does_not_poll_for_a_distant_job(
         promote_calls.append(limit)
         return await promote(self, limit)
 
-    monkeypatch.setattr("emq.queue.verbs.QueueBase.promote_and_look", recording_promote)
+    monkeypatch.setattr("emq.queue.base.QueueBase.promote_and_look", recording_promote)
     await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
 
     async with running(worker):

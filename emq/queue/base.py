@@ -1,0 +1,119 @@
+"""What queues and lanes share: leases, settling, the schedule and deduplication keys."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ..connection.resp import pack_script
+from ..durations import Milliseconds
+from ..errors import (
+    MalformedArgument,
+)
+from ..ids import is_valid
+from ..limits import KEY_CHARS, require_length
+from ..results import Admission, KeyVerdict, Verdict
+from ..scripts import script
+from .batches import (
+    flush_each,
+    read_key_verdict,
+    read_verdict,
+)
+from .leases import Leases
+from .settling import Settling
+from .validation import (
+    NOT_A_GROUP,
+    encode_payload,
+    encode_payloads,
+    non_negative_ms,
+    positive_ms,
+    raise_if_refused,
+    refuse_invalid_ids,
+    require_non_negative,
+)
+
+
+class QueueBase(Leases, Settling):
+    """The base class of :class:`emq.Queue` and :class:`emq.Lanes`, which differ in where new jobs wait.
+
+    Args:
+        conn: an open connector.
+        queue: the queue's name, 1 to 128 characters from ``A-Za-z0-9._-``. The name ``emq`` is reserved.
+        chunk: items per script call, 100 by default and at most 1,000. It does not affect the results.
+        remember_ms: how long the id of a completed job stays reserved, in milliseconds. The default is the connector's
+            setting.
+    """
+
+    async def promote(self, limit: int = 100) -> int:
+        """Move up to ``limit`` due jobs from the schedule to their lanes or to pending, and return the number moved.
+
+        Raises:
+            MalformedArgument: ``limit`` is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
+
+        Source: lua/promote.lua
+        """
+        moved_count, _ = await self.promote_and_look(limit)
+        return moved_count
+
+    async def promote_and_look(self, limit: int = 100) -> tuple[int, int | None]:
+        """Like :meth:`promote`, but also return the milliseconds until the next job or repeat is due, or ``None``.
+
+        The returned delay is at most one day. It is 0 if more than ``limit`` jobs are due, or if a repeat is due; see
+        :meth:`emq.queue.repeats.Repeats.fire`.
+
+        Source: lua/promote.lua
+        """
+        moved_count, next_due_ms = await self._move(script("promote"), self._keys.schedule, limit)
+        return moved_count, next_due_ms if next_due_ms >= 0 else None
+
+    async def _schedule(self, id: str, payload: str | bytes, mode: str, ms: int, *group: str) -> Admission:
+        """Schedule one job, which enters the lane of ``group``, if given, when it is due."""
+        require_non_negative(ms, "a time or delay in ms")
+        verdicts = refuse_invalid_ids([id])
+        if not all(map(is_valid, group)):
+            verdicts = [NOT_A_GROUP]
+        (body,) = encode_payloads([payload], verdicts)
+        k, lua_script = self._keys, script("schedule")
+
+        def build_frame(_: int) -> bytes:
+            return pack_script(
+                lua_script.sha, (k.row + id, k.schedule, k.base), (id, body, *(group or ("",)), mode, ms)
+            )
+
+        (verdict,) = await flush_each(self._conn, lua_script, k.base, build_frame, verdicts, read_verdict)
+        return raise_if_refused(id, verdict)
+
+    async def _enqueue_keyed(
+        self,
+        ids: Sequence[str],
+        payloads: Sequence[object],
+        verdicts: list[Verdict | None],
+        keys: Sequence[str | None] | None,
+        ttl_ms: Milliseconds | None,
+        debounce_ms: Milliseconds | None,
+        groups: Sequence[str] = (),
+    ) -> list[KeyVerdict]:
+        """Enqueue jobs with deduplication keys in one round trip, skipping those already refused in ``verdicts``."""
+        if keys is None or isinstance(keys, str) or len(keys) != len(ids):
+            raise MalformedArgument(
+                f"keys must have one string for each of the {len(ids)} jobs, not {keys!r:.60}"
+            )
+        for key in keys:
+            if not key or not isinstance(key, str):
+                raise MalformedArgument(f"a key must be a non-empty string, not {key!r:.40}")
+            require_length(key, KEY_CHARS, "a natural key")
+        if ttl_ms is not None and debounce_ms is not None:
+            raise MalformedArgument(
+                "ttl_ms and debounce_ms cannot be combined: ttl_ms keeps the first job, and debounce_ms the last"
+            )
+        ttl = 0 if ttl_ms is None else positive_ms(ttl_ms, "ttl_ms")
+        debounce = "" if debounce_ms is None else non_negative_ms(debounce_ms, "debounce_ms")
+        bodies, names = encode_payloads(payloads, verdicts), list(map(encode_payload, keys))
+        k, lua_script, lanes = self._keys, script("key_enqueue"), groups or [""] * len(ids)
+
+        def build_frame(index: int) -> bytes:
+            args = (ids[index], bodies[index], names[index], ttl, debounce, self._remember_ms, lanes[index])
+            return pack_script(lua_script.sha, (k.row + ids[index], k.pending, k.schedule, k.base), args)
+
+        answers = [None if verdict is None else KeyVerdict(verdict, "") for verdict in verdicts]
+        return await flush_each(self._conn, lua_script, k.base, build_frame, answers, read_key_verdict)

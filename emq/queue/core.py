@@ -1,0 +1,116 @@
+"""A queue's name, keys and connector, which every group of its methods uses."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import TypeVar
+
+from ..connection.connector import Connector
+from ..connection.resp import Reply
+from ..durations import Milliseconds
+from ..errors import (
+    MalformedArgument,
+)
+from ..keys import Keyspace
+from ..scripts import Script, script
+from .batches import (
+    CHUNK,
+    MAX_CHUNK,
+    flush_chunks,
+)
+from .validation import (
+    non_negative_ms,
+    require_positive,
+)
+
+T = TypeVar("T")
+
+
+MOVE_SLICE = 500
+"""The maximum number of jobs that one script call reaps or promotes."""
+
+
+class QueueCore:
+    """The state of a queue. `emq.queue.base.QueueBase` describes the arguments."""
+
+    def __init__(
+        self,
+        conn: Connector,
+        queue: str,
+        *,
+        chunk: int | None = None,
+        remember_ms: Milliseconds | None = None,
+    ) -> None:
+        self._chunk = CHUNK if chunk is None else require_positive(chunk, "chunk")
+        if self._chunk > MAX_CHUNK:
+            raise MalformedArgument(f"chunk must be at most {MAX_CHUNK}, not {chunk}")
+        self._conn = conn
+        self._keys = Keyspace(queue)
+        self._remember_ms = non_negative_ms(
+            conn.remember_ms if remember_ms is None else remember_ms, "remember_ms"
+        )
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} of {self.name} on {self.conn.address}>"
+
+    @property
+    def name(self) -> str:
+        """The queue's name."""
+        return self._keys.queue
+
+    @property
+    def conn(self) -> Connector:
+        """The queue's connector."""
+        return self._conn
+
+    @property
+    def remember_ms(self) -> int:
+        """How long the id of a completed job stays reserved, in milliseconds."""
+        return self._remember_ms
+
+    @property
+    def queue(self) -> str:
+        """Alias of :attr:`name`."""
+        return self.name
+
+    async def _flush(
+        self,
+        script_name: str,
+        keys: Sequence[str],
+        columns: Sequence[Sequence[str] | Sequence[bytes]],
+        outcomes: list[T | None],
+        read: Callable[[Reply], T],
+        payloads: Sequence[bytes] = (),
+        leading_args: Sequence[int] = (),
+    ) -> list[T]:
+        """Call :func:`flush_chunks` with this queue's chunk size."""
+        lua_script, chunk = script(script_name), self._chunk
+        return await flush_chunks(
+            self._conn,
+            lua_script,
+            keys,
+            columns,
+            outcomes,
+            read,
+            max_items=chunk,
+            payloads=payloads,
+            leading_args=leading_args,
+        )
+
+    async def _move(self, lua_script: Script, source: str, limit: int) -> tuple[int, int]:
+        """Run the reap or promote script until ``limit`` jobs are handled or none are left.
+
+        Return the number of jobs moved, and the milliseconds until the next due job (-1 if the script reports none).
+        """
+        remaining, total, next_due_ms = require_positive(limit, "limit"), 0, -1
+        while remaining > 0:
+            slice_size = min(remaining, MOVE_SLICE)
+            moved_count, dropped_count, *rest = await self._conn.run(
+                lua_script, (source, self._keys.pending, self._keys.base), (slice_size,)
+            )
+            total += moved_count
+            remaining -= moved_count + dropped_count
+            next_due_ms = rest[0] if rest else -1
+            if moved_count + dropped_count < slice_size:
+                break
+        return total, next_due_ms

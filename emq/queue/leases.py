@@ -1,0 +1,163 @@
+"""Leases: claim jobs, extend their leases, and requeue the jobs whose leases have expired."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import compress
+
+from ..connection.resp import Call, Reply, checked
+from ..durations import Milliseconds
+from ..errors import (
+    Gone,
+)
+from ..ids import gate, surely_valid
+from ..keys import Keyspace
+from ..results import Claim, Held
+from ..scripts import script
+from .batches import (
+    Source,
+    claim_from,
+    extend_all,
+)
+from .core import QueueCore
+from .tokens import GONE_MESSAGE, about, format_token, format_tokens, id_token_pairs, split_held_jobs
+from .validation import (
+    encode_payload,
+    positive_ms,
+)
+
+
+class Leases(QueueCore):
+    """The methods that take, keep and reap leases."""
+
+    async def extend_locks(self, held: Iterable[tuple[str, int] | Held], lease_ms: Milliseconds) -> list[str]:
+        """Extend the leases of several jobs to one deadline, and return the ids that were not extended.
+
+        Args:
+            held: any number of claims, or (job id, fencing token) pairs. Each native call extends up to 1,000 leases,
+                and each script call up to 350.
+            lease_ms: the new deadline, in milliseconds from now; at least 1.
+
+        Returns:
+            The ids of jobs that are gone, stale or no longer active, in input order and including duplicates. A job
+                whose key has the wrong type counts as gone.
+
+        Raises:
+            MalformedId, MalformedArgument: an argument is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
+
+        Source: lua/extend_locks.lua, natively EMQ.EXTENDS of native/emq.c
+        """
+        pairs = id_token_pairs(held)
+        ids, tokens = [id for id, _ in pairs], format_tokens(pairs)
+        if not surely_valid(ids):
+            ids = list(map(gate, ids))
+        return await extend_all(self._conn, self._keys, (ids, tokens), positive_ms(lease_ms, "lease_ms"))
+
+    async def extend_lock(self, id: str, token: int, lease_ms: Milliseconds) -> None:
+        """Extend one job's lease to ``lease_ms`` milliseconds from now, by the server's clock.
+
+        Raises:
+            Gone: the job was completed or removed.
+            Stale: ``token`` is out of date.
+            NotActive: the job's expired lease was reaped, or the job is scheduled or dead.
+            MalformedId, MalformedArgument: an argument is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
+
+        Source: lua/extend_lock.lua, natively EMQ.EXTEND of native/emq.c
+        """
+        k = self._keys
+        args = (id, format_token(token), positive_ms(lease_ms, "lease_ms"))
+        with about(id):
+            if await self._conn.run(script("extend_lock"), (k.active, k.job(id)), args) == -1:
+                raise Gone(GONE_MESSAGE)
+
+    async def checkpoint(self, id: str, token: int, data: str | bytes, lease_ms: Milliseconds) -> None:
+        """Store a job's checkpoint and extend its lease to ``lease_ms`` milliseconds from now, atomically.
+
+        Args:
+            data: the checkpoint, which the next attempt reads with :meth:`restore`. It replaces the previous
+                checkpoint.
+
+        Raises:
+            Gone, Stale, NotActive, MalformedId, MalformedArgument, ServerRefused, NotSent, Uncertain: as for
+                :meth:`extend_lock`. It is safe to retry the call.
+            MalformedPayload: ``data`` is invalid; nothing was sent.
+
+        Source: lua/checkpoint.lua
+        """
+        call = checkpoint_call(self._keys, id, token, data, lease_ms)
+        (reply,) = await self._conn.flush(script("checkpoint"), [call])
+        require_checkpoint(id, reply)
+
+    async def restore(self, id: str) -> bytes | None:
+        """Return a job's last checkpoint, or ``None`` if it has none or is gone.
+
+        Raises:
+            MalformedId, ServerRefused, NotSent, Uncertain: the id is invalid, or the call failed.
+        """
+        checkpoint: bytes | None = await self._conn.command("HGET", self._keys.job(id), "checkpoint")
+        return checkpoint
+
+    async def mark_started(self, held: Iterable[tuple[str, int] | Held]) -> list[str]:
+        """Record that jobs claimed with ``marks`` are about to run. Return the ids of those that are still held.
+
+        Raises:
+            EmptyPipeline, ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
+
+        Source: lua/start.lua
+        """
+        ids, tokens, _ = split_held_jobs(held, "start")
+        keys = (self._keys.active, self._keys.base)
+        answers: list[int] = await self._flush("start", keys, (ids, tokens), [None] * len(ids), checked)
+        return list(compress(ids, answers))
+
+    async def isolate(self, id: str, token: int) -> None:
+        """Record that a claimed job will run alone in its process, so that a lease expiry counts as a failure.
+
+        Raises:
+            Gone, Stale, NotActive, MalformedId, ServerRefused, NotSent, Uncertain: as for :meth:`extend_lock`.
+                It is safe to retry the call.
+
+        Source: lua/isolate.lua
+        """
+        k = self._keys
+        with about(id):
+            if (
+                await self._conn.run(
+                    script("isolate"), (k.active, k.job(id), k.base), (id, format_token(token))
+                )
+                == 0
+            ):
+                raise Gone(GONE_MESSAGE)
+
+    async def reap(self, limit: int = 100) -> int:
+        """Requeue up to ``limit`` jobs whose leases have expired, and return the number requeued.
+
+        Each expiry is counted in the job's ``lapses`` field. A job's token stays valid until its next claim.
+
+        Raises:
+            MalformedArgument: ``limit`` is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
+
+        Source: lua/reap.lua
+        """
+        moved_count, _ = await self._move(script("reap"), self._keys.active, limit)
+        return moved_count
+
+    async def _claim(self, source: Source, size: int, lease_ms: Milliseconds) -> list[Claim]:
+        claims, _ = await claim_from(self._conn, self._keys, source, size, positive_ms(lease_ms, "lease_ms"))
+        return claims
+
+
+def checkpoint_call(keys: Keyspace, id: str, token: int, data: str | bytes, lease_ms: Milliseconds) -> Call:
+    """Return the keys and arguments of lua/checkpoint.lua."""
+    args = (id, format_token(token), positive_ms(lease_ms, "lease_ms"), encode_payload(data))
+    return (keys.active, keys.job(id), keys.base), args
+
+
+def require_checkpoint(id: str, reply: Reply) -> None:
+    """Raise the error, if any, in a reply of lua/checkpoint.lua."""
+    with about(id):
+        if checked(reply) == 0:
+            raise Gone(GONE_MESSAGE)

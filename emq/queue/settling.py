@@ -1,0 +1,240 @@
+"""Settle claimed jobs: complete, retry, postpone or release them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Literal
+
+from ..connection.resp import Reply, checked
+from ..durations import Milliseconds
+from ..errors import (
+    Gone,
+)
+from ..ids import gate
+from ..results import Held, Refused, Settlement
+from ..scripts import script
+from .batches import (
+    read_settlement,
+)
+from .core import QueueCore
+from .dead_letter_log import log_failed_parents
+from .tokens import GONE_MESSAGE, about, format_token, split_held_jobs
+from .validation import (
+    encode_payload,
+    non_negative_ms,
+    require_positive,
+)
+
+ERROR_LENGTH = 2_000
+"""The maximum number of characters of an error message that are stored on a job."""
+
+
+TRACEBACK_LENGTH = 4_000
+"""The maximum number of characters that are stored from the end of a traceback."""
+
+
+class Settling(QueueCore):
+    """The methods that end a claim. Each requires the claim's fencing token."""
+
+    async def complete(self, id: str, token: int, result: str | bytes = b"") -> None:
+        """Complete a claimed job. The job leaves the queue, and its id stays reserved for ``remember_ms``.
+
+        If the reply is lost, it is safe to retry. The second call raises :class:`Gone` if the first call succeeded.
+
+        Args:
+            result: a value for :meth:`emq.Queue.result` and for the job's parent, kept for ``remember_ms``.
+
+        Raises:
+            Gone: the job was completed or removed.
+            Stale: ``token`` is out of date, or the job was already settled.
+            MalformedId, MalformedPayload: an argument is invalid; nothing was sent.
+            ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
+
+        Source: lua/complete.lua
+        """
+        k = self._keys
+        args = (self._remember_ms, gate(id), _with_result(format_token(token), encode_payload(result)))
+        with about(id):
+            (settlement,) = await self._conn.run(script("complete"), (k.active, k.base), args)
+            if checked(settlement) == 0:
+                raise Gone(GONE_MESSAGE)
+
+    async def complete_many(
+        self, held: Iterable[tuple[str, int] | Held], results: Mapping[str, str | bytes] | None = None
+    ) -> list[Settlement | Refused]:
+        """Complete several jobs in one round trip. A stale or missing job does not affect the others.
+
+        Args:
+            held: claims, or (job id, fencing token) pairs.
+            results: maps job ids to their results, for the jobs that have one.
+
+        Returns:
+            For each job, in input order: ``COMPLETED``, ``GONE``, ``STALE``, or :class:`Refused` for an error.
+
+        Raises:
+            EmptyPipeline: ``held`` is empty.
+            NotSent: nothing was sent.
+            Uncertain: some replies were lost; ``.settlements`` contains ``None`` for the affected jobs. It is safe to
+                retry the call.
+
+        Source: lua/complete.lua
+        """
+        ids, tokens, outcomes = split_held_jobs(held, "complete")
+        keys, leading_args = (self._keys.active, self._keys.base), (self._remember_ms,)
+        if not results:
+            return await self._flush(
+                "complete", keys, (ids, tokens), outcomes, read_settlement, leading_args=leading_args
+            )
+        words = [
+            _with_result(token, encode_payload(results.get(id, b"")))
+            for id, token in zip(ids, tokens, strict=True)
+        ]
+        return await self._flush(
+            "complete", keys, (ids, words), outcomes, read_settlement, words, leading_args
+        )
+
+    async def retry(
+        self,
+        id: str,
+        token: int,
+        *,
+        delay_ms: Milliseconds = 1_000,
+        max_attempts: int = 20,
+        error: str = "",
+        traceback: str = "",
+    ) -> Literal["scheduled", "dead"]:
+        """Record a failed attempt: schedule the job again, or dead-letter it if it has no attempts left.
+
+        Args:
+            id: the job id.
+            token: its fencing token.
+            delay_ms: milliseconds until the retry is due, 0 or more.
+            max_attempts: the number of attempts after which the job is dead-lettered. Delays do not count as attempts.
+            error: the error message. Its first 2,000 characters are stored, and the failure is added to the job's
+                history.
+            traceback: the traceback of the failure. The last 4,000 characters are kept until the next failure.
+
+        Raises:
+            Gone, Stale, ServerRefused, MalformedId, NotSent, Uncertain: as for :meth:`complete`.
+            MalformedArgument: a number is out of range; nothing was sent.
+
+        Source: lua/retry.lua
+        """
+        delay_ms = non_negative_ms(delay_ms, "delay_ms")
+        require_positive(max_attempts, "max_attempts")
+        k = self._keys
+        text = error[:ERROR_LENGTH].encode(errors="replace")
+        trace = traceback[-TRACEBACK_LENGTH:].encode(errors="replace")
+        args = (id, format_token(token), delay_ms, max_attempts, text, trace)
+        with about(id):
+            reply = await self._conn.run(
+                script("retry"), (k.active, k.schedule, k.dead, k.job(id), k.base), args
+            )
+            if reply == 0:
+                raise Gone(GONE_MESSAGE)
+        if isinstance(reply, list):
+            log_failed_parents(self.name, reply)
+        return "scheduled" if reply == b"scheduled" else "dead"
+
+    async def delay(self, id: str, token: int, *, delay_ms: Milliseconds) -> None:
+        """Postpone a claimed job by ``delay_ms`` milliseconds (0 or more), without using up an attempt.
+
+        The job's token becomes stale, and the job no longer counts against its lane's limit.
+
+        Raises:
+            Gone, Stale, ServerRefused, MalformedId, NotSent, Uncertain: as for :meth:`complete`.
+            MalformedArgument: ``delay_ms`` is out of range; nothing was sent.
+
+        Source: lua/delay.lua
+        """
+        delay_ms = non_negative_ms(delay_ms, "delay_ms")
+        await self._delay(id, token, delay_ms, 1, "", b"")
+
+    async def defer(
+        self,
+        id: str,
+        token: int,
+        *,
+        delay_ms: Milliseconds,
+        wait_ms: Milliseconds | None = None,
+        reason: str = "",
+    ) -> bool:
+        """Like :meth:`delay`, for a job that has not started: its claim no longer counts against the rate limit.
+
+        Args:
+            wait_ms: how long the job may be deferred in total. Its delays then grow, up to five minutes each.
+            reason: with ``wait_ms``, stored as the job's last error.
+
+        Returns:
+            False, with the job still claimed, if it has already waited for ``wait_ms``.
+
+        Source: lua/delay.lua
+        """
+        patience = "" if wait_ms is None else non_negative_ms(wait_ms, "wait_ms")
+        text = reason[:ERROR_LENGTH].encode(errors="replace")
+        return await self._delay(id, token, non_negative_ms(delay_ms, "delay_ms"), 0, patience, text)
+
+    async def vacate(self, held: Iterable[tuple[str, int, str]], *, after_ms: Milliseconds = 0) -> None:
+        """Free the lane places of jobs that were cancelled or removed after a claim with ``vacates``.
+
+        Args:
+            held: (job id, fencing token, group) triples. A job that kept no place is ignored.
+            after_ms: keep the places for this long instead, unless a later call frees them.
+
+        Raises:
+            ServerRefused, NotSent, Uncertain: the call failed. It is safe to retry the call.
+
+        Source: lua/vacate.lua
+        """
+        after_ms = non_negative_ms(after_ms, "after_ms")
+        places = [f"{id} {token} {group}" for id, token, group in held]
+        keys = (self._keys.stopping, self._keys.base)
+        for start in range(0, len(places), self._chunk):
+            await self._conn.run(script("vacate"), keys, (after_ms, *places[start : start + self._chunk]))
+
+    async def release_many(
+        self, held: Iterable[tuple[str, int] | Held], *, started: bool = False
+    ) -> list[Settlement | Refused]:
+        """Return claimed jobs to their original places in the queue or their lanes, without using up an attempt.
+
+        Each job's token is invalidated, so the caller can no longer settle or extend that job.
+
+        Args:
+            held: claims, or (job id, fencing token) pairs.
+            started: whether work on the jobs has begun. If false, their claims no longer count against the rate limit.
+
+        Returns:
+            For each job, in input order: ``RELEASED``, ``GONE``, ``STALE``, or :class:`Refused` for a server error.
+
+        Raises:
+            EmptyPipeline, NotSent, Uncertain: as for :meth:`complete_many`. It is safe to retry the call.
+
+        Source: lua/release.lua
+        """
+        ids, tokens, outcomes = split_held_jobs(held, "release")
+        keys, leading_args = (self._keys.active, self._keys.pending, self._keys.base), (int(bool(started)),)
+        return await self._flush(
+            "release", keys, (ids, tokens), outcomes, _read_release, leading_args=leading_args
+        )
+
+    async def _delay(
+        self, id: str, token: int, delay_ms: int, started: int, patience: int | str, reason: bytes
+    ) -> bool:
+        k = self._keys
+        args = (id, format_token(token), delay_ms, started, patience, reason)
+        with about(id):
+            reply: int = await self._conn.run(
+                script("delay"), (k.active, k.schedule, k.job(id), k.base), args
+            )
+            if reply == 0:
+                raise Gone(GONE_MESSAGE)
+        return reply == 1
+
+
+def _read_release(reply: Reply) -> Settlement | Refused:
+    return Settlement.RELEASED if reply == 1 else read_settlement(reply)
+
+
+def _with_result(token: str, result: bytes) -> bytes:
+    """Return the token, followed by a space and the result if there is one."""
+    return b"%b %b" % (token.encode(), result) if result else token.encode()

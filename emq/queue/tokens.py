@@ -1,0 +1,81 @@
+"""Validate job ids with their fencing tokens, and name the job in the errors that a stale token causes."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
+
+from ..digits import short_repr
+from ..errors import (
+    EmptyPipeline,
+    Gone,
+    Locked,
+    MalformedArgument,
+    NotActive,
+    ServerRefused,
+    Stale,
+    WrongState,
+)
+from ..ids import is_valid, surely_valid
+from ..results import Held, Refused, Settlement
+
+NOT_AN_ID = Refused("kind", "not a valid job id")
+
+
+GONE_MESSAGE = "there is no such job: it was completed or removed"
+
+
+@contextlib.contextmanager
+def about(id: str) -> Iterator[None]:
+    """Prepend the job's id to the message of any job-related error that the block raises."""
+    try:
+        yield
+    except (Gone, Stale, NotActive, WrongState, Locked) as error:
+        raise type(error)(f"{id}: {error}") from None
+    except ServerRefused as error:
+        if error.code.startswith("EMQ"):
+            raise type(error)(error.code, f"{id}: {error.message}") from None
+        raise
+
+
+def split_held_jobs(
+    held_jobs: Iterable[tuple[str, int] | Held], action: str
+) -> tuple[list[str], list[str], list[Settlement | Refused | None]]:
+    """Split held jobs into ids, tokens and initial outcomes: a refusal for a malformed id, otherwise ``None``."""
+    pairs = id_token_pairs(held_jobs)
+    if not pairs:
+        raise EmptyPipeline(f"there is nothing to {action}")
+    ids = [id for id, _ in pairs]
+    if surely_valid(ids):
+        return ids, format_tokens(pairs), [None] * len(pairs)
+    outcomes: list[Settlement | Refused | None] = [None if is_valid(id) else NOT_AN_ID for id in ids]
+    tokens = [
+        "" if refusal else format_token(token) for (_, token), refusal in zip(pairs, outcomes, strict=True)
+    ]
+    return ids, tokens, outcomes
+
+
+def id_token_pairs(held_jobs: Iterable[tuple[str, int] | Held]) -> list[tuple[str, int]]:
+    return [item if type(item) is tuple else _id_token_pair(item) for item in held_jobs]
+
+
+def _id_token_pair(job: Any) -> tuple[str, int]:
+    try:
+        return (job.id, job.token) if hasattr(job, "token") else tuple(job)
+    except TypeError as error:
+        raise MalformedArgument(
+            f"each item must be a claim or a (job id, fencing token) pair, not {job!r:.80}"
+        ) from error
+
+
+def format_tokens(pairs: Sequence[tuple[str, int]]) -> list[str]:
+    return [f"{token}" if type(token) is int else format_token(token) for _, token in pairs]
+
+
+def format_token(token: int) -> str:
+    if type(token) is not int:
+        raise MalformedArgument(
+            f"a fencing token must be the integer that the claim returned, not {short_repr(token)}"
+        )
+    return str(token)
