@@ -24,6 +24,7 @@ from codemojex.bot.commit_watch import CommitWatch
 from codemojex.bot.failover import Handover
 from codemojex.bot.intake import Intake
 from codemojex.bot.raw_updates import RawUpdate
+from codemojex.concurrency.outages import OutageLog
 from codemojex.concurrency.retry import Retry, database_backoff, should_log, sleep_unless_stopped
 from codemojex.config.proxy import Proxy
 from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
@@ -203,24 +204,20 @@ class Poller:
     async def _commit(self, batch: list[RawUpdate]) -> None:
         """Commit the batch, retrying for as long as the database is unavailable."""
         retry = database_backoff()
+        outages = OutageLog(
+            "cannot commit updates; leaving them at Telegram",
+            event_key="polling.database_unavailable",
+            log=log,
+            errors=StoreDown,
+        )
         while True:
-            try:
-                with self.commits.attempt():
-                    offset = await self._intake.handle(batch)
-            except StoreDown as error:
-                delay_s = retry.next_s()
-                if should_log(retry.failures):
-                    log.warning(
-                        "cannot commit updates; leaving them at Telegram",
-                        event_key="polling.database_unavailable",
-                        error=str(error),
-                    )
-                if self._stop.is_set():
-                    return
-                await sleep_unless_stopped(self._stop, delay_s)
-            else:
-                await self._advance_offset(offset)
+            with outages, self.commits.attempt():
+                offset = await self._intake.handle(batch)
+                break
+            if self._stop.is_set():
                 return
+            await retry.pause(self._stop)
+        await self._advance_offset(offset)
 
     async def _advance_offset(self, offset: int | None) -> None:
         """Set the offset of the next poll, and back off if it has not advanced."""

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 import structlog
 from aiohttp import web
 
-from codemojex.concurrency.retry import should_log
+from codemojex.concurrency.outages import OutageLog
 from codemojex.config.locales import DEFAULT, LANGUAGES
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.miniapp import bodies
@@ -75,7 +75,13 @@ class MiniAppServer:
         self._http = HttpListener(self._respond, self._budget, _STOP_TIMEOUT_S / 2, self._respond_to_refusal)
         self._reads: set[asyncio.Task[web.StreamResponse]] = set()
         self._writes: set[asyncio.Task[web.StreamResponse]] = set()
-        self._outages = 0
+        self._outages = OutageLog(
+            "database unavailable; asking Mini App clients to retry",
+            event_key="miniapp.database_unavailable",
+            log=log,
+            errors=StoreDown,
+            count_field="requests",
+        )
         self._stop = asyncio.Event()
 
     async def listen(self, host: str, port: int) -> None:
@@ -190,26 +196,14 @@ class MiniAppServer:
     ) -> web.StreamResponse:
         """Call ``handle``, and turn whatever it raises into an error response."""
         try:
-            response = await handle()
+            with self._outages:
+                return await handle()
         except (ApiError, GuessRefused, GameRefused) as error:
             return self._error_response(error, response_language)
-        except StoreDown as error:
-            self._outages += 1
-            if should_log(self._outages):
-                log.warning(
-                    "database unavailable; asking Mini App clients to retry",
-                    event_key="miniapp.database_unavailable",
-                    error=str(error),
-                    requests=self._outages,
-                )
-            return self._error_response(
-                ApiError("unavailable", "the database is unavailable"), response_language
-            )
         except Exception:
             log.exception("Mini App request failed", event_key="miniapp.request_failed")
             return self._error_response(ApiError("internal_error"), response_language)
-        self._outages = 0
-        return response
+        return self._error_response(ApiError("unavailable", "the database is unavailable"), response_language)
 
     def _error_response(self, error: Rejection | Refusal, response_language: Language) -> web.Response:
         if isinstance(error, Refusal):

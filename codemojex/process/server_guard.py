@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 
 import structlog
 
-from codemojex.concurrency.retry import Retry, should_log, sleep_unless_stopped
+from codemojex.concurrency.outages import OutageLog
+from codemojex.concurrency.retry import Retry, sleep_unless_stopped
 from emq.errors import NoServer
 
 if TYPE_CHECKING:
@@ -30,26 +31,21 @@ class ServerGuard:
     async def run(self) -> None:
         """Restart the server whenever it exits, until `stop`. Back off while it cannot be started."""
         retry, wait_s = Retry(self._interval_s, _MAX_BACKOFF_S), self._interval_s
+        outages = OutageLog(
+            "cannot start the embedded queue server", event_key="queue.start_failed", log=log, errors=NoServer
+        )
         while True:
             if not retry.failures:
                 await self._wait_for_exit()
             await sleep_unless_stopped(self._stop, wait_s)
             if self._stop.is_set():
                 return
-            try:
+            with outages:
                 await self._server.ensure()
-            except NoServer as error:
-                wait_s = retry.next_s()
-                if should_log(retry.failures):
-                    log.warning(
-                        "cannot start the embedded queue server",
-                        event_key="queue.start_failed",
-                        error=str(error),
-                        times=retry.failures,
-                    )
-            else:
                 retry.succeeded()
                 wait_s = self._interval_s
+                continue
+            wait_s = retry.next_s()
 
     def stop(self) -> None:
         """Make `run` return."""
