@@ -79,11 +79,11 @@ def test_typed_tasks_are_compared_with_task_frameworks_and_failures_are_shown():
     section = page.render_part({"queues": Record("abc1234", "a laptop", smoke=False, took_s=1, data=data)})
 
     expected = (
-        "2.00× as fast as bee-queue",
-        "3.00× as fast as BlitzQ",
+        "2.00× bee-queue",
+        "3.00× BlitzQ",
         "80%",
         "the driver exited",
         "needs 3.12",
     )
     assert [words for words in expected if words not in section] == []
-    assert section.count("| 800 |") == 2, "each of emq's two rates appears once"
+    assert section.count(" 800 ") == 2, "each of emq's two rates appears once"
