@@ -99,12 +99,14 @@ class IntakeHarness:
             clock=lambda: self.now,
             tz=self.tz,
             acts_per_second=self.acts_per_second,
+            key=b"the same after a restart",
             app_url=self.app_url,
         )
         after = AfterCommit(
             self.queued.extend, self.announced.extend, self.answers.extend, self._reread, lambda: None
         )
-        self.intake = Intake(Runner(self.store, rules, after), self.bot)
+        self.runner = Runner(self.store, rules, after)
+        self.intake = Intake(self.runner, self.bot)
         self.privacy_worker = PrivacyWorker(
             self.store, self.announced.extend, rules.mark, self.tz, lambda: self.now
         )
