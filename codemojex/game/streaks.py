@@ -6,7 +6,6 @@ A streak depends only on which days were finished, so recounting always gives th
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import date, timedelta
 
@@ -54,11 +53,3 @@ def extend_run(run: Run | None, day: date) -> Run:
         else (run.day - run.freeze).days
     )
     return Run(day, kept_length + 1, previous_day)
-
-
-def iter_runs(days: Iterable[date]) -> Iterator[Run]:
-    """Yield the streak as of each finished day. ``days`` must be sorted."""
-    run = None
-    for day in days:
-        run = extend_run(run, day)
-        yield run

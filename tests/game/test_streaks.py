@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from datetime import date, timedelta
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.game.streaks import iter_runs
+from codemojex.game.streaks import Run, extend_run
 
 FIRST = date(2026, 12, 1)
 
@@ -16,6 +17,14 @@ FIRST = date(2026, 12, 1)
 def played(pattern: str) -> list[date]:
     """Return the finished days of a pattern such as ``xx-x``."""
     return [FIRST + timedelta(days=n) for n, mark in enumerate(pattern) if mark == "x"]
+
+
+def iter_runs(days: Iterable[date]) -> Iterator[Run]:
+    """Yield the streak as of each finished day. ``days`` must be sorted."""
+    run = None
+    for day in days:
+        run = extend_run(run, day)
+        yield run
 
 
 def lengths(pattern: str) -> list[int]:
