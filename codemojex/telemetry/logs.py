@@ -58,7 +58,7 @@ def _sentry_handlers(settings: Settings, secrets: Iterable[str]) -> list[logging
     return [SentryHandler(settings.sentry_dsn.get_secret_value().strip(), secrets)]
 
 
-def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Iterable[str] = ()) -> None:
+def start_logs(settings: Settings, stream: TextIO | None = None) -> None:
     """Send every log line of this process to ``stream`` (stderr by default) in the configured format.
 
     Raises:
@@ -92,10 +92,10 @@ def start_logs(settings: Settings, stream: TextIO | None = None, *, secrets: Ite
         ],
     )
     handler = logging.StreamHandler(stream)
-    all_secrets = [*collect_secrets(settings), *secrets]
-    handler.setFormatter(Redactor(formatter, all_secrets))
+    secrets = collect_secrets(settings)
+    handler.setFormatter(Redactor(formatter, secrets))
     root = logging.getLogger()
-    root.handlers = [handler, *_sentry_handlers(settings, all_secrets)]
+    root.handlers = [handler, *_sentry_handlers(settings, secrets)]
     root.setLevel(settings.log_level)
     for name in _NOISY_LOGGERS:
         logging.getLogger(name).setLevel(logging.WARNING)
