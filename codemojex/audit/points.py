@@ -87,8 +87,7 @@ def points_checks() -> Iterator[Check]:
 def _has_wrong_unsettled_points() -> ColumnElement[bool]:
     """Return SQL that is true if a row's unsettled points are not those of dailies that its player has finished.
 
-    A day's row must match that day's daily, and the all-time row must be the sum of the days. Points that version 0.2.0
-    did not add, or did not remove at settlement, are no violation, because the sweep corrects them.
+    A day's row must match that day's daily, and the all-time row must be the sum of the days.
     """
     player_id = points.c.player_id
     daily = rooms.c.day == points.c.period, games.c.room_id == rooms.c.id

@@ -33,7 +33,7 @@ OBSOLETE_INDEXES = {
     "ix_guesses_untold": text("DROP INDEX IF EXISTS ix_guesses_untold"),
     "ix_guesses_cracks": text("DROP INDEX IF EXISTS ix_guesses_cracks"),
 }
-"""Indexes that only older versions need, with the statements that drop them once those versions have stopped."""
+"""Indexes that only early 0.1.0 needs, with the statements that drop them."""
 
 _SELECT_INDEX_NAMES = {
     "sqlite": text("SELECT name FROM sqlite_master WHERE type = 'index'"),
@@ -85,16 +85,9 @@ def repair_indexes(connection: Connection) -> list[str]:
 
 
 def drop_obsolete_indexes(connection: Connection) -> None:
-    """Drop the indexes that only older versions need."""
+    """Drop the indexes that only early 0.1.0 needs."""
     for drop_statement in OBSOLETE_INDEXES.values():
         connection.execute(drop_statement)
-
-
-def has_obsolete_indexes(connection: Connection) -> bool:
-    """Return whether any index exists that only older versions need."""
-    return not set(OBSOLETE_INDEXES).isdisjoint(
-        connection.execute(_SELECT_INDEX_NAMES[connection.dialect.name]).scalars()
-    )
 
 
 @contextmanager

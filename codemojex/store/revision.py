@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from sqlalchemy import URL, Connection, Engine, create_engine, event, inspect, text
 from sqlalchemy.exc import DBAPIError
 
-from codemojex.store import version_table
+from codemojex.store import old_processes, version_table
 from codemojex.store.deployment import has_deleted_games
 from codemojex.store.engine import Store, translate_error
 from codemojex.store.errors import SchemaAhead, SchemaBehind, SchemaError, SchemaMissing, StoreDown, TryAgain
@@ -23,7 +23,6 @@ from codemojex.store.indexes import (
     INDEX_ADVICE,
     OBSOLETE_INDEXES,
     drop_obsolete_indexes,
-    has_obsolete_indexes,
     missing_indexes,
     repair_indexes,
     skip_expression_indexes,
@@ -31,7 +30,7 @@ from codemojex.store.indexes import (
 from codemojex.store.schema import metadata
 from codemojex.store.sqlite import begin, copy, prepare
 from codemojex.store.urls import database_url, display_url
-from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION, Stamp, read_revision
+from codemojex.store.version_table import LAST_SINGLE_COLUMN_REVISION, Stamp, read_revision
 
 if TYPE_CHECKING:
     from alembic.config import Config
@@ -59,12 +58,13 @@ __all__ = [
     "is_missing",
     "is_new",
     "require_known",
+    "require_old_releases_stopped",
     "revision_at",
     "upgrade",
 ]
 
 # The newest migration. It is repeated here so that startup need not load the migrations.
-_HEAD = "0038"
+_HEAD = "0039"
 
 RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030", "0.3.0": "0037"}
 """The versions that `downgrade` can return to, with their revisions."""
@@ -74,9 +74,6 @@ _UPGRADE_ADVICE = "Run `codemojex db upgrade`"
 _CREATE_OR_RESTORE_ADVICE = (
     f"{_UPGRADE_ADVICE} for a new installation, "
     "or `codemojex restore FILE` to recover lost data from a backup"
-)
-_RERUN_ADVICE = (
-    " Run it again after all older processes have stopped, to drop the indexes that only they need."
 )
 
 # An arbitrary advisory lock key that other programs are unlikely to use.
@@ -232,9 +229,40 @@ def upgrade(url: str, tz: str = "UTC") -> str:
         MalformedDatabaseUrl: the URL is invalid.
         StoreDown: the database is unavailable.
         SchemaAhead: a newer version has migrated it to a revision that this one cannot use.
+        OldProcessRunning: a release that cannot use the new revision is running. Nothing was changed.
     """
+    require_old_releases_stopped(url)
     target = database_url(url)
     return _with_migration_lock(target, lambda connection: _upgrade(connection, target, tz))
+
+
+def require_old_releases_stopped(url: str) -> None:
+    """Raise `OldProcessRunning` if `upgrade` would migrate the database under a release that cannot use the result."""
+    target, deadline = database_url(url), time.monotonic() + _STOP_TIMEOUT_S
+    while not is_missing(target):
+        try:
+            if _with_migration_lock(target, _check_old_releases):
+                old_processes.require_closed_file(target)
+        except old_processes.OldProcessRunning:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(_STOP_TIMEOUT_S / 10)
+        else:
+            return
+
+
+def _check_old_releases(connection: Connection) -> bool:
+    """Raise `OldProcessRunning` if the connection shows one. Return whether the SQLite file must be checked instead."""
+    current_revision = read_revision(connection)
+    if current_revision is None or current_revision >= head():
+        return False
+    if current_revision >= old_processes.FIRST_REVISION_WITH_HEARTBEATS:
+        old_processes.require_no_heartbeats(connection)
+    elif connection.dialect.name == "postgresql":
+        old_processes.require_no_connections(connection)
+    else:
+        return True
+    return False
 
 
 def check_downgrade(url: str, *, to: str, force: bool) -> str:
@@ -327,25 +355,20 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
             f"The database at {display_url(target)} is at the newer revision "
             f"{current_revision}, which this version can use."
         )
+    if current_revision is not None and current_revision != head():
+        require_known(target, current_revision)
+        copy_note = _copy_before_change(target, current_revision)
+    created_tables = create_omitted_tables(connection, tz)
     if current_revision is None and connection.dialect.name == "sqlite":
         _make_tables(connection)
     elif current_revision != head():
-        if current_revision is not None:
-            require_known(target, current_revision)
-            copy_note = _copy_before_change(target, current_revision)
         _run_migrations(connection, tz)
-    is_current = read_revision(connection) == head()
-    created_tables = create_omitted_tables(connection) if is_current else []
-    created_indexes = repair_indexes(connection) if is_current else []
-    dropped_note = (
-        " Dropped obsolete indexes."
-        if current_revision == head() and has_obsolete_indexes(connection)
-        else ""
-    )
-    if is_current and (current_revision is None or current_revision >= OLDEST_COMPATIBLE_REVISION):
+    created_indexes = []
+    if read_revision(connection) == head():
+        created_indexes = repair_indexes(connection)
         drop_obsolete_indexes(connection)
-    rerun_note = _RERUN_ADVICE if has_obsolete_indexes(connection) else ""
-    notes = f"{copy_note}{rerun_note}"
+        if current_revision != head():
+            old_processes.require_no_heartbeats(connection)  # one may have started during the migration
     created_note = "".join(
         f" Created missing {kind}: {', '.join(names)}."
         for kind, names in (("tables", created_tables), ("indexes", created_indexes))
@@ -353,25 +376,24 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
     )
     if current_revision == head():
         return (
-            f"The database at {display_url(target)} is at revision "
-            f"{current_revision} already.{created_note}{dropped_note}"
+            f"The database at {display_url(target)} is at revision {current_revision} already.{created_note}"
         )
     change = f"went from {current_revision or 'no tables'} to revision {head()}"
-    return f"The database at {display_url(target)} {change}.{created_note}{notes}"
+    return f"The database at {display_url(target)} {change}.{created_note}{copy_note}"
 
 
-def create_omitted_tables(connection: Connection) -> list[str]:
-    """Create the tables that an older, compatible release left out of its backup, and return their names.
+def create_omitted_tables(connection: Connection, tz: str = "UTC") -> list[str]:
+    """Create the tables that version 0.2.0 left out of its backup, and return their names.
 
-    Such a backup records the newer revision all the same. The migrations that the release does not know are safe to
+    Such a backup records the newer revision all the same. The migrations that 0.2.0 does not know are safe to
     repeat, so they run again.
     """
     stamp = version_table.read(connection)
     absent_names = set(metadata.tables).difference(inspect(connection).get_table_names())
-    if stamp is None or stamp.oldest_compatible == stamp.revision or not absent_names:
+    if stamp is None or stamp.revision <= LAST_SINGLE_COLUMN_REVISION or not absent_names:
         return []
-    version_table.write(connection, stamp.oldest_compatible)
-    _migrate(connection, stamp.revision)
+    version_table.write(connection, LAST_SINGLE_COLUMN_REVISION)
+    _migrate(connection, stamp.revision, tz)
     return sorted(absent_names.intersection(inspect(connection).get_table_names()))
 
 
@@ -398,7 +420,7 @@ def create_schema(connection: Connection, target_revision: str) -> None:
         _make_tables(connection)
     else:
         _migrate(connection, target_revision)
-    if target_revision >= OLDEST_COMPATIBLE_REVISION:
+    if target_revision >= LAST_SINGLE_COLUMN_REVISION:
         drop_obsolete_indexes(connection)
 
 
@@ -470,6 +492,7 @@ _MAX_WAIT_MS = 30_000
 # PostgreSQL cancels an autovacuum only after it has blocked a lock for `deadlock_timeout`, by default one second.
 _LOCK_TIMEOUT_MS = 1_200
 _RETRY_DELAY_S = 1.0
+_STOP_TIMEOUT_S = 2.0  # for a process that is exiting, or another upgrade, to close its connections
 
 
 def _prepare(connection: Any, record: object) -> None:

@@ -167,8 +167,7 @@ rooms = Table(
     Column("day", String(10), unique=True),  # dailies only: the local date, YYYY-MM-DD
     # Link rooms only: the member count at which a game starts automatically; null: started manually.
     Column("awaits", Integer),
-    # Dailies only; see play/lifecycle/daily_ending.py. They have no table of their own, because a backup made by
-    # version 0.2.0 would omit it.
+    # Dailies only; see play/lifecycle/daily_ending.py.
     Column("ending", Text),  # JSON: the progress of the ending; null before it starts and once it is complete
     Column("results_at", UtcDateTime),  # when the ending last made progress on the results
     UniqueConstraint("chat_id", "thread_id"),
@@ -453,7 +452,7 @@ tallies = Table(
     Column("day", String(10), primary_key=True),
     Column("guesses", Integer, primary_key=True, autoincrement=False),  # as in `days`
     Column("players", Integer, nullable=False),
-    # How many of them got their `points.unsettled_points` as they finished. Version 0.2.0 does not add those.
+    # Incremented with `players`. While it is lower, version 0.3.0 searches the daily for finishers without points.
     Column("credited", Integer, nullable=False, server_default=text("0")),
 )
 
@@ -728,7 +727,7 @@ Index(
     seasons.c.player_id,
 )
 Index("ix_points_board", points.c.scope, points.c.period, points.c.points.desc(), points.c.player_id)
-# The points that a leaderboard shows. The sum is indexed, so the order holds when version 0.2.0 adds to `points`.
+# The points that a leaderboard shows.
 CURRENT_POINTS = points.c.points + points.c.unsettled_points
 HAS_UNSETTLED_POINTS = text("unsettled_points > 0")
 Index(

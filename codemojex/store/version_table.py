@@ -1,7 +1,7 @@
 """Read and write `alembic_version`, which records the schema revision and which releases can use the database.
 
 ``version_num`` is the oldest compatible revision, and ``latest_num`` is the actual revision.
-Version 0.2.0 starts only if ``version_num`` equals its own revision, so this lets it run on a newer schema.
+A release starts only if its own revision is in that range.
 """
 
 from __future__ import annotations
@@ -15,15 +15,18 @@ from sqlalchemy.exc import NoSuchTableError
 
 TABLE_NAME = "alembic_version"
 
-OLDEST_COMPATIBLE_REVISION = "0030"
-"""The oldest schema revision whose release can still use the current schema.
+OLDEST_COMPATIBLE_VERSION, OLDEST_COMPATIBLE_REVISION = "0.3.0", "0037"
+"""The oldest release that can use the current schema, and its revision.
 
-Later migrations only make additions that such a release can ignore.
-
-A migration that removes or restricts something must set this to its own revision.
+Later migrations only make additions that it can ignore. A migration that removes or restricts something must raise
+both, and add a row to `_OLDEST_COMPATIBLE_SINCE`.
 """
 
-_LAST_SINGLE_COLUMN_REVISION = "0030"
+LAST_SINGLE_COLUMN_REVISION = "0030"
+"""The revision of version 0.2.0. All later migrations are safe to repeat."""
+
+# The oldest compatible revision from each revision on. A downgrade or a restore writes what its release wrote.
+_OLDEST_COMPATIBLE_SINCE = {"0031": LAST_SINGLE_COLUMN_REVISION, "0039": OLDEST_COMPATIBLE_REVISION}
 _TABLE = table(TABLE_NAME, column("version_num"), column("latest_num"))
 
 
@@ -37,7 +40,7 @@ class Stamp(NamedTuple):
     def from_row(cls, version_num: str, latest_num: str | None = None) -> Stamp:
         """Interpret the table's only row."""
         # Ignore `latest_num` if it is stale: the `db downgrade` of version 0.2.0 lowers only `version_num`.
-        if latest_num is None or version_num < _LAST_SINGLE_COLUMN_REVISION:
+        if latest_num is None or version_num < LAST_SINGLE_COLUMN_REVISION:
             return cls(version_num, version_num)
         return cls(max(version_num, latest_num), version_num)
 
@@ -94,6 +97,7 @@ def _column_names(tx: Connection) -> set[str]:
 
 
 def _row_for_revision(revision: str) -> dict[str, str]:
-    if revision <= _LAST_SINGLE_COLUMN_REVISION:
+    if revision <= LAST_SINGLE_COLUMN_REVISION:
         return {"version_num": revision}
-    return {"version_num": min(revision, OLDEST_COMPATIBLE_REVISION), "latest_num": revision}
+    oldest_compatible = max(oldest for since, oldest in _OLDEST_COMPATIBLE_SINCE.items() if since <= revision)
+    return {"version_num": oldest_compatible, "latest_num": revision}

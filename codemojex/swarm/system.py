@@ -126,7 +126,6 @@ class System:
             await asyncio.sleep(every_s)
             await self._replace(self.members[0])
             self.outdated_count -= 1
-        await asyncio.to_thread(self.migrate)  # migrate again to drop what only the older version needed
 
     async def _replace(self, old_member: Member) -> None:
         """Start a replacement, and stop the old process once the new one is ready."""

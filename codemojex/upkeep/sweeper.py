@@ -36,7 +36,7 @@ from codemojex.store.engine import Store, StoreDown, Work
 from codemojex.store.ranges import ranges
 from codemojex.store.schema import guesses
 from codemojex.upkeep import unreadable_notices
-from codemojex.upkeep.dailies import DailyUpkeep
+from codemojex.upkeep.dailies import DailyEndings
 from codemojex.upkeep.pacing import Pacer
 from codemojex.upkeep.queries import broadcasts, future_times, sweep
 from codemojex.upkeep.reconciler import Reconciler
@@ -120,7 +120,7 @@ class Sweeper:
         self._retention = Retention(store, intervals.kept)
         self._stop = asyncio.Event()
         self._sweep_lock = asyncio.Lock()
-        self._dailies = DailyUpkeep(store, Pacer(store, self._stop), announce, intervals.tz, clock)
+        self._dailies = DailyEndings(store, Pacer(store, self._stop), announce, intervals.tz, clock)
         self._has_daily_work = False
         # Steps that need the queue come late, so that games still end and players are still notified during a queue
         # outage.
@@ -141,7 +141,7 @@ class Sweeper:
             (self._requeue, None),
             (reconciler.repair_jobs, _INFREQUENT_STEP_INTERVAL),
             (self._retention.delete_expired, None),
-            (self._work_on_dailies, None),
+            (self._continue_endings, None),
         ]
         self._last_run_at: dict[SweepStep, datetime] = {}
         self._latest_guess_ids: deque[str] = deque(maxlen=2)  # as of the last two sweeps
@@ -247,7 +247,7 @@ class Sweeper:
 
     async def _restore_unreadable(self, now: datetime) -> None:
         """Make the notices that a notifier of an older release could not render ready to send again."""
-        has_more = await self._store.read(partial(unreadable_notices.any_to_restore, now=now))
+        has_more = await self._store.read(unreadable_notices.any_to_restore)
         while has_more:
             refs, has_more = await self._store.transact(partial(unreadable_notices.restore, now=now))
             self._announce(refs)
@@ -284,16 +284,9 @@ class Sweeper:
         if await self._store.read(points.has_uncounted_results):
             await self._store.transact(lambda tx: points.catch_up(tx, self._intervals.tz, _BATCH_SIZE))
 
-    async def _work_on_dailies(self, now: datetime) -> None:
-        """Give each task of `DailyUpkeep` up to one sweep interval, so that the other steps still run regularly."""
-
-        async def work(task: Callable[[float], Awaitable[bool]]) -> None:
-            self._has_daily_work |= await task(self._intervals.every_s)
-
-        dailies = self._dailies
-        await self._for_each(
-            [dailies.clear_settled_points, dailies.add_omitted_finishers, dailies.continue_endings], work
-        )
+    async def _continue_endings(self, now: datetime) -> None:
+        """Work on the endings of dailies for up to one sweep interval, so that the other steps still run regularly."""
+        self._has_daily_work = await self._dailies.continue_endings(self._intervals.every_s)
 
     async def _move_stranded_points(self, now: datetime) -> None:
         await self._store.transact(migration.move_stranded_points)

@@ -22,9 +22,9 @@ _RELEASE = release_number(emq.__version__)
 _BATCH_SIZE = 200
 
 
-def any_to_restore(tx: Connection, now: datetime) -> bool:
+def any_to_restore(tx: Connection) -> bool:
     """Return whether there may be notices to restore, without locking anything."""
-    return unreadable.any_skipped_before(tx, _RELEASE, now)
+    return unreadable.any_skipped_before(tx, _RELEASE)
 
 
 def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
@@ -38,7 +38,7 @@ def restore(tx: Connection, now: datetime) -> tuple[list[NoticeRef], bool]:
     needs_text_form = not senders or any(
         release_number(heartbeat.version) < _RELEASE for heartbeat in senders
     )
-    batch = unreadable.lock_skipped_before(tx, _RELEASE, now, _BATCH_SIZE, with_text_form=needs_text_form)
+    batch = unreadable.lock_skipped_before(tx, _RELEASE, _BATCH_SIZE, with_text_form=needs_text_form)
     languages = addressees.languages_by_chat(tx, {notice.chat_id for notice in batch})
     restored_notices = []
     for notice in batch:

@@ -10,7 +10,7 @@ import emq
 from codemojex.cli.doctor.roles import check_roles
 from codemojex.config.settings import Settings
 from codemojex.outbound import next_message
-from codemojex.play.outbox import cards, outbox, unreadable, version_0_2
+from codemojex.play.outbox import cards, outbox, unreadable
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK
 from codemojex.play.outbox.priority import Priority
@@ -46,12 +46,6 @@ def sweeper(harness):
         NoOpReconciler(),
         harness.clock.now,
     )
-
-
-@pytest.fixture
-def put_out_is_new(monkeypatch):
-    """Make `put_out`, which has buttons, a kind that was added after version 0.2.0."""
-    monkeypatch.setattr(version_0_2, "KINDS", version_0_2.KINDS - {"put_out"})
 
 
 async def test_notices_that_cannot_be_rendered_stay_pending_and_later_ones_are_sent(harness):
@@ -140,7 +134,7 @@ async def test_a_skipped_card_is_tried_again_when_it_changes(harness, monkeypatc
 
 @pytest.mark.parametrize(
     ("senders", "kind"),
-    [([emq.__version__], "put_out"), (["0.2.9", emq.__version__], "text"), ([], "text")],
+    [([emq.__version__], "put_out"), (["0.3.0", emq.__version__], "text"), ([], "text")],
     ids=["no older sender", "an older sender", "no sender"],
 )
 async def test_newer_release_restores_notices_that_an_older_one_skipped(harness, monkeypatch, senders, kind):
@@ -169,12 +163,12 @@ async def test_a_skipped_card_waits_until_the_older_sender_has_stopped(harness):
     ref = await (await solo_match(harness, await harness.person())).refresh()
     await change(harness, ref, unreadable_by=RELEASE - 1)
     await start_sender(harness, emq.__version__)
-    await start_sender(harness, "0.2.9")
+    await start_sender(harness, "0.3.0")
 
     await sweeper(harness).once()
     assert await harness.is_skipped(ref)
 
-    await start_sender(harness, "0.2.9", state="stopped")
+    await start_sender(harness, "0.3.0", state="stopped")
     await sweeper(harness).once()
     assert (await harness.outbox().claim(ref.chat_id)).message.ids == (ref.id,)
 
@@ -186,63 +180,22 @@ async def test_a_notice_that_no_running_release_can_render_is_left_for_a_later_o
     await sweeper(harness).once()
 
     assert await harness.is_skipped(ref)
-    assert not await harness.store.read(
-        lambda tx: unreadable.any_skipped_before(tx, RELEASE, harness.clock.now())
-    )
-    assert await harness.store.read(
-        lambda tx: unreadable.any_skipped_before(tx, RELEASE + 1, harness.clock.now())
-    )
+    assert not await harness.store.read(lambda tx: unreadable.any_skipped_before(tx, RELEASE))
+    assert await harness.store.read(lambda tx: unreadable.any_skipped_before(tx, RELEASE + 1))
 
 
-@pytest.mark.usefixtures("put_out_is_new")
-@pytest.mark.parametrize(
-    ("kind", "data"), [("put_out", {}), ("picture", {"text": "Won", "card": CARD | {"new": 1}})]
-)
-async def test_a_sender_of_version_0_2_sees_a_new_notice_only_as_text(harness, kind, data):
-    ada = await harness.person()
-    await start_sender(harness, "0.2.0")
-
-    ref = await harness.write(ada.id, kind, data)
-    assert (await harness.row(ref)).failure is not None  # which hides it from that sender
-
-    await sweeper(harness).once()
-    row = await harness.row(ref)
-    assert (row.kind, row.failure, row.failed_at) == ("text", None, None)
-
-
-@pytest.mark.usefixtures("put_out_is_new")
-@pytest.mark.parametrize("ended", [{"state": "stopped"}, {"seen_s": 60}])
-async def test_a_new_notice_is_not_delayed_once_version_0_2_has_stopped(harness, ended):
-    await start_sender(harness, "0.2.0", **ended)
-
-    ref = await harness.write((await harness.person()).id, "put_out", {})
-
-    assert (await harness.row(ref)).failure is None
-
-
-@pytest.mark.usefixtures("put_out_is_new")
 async def test_last_upgraded_process_restores_its_notices_on_shutdown(harness, monkeypatch):
     monkeypatch.setattr("codemojex.upkeep.sweeper._SHUTDOWN_TIMEOUT_S", 60)
-    await start_sender(harness, "0.2.0")
+    await start_sender(harness, "0.3.0")
     ref = await harness.write((await harness.person()).id, "put_out", {})
+    await change(harness, ref, unreadable_by=RELEASE - 1)
     stopping = sweeper(harness)
     stopping.stop()
 
     await stopping.run()
 
-    assert (await harness.row(ref)).failure is None
-
-
-@pytest.mark.parametrize(("hours", "restored"), [(23, True), (25, False)])
-async def test_a_notice_that_version_0_2_dropped_is_restored_within_a_day(harness, hours, restored):
-    ada = await harness.person()
-    ref = await harness.write(ada.id, "put_out", {}, player_id=ada.id)
-    await harness.store.transact(lambda tx: outbox.drop(tx, [ref.id], "unreadable", harness.clock.now()))
-    harness.clock.advance(hours * 3_600)
-
-    await sweeper(harness).once()
-
-    assert ((await harness.row(ref)).failure is None) is restored
+    row = await harness.row(ref)
+    assert (row.kind, row.unreadable_by) == ("text", 0)
 
 
 async def test_doctor_notes_mixed_versions_and_skipped_notices(harness, database_url):
@@ -255,12 +208,12 @@ async def test_doctor_notes_mixed_versions_and_skipped_notices(harness, database
     await start_sender(harness, emq.__version__)
     assert await notes() == {}
 
-    await start_sender(harness, "0.2.0")
+    await start_sender(harness, "0.3.0")
     await change(harness, await harness.write_text(1, "hello"), unreadable_by=RELEASE)
 
     found = await notes()
     assert {what: level for what, (level, _) in found.items()} == {"versions": "note", "messages": "note"}
-    assert f"0.2.0 (1 notifier) and {emq.__version__} (1 notifier)" in found["versions"][1]
+    assert f"0.3.0 (1 notifier) and {emq.__version__} (1 notifier)" in found["versions"][1]
 
 
 def test_release_numbers_follow_the_order_of_versions():

@@ -98,10 +98,8 @@ async def _sweeper(table):
     await table.admit((NEAR, ADA))
     await table.store.read(backlog.backlog)
     await table.store.read(lambda tx: enqueued.find_unqueued(tx, 10))
-    await table.store.read(lambda tx: unreadable.any_skipped_before(tx, 3_000, T0))
-    await table.store.transact(
-        lambda tx: unreadable.lock_skipped_before(tx, 3_000, T0, 10, with_text_form=True)
-    )
+    await table.store.read(lambda tx: unreadable.any_skipped_before(tx, 3_000))
+    await table.store.transact(lambda tx: unreadable.lock_skipped_before(tx, 3_000, 10, with_text_form=True))
     await table.store.read(unreadable.count_pending)
     await table.store.read(lambda tx: sweep.stuck_guesses(tx, T0, 10))
     await table.store.read(lambda tx: sweep.games_to_settle(tx, T0, tz="UTC"))

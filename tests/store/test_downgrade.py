@@ -48,6 +48,7 @@ async def test_downgrade_then_upgrade_restores_every_row(store, own_database_url
     await asyncio.to_thread(revision.downgrade, own_database_url)
     assert await revision.current(store) == "0024"
     assert "already" in await asyncio.to_thread(revision.downgrade, own_database_url)
+    await store.aclose()
     await asyncio.to_thread(revision.upgrade, own_database_url, TZ)
 
     assert {table.name: await rows(store, table) for table in schema.metadata.sorted_tables} == before
@@ -84,6 +85,7 @@ async def test_upgrade_estimates_the_points_of_deleted_games(store, own_database
         await asyncio.to_thread(revision.downgrade, own_database_url)
     await asyncio.to_thread(revision.downgrade, own_database_url, force=True)
 
+    await store.aclose()
     await asyncio.to_thread(revision.upgrade, own_database_url, TZ)
 
     sums, finishes = await rows(store, schema.sums), await rows(store, schema.finishes)

@@ -76,6 +76,7 @@ async def old_database(empty_database_url, monkeypatch, version):
             # SQLite stores times as text without a zone, so use the application's format.
             statement = text(line.format(t="2026-11-30 00:00:00.000000"))
             await store.transact(lambda tx, statement=statement: tx.execute(statement))
+        await store.aclose()  # an open connection would count as a running old release
 
     yield store, run
     await store.aclose()
@@ -134,6 +135,7 @@ async def test_open_games_keep_their_rules_when_levels_are_renamed(old_database,
     ]
     await store.transact(lambda tx: tx.execute(schema.rooms.insert(), private_rooms))
     await store.transact(lambda tx: tx.execute(schema.games.insert(), open_))
+    await store.aclose()
 
     await asyncio.to_thread(revision.upgrade, empty_database_url)
 

@@ -36,6 +36,11 @@ def oldest():
     return schema_at(OLDEST_COMPATIBLE_REVISION)
 
 
+@pytest.fixture(scope="module")
+def tables_of_0_2():
+    return list(schema_at("0030").tables)
+
+
 def parts(table):
     """Return a table's columns, indexes and constraints in a comparable form."""
     return (
@@ -95,20 +100,22 @@ def version_num(url):
         return tx.exec_driver_sql("SELECT version_num FROM alembic_version").scalar_one()
 
 
-def test_version_0_2_finds_its_own_revision_in_a_new_or_upgraded_database(empty_database_url):
+def test_version_0_2_finds_its_own_revision_only_after_a_downgrade(empty_database_url):
     url = empty_database_url
     revision.upgrade(url)
-    assert (version_num(url), revision.revision_at(url)) == ("0030", revision.head())
+    assert (version_num(url), revision.revision_at(url)) == ("0037", revision.head())
 
-    revision.downgrade(url, to="0030")
-    assert (version_num(url), revision.revision_at(url)) == ("0030", "0030")
+    for target in ("0037", "0030"):
+        revision.downgrade(url, to=target)
+        assert (version_num(url), revision.revision_at(url)) == ("0030", target)
 
     revision.upgrade(url)
-    assert (version_num(url), revision.revision_at(url)) == ("0030", revision.head())
+    assert (version_num(url), revision.revision_at(url)) == ("0037", revision.head())
 
 
 def test_upgrade_succeeds_after_a_downgrade_by_version_0_2(own_database_url):
     """That version undoes only its own migrations, so the later ones must be safe to repeat."""
+    revision.downgrade(own_database_url, to="0037")
     with connected(own_database_url) as tx:
         command.downgrade(revision._alembic_config(connection=tx), "0024")
         tx.commit()
@@ -122,24 +129,24 @@ def test_upgrade_succeeds_after_a_downgrade_by_version_0_2(own_database_url):
 
 @pytest.mark.slow
 def test_backup_of_an_upgraded_database_made_by_version_0_2_can_be_restored(
-    oldest, postgres_url, empty_postgres_url, tmp_path
+    tables_of_0_2, postgres_url, empty_postgres_url, tmp_path
 ):
     """That version leaves out the tables that it does not know."""
     add_history(postgres_url)
-    pg_archives.dump(database_url(postgres_url), oldest.tables, tmp_path / "backup")
+    pg_archives.dump(database_url(postgres_url), tables_of_0_2, tmp_path / "backup")
 
     backups.restore(empty_postgres_url, tmp_path / "backup")
 
     assert contents(empty_postgres_url) == contents(postgres_url)
     with connected(empty_postgres_url) as tx:
-        assert (version_table.read(tx), revision.differences(tx)) == ((revision.head(), "0030"), [])
+        assert (version_table.read(tx), revision.differences(tx)) == ((revision.head(), "0037"), [])
 
 
 @pytest.mark.slow
 def test_backup_that_lacks_only_one_of_the_newer_tables_is_refused(
-    oldest, postgres_url, empty_postgres_url, tmp_path
+    tables_of_0_2, postgres_url, empty_postgres_url, tmp_path
 ):
-    pg_archives.dump(database_url(postgres_url), [*oldest.tables, "friend_links"], tmp_path / "backup")
+    pg_archives.dump(database_url(postgres_url), [*tables_of_0_2, "friend_links"], tmp_path / "backup")
 
     with pytest.raises(DamagedBackup, match="friendships"):
         backups.restore(empty_postgres_url, tmp_path / "backup")
@@ -151,13 +158,15 @@ def drop_newer_tables(url):
         execute(url, f"DROP TABLE {name}")
 
 
-def test_upgrade_creates_the_tables_that_a_restore_by_version_0_2_left_out(own_database_url):
+@pytest.mark.parametrize("start", ["0037", revision.head()])
+def test_upgrade_creates_the_tables_that_a_restore_by_version_0_2_left_out(own_database_url, start):
+    revision.downgrade(own_database_url, to=start)
     drop_newer_tables(own_database_url)
 
     assert "friend_links, friendships" in revision.upgrade(own_database_url)
 
     with connected(own_database_url) as tx:
-        assert (version_table.read(tx), revision.differences(tx)) == ((revision.head(), "0030"), [])
+        assert (version_table.read(tx), revision.differences(tx)) == ((revision.head(), "0037"), [])
 
 
 def test_downgrade_succeeds_after_a_restore_by_version_0_2(own_database_url):

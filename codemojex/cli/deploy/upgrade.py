@@ -65,6 +65,7 @@ def plan_upgrade(settings: Settings, deployed_version: str | None) -> Upgrade | 
 
     Raises:
         CommandError: the database that needs a migration is another bot's.
+        OldProcessRunning: a release that cannot use the new schema is running.
     """
     old_revision = revision.revision_at(settings.store_url)
     is_new_version = deployed_version not in (None, emq.__version__)
@@ -76,6 +77,7 @@ def plan_upgrade(settings: Settings, deployed_version: str | None) -> Upgrade | 
             f"The database belongs to bot {owner}, but the token to bot {settings.bot_id}. "
             "Use the token of the database's bot, or set DATABASE_URL to another database."
         )
+    revision.require_old_releases_stopped(settings.store_url)
     folder = settings.backup_folder
     if folder is None or not folder.is_dir():  # its disk may be missing
         folder = settings.home.absolute()

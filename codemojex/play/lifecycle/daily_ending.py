@@ -30,7 +30,7 @@ from codemojex.play.results import best_guesses, seasons
 from codemojex.play.results.seasons import EndedGame
 from codemojex.play.results.standings import Standings
 from codemojex.play.rooms.games import EndReason
-from codemojex.store import changes, heartbeats
+from codemojex.store import changes
 from codemojex.store.postgres import plan_each_call
 from codemojex.store.predicates import is_crack, is_waiting
 from codemojex.store.schema import IS_ENDING, AnyRow, games, guesses, rooms
@@ -42,7 +42,6 @@ _MAX_GUESSES_SCORED = 200  # per attempt to close a daily
 _GUESSES_PER_RESULT = 25  # the most guesses that a batch examines for each result that it may record
 _MIN_BULK_CAPACITY = MAX_PENDING_BULK // 5  # with less room than this, wait instead of writing tiny batches
 _ANNOUNCEMENT_PERIOD = timedelta(days=1)  # after this, the next daily has ended too and the news is stale
-_FIRST_RELEASE_WITH_BATCHES = heartbeats.release_number("0.3.0")
 
 
 class Phase(StrEnum):
@@ -112,8 +111,7 @@ class ClosedDaily(NamedTuple):
 def close(tx: Connection, game: AnyRow, now: datetime, mint: Mint, tz: str) -> ClosedDaily:
     """Close a daily whose day is over, and start its ending. The earliest admitted correct guess wins.
 
-    The daily stays open while it has a backlog of unscored guesses. A large one also stays open while a process of
-    version 0.2.0 runs, because that version expects a closed game to have all its results.
+    The daily stays open while it has a backlog of unscored guesses.
 
     Args:
         game: its row from `closing.lock`. The lock keeps further guesses from being admitted.
@@ -121,9 +119,6 @@ def close(tx: Connection, game: AnyRow, now: datetime, mint: Mint, tz: str) -> C
     plan_each_call(tx)  # a plan for the average game may read all of its guesses
     params = {"game": game.id}
     progress = _Progress(tx.scalar(_SELECT_LAST_ORDINAL, params) or 0)
-    is_small = progress.last_ordinal <= SMALL_DAILY_GUESSES
-    if not is_small and _is_older_release_running(tx):
-        return ClosedDaily(None, None, [])
     unscored_ids = list(tx.scalars(_SELECT_UNSCORED_IDS, params | {"limit": _MAX_GUESSES_SCORED}))
     refs = scores.score(tx, unscored_ids, now, mint, tz).notices if unscored_ids else []
     if len(unscored_ids) == _MAX_GUESSES_SCORED:
@@ -134,7 +129,7 @@ def close(tx: Connection, game: AnyRow, now: datetime, mint: Mint, tz: str) -> C
     last_guess_at = tx.scalar(_SELECT_LAST_GUESS_TIME, params) or now
     closing.close(tx, {game.id: reason}, {game.id: crack} if crack else {}, now, {game.id: last_guess_at})
     changes.note(tx, changes.game(game.id), changes.room(game.room_id))
-    if is_small:
+    if progress.last_ordinal <= SMALL_DAILY_GUESSES:
         game = tx.execute(_SELECT_DAILY, params).one()
         while progress.has_unrecorded_results:
             _advance_results(tx, game, progress, progress.last_ordinal + 1, tz)
@@ -245,13 +240,6 @@ def _announce(
     else:
         progress.after = last_chat_id
     return refs
-
-
-def _is_older_release_running(tx: Connection) -> bool:
-    return any(
-        heartbeats.release_number(heartbeat.version) < _FIRST_RELEASE_WITH_BATCHES
-        for heartbeat in heartbeats.read_live(tx)
-    )
 
 
 _IN_GAME = guesses.c.game_id == bindparam("game")

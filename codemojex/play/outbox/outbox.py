@@ -29,7 +29,7 @@ from sqlalchemy import (
     update,
 )
 
-from codemojex.play.outbox import kinds, version_0_2
+from codemojex.play.outbox import kinds
 from codemojex.play.outbox.kinds import Trait
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.priority import Priority
@@ -45,7 +45,6 @@ MAX_SENDS = 2
 """The maximum number of times a notice is sent. It is resent only if the first send may have been lost."""
 NEVER_RESENT_KINDS = kinds.names_with_trait(Trait.SENT_ONCE)
 ANSWER_LOST = "answer lost"
-UNREADABLE = "unreadable"
 MAX_PENDING_BULK = 100
 """The maximum number of pending notices of bulk priority.
 
@@ -136,11 +135,6 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNo
     written_ids = set(
         tx.execute(_insert_notices(tx.dialect.name), {"notices": rows, "now": now}).scalars().all()
     )
-    pairs = zip(rows, drafts, strict=True)
-    if incompatible_ids := [
-        row["id"] for row, draft in pairs if not version_0_2.can_read(draft.kind, draft.data)
-    ]:
-        _hide_from_version_0_2(tx, incompatible_ids, now)
     if delivered_ids := [row["id"] for row in rows if row["sent_at"] and row["guess_id"]]:
         tx.execute(_update_guesses_delivered(tx.dialect.name), {"ids": delivered_ids, "now": now})
     return [
@@ -148,14 +142,6 @@ def write_many(tx: Connection, mint: Mint, now: datetime, drafts: Sequence[NewNo
         for row in rows
         if row["id"] in written_ids and row["sent_at"] is None
     ]
-
-
-def _hide_from_version_0_2(tx: Connection, ids: Sequence[str], now: datetime) -> None:
-    """Hide notices from 0.2.0 senders, which would drop them. The sweep restores them as text; see `unreadable`."""
-    if version_0_2.is_sending(tx):
-        for chunk in chunks(ids):
-            statement = update(notices).where(notices.c.id.in_(chunk), _STILL_PENDING)
-            tx.execute(statement.values(failure=UNREADABLE, failed_at=now))
 
 
 def dump_data(data: Mapping[str, Any]) -> str:

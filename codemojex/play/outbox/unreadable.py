@@ -2,25 +2,18 @@
 
 The sender records its release in ``unreadable_by`` and goes on with the chat's other notices. The notice stays pending,
 but no sender reads it again until a newer release restores it.
-
-Version 0.2.0 does not know that column. It marks such a notice as failed, and while a 0.2.0 sender is running, newer
-releases mark the notice as failed when they write it. These notices are restored in the same way.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from datetime import datetime, timedelta
 
-from sqlalchemy import Connection, and_, bindparam, func, or_, select, update
+from sqlalchemy import Connection, and_, bindparam, func, select, update
 
-from codemojex.play.outbox import cards, kinds, outbox, payloads
+from codemojex.play.outbox import kinds, payloads
 from codemojex.play.outbox.outbox import Notice, as_notice, dump_data
 from codemojex.play.people.pseudonyms import MIN_CHAT_ID
 from codemojex.store.schema import UNREADABLE_NOTICES, notices
-
-# A notice that failed longer ago than this is not restored, so that an upgrade does not send stale messages.
-_MAX_FAILED_AGE = timedelta(days=1)
 
 
 def skip(tx: Connection, ids: Sequence[str], release: int) -> None:
@@ -29,34 +22,27 @@ def skip(tx: Connection, ids: Sequence[str], release: int) -> None:
         tx.execute(update(notices).where(notices.c.id.in_(ids)).values(unreadable_by=release))
 
 
-def any_skipped_before(tx: Connection, release: int, now: datetime) -> bool:
+def any_skipped_before(tx: Connection, release: int) -> bool:
     """Return whether there is a notice that only releases older than ``release`` have failed to render."""
-    return tx.execute(_ANY_SKIPPED, _skipped_values(release, now)).first() is not None
+    return tx.execute(_ANY_SKIPPED, {"release": release}).first() is not None
 
 
-def lock_skipped_before(
-    tx: Connection, release: int, now: datetime, limit: int, *, with_text_form: bool
-) -> list[Notice]:
+def lock_skipped_before(tx: Connection, release: int, limit: int, *, with_text_form: bool) -> list[Notice]:
     """Lock and return up to ``limit`` notices that only older releases failed to render, skipping locked rows.
 
     Args:
         with_text_form: leave out cards and documents, which cannot be converted to a text message.
     """
-    query = select(notices).where(_SKIPPED).params(_skipped_values(release, now))
+    query = select(notices).where(_SKIPPED).params({"release": release})
     if with_text_form:
         query = query.where(notices.c.kind.not_in([kinds.CARD.name, kinds.DOCUMENT.name]))
     return [as_notice(row) for row in tx.execute(query.limit(limit).with_for_update(skip_locked=True))]
 
 
-def _skipped_values(release: int, now: datetime) -> dict[str, object]:
-    return {"release": release, "failed_after": now - _MAX_FAILED_AGE}
-
-
+# The index also covers dropped notices, which version 0.3.0 looks for.
+_UNREADABLE = UNREADABLE_NOTICES, notices.c.failure.is_(None)
 _SKIPPED = and_(
-    UNREADABLE_NOTICES,
-    notices.c.unreadable_by < bindparam("release"),
-    or_(notices.c.failure.is_(None), notices.c.failed_at > bindparam("failed_after")),
-    notices.c.chat_id >= MIN_CHAT_ID,
+    *_UNREADABLE, notices.c.unreadable_by < bindparam("release"), notices.c.chat_id >= MIN_CHAT_ID
 )
 _ANY_SKIPPED = select(notices.c.id).where(_SKIPPED).limit(1)
 
@@ -69,11 +55,9 @@ def restore(tx: Connection, notice: Notice, as_text: payloads.Text | None = None
     """
     values = {} if as_text is None else {"kind": kinds.TEXT.name, "data": dump_data(as_text)}
     tx.execute(update(notices).where(notices.c.id == notice.id).values(unreadable_by=0, **values))
-    if notice.failure is not None:
-        (outbox.retry if notice.card_id is None else cards.retry)(tx, [notice.id])
 
 
 def count_pending(tx: Connection) -> int:
     """Return the number of pending notices that a sender has skipped."""
-    query = select(func.count()).where(UNREADABLE_NOTICES, notices.c.failure.is_(None))
+    query = select(func.count()).where(*_UNREADABLE)
     return tx.execute(query).scalar_one()

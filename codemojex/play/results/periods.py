@@ -27,13 +27,3 @@ def month_of(day: str) -> str:
 def periods_of(day: str) -> tuple[str, ...]:
     """Return the keys of every period that contains a day."""
     return day, week_of(day), month_of(day), ALL_TIME
-
-
-def is_day(period: str) -> bool:
-    """Return whether a period's key is that of a day."""
-    return period.count("-") == 2
-
-
-def is_week(period: str) -> bool:
-    """Return whether a period's key is that of a week."""
-    return "-W" in period

@@ -4,11 +4,11 @@ A game counts for the local day, ISO week and month in which it was closed, and 
 was given up earns no points: otherwise one good guess and `/giveup`, repeated, would beat playing to the end.
 
 A daily is settled after midnight, but counts as soon as a player finishes it. Until settlement, its points are in the
-column `unsettled_points`, which version 0.2.0 neither audits nor adds to. A day has one daily, so the day's row records
-how much to take out of the week, month and all-time rows again.
+column `unsettled_points`. A day has one daily, so the day's row records how much to take out of the week, month and
+all-time rows again.
 
-Settlement adds its results immediately. Version 0.1.0 does not know these tables, so results that it writes during a
-rolling upgrade keep `finishes.counted` false until the sweep calls `catch_up`.
+Settlement adds its results immediately. Results that version 0.1.0 wrote after these tables were created have
+`finishes.counted` false until the sweep calls `catch_up`.
 """
 
 from __future__ import annotations
@@ -89,7 +89,7 @@ class _Increments:
             tx.execute(_upsert_sums(tx.dialect.name, self._table), {"rows": rows})
 
 
-class BoardChanges(_Increments):
+class _BoardChanges(_Increments):
     """Increments to the points leaderboards."""
 
     def __init__(self) -> None:
@@ -109,7 +109,7 @@ def add_unsettled(tx: Connection, daily_points: Mapping[tuple[str, int], int]) -
     Args:
         daily_points: the points by day and player id. Forgotten players are skipped.
     """
-    changes = BoardChanges()
+    changes = _BoardChanges()
     for (day, player_id), earned_points in daily_points.items():
         if player_id > 0 and earned_points:
             changes.add(periods_of(day), player_id, unsettled_points=earned_points)
@@ -123,7 +123,7 @@ def record(tx: Connection, results: Iterable[Result], tz: str) -> None:
     """
     results = list(results)
     unsettled_points = _lock_unsettled_points(tx, [result for result in results if result.day is not None])
-    changes = BoardChanges()
+    changes = _BoardChanges()
     player_totals = _Increments(totals)
     for result in results:
         increments = {"points": result.points, "wins": int(result.won), "games": 1}
@@ -180,10 +180,6 @@ def _upsert_sums(dialect: str, table: Table) -> Any:
     }
     if table is totals:
         merged_values["best"] = case((new_row.best > totals.c.best, new_row.best), else_=totals.c.best)
-    else:
-        # The sweep may have cleared a week or month already; see upkeep/queries/unsettled_points.py.
-        remainder = merged_values["unsettled_points"]
-        merged_values["unsettled_points"] = case((remainder > 0, remainder), else_=0)
     return insert.on_conflict_do_update(index_elements=list(table.primary_key.columns), set_=merged_values)
 
 
@@ -217,6 +213,7 @@ _MARK_COUNTED = (
 )
 _DELETE_EXPIRED_POINTS = delete(points).where(
     in_list(points.c.player_id, "players"),
+    points.c.unsettled_points == 0,  # `record` still needs the others
     or_(
         and_(points.c.period.like("____-__-__"), points.c.period < bindparam("day")),
         and_(points.c.period.like("____-W__"), points.c.period < bindparam("week")),

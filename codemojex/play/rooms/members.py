@@ -30,8 +30,7 @@ CODE_ALPHABET = "23456789ABCDEFGHJKMNPQRSTUVWXYZ"
 CODE_LENGTH = 6
 DORMANT_AFTER = timedelta(hours=24)
 _MAX_CODE_ATTEMPTS = 5
-# The ``active_at`` of a member who has paused their room, so that any later use of the room ends the pause. Version
-# 0.2.0 ignores it, because it is earlier than ``joined_at``.
+# The ``active_at`` of a member who has paused their room, so that any later use of the room ends the pause.
 _PAUSED = datetime(1970, 1, 1, tzinfo=UTC)
 
 

@@ -16,7 +16,7 @@ from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup,
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url, display_url
-from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION, read_revision
+from codemojex.store.version_table import LAST_SINGLE_COLUMN_REVISION, read_revision
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,8 +116,8 @@ def _restore_archive(target: URL, file: Path, replace: bool) -> RestoreResult:
 
 
 def _has_only_oldest_tables(tx: Connection) -> bool:
-    """Return whether the tables are exactly those that the oldest compatible release puts in a backup."""
-    oldest_names = {name.partition(".")[0] for name in tables.columns_at(OLDEST_COMPATIBLE_REVISION)}
+    """Return whether the tables are exactly those that version 0.2.0 puts in a backup."""
+    oldest_names = {name.partition(".")[0] for name in tables.columns_at(LAST_SINGLE_COLUMN_REVISION)}
     return set(tables.existing_names(tx)) == {*oldest_names, tables.VERSION_TABLE}
 
 

@@ -10,15 +10,16 @@ import pytest
 
 import emq
 from codemojex.cli.deploy import install
-from codemojex.store import backups, deployment, revision
+from codemojex.store import backups, deployment, heartbeats, revision
 from tests.cli.deploy.test_command import UNIT
 from tests.commands import run_codemojex
+from tests.monitoring.makers import heartbeat
 from tests.store.backups.support import add_player, connected
 
 pytestmark = pytest.mark.slow
 
 
-def deploy_old_version(server, url=None, *, version="0.3.0", schema="0030"):
+def deploy_old_version(server, url=None, *, version="0.3.0", schema="0037"):
     """Leave a service of version 0.3.0, whose unit names no version, with one player. Return its database's URL."""
     if url:
         server.configure(DATABASE_URL=url)
@@ -47,10 +48,10 @@ def test_an_upgrade_backs_up_then_migrates_while_the_service_is_stopped(server, 
     output = server.deploy("--yes")
 
     assert f"from version 0.3.0 to {emq.__version__}" in output
-    assert (revisions["stop"], revisions["start"]) == ("0030", revision.head())
+    assert (revisions["stop"], revisions["start"]) == ("0037", revision.head())
     [backup] = saved_backups(server)
     restored = backups.restore(f"sqlite:///{tmp_path}/restored", backup)
-    assert (restored.revision, restored.players, str(backup) in output) == ("0030", 1, True)
+    assert (restored.revision, restored.players, str(backup) in output) == ("0037", 1, True)
 
     assert "Rollback" not in server.deploy("--yes")
     assert saved_backups(server) == [backup]
@@ -75,7 +76,7 @@ def test_nothing_changes_if_the_backup_fails(server, monkeypatch):
     monkeypatch.setattr(backups, "back_up", refuse)
 
     assert "All changes were undone" in server.deploy("--yes", code=1)
-    assert (revision.revision_at(url), server.text(UNIT)) == ("0030", unit)
+    assert (revision.revision_at(url), server.text(UNIT)) == ("0037", unit)
     assert server.machine.units["codemojex"].is_ready
 
 
@@ -109,14 +110,25 @@ def test_another_bots_database_is_not_migrated(server):
         deployment.claim_owner(tx, 8)
 
     assert "belongs to bot 8" in server.deploy("--yes", code=1)
-    assert revision.revision_at(url) == "0030"
+    assert revision.revision_at(url) == "0037"
+
+
+def test_the_service_keeps_running_if_a_process_of_version_0_2_prevents_the_migration(server):
+    url, commands = deploy_old_version(server), []
+    with connected(url) as tx:
+        heartbeats.record(tx, [heartbeat("worker", pid=7)])
+        tx.commit()
+    server.machine.hooks.append(commands.extend)
+
+    assert "process 7 on host, version 0.2.0 (worker)" in server.deploy("--yes", code=1)
+    assert (revision.revision_at(url), saved_backups(server), "stop" in commands) == ("0037", [], False)
 
 
 def test_a_database_server_is_migrated_only_after_its_own_question(server, own_postgres_url, monkeypatch):
     url, questions = deploy_old_version(server, own_postgres_url), []
 
     assert "db upgrade" in server.deploy("--yes", code=1)
-    assert revision.revision_at(url) == "0030"
+    assert revision.revision_at(url) == "0037"
 
     terminal = type("sys", (), {"stdin": type("stdin", (), {"isatty": lambda: True}), "stdout": sys.stdout})
     monkeypatch.setattr("codemojex.cli.deploy.command.sys", terminal)

@@ -50,13 +50,13 @@ from tests.postgres import postgres_server
 PLAY_SECRET = "🍎🍌🍇🍓🍒🍍"
 PLAY_MISS = "🍌🍎🍇🍓🍒🍍"
 
-_RECORDERS = Path(__file__).with_name("recorders")
+RECORDERS = Path(__file__).with_name("recorders")
 _TIMEOUT_S = 600
 # The release restarts once before and once after the time at which the tests do. The tests compare only what both
 # restarts showed, which leaves out countdowns.
 _DOWNTIMES = (DOWNTIME - timedelta(minutes=1), DOWNTIME + timedelta(minutes=3))
 
-_NewDatabase = Callable[[], AbstractContextManager[str]]
+NewDatabase = Callable[[], AbstractContextManager[str]]
 
 
 def record(python: Path, source: Path, target: Path) -> None:
@@ -73,30 +73,30 @@ def record(python: Path, source: Path, target: Path) -> None:
     if PGBOUNCER is None:
         raise RuntimeError("recording needs PgBouncer: install it")
     with tempfile.TemporaryDirectory(prefix="record-") as folder:
-        release = _Release(python.absolute(), source.absolute(), Path(folder))
-        shutil.copytree(_RECORDERS, release.scratch / "recorders")
+        release = Release(python.absolute(), source.absolute(), Path(folder))
+        shutil.copytree(RECORDERS, release.scratch / "recorders")
         _record_jobs(release, target / "emq")
         _record_django(release, target / "django")
-        _record_history(release, _sqlite_database, target / "sqlite")
+        _record_history(release, sqlite_database, target / "sqlite")
         _record_history(release, partial(postgres_database, server), target / "postgresql")
         _record_play(release, target / "play")
         paths = (release.scratch, release.source, release.python.parent.parent)
-        _refuse(traces(target, paths), "these files name this machine or its folders")
+        refuse(traces(target, paths), "these files name this machine or its folders")
 
 
-def _refuse(found: list[str], problem: str) -> None:
+def refuse(found: list[str], problem: str) -> None:
     if found:
         raise RuntimeError(f"cannot record the release, because {problem}: {', '.join(found)}")
 
 
 @contextlib.contextmanager
-def _sqlite_database() -> Iterator[str]:
+def sqlite_database() -> Iterator[str]:
     with tempfile.TemporaryDirectory() as folder:
         yield f"sqlite:///{folder}/history.sqlite3"
 
 
 @dataclass(frozen=True)
-class _Release:
+class Release:
     """Runs a release's code in a scratch folder, isolated from this checkout and the caller's settings."""
 
     python: Path
@@ -141,7 +141,7 @@ def _finish(process: subprocess.Popen[str], stdin: str = "") -> str:
     return output
 
 
-def _record_history(release: _Release, new_database: _NewDatabase, target: Path) -> None:
+def _record_history(release: Release, new_database: NewDatabase, target: Path) -> None:
     target.mkdir(parents=True)
     report_file = release.scratch / "report.json"
     with new_database() as url:
@@ -152,8 +152,8 @@ def _record_history(release: _Release, new_database: _NewDatabase, target: Path)
         release.run("codemojex", "maintenance", "on", DATABASE_URL=url)
         report, tables = read_json(report_file), read_tables(url)
         scrub(url, datetime.fromisoformat(report["stopped_at"]))
-        _refuse(completeness.unused_columns(url), "no scene in recorders/ uses these columns")
-        _compress(database_dump.dump(url), target / "database.gz")
+        refuse(completeness.unused_columns(url), "no scene in recorders/ uses these columns")
+        compress(database_dump.dump(url), target / "database.gz")
         _record_backup(release, url, target / "backup.gz")
         if url.startswith("postgresql"):
             with tempfile.TemporaryDirectory() as folder, pooler(url, Path(folder)) as pooled:
@@ -162,19 +162,17 @@ def _record_history(release: _Release, new_database: _NewDatabase, target: Path)
     report["restarts"] = [_restart(release, new_database, target, downtime) for downtime in _DOWNTIMES]
     for restart in report["restarts"]:
         missing = completeness.kinds_never_pending(tables, restart["delivered"])
-        _refuse(missing, "recorders/in_flight.py leaves no pending notice of these kinds")
-    _compress(json.dumps(report, ensure_ascii=False, indent=1).encode(), target / "report.json.gz")
+        refuse(missing, "recorders/in_flight.py leaves no pending notice of these kinds")
+    compress(json.dumps(report, ensure_ascii=False, indent=1).encode(), target / "report.json.gz")
 
 
-def _record_backup(release: _Release, database_url: str, target: Path) -> None:
+def _record_backup(release: Release, database_url: str, target: Path) -> None:
     backup = release.scratch / "game.backup"
     release.run("codemojex", "backup", "--replace", backup, DATABASE_URL=database_url)
-    _compress(backup.read_bytes(), target)
+    compress(backup.read_bytes(), target)
 
 
-def _restart(
-    release: _Release, new_database: _NewDatabase, files: Path, downtime: timedelta
-) -> dict[str, Any]:
+def _restart(release: Release, new_database: NewDatabase, files: Path, downtime: timedelta) -> dict[str, Any]:
     """Restart the release on a copy of its recording. Return what its players saw and which rows it changed."""
     result = release.scratch / "restart.json"
     with new_database() as url, queue_server() as redis_url:
@@ -196,17 +194,17 @@ def _restart(
     }
 
 
-def _record_jobs(release: _Release, target: Path) -> None:
+def _record_jobs(release: Release, target: Path) -> None:
     target.mkdir(parents=True)
     with queue_server() as redis_url:
         release.run("recorders.jobs", redis_url, target.absolute() / "report.json")
         queue_dump.dump(redis_url, target / "queue.json")
     documentation = (release.source / "docs/contributing/emq/keys.md").read_text("utf-8")
     missing = completeness.unused_keys(documentation, read_json(target / "queue.json")["keys"])
-    _refuse(missing, "recorders/jobs.py leaves none of these keys and fields")
+    refuse(missing, "recorders/jobs.py leaves none of these keys and fields")
 
 
-def _record_django(release: _Release, target: Path) -> None:
+def _record_django(release: Release, target: Path) -> None:
     target.mkdir(parents=True)
     with queue_server() as redis_url:
         release.run(
@@ -216,7 +214,7 @@ def _record_django(release: _Release, target: Path) -> None:
     scrub_tracebacks(target / "queue.json")
 
 
-def _record_play(release: _Release, target: Path) -> None:
+def _record_play(release: Release, target: Path) -> None:
     """Win one game in the terminal, leave another open, then greet the bot on the web page."""
     lines = ["/new", PLAY_SECRET, "/new", PLAY_MISS, "/privacy export"]
     release.run("codemojex", "play", "--mode", "classic", "--secret", PLAY_SECRET, stdin="\n".join(lines))
@@ -232,7 +230,7 @@ def _record_play(release: _Release, target: Path) -> None:
         name = file.relative_to(release.home)
         # Logs and the embedded queue server's files name this machine; the database is the source of truth.
         if file.is_file() and file.suffix != ".log" and "queue" not in name.parts:
-            _compress(file.read_bytes(), target / f"{name}.gz")
+            compress(file.read_bytes(), target / f"{name}.gz")
 
 
 def _greet_the_bot(address: str, saved_page: Path) -> None:
@@ -248,6 +246,6 @@ def _greet_the_bot(address: str, saved_page: Path) -> None:
         time.sleep(0.1)
 
 
-def _compress(content: bytes, file: Path) -> None:
+def compress(content: bytes, file: Path) -> None:
     file.parent.mkdir(parents=True, exist_ok=True)
     file.write_bytes(gzip.compress(content, mtime=0))

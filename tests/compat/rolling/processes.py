@@ -130,9 +130,16 @@ class Process:
 
     async def succeeds(self) -> None:
         """Wait for it to exit, and check its exit code."""
+        await self._exits_with(0)
 
+    async def fails(self) -> str:
+        """Wait for it to exit with 1, and return its output."""
+        await self._exits_with(1)
+        return self.output
+
+    async def _exits_with(self, code: int) -> None:
         async def exited() -> bool:
             return self.code is not None
 
         await until(exited, f"{self} exits")
-        assert self.code == 0, f"{self} exited with {self.code}: {self.output[-2000:]}"
+        assert self.code == code, f"{self} exited with {self.code}: {self.output[-2000:]}"

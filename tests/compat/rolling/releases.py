@@ -32,7 +32,7 @@ NEW = Release("new", emq.__version__, ROOT.resolve())
 _UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
 OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
 VERSION_0_2 = Release("0.2.0", "0.2.0", _UNPACKED / "71dd5f3e")
-"""For the tests of the code that corrects what this version leaves in a shared database."""
+"""For the tests of its open Mini App pages, and of the refusal to upgrade while it runs."""
 
 
 def has_history(release: Release) -> bool:

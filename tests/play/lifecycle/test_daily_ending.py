@@ -26,16 +26,14 @@ from codemojex.play.privacy import forget
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
 from codemojex.play.results.standings import standings
 from codemojex.play.views import stats
-from codemojex.store import heartbeats, revision, schema
+from codemojex.store import revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError
 from codemojex.upkeep import pacing
-from codemojex.upkeep.queries import unsettled_points
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
-from tests.monitoring.makers import heartbeat
 from tests.play.makers import ADA, BO, CY, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle, rows
 from tests.play.privacy.test_export import export_all
-from tests.play.results.test_daily_points import DAY, DAY_OVER_S, NEXT_DAY, board, crack, execute
+from tests.play.results.test_daily_points import DAY, NEXT_DAY, board, crack, execute
 from tests.system.test_pausing import NoOpReconciler, UnreachableLanes
 
 DUE = datetime(2026, 12, 2, tzinfo=UTC) + daily.GRACE_PERIOD
@@ -51,8 +49,11 @@ def in_batches(monkeypatch):
 async def crowded_daily(store, player_count=120):
     """Fill the database, and return the id of its open daily."""
     await populate(store, Population(player_count, unfinished_share=0.4, now=DUE - timedelta(minutes=11)))
-    [open_daily] = await store.read(unsettled_points.open_dailies)
-    return open_daily.game_id
+    daily_rooms = {row.id for row in await rows(store, schema.rooms, kind="daily")}
+    [game_id] = [
+        row.id for row in await rows(store, schema.games, state="open") if row.room_id in daily_rooms
+    ]
+    return game_id
 
 
 async def close(store, game_id, now=DUE):
@@ -110,7 +111,6 @@ async def test_crashes_and_a_second_process_leave_each_result_and_message_once(c
     await advance_until_recorded(crowd, game_id, 1, batch_size=7)
     assert len(await rows(crowd, schema.finishes, game_id=game_id)) <= 7
     assert await violations(crowd) == []
-    assert await crowd.read(unsettled_points.find_stale_periods) == []
 
     messages = []
     while await crowd.read(daily_ending.in_progress):
@@ -273,25 +273,6 @@ async def test_a_downgrade_ignores_the_ending_of_a_daily_that_version_0_2_has_de
     revision.downgrade(sqlite_url, to="0030")
 
     assert revision.revision_at(sqlite_url) == "0030"
-
-
-async def test_a_large_daily_stays_open_while_version_0_2_runs(store, in_batches):
-    table = await puzzle(store)
-    await crack(table, ADA)
-    await store.transact(lambda tx: heartbeats.record(tx, [heartbeat("notifier")]))
-    assert await table.settle(seconds=DAY_OVER_S) is None
-
-    await store.transact(lambda tx: heartbeats.record(tx, [heartbeat("notifier", "stopped")]))
-    assert (await table.settle(seconds=DAY_OVER_S)).winner_id == ADA.id
-
-
-async def test_the_sweep_does_not_read_a_daily_whose_finishers_all_have_points(store, monkeypatch):
-    await crack(await puzzle(store), ADA)
-    monkeypatch.delattr(unsettled_points, "find_omitted_finishers")
-
-    await make_sweeper(store, T0).once()
-
-    assert await board(store) == {ADA.id: 600}
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import get_args, get_origin, get_type_hints, is_typeddict
 
 import codemojex
-from codemojex.play.outbox import kinds, version_0_2
+from codemojex.play.outbox import kinds
 from codemojex.texts import texts_in
 
 # The text fields of payloads that are known not to be a player's name. `text` is a whole, rendered message.
@@ -43,10 +43,6 @@ def test_every_text_field_is_classified_for_privacy_deletion():
 def test_every_kind_has_a_renderer():
     # `outbound.render_cards` renders a card from its game.
     assert texts_in("en")._notices.keys() == kinds.KINDS.keys() - {kinds.CARD.name}
-
-
-def test_every_kind_of_version_0_2_is_still_known():
-    assert kinds.KINDS.keys() >= version_0_2.KINDS
 
 
 def test_declared_name_fields_exist_in_the_payload():

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import random
 from contextlib import aclosing
 from dataclasses import replace
@@ -18,13 +17,11 @@ from codemojex.play.daily import daily
 from codemojex.play.privacy import forget
 from codemojex.play.results import points
 from codemojex.play.results.periods import ALL_TIME, GLOBAL_SCOPE
-from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import points as points_view
 from codemojex.play.views.leaderboards import TOP_SIZE, Period
 from codemojex.store import schema
 from codemojex.store.engine import open_store
-from codemojex.upkeep.queries import unsettled_points
-from tests.play.makers import ADA, BO, CY, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle, rows
+from tests.play.makers import ADA, BO, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle, rows
 
 DAY, NEXT_DAY = "2026-12-01", "2026-12-02"
 DAY_OVER_S = 13 * 3_600
@@ -98,7 +95,6 @@ async def test_two_open_dailies_count_for_their_own_days(store):
     for _ in ("before settlement", "after settlement"):
         assert await boards(store) == [{ADA.id: 600}] + [{ADA.id: 1_200}] * 3
         assert await board(store, Period.TODAY, NEXT_DAY) == {ADA.id: 600}
-        assert await store.read(unsettled_points.find_stale_periods) == []
         assert await points_violations(store) == []
         await first.settle(seconds=DAY_OVER_S)
 
@@ -126,32 +122,14 @@ async def test_catching_up_counts_a_daily_for_its_own_day(store):
     assert await boards(store) == [{ADA.id: 600}] * 4
 
 
-@pytest.mark.parametrize("is_settled", [False, True])
-async def test_concurrent_sweeps_add_an_omitted_finisher_once(crowd, is_settled):
-    table = await puzzle(crowd)
-    await table.score(*await table.admit((SECRET, ADA), (NEAR, BO), (SECRET, CY)))
-    await execute(crowd, delete(schema.points).filter_by(player_id=ADA.id))
-    [open_daily] = await crowd.read(unsettled_points.open_dailies)
-    page = await crowd.read(lambda tx: unsettled_points.find_omitted_finishers(tx, open_daily, 3))
-    assert page == ([ADA.id], CY.id)
+async def test_retention_keeps_the_unsettled_points_that_settlement_must_remove(store):
+    table = await puzzle(store)
+    await crack(table, ADA)
 
-    def add(tx):
-        unsettled_points.add_finishers(tx, open_daily, page.player_ids, T0)
+    await store.transact(lambda tx: points.expire(tx, [ADA.id], T0 + timedelta(days=90)))
+    await table.settle(seconds=DAY_OVER_S)
 
-    settlements = [table.settle(EndReason.DAY_OVER)] if is_settled else []
-    await asyncio.gather(crowd.transact(add), *settlements, crowd.transact(add), crowd.transact(add))
-
-    assert [(each[ADA.id], each[CY.id]) for each in await boards(crowd)] == [(600, 600)] * 4
-
-
-async def test_unsettled_points_are_cleared_after_retention_deleted_their_day(store):
-    await crack(await puzzle(store), ADA)
-    await execute(store, delete(schema.points).filter_by(period=DAY))
-
-    for period in await store.read(unsettled_points.find_stale_periods):
-        await store.transact(lambda tx, period=period: unsettled_points.clear(tx, period, "UTC", 9))
-
-    assert await boards(store) == [{}] * 4
+    assert await boards(store) == [{ADA.id: 600}] * 4
 
 
 @pytest.mark.parametrize("periods", [[DAY], [DAY[:7], ALL_TIME], [DAY, DAY[:7], ALL_TIME]])
@@ -210,7 +188,7 @@ _ADD_TIED_POINTS = text(
 )
 
 
-async def test_leaderboard_and_sweep_cost_the_same_with_ten_times_the_players(sqlite_url, monkeypatch):
+async def test_leaderboard_costs_the_same_with_ten_times_the_players(sqlite_url, monkeypatch):
     monkeypatch.setattr(points_view, "MAX_RANK", 20)
 
     def count_steps(tx, first, last):
@@ -220,7 +198,6 @@ async def test_leaderboard_and_sweep_cost_the_same_with_ten_times_the_players(sq
         connection.set_progress_handler(lambda: steps.append(None), 100)
         for viewer_id, rank in ((last - 1, 1), (last, 21)):
             assert points_view.points_board(tx, GLOBAL_SCOPE, Period.TODAY, DAY, viewer_id).mine.rank == rank
-        assert unsettled_points.find_stale_periods(tx) == [DAY]
         connection.set_progress_handler(None, 0)
         return len(steps)
 

@@ -1,0 +1,81 @@
+"""A database that versions 0.2.0 and 0.3.0 wrote together opens whole, with the points that 0.3.0 would have shown."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+from sqlalchemy import make_url
+
+from codemojex.store import revision
+from codemojex.testing.setup import Servers
+from tests.commands import run_codemojex
+from tests.compat.data import database_dump, leaderboards
+from tests.compat.data.record_two_releases import FOLDER
+from tests.compat.data.recorders.stage import QUEUE
+from tests.compat.data.recorders.two_releases import PLAYERS, TURNS, ZONE, running
+from tests.compat.data.recordings import read, read_json
+from tests.compat.data.rows import as_text, losses, read_tables
+
+
+@pytest.fixture
+def files(empty_database_url):
+    return FOLDER / make_url(empty_database_url).get_backend_name()
+
+
+@pytest.fixture
+def url(empty_database_url, files):
+    database_dump.load(read(files / "database.gz"), empty_database_url)
+    return empty_database_url
+
+
+def points_in(url):
+    return sorted(map(as_text, read_tables(url)["points"]))
+
+
+def test_db_upgrade_repairs_the_points_as_version_0_3_did_and_changes_nothing_else(url, files, tmp_path):
+    before, repaired = read_tables(url), sorted(map(as_text, read_json(files / "repaired.json")))
+    assert leaderboards.settled(before, "2026-05-31", "unsettled_points").total()  # of a settled daily
+    assert PLAYERS["Eli"] not in leaderboards.settled(before, "2026-06-01")  # who has finished the open one
+
+    done = run_codemojex("db", "upgrade", home=tmp_path, DATABASE_URL=url, DAILY_TZ=ZONE)
+
+    assert done.returncode == 0, done.stderr
+    assert points_in(url) == repaired
+    assert losses(before, read_tables(url), ignore={"points"}) == {}
+
+    revision.downgrade(url, to="0037")
+    revision.upgrade(url, ZONE)
+    assert points_in(url) == repaired
+
+
+def test_a_failed_repair_changes_nothing_and_can_be_run_again(url, files, monkeypatch):
+    def fail(_):
+        raise OSError("the disk is full")
+
+    before = read_tables(url)
+    with monkeypatch.context() as patch:
+        patch.setattr(revision, "_check_references", fail)
+        with pytest.raises(OSError, match="full"):
+            revision.upgrade(url, ZONE)
+    assert losses(before, read_tables(url)) == losses(read_tables(url), before) == {}
+
+    revision.upgrade(url, ZONE)
+
+    assert points_in(url) == sorted(map(as_text, read_json(files / "repaired.json")))
+
+
+async def test_the_open_daily_counts_once_when_this_version_settles_it(url, emq_server, tmp_path):
+    await asyncio.to_thread(revision.upgrade, url, ZONE)
+    early = +leaderboards.settled(read_tables(url), "2026-06-01", "unsettled_points")
+
+    async with running(Servers(emq_server, QUEUE, url, tmp_path), TURNS["repair"]) as game:
+        await game.ends_well()
+        await game.pass_time(days=1)
+        await game.ends_well()
+
+    after = read_tables(url)
+    daily_id = max(each["id"] for each in after["games"])
+    results = {each["player_id"]: each["points"] for each in after["finishes"] if each["game_id"] == daily_id}
+    assert early == {id: results[id] for name, id in PLAYERS.items() if name != "Dee"}
+    assert {row["unsettled_points"] for row in after["points"]} == {0}
