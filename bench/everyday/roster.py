@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 
 @dataclass(frozen=True, slots=True)
@@ -15,7 +15,7 @@ class Contender:
         pins: its section in bench/peers/pins.toml.
         app: the module in drivers/ that defines its `enqueue`.
         worker: the arguments of `python -m` that start its worker.
-        settings: how it differs from its defaults, apart from logging.
+        settings: how it differs from its defaults. A peer's log is quiet in any case.
         after_kill: what happens to a running job if the worker is killed.
         backend: its backend for Django's Tasks, if it is one.
     """
@@ -38,10 +38,17 @@ DJANGO = Contender(
     "emq's Django backend",
     "emq-django-dependencies",
     "app_django",
-    "django emq_worker",
-    "defaults",
+    "django emq_worker --log-level warning",
+    "`--log-level warning`",
     "fails, or runs again with `attempts`",
     "emq.django.EmqBackend",
+)
+DJANGO_WITH_LOG = replace(
+    DJANGO,
+    key="emq-django-log",
+    name="emq's Django backend with its log",
+    worker="django emq_worker",
+    settings="defaults: two log lines per task",
 )
 DATABASE_BACKEND = Contender(
     "django-tasks-db",
@@ -57,6 +64,7 @@ DATABASE_BACKEND = Contender(
 CONTENDERS = (
     APP,
     DJANGO,
+    DJANGO_WITH_LOG,
     Contender(
         "mayu",
         "mayu",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from statistics import median
 
 from bench.everyday.measuring import LIST_FLOOR, SCRIPT_FLOOR
-from bench.everyday.roster import APP, CONTENDERS, DJANGO, Contender
+from bench.everyday.roster import APP, CONTENDERS, DJANGO, DJANGO_WITH_LOG, Contender
 from bench.page.markdown import blocks, format_rate, table
 from bench.page.summary import Standing
 from bench.peers.installing import version
@@ -13,7 +13,7 @@ from bench.records import Raw
 
 TITLE = "### The everyday path"
 _PATH = "[Everyday](#the-everyday-path)"
-_PEERS = [contender for contender in CONTENDERS if contender not in (APP, DJANGO)]
+_PEERS = [contender for contender in CONTENDERS if contender not in (APP, DJANGO, DJANGO_WITH_LOG)]
 
 
 def standings(data: Raw) -> list[Standing]:
@@ -65,7 +65,7 @@ def section(data: Raw) -> str:
         "- **The floors** send commands, packed in advance, over a bare socket: "
         "emq's enqueue and claim scripts, or the least that any queue on this server must do.\n"
         "- emq and the Django backends record each job's outcome; the other peers store no results. "
-        "No worker logs each job. hiredis and uvloop are installed where a library can use them.\n"
+        "No peer logs each job. hiredis and uvloop are installed where a library can use them.\n"
         f"- The Django project has {'a PostgreSQL' if data['postgres'] else 'no'} database. "
         "With SQLite, emq's backend would run one task at a time, as the other two backends always do.",
         *(f"**{name} is missing:** {reason}" for name, reason in data["absent"].items()),

@@ -101,3 +101,6 @@ def start_worker_logging(level: str | None, *, supervised: bool) -> None:
     enable_loggers()
     if level is not None:
         logging.getLogger().setLevel(level.upper())
+        # Django logs each task at INFO, which this logger inherits from "django" instead of from the root.
+        tasks_log = logging.getLogger("django.tasks")
+        tasks_log.setLevel(tasks_log.level or level.upper())

@@ -115,3 +115,15 @@ def test_an_explicit_grace_period_still_interrupts_a_task(project: Project) -> N
         worker.send_signal(signal.SIGTERM)
 
         assert "interrupted by a shutdown" in worker.communicate(timeout=60)[1]
+
+
+@pytest.mark.parametrize(("flags", "is_logged"), [((), True), (("--log-level", "warning"), False)])
+def test_the_log_level_applies_to_the_line_for_each_task(
+    project: Project, flags: tuple[str, ...], is_logged: bool
+) -> None:
+    project.manage("shell", "-c", "import jobs; jobs.write.enqueue(1)")
+
+    with project.worker("--until-empty", *flags) as worker:
+        log = worker.communicate(timeout=60)[1]
+
+    assert (project.names(), "state=SUCCESSFUL" in log) == ({"1"}, is_logged)
