@@ -30,6 +30,8 @@ WHERE games.closed_at IS NULL AND rooms.id = games.room_id AND day IS NOT NULL
 _SELECT_ENDING_DAYS = """
 SELECT day FROM rooms WHERE ending IS NOT NULL AND EXISTS (SELECT 1 FROM games WHERE room_id = rooms.id)
 """
+# Version 0.2.0 does not increment `credited`, so this spares most upgrades from reading the daily's guesses.
+_COUNT_UNCREDITED = "SELECT sum(players - credited) FROM tallies WHERE day = :day"
 # The players who have finished an open daily but have no points for it. They earn the value of their best guess, less
 # 60 for each hint. Forgotten players have negative ids.
 _OMITTED_FINISHERS = """
@@ -131,6 +133,7 @@ def _needs_points_repair() -> bool:
     return bool(periods.difference(*map(_periods_of, periods & _unsettled_days()))) or any(
         _run(f"SELECT 1 {_OMITTED_FINISHERS} LIMIT 1", day=day, game=game_id).first()
         for day, game_id in _run(_SELECT_OPEN_DAILIES).all()
+        if _run(_COUNT_UNCREDITED, day=day).scalar()
     )
 
 

@@ -22,6 +22,8 @@ from tests.play.results.test_daily_points import DAY, DAY_OVER_S, boards, crack,
 from tests.store.backups.support import connected
 from tests.system.deployment import until
 
+AS_SCORED_BY_0_2 = delete(schema.points), update(schema.tallies).values(credited=0)
+
 
 @pytest.fixture
 async def store(own_database_url):
@@ -49,7 +51,7 @@ async def test_omitted_finishers_get_the_points_that_scoring_gives(store, repair
     await table.score(*await table.admit(*guesses, (NEAR, CY)))
     expected = await rows(store, schema.points)
     assert {row.player_id for row in expected} == {ADA.id}  # Bo has no points, and Cy has not finished
-    await execute(store, delete(schema.points))
+    await execute(store, *AS_SCORED_BY_0_2)
 
     await repair()
 
@@ -96,7 +98,7 @@ async def test_a_finisher_whom_version_0_3_is_adding_counts_once(own_postgres_ur
     async with aclosing(open_store(own_postgres_url)) as store:
         table = await puzzle(store)
         await crack(table, ADA)
-        await execute(store, delete(schema.points))
+        await execute(store, *AS_SCORED_BY_0_2)
         with connected(own_postgres_url) as sweep:
             lock_game(sweep, table.game.id, T0)
             upgrade = asyncio.create_task(asyncio.to_thread(migrate, own_postgres_url))
