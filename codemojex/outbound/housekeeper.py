@@ -20,7 +20,7 @@ from telegram.error import BadRequest, NetworkError, RetryAfter, TelegramError
 from codemojex.concurrency.retry import database_backoff
 from codemojex.net.bot_api import describe_error, wait_s
 from codemojex.outbound.messages import CatchUp, Outgoing, Reaction
-from codemojex.outbound.send import remove_old_card
+from codemojex.outbound.send import remove_old_card, remove_old_cards
 from codemojex.store.clock import Clock
 from codemojex.store.engine import StoreDown
 from emq import mint
@@ -33,6 +33,11 @@ OLD_BOARD_DELETE_DELAY_S = 300.0
 A reply to a deleted message arrives as an ordinary message, which privacy mode hides from the bot.
 """
 
+BUSY_DELETE_DELAY_S = 10.0
+"""How long a busy notifier keeps a replaced card. One call then deletes all of that chat's replaced cards."""
+
+_MAX_DEFERRED_CHATS = 2_000
+_MAX_DELETE_BATCH_SIZE = 100  # Telegram's limit
 _MAX_ATTEMPTS = 4
 _RETRY_DELAY_S = 5.0
 _MAX_CONCURRENT_REACTIONS = 64
@@ -63,6 +68,7 @@ class Housekeeper:
         self._cancellable_tasks: dict[Hashable, asyncio.Task[None]] = {}
         self._idle_count = self._reactions_in_flight = 0
         self._reactions_paused_chats: set[int] = set()
+        self._deferred_cards: dict[int, list[int]] = {}  # the message ids of replaced cards, by chat
 
     def react(self, chat_id: int, reaction: Reaction) -> bool:
         """Add a reaction, without retrying. Return False if it is skipped."""
@@ -72,10 +78,14 @@ class Housekeeper:
         self._start(self._react(chat_id, reaction))
         return True
 
-    def follow(self, message: Outgoing, message_id: int) -> None:
-        """Start the follow-up calls for a message that was just sent or edited."""
+    def follow(self, message: Outgoing, message_id: int, *, is_busy: bool = False) -> None:
+        """Start the follow-up calls for a message that was just sent or edited.
+
+        Args:
+            is_busy: whether to defer deleting the card that the message replaces.
+        """
         housekeeping, chat_id, bot = message.housekeeping, message.chat_id, self._bot
-        if message.replaces is not None:
+        if message.replaces is not None and not (is_busy and self._defer_card(chat_id, message.replaces)):
             remove = partial(remove_old_card, bot, chat_id, message.replaces)
             self._start(self._call("delete", chat_id, remove))
         if housekeeping is None:
@@ -107,7 +117,9 @@ class Housekeeper:
         return len(self._tasks) - self._idle_count
 
     async def close(self, grace_s: float = 0.0) -> None:
-        """Give the calls in flight up to ``grace_s`` to finish, and cancel all others."""
+        """Start the deferred card deletions, give the calls in flight up to ``grace_s``, and cancel all others."""
+        for chat_id in self._deferred_cards:
+            self._start(self._delete_deferred_cards(chat_id, 0.0), ("cards", chat_id))
         with suppress(TimeoutError):
             async with asyncio.timeout(grace_s):
                 while self.in_flight():
@@ -142,6 +154,24 @@ class Housekeeper:
             self._reactions_paused_chats.add(chat_id)
             await self._sleep(retry_s)
             self._reactions_paused_chats.discard(chat_id)
+
+    def _defer_card(self, chat_id: int, message_id: int) -> bool:
+        """Add a replaced card to its chat's next batch of deletions. Return False if there is no room."""
+        if chat_id not in self._deferred_cards and len(self._deferred_cards) < _MAX_DEFERRED_CHATS:
+            self._deferred_cards[chat_id] = []
+            self._start(self._delete_deferred_cards(chat_id, BUSY_DELETE_DELAY_S), ("cards", chat_id))
+        batch = self._deferred_cards.get(chat_id)
+        if batch is None or len(batch) == _MAX_DELETE_BATCH_SIZE:
+            return False
+        batch.append(message_id)
+        return True
+
+    async def _delete_deferred_cards(self, chat_id: int, after_s: float) -> None:
+        await self._sleep(after_s)
+        remove = partial(remove_old_cards, self._bot, chat_id, self._deferred_cards.pop(chat_id))
+        self._start(
+            self._call("delete", chat_id, remove)
+        )  # without a key, so that the next batch cannot cancel it
 
     async def _delete(self, chat_id: int, message_ids: Sequence[int], after_s: float) -> None:
         await self._sleep(after_s)

@@ -389,7 +389,8 @@ class Notifier:
         if isinstance(result.outcome, Sent) and result.message is not None:
             self._react(result.message, now)
             if result.outcome.message_id is not None:
-                self._housekeeper.follow(result.message, result.outcome.message_id)
+                is_busy = len(self._sends) >= self._options.busy_sends
+                self._housekeeper.follow(result.message, result.outcome.message_id, is_busy=is_busy)
 
     def _apply_response(self, chat_id: int, answer: SendOutcome, now: float) -> None:
         """Update the chat's schedule and the throttle from a response that came from Telegram."""

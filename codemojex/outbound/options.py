@@ -27,6 +27,7 @@ class NotifierOptions:
         rng: returns a random number from 0 to 1, for backoff jitter.
         tz: DAILY_TZ, which decides the season of a game that ends because its group moved.
         app_links: set if cards should link to the Mini App.
+        busy_sends: the number of concurrent sends from which replaced cards are deleted later, in batches.
     """
 
     budgets: Budgets = field(default_factory=Budgets)
@@ -39,3 +40,4 @@ class NotifierOptions:
     rng: Callable[[], float] = random.random
     tz: str = field(kw_only=True)
     app_links: AppLinks | None = None
+    busy_sends: int = 100

@@ -187,6 +187,16 @@ async def remove_old_card(bot: Bot, chat_id: int, message_id: int, *, read_timeo
             await bot.request.post(f"{bot.base_url}/editMessageReplyMarkup", data, read_timeout=read_timeout)
 
 
+async def remove_old_cards(bot: Bot, chat_id: int, message_ids: list[int], *, read_timeout: float) -> None:
+    """Like `remove_old_card`, for up to 100 messages in one request."""
+    data = cast(RequestData, FormData({"chat_id": str(chat_id), "message_ids": json.dumps(message_ids)}))
+    try:
+        await bot.request.post(f"{bot.base_url}/deleteMessages", data, read_timeout=read_timeout)
+    except BadRequest:  # one undeletable message fails the whole request
+        for message_id in message_ids:
+            await remove_old_card(bot, chat_id, message_id, read_timeout=read_timeout)
+
+
 _TOPIC_UNAVAILABLE_ERRORS = ("topic_closed", "topic_deleted", "topic_id_invalid", "message thread not found")
 _MEDIA_FORBIDDEN_ERRORS = ("rights to send photos", "send_photos_forbidden", "send_media_forbidden")
 _TARGET_MISSING_ERRORS = (
