@@ -5,11 +5,14 @@ from __future__ import annotations
 import contextlib
 import shutil
 import tempfile
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 
 import emq
+from emq.cli.native import NoNative, compile_module
 from emq.embedded.server import EmbeddedServer
+from tests.emq.core.topologies import free_ports
+from tests.servers import Kind, ServerProcess
 
 
 @contextlib.asynccontextmanager
@@ -22,6 +25,27 @@ async def server() -> AsyncIterator[str]:
     finally:
         await embedded_server.stop()
         shutil.rmtree(folder, ignore_errors=True)
+
+
+@contextlib.contextmanager
+def tcp_server(kind: Kind, *, native: bool) -> Iterator[str]:
+    """Run a temporary queue server on loopback TCP and yield its URL.
+
+    Persistence is off. With ``native``, the server loads emq's native module if the module can be compiled.
+    """
+    (port,) = free_ports(1)
+    with tempfile.TemporaryDirectory(prefix="emq-peers-") as folder:
+        options = ["--port", str(port), "--bind", "127.0.0.1", "--appendonly", "no"]
+        module = Path(folder, "emq.so")
+        if native:
+            with contextlib.suppress(NoNative):
+                compile_module(module)
+                options += ["--loadmodule", str(module)]
+        server = ServerProcess(kind, Path(folder, "s"), *options).start()
+        try:
+            yield f"redis://127.0.0.1:{port}/0"
+        finally:
+            server.stop()
 
 
 async def server_name(url: str) -> str:

@@ -17,12 +17,11 @@ from bench import databases, floor
 from bench.baseline.usage import Usage, process_tree
 from bench.everyday.roster import CONTENDERS, DATABASE_BACKEND, Contender
 from bench.peers import installing
-from bench.peers.comparing import tcp_server
 from bench.peers.driver import Driver, DriverError, environment, last_line
 from bench.peers.installing import NotInstalled, Program
 from bench.peers.measuring import PAYLOAD
 from bench.records import ROOT, Raw
-from bench.rig import server_name
+from bench.rig import server_name, tcp_server
 from tests.servers import Kind
 
 DRIVERS = Path(__file__).with_name("drivers")

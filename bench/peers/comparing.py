@@ -3,9 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -17,10 +15,8 @@ from bench.peers.installing import interpreter
 from bench.peers.measuring import JOBS, LEASES, PAYLOAD, start_lineup
 from bench.peers.roster import HEADLINE_PEERS, Peer
 from bench.records import Raw
-from bench.rig import server_name
-from emq.cli.native import NoNative, compile_module
-from tests.emq.core.topologies import free_ports
-from tests.servers import Kind, ServerProcess
+from bench.rig import server_name, tcp_server
+from tests.servers import Kind
 
 _LEASE_ROUNDS_FACTOR = (
     3  # lease extensions are measured in this many times more rounds, because each takes only milliseconds
@@ -94,24 +90,3 @@ async def compare(
             for name, contenders in operations.items()
         },
     }
-
-
-@contextlib.contextmanager
-def tcp_server(kind: Kind, *, native: bool) -> Iterator[str]:
-    """Run a temporary queue server on loopback TCP and yield its URL.
-
-    Persistence is off. With ``native``, the server loads emq's native module if the module can be compiled.
-    """
-    (port,) = free_ports(1)
-    with tempfile.TemporaryDirectory(prefix="emq-peers-") as folder:
-        options = ["--port", str(port), "--bind", "127.0.0.1", "--appendonly", "no"]
-        module = Path(folder, "emq.so")
-        if native:
-            with contextlib.suppress(NoNative):
-                compile_module(module)
-                options += ["--loadmodule", str(module)]
-        server = ServerProcess(kind, Path(folder, "s"), *options).start()
-        try:
-            yield f"redis://127.0.0.1:{port}/0"
-        finally:
-            server.stop()

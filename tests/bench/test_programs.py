@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import importlib
+import subprocess
+import sys
 import time
 from pathlib import Path
 
@@ -21,6 +23,12 @@ PROGRAMS = [
 @pytest.mark.parametrize("program", PROGRAMS)
 def test_benchmark_program_imports(program: str) -> None:
     importlib.import_module(program)
+
+
+@pytest.mark.parametrize("program", [name for name in PROGRAMS if name.endswith("__main__")])
+def test_benchmark_command_imports_in_a_new_interpreter(program: str) -> None:
+    """An import cycle shows only when a particular module is imported first."""
+    assert subprocess.run([sys.executable, "-c", f"import {program}"], cwd=ROOT, check=False).returncode == 0
 
 
 def test_profile_attributes_time_by_step_and_by_package() -> None:
