@@ -169,9 +169,8 @@ class Housekeeper:
     async def _delete_deferred_cards(self, chat_id: int, after_s: float) -> None:
         await self._sleep(after_s)
         remove = partial(remove_old_cards, self._bot, chat_id, self._deferred_cards.pop(chat_id))
-        self._start(
-            self._call("delete", chat_id, remove)
-        )  # without a key, so that the next batch cannot cancel it
+        # This task has no key, so that the next batch cannot cancel it.
+        self._start(self._call("delete", chat_id, remove))
 
     async def _delete(self, chat_id: int, message_ids: Sequence[int], after_s: float) -> None:
         await self._sleep(after_s)
