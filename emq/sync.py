@@ -30,6 +30,7 @@ T = TypeVar("T")
 Item = TypeVar("Item")
 Side = TypeVar("Side", bound="jobs.Queue | lanes.Lanes | flows.Flows")
 Target = TypeVar("Target")
+Target_co = TypeVar("Target_co", covariant=True)
 
 
 class Producer:
@@ -110,10 +111,10 @@ class Producer:
         self._thread = None
 
 
-class _Blocking(Generic[Target]):
+class _Blocking(Generic[Target_co]):
     """A blocking wrapper around an async object. The ``side`` function returns that object for a connector."""
 
-    def __init__(self, producer: Producer, name: str, side: Callable[[Connector], Target]) -> None:
+    def __init__(self, producer: Producer, name: str, side: Callable[[Connector], Target_co]) -> None:
         self._producer = producer
         self._resolve = side
         self.name = name
@@ -121,12 +122,12 @@ class _Blocking(Generic[Target]):
     def __repr__(self) -> str:
         return f"<{type(self).__name__} of {self.name} on {self._producer.address}>"
 
-    def call(self, operation: Callable[[Target], Awaitable[T]]) -> T:
+    def call(self, operation: Callable[[Target_co], Awaitable[T]]) -> T:
         """Run any async operation and return its result: ``mail.call(lambda queue: queue.admin.pause())``."""
         thread = self._producer.line()
         return thread.run(self._run(thread, operation))
 
-    def _enqueue(self, operation: Callable[[Target], Coroutine[Any, Any, T]]) -> T:
+    def _enqueue(self, operation: Callable[[Target_co], Coroutine[Any, Any, T]]) -> T:
         """Like `call`, for an operation that only enqueues one job, and can therefore run in this thread."""
         if (direct := self._producer.line().direct) is None:
             return self.call(operation)
@@ -136,12 +137,12 @@ class _Blocking(Generic[Target]):
             return cast("T", finished.value)
         raise AssertionError("a coroutine on a direct connector never suspends")
 
-    async def acall(self, operation: Callable[[Target], Awaitable[T]]) -> T:
+    async def acall(self, operation: Callable[[Target_co], Awaitable[T]]) -> T:
         """Like `call`, but await it on any event loop."""
         thread = self._producer.line()
         return await thread.arun(self._run(thread, operation))
 
-    async def _run(self, thread: LoopThread, operation: Callable[[Target], Awaitable[T]]) -> T:
+    async def _run(self, thread: LoopThread, operation: Callable[[Target_co], Awaitable[T]]) -> T:
         return await operation(self._resolve(await self._producer.reached(thread)))
 
 
