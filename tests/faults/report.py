@@ -123,15 +123,17 @@ def of_updates(updates: int, valid: int, seed: int) -> str:
 
 
 def write(part: Part, text: str, version: str, page: Path = PAGE) -> None:
-    """Replace a part's results on the page with the first paragraph of ``text``.
+    """Replace a part's results on the page with the first paragraph of ``text``, or add them at its end.
 
     Raises:
-        ValueError: the page has no markers for this part.
+        ValueError: the page has a begin marker for this part, but no end marker.
     """
     begin, end = f"<!-- figures of the {part} -->", f"<!-- end of the {part} -->"
     before, found, rest = page.read_text(encoding="utf-8").partition(begin)
     _, ended, after = rest.partition(end)
-    if not (found and ended):
+    if not found:
+        before, after = f"{before}\n", "\n"
+    elif not ended:
         raise ValueError(f"{page} must contain the markers {begin} and {end}")
     summary = text.partition("\n\n")[0]
     page.write_text(f"{before}{begin}\n\nVersion {version}: {summary}\n\n{end}{after}", encoding="utf-8")

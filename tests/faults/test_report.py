@@ -33,11 +33,11 @@ def test_write_replaces_only_the_summary_of_the_given_report_section(page, part)
     assert page.read_text() == before.replace(f"{part}, before", f"{part}, now")
 
 
-def test_write_raises_and_leaves_a_page_without_markers_unchanged(page):
-    page.write_text("nothing here")
+def test_write_raises_and_leaves_a_page_without_an_end_marker_unchanged(page):
+    page.write_text(text := "<!-- figures of the soak --> and more")
     with pytest.raises(ValueError, match="must contain the markers"):
         write(Part.SOAK, "figures", "abc1234", page)
-    assert page.read_text() == "nothing here"
+    assert page.read_text() == text
 
 
 def test_the_matrix_counts_each_case_once_by_fault_and_once_by_step():
