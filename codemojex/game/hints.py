@@ -83,11 +83,12 @@ def should_offer_hint(results: Sequence[tuple[Sequence[str], Feedback]]) -> bool
     Args:
         results: the player's guesses in order, each with the result that they saw.
     """
-    is_ruled_out = [
-        not all(_fits(guess, *earlier) for earlier in results[:index])
-        for index, (guess, _) in enumerate(results)
-    ]
-    return sum(is_ruled_out) == _CONTRADICTIONS_BEFORE_OFFER and is_ruled_out[-1]
+    ruled_out_count = 0
+    for index, (guess, _) in enumerate(results):
+        ruled_out_count += not all(_fits(guess, *earlier) for earlier in results[:index])
+        if ruled_out_count == _CONTRADICTIONS_BEFORE_OFFER:
+            return index == len(results) - 1
+    return False
 
 
 def _fits(code: Sequence[str], guess: Sequence[str], seen: Feedback) -> bool:

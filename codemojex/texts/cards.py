@@ -86,11 +86,12 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
         header.append(_fingerprint(language, game))
     guesses = [render_guess_line(language, guess, game) for guess in view.guesses[-MAX_FEED_LINES:]]
     middle_lines = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
-    draft = _tip_and_draft(language, view)
+    advice = tip(language, view)
+    draft = _tip_and_draft(language, view, advice)
     # With a tip or hints, omit the blank line before the draft, or the newest result would leave a small screen.
     body = (
         rows(*middle_lines, draft)
-        if guesses and (view.hints or tip(language, view))
+        if guesses and (view.hints or advice)
         else join_paragraphs(rows(*middle_lines), draft)
     )
     return join_paragraphs(rows(*header), _rival_standings(language, view), body)
@@ -107,7 +108,7 @@ def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Ht
         rows(result, *_explanation(language, view._replace(learning=False))),
         _header(language, view, now),
         _fingerprint(language, view.game) if view.shows_menu else "",
-        _tip_and_draft(language, view),
+        _tip_and_draft(language, view, tip(language, view)),
         rows(language.say("aloud-earlier"), *history) if history else "",
         _rival_standings(language, view),
     )
@@ -171,11 +172,10 @@ def _fingerprint(language: Language, game: GameView) -> Html:
     return language.say("card-fingerprint", fingerprint=fingerprint(game.commitment))
 
 
-def _tip_and_draft(language: Language, view: CardView) -> Html:
+def _tip_and_draft(language: Language, view: CardView, advice: Html | None) -> Html:
     """Render the tutorial tip and the hints, if any, and the draft of the next guess."""
     if not view.playing:
         return Html("")
-    advice = tip(language, view)
     draft = symbols.composer_line(language, view.draft, view.pins, view.fixed_slots)
     return rows(*filter(None, (advice, _hint_line(language, view), draft)))
 
