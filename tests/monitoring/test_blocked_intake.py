@@ -7,6 +7,7 @@ import pytest
 from codemojex.bot import commit_watch, polling
 from codemojex.bot.commit_watch import BLOCKED_THRESHOLD_S, FAILURE_EXPIRY_S, CommitWatch
 from codemojex.bot.webhook import Webhook, WebhookAddress
+from codemojex.concurrency.retry import Retry
 from codemojex.monitoring.readiness import SILENCE_TIMEOUT_S, intake_readiness
 from codemojex.store.errors import StoreDown
 from tests.bot.test_webhook import UPDATE, FakeIntake
@@ -30,7 +31,7 @@ async def test_poller_reports_a_database_failure_and_recovers(monkeypatch):
         states.append(intake_readiness(poller, time.monotonic()))
 
     monkeypatch.setattr(commit_watch, "BLOCKED_THRESHOLD_S", 0)
-    monkeypatch.setattr(polling, "sleep_unless_stopped", observe)
+    monkeypatch.setattr(Retry, "pause", observe)
     await poller._commit([UPDATE])
 
     (blocked,) = states
