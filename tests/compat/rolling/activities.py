@@ -17,6 +17,7 @@ from codemojex.local.telegram import Group, Message
 from codemojex.miniapp.routes import ROUTES
 from tests.compat.rolling.cluster import BOTS
 from tests.compat.rolling.players import Crowd, Player, callback_data
+from tests.compat.rolling.releases import NEW
 
 Activity = Callable[[Crowd], Awaitable[None]]
 ACTIVITIES: list[Activity] = []
@@ -121,7 +122,12 @@ async def compare_the_daily_with_a_friend(crowd: Crowd) -> None:
     await bo.win()
     for _ in BOTS:
         await ada.say("/friends")
-    await ada.sees("a report about the friend", lambda each: "/settings friends off" in callback_data(each))
+    # The previous release writes no report. This one does when its bot adds the friend, or its worker scores the win.
+    new_slots = crowd.observer.cluster.slots_of(NEW)
+    if "worker" in new_slots or new_slots >= set(BOTS):
+        await ada.sees(
+            "a report about the friend", lambda each: "/settings friends off" in callback_data(each)
+        )
     await ada.sees("the friend's result", lambda each: re.search(rf"{bo.name}\D+2\b", each.text))
 
 
