@@ -28,6 +28,7 @@ class WorkerGroup:
 
     Attributes:
         totals: the job counts of the workers that have ended.
+        is_stopping: whether a shutdown has begun.
     """
 
     def __init__(self, queues: Sequence[Queue], make_worker: Callable[[Queue], Worker]) -> None:
@@ -36,7 +37,7 @@ class WorkerGroup:
         self._make_worker = make_worker
         self._workers: dict[str, Worker] = {}
         self._busy_queues: set[str] = set()
-        self._stopping = False
+        self.is_stopping = False
 
     async def run(self, *, until_empty: bool) -> None:
         """Process jobs until ``stop()``, or with ``until_empty`` until no queue has a job to claim."""
@@ -57,13 +58,13 @@ class WorkerGroup:
 
     def stop(self, *, grace_ms: int | None = None) -> None:
         """Start a graceful shutdown of every worker."""
-        self._stopping = True
+        self.is_stopping = True
         for worker in self._workers.values():
             worker.stop(grace_ms=grace_ms)
 
     def stop_claiming(self) -> None:
         """Let every worker finish its running jobs, however long they take, and start no others."""
-        self._stopping = True
+        self.is_stopping = True
         for worker in self._workers.values():
             worker.stop_claiming()
 
@@ -101,11 +102,11 @@ class WorkerGroup:
         await self._run_worker(queue, until_empty=True)
         while self._busy_queues:
             await asyncio.sleep(RECHECK_INTERVAL_S)
-            if self._busy_queues and not self._stopping and await _has_jobs(queue):
+            if self._busy_queues and not self.is_stopping and await _has_jobs(queue):
                 await self._run_worker(queue, until_empty=True)
 
     async def _run_worker(self, queue: Queue, *, until_empty: bool) -> None:
-        if self._stopping:
+        if self.is_stopping:
             return
         worker = self._workers[queue.name] = self._make_worker(queue)
         self._busy_queues.add(queue.name)

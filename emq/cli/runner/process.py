@@ -94,6 +94,12 @@ async def _serve(
     def stop() -> None:
         shutdown.start_deadline()
         if group is not None:
+            if group.has_running_jobs and not group.is_stopping:
+                log.info(
+                    "stopping; jobs that still run in %g s are interrupted",
+                    options.grace_ms / 1_000,
+                    extra={"event_key": "emq.work.stopping"},
+                )
             group.stop()
         if not has_started and not startup.cancelling():
             startup.cancel()

@@ -155,6 +155,17 @@ async def test_a_signal_lets_a_running_job_finish(work: Work, jobs: emq.Jobs) ->
 
 
 @pytest.mark.slow
+async def test_a_shutdown_says_how_long_it_waits_for_running_jobs(work: Work, jobs: emq.Jobs) -> None:
+    await jobs.enqueue_many(pairs(1))
+    running = await work.start("letters:wait_for_file", "--grace", "0.5")
+    assert await running.line() == "begun"
+
+    _, _, log = await running.ended(signal.SIGTERM)
+
+    assert log.count("jobs that still run in 0.5 s are interrupted") == 1
+
+
+@pytest.mark.slow
 async def test_a_job_that_outlasts_the_grace_period_is_released(work: Work, jobs: emq.Jobs) -> None:
     await jobs.enqueue_many(pairs(1))
     running = await work.start("letters:hang", "--grace", "0", "--attempts", "1", "--rerun-interrupted")
