@@ -47,6 +47,7 @@ WHERE earned > 0
       SELECT 1 FROM points WHERE scope = 0 AND period = :day AND player_id = best.player_id AND unsettled_points > 0
   )
 """
+_SELECT_OMITTED_FINISHER = f"SELECT 1 {_OMITTED_FINISHERS} LIMIT 1"
 _ADD_UNSETTLED_POINTS = """
 INSERT INTO points (scope, period, player_id, points, wins, games, unsettled_points)
 SELECT 0, CAST(:period AS VARCHAR), player_id, 0, 0, 0, {}
@@ -95,27 +96,27 @@ _RESTORE_GUESS = "UPDATE guesses SET dropped_at = NULL WHERE id = :id"
 
 def upgrade() -> None:
     if _needs_points_repair():
-        _lock("games, points")
+        _lock(sa.text("LOCK TABLE games, points IN EXCLUSIVE MODE"))
         _repair_points(ZoneInfo(context.config.attributes["tz"]))
     if dropped := _dropped_notices():
-        _lock("notices")
+        _lock(sa.text("LOCK TABLE notices IN EXCLUSIVE MODE"))
         for id, guess_id in dropped:
-            if _run(_MARK_SKIPPED, id=id).rowcount and guess_id is not None:
-                _run(_RESTORE_GUESS, id=guess_id)
+            if _run(sa.text(_MARK_SKIPPED), id=id).rowcount and guess_id is not None:
+                _run(sa.text(_RESTORE_GUESS), id=guess_id)
 
 
 def downgrade() -> None:
     """Keep the repairs, which are correct for every release."""
 
 
-def _run(statement: str, **values: object) -> sa.CursorResult[*tuple[Any, ...]]:
-    return op.get_bind().execute(sa.text(statement), values)
+def _run(statement: sa.TextClause, **values: object) -> sa.CursorResult[*tuple[Any, ...]]:
+    return op.get_bind().execute(statement, values)
 
 
-def _lock(tables: str) -> None:
+def _lock(statement: sa.TextClause) -> None:
     """Make a running version 0.3.0, which does the same repairs, wait. On SQLite, the write lock already does."""
     if op.get_bind().dialect.name == "postgresql":
-        op.execute(f"LOCK TABLE {tables} IN EXCLUSIVE MODE")
+        _run(statement)
 
 
 def _periods_of(day: str) -> tuple[str, ...]:
@@ -125,30 +126,30 @@ def _periods_of(day: str) -> tuple[str, ...]:
 
 def _unsettled_days() -> set[str]:
     """Return the days whose daily is open, or is still recording its results."""
-    return {*_run(_SELECT_OPEN_DAILIES).scalars(), *_run(_SELECT_ENDING_DAYS).scalars()}
+    return {*_run(sa.text(_SELECT_OPEN_DAILIES)).scalars(), *_run(sa.text(_SELECT_ENDING_DAYS)).scalars()}
 
 
 def _needs_points_repair() -> bool:
-    periods = set(_run(_SELECT_UNSETTLED_PERIODS).scalars())
+    periods = set(_run(sa.text(_SELECT_UNSETTLED_PERIODS)).scalars())
     return bool(periods.difference(*map(_periods_of, periods & _unsettled_days()))) or any(
-        _run(f"SELECT 1 {_OMITTED_FINISHERS} LIMIT 1", day=day, game=game_id).first()
-        for day, game_id in _run(_SELECT_OPEN_DAILIES).all()
-        if _run(_COUNT_UNCREDITED, day=day).scalar()
+        _run(sa.text(_SELECT_OMITTED_FINISHER), day=day, game=game_id).first()
+        for day, game_id in _run(sa.text(_SELECT_OPEN_DAILIES)).all()
+        if _run(sa.text(_COUNT_UNCREDITED), day=day).scalar()
     )
 
 
 def _repair_points(zone: ZoneInfo) -> None:
     """Version 0.2.0 neither adds `unsettled_points` when a player finishes a daily, nor removes them at settlement."""
     unsettled_days = _unsettled_days()
-    for period in sorted(set(_run(_SELECT_UNSETTLED_PERIODS).scalars()) - unsettled_days):
+    for period in sorted(set(_run(sa.text(_SELECT_UNSETTLED_PERIODS)).scalars()) - unsettled_days):
         _move_results_to_their_day(period, zone)
-        _run(_CLEAR_PERIOD, period=period)
-    for day, game_id in _run(_SELECT_OPEN_DAILIES).all():
-        _run(_ADD_OMITTED_FINISHERS, period=day, day=day, game=game_id)
+        _run(sa.text(_CLEAR_PERIOD), period=period)
+    for day, game_id in _run(sa.text(_SELECT_OPEN_DAILIES)).all():
+        _run(sa.text(_ADD_OMITTED_FINISHERS), period=day, day=day, game=game_id)
     # The weeks, months and all-time rows were cleared above. Rebuild them from the days.
     for day in unsettled_days:
         for period in _periods_of(day)[1:]:
-            _run(_ADD_DAY_TO_PERIOD, period=period, day=day)
+            _run(sa.text(_ADD_DAY_TO_PERIOD), period=period, day=day)
 
 
 def _move_results_to_their_day(day: str, zone: ZoneInfo) -> None:
@@ -158,8 +159,8 @@ def _move_results_to_their_day(day: str, zone: ZoneInfo) -> None:
         settled_day = closed_at.replace(tzinfo=closed_at.tzinfo or UTC).astimezone(zone).date().isoformat()
         for wrong, right in zip(_periods_of(settled_day), _periods_of(day), strict=True):
             if wrong != right:
-                _run(_ADD_RESULTS, game=game_id, day=day, period=wrong, sign=-1)
-                _run(_ADD_RESULTS, game=game_id, day=day, period=right, sign=1)
+                _run(sa.text(_ADD_RESULTS), game=game_id, day=day, period=wrong, sign=-1)
+                _run(sa.text(_ADD_RESULTS), game=game_id, day=day, period=right, sign=1)
 
 
 def _dropped_notices() -> list[sa.Row[*tuple[Any, ...]]]:
