@@ -51,7 +51,7 @@ def all_rows(tx):
 @contextlib.asynccontextmanager
 async def nothing_changes(game):
     """Check that the block changes no row and sends nothing to any chat."""
-    await game.rest()
+    await game.sweep()  # otherwise its timer could report a new friend during the block
     rows, events = await game.app.store.read(all_rows), len(game.transcript.lines)
     yield
     assert await game.app.store.read(all_rows) == rows
