@@ -8,7 +8,7 @@ import pytest
 
 from ..durations import Duration
 
-pytest_plugins = ["emq.testing"]
+pytest_plugins: list[str] = ["emq.testing"]
 
 
 @pytest.fixture

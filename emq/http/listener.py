@@ -75,7 +75,7 @@ class Listener:
         render: Callable[[Refusal], bytes],
     ) -> None:
         self.address: tuple[str, int] = sockets[0].getsockname()[:2]
-        self.connections = Connections(budget, render)
+        self.connections: Connections = Connections(budget, render)
         self._sockets = sockets
         self._parser = parser
         self._loop = asyncio.get_running_loop()

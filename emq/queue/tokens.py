@@ -57,6 +57,7 @@ def split_held_jobs(
 
 
 def id_token_pairs(held_jobs: Iterable[tuple[str, int] | Held]) -> list[tuple[str, int]]:
+    """Return the job id and the fencing token of each claim or pair."""
     return [item if type(item) is tuple else _id_token_pair(item) for item in held_jobs]
 
 
@@ -70,10 +71,12 @@ def _id_token_pair(job: Any) -> tuple[str, int]:
 
 
 def format_tokens(pairs: Sequence[tuple[str, int]]) -> list[str]:
+    """Return the token of each pair as a script argument."""
     return [f"{token}" if type(token) is int else format_token(token) for _, token in pairs]
 
 
 def format_token(token: int) -> str:
+    """Return a token as a script argument. Raise ``MalformedArgument`` unless it is an integer."""
     if type(token) is not int:
         raise MalformedArgument(
             f"a fencing token must be the integer that the claim returned, not {short_repr(token)}"

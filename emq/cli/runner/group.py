@@ -37,7 +37,7 @@ class WorkerGroup:
         self._make_worker = make_worker
         self._workers: dict[str, Worker] = {}
         self._busy_queues: set[str] = set()
-        self.is_stopping = False
+        self.is_stopping: bool = False
 
     async def run(self, *, until_empty: bool) -> None:
         """Process jobs until ``stop()``, or with ``until_empty`` until no queue has a job to claim."""
