@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 import subprocess
 import sys
@@ -13,20 +12,18 @@ from tests.install import server
 from tests.install.machine import ROOT
 from tests.requirements import missing
 
-_ONLY_WITH_FAULTS = pytest.mark.skipif(not os.environ.get("FAULTS"), reason="set FAULTS=1 to run it")
-
 
 @pytest.fixture
 def can_create_a_server():
     lacking = [program for program in server.PROGRAMS if shutil.which(program) is None]
-    if not missing and subprocess.run([*server.UNSHARE, "true"], check=False).returncode:
+    if not lacking and subprocess.run([*server.UNSHARE, "true"], check=False).returncode:
         lacking.append("the right to create namespaces")
     if lacking:
         missing(", ".join(lacking))
 
 
 @pytest.mark.usefixtures("can_create_a_server")
-@pytest.mark.parametrize("user", [server.USER, pytest.param("root", marks=_ONLY_WITH_FAULTS)])
+@pytest.mark.parametrize("user", [server.USER, "root"])
 def test_a_game_started_before_deploying_is_won_in_the_mini_app_over_https(game_wheel, user):
     done = subprocess.run(
         [*server.UNSHARE, sys.executable, "-m", "tests.install.first_deployment", user, game_wheel],
