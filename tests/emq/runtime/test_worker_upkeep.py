@@ -100,7 +100,7 @@ async def _worker_restores_repeats_of_another_process(
 async def _only_lost_repeats_are_restored(jobs: emq.Queue, server: ServerProcess) -> None:
     repeats, copies = jobs.repeats, [RepeatCopies(jobs.conn, jobs.name) for _ in range(2)]
 
-    async def sync() -> list[emq.Repeat]:
+    async def sync():
         for copy in copies:
             await copy.sync()
         return sorted(await repeats.browse(), key=lambda repeat: repeat.name)
