@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import ssl
 from collections.abc import AsyncIterator
 
@@ -63,10 +64,11 @@ class Proxy:
             if self.fault == "adds a policy":
                 headers.add("Content-Security-Policy", "frame-ancestors 'none'")
             response = web.StreamResponse(status=upstream.status, headers=headers)
-            await response.prepare(request)
-            if self.fault == "buffers" and "events" in request.path:
-                await asyncio.Event().wait()
-            await response.write(await upstream.content.readany())
+            with contextlib.suppress(ConnectionResetError):  # the check may have timed out already
+                await response.prepare(request)
+                if self.fault == "buffers" and "events" in request.path:
+                    await asyncio.Event().wait()
+                await response.write(await upstream.content.readany())
             return response
 
 
