@@ -29,6 +29,15 @@ async def direct_jobs(valkey_url: str, queue: str) -> AsyncIterator[emq.Jobs]:
         yield emq.Jobs(conn, queue)
 
 
+@pytest.fixture
+def no_late_release(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let claimed jobs wait to start, for a test that counts claims, releases or tokens.
+
+    Otherwise a pause of 200 ms on a busy machine makes the worker release them and claim them again.
+    """
+    monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
+
+
 async def until(condition: Callable[[], bool], within_s: float = 60.0) -> None:
     """Wait until ``condition()`` holds. The default timeout allows for a busy machine."""
     deadline = time.monotonic() + within_s

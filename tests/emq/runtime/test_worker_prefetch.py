@@ -29,6 +29,7 @@ class PausingHandler:
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("no_late_release")
 async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     await enqueued(jobs, 20)
     peak = ended = 0
@@ -62,11 +63,10 @@ async def test_fast_handlers_get_a_bounded_number_of_prefetched_jobs(
     assert len(set(handler.given)) == len(handler.given) == 2_000
 
 
+@pytest.mark.usefixtures("no_late_release")  # the prefetched jobs must stay until their leases are extended
 async def test_prefetched_job_whose_lease_is_lost_does_not_start(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+    conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    # Keep the prefetched jobs long enough for their leases to be extended.
-    monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
     ids = await enqueued(jobs, 400)
     handler = PausingHandler(at=150)
     options = emq.WorkerOptions(concurrency=1, lease_ms=600, beat_ms=600_000)
@@ -113,11 +113,11 @@ async def test_a_stopping_worker_completes_or_releases_every_prefetched_batch(
 
 
 @pytest.mark.parametrize("in_lanes", [False, True])
+@pytest.mark.usefixtures("no_late_release")
 async def test_large_payloads_are_not_prefetched(
     jobs: emq.Queue, in_lanes: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("emq.worker.prefetch.PREFETCH_WINDOW_S", 600)
-    monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
     items = [(emq.mint("JOB"), b"x" * size) for size in [100] * 50 + [600_000] * 8]
     await (jobs.lanes.enqueue_many([(A, *item) for item in items]) if in_lanes else jobs.enqueue_many(items))
     go, large = asyncio.Event(), list[str]()

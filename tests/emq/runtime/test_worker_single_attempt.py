@@ -106,6 +106,7 @@ async def test_requeued_dead_letters_are_not_run_in_isolation(make: Maker) -> No
 
 
 @pytest.mark.parametrize("how", ["stop", "cancel"])
+@pytest.mark.usefixtures("no_late_release")
 async def test_shutdown_dead_letters_only_the_started_single_attempt_jobs_in_a_batch(
     make: Maker, how: str
 ) -> None:
@@ -221,6 +222,7 @@ async def test_every_job_runs_once_after_a_lost_reply(
 
 
 @pytest.mark.parametrize("is_wrapped", [False, True])
+@pytest.mark.usefixtures("no_late_release")
 async def test_the_mark_is_on_the_server_before_the_task_is_called(make: Maker, is_wrapped: bool) -> None:
     @emq.task(attempts=1)
     async def read_mark(job: emq.HeldJob) -> int:
@@ -253,6 +255,7 @@ async def test_a_shutdown_releases_a_job_whose_mark_is_unconfirmed(
     assert (handler.calls, await calls_of(make.jobs)) == ([], [id])
 
 
+@pytest.mark.usefixtures("no_late_release")
 async def test_prefetched_jobs_are_not_marked_and_marks_are_sent_together(
     make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -276,6 +279,7 @@ async def test_prefetched_jobs_are_not_marked_and_marks_are_sent_together(
     assert max(held) > 4
 
 
+@pytest.mark.usefixtures("no_late_release")
 async def test_a_batch_is_marked_if_any_of_its_jobs_has_a_single_attempt(make: Maker) -> None:
     await make.jobs.enqueue_many([(emq.mint("JOB"), attempts) for attempts in "5155"])
     marks: list[bytes | None] = []
