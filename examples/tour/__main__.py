@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import sqlite3
 import sys
+import time
 from collections import Counter
 from collections.abc import AsyncIterator, Callable, Sequence
 from pathlib import Path
@@ -22,6 +23,7 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import revision
 from codemojex.store.engine import Store, open_store
 from emq.embedded.server import EmbeddedServer
+from emq.scripts import script
 
 from .players import guess_once_each
 from .relay import Relay
@@ -75,9 +77,14 @@ async def score(store: Store, database: Path, relay: Relay, queue: emq.Queue) ->
     with contextlib.closing(sqlite3.connect(database)) as lock:
         lock.execute("BEGIN IMMEDIATE")
         async with running_worker(database, relay):
-            for _ in range(4):
+            old_leases = await watch_an_extension(relay)
+            first_deadline = time.monotonic() + LEASE_MS / 1_000  # at the latest
+            while time.monotonic() < first_deadline:
                 old_leases = await watch_an_extension(relay)
-        assert [token for _, token in old_leases] == [1] * PLAYERS, "the leases expired"
+            await queue.reap(PLAYERS)
+            leased = (await queue.counts()).active
+            print(f"   The first deadline has passed. After a reap, {leased} jobs are still leased.")
+        assert (leased, [token for _, token in old_leases]) == (PLAYERS, [1] * PLAYERS), "the leases expired"
 
         print(
             "4. It is killed with SIGKILL. Another worker reaps the expired leases, and claims with new tokens."
@@ -132,6 +139,8 @@ async def main(folder: Path) -> None:
         stack.push_async_callback(server.stop)
         relay = await stack.enter_async_context(Relay.to(server.url))
         conn = await stack.enter_async_context(emq.connect(relay.url))
+        # Otherwise the first extension fails with NOSCRIPT and is sent again, and the relay reports both calls.
+        await conn.command("SCRIPT", "LOAD", script("extend_locks").text)
         async with asyncio.timeout(120):
             await admit_and_enqueue(store, PrintingLanes(conn, QUEUE), relay)
             await score(store, database, relay, conn.queue(QUEUE))

@@ -16,5 +16,12 @@ def test_the_tour_ends_with_every_guess_scored_once():
     )
 
     assert done.returncode == 0, done.stdout + done.stderr
-    for outcome in ("Uncertain", "90 duplicate", "fencing token 2", "100 refused", "100 guesses are scored"):
+    for outcome in (
+        "Uncertain",
+        "90 duplicate",
+        "100 jobs are still leased",
+        "fencing token 2",
+        "100 refused",
+        "100 guesses are scored",
+    ):
         assert outcome in done.stdout
