@@ -134,7 +134,8 @@ class Leases(QueueCore):
     async def reap(self, limit: int = 100) -> int:
         """Requeue up to ``limit`` jobs whose leases have expired, and return the number requeued.
 
-        Each expiry is counted in the job's ``lapses`` field. A job's token stays valid until its next claim.
+        Each expiry is counted in the job's ``lapses`` field. The lease can no longer be extended, but its token can
+        still settle the job until the next claim.
 
         Raises:
             MalformedArgument: ``limit`` is invalid; nothing was sent.
