@@ -251,7 +251,8 @@ class History(Stage):
         solo = await self.new(self.ada, "normal classic")
         await self.ada.composes(miss(solo))
         await self.ada.says("/hint", f"/pin 1 {solo.secret[0]}")
-        await self.ada.presses(solo.secret[1])  # a draft
+        for symbol in solo.secret[1:3]:  # a draft; the hint may have placed one of the two
+            await self.ada.presses(symbol)
 
         await self.eli.says("/daily")
         await self.guess(self.eli, miss(await self.daily()))

@@ -16,6 +16,7 @@ import redis.asyncio
 
 import emq
 from codemojex.local.telegram import Fault
+from codemojex.play.lifecycle import friend_reports
 from codemojex.testing.participants import Participant
 from codemojex.upkeep import privacy_requests
 
@@ -62,6 +63,7 @@ class InFlight(Stage):
 
             for name in (QUEUE, f"{QUEUE}.coach"):
                 await conn.queue(name).admin.pause()
+            mock.patch.object(friend_reports, "any_due", return_value=False).start()
             await lev.says(f"/friends accept {self.friend_token}")  # no sweep reports this
             await gil.says("/coach")
             await guesser.guesses(miss(guesser.chat.played))
