@@ -1,7 +1,7 @@
 """A stand-in for systemctl, for the private server of `server.py`. It needs only the standard library.
 
 It starts a unit's commands as the unit's user, and imitates the directives that decide which files they can see:
-ProtectSystem=strict, ProtectHome=tmpfs, PrivateTmp=, BindPaths=, BindReadOnlyPaths= and PrivateUsers=.
+ProtectSystem=strict, TemporaryFileSystem=, PrivateTmp=, BindPaths=, BindReadOnlyPaths= and PrivateUsers=.
 It applies no system call filter, and never restarts a service.
 """
 
@@ -131,7 +131,7 @@ class Service:
                 stdout=log,
                 stderr=log,
                 start_new_session=True,
-                preexec_fn=self._enter_sandbox if self.values["ProtectHome"] else partial(os.chdir, "/"),
+                preexec_fn=self._enter_sandbox if self.values["BindPaths"] else partial(os.chdir, "/"),
             )
 
     def _enter_sandbox(self) -> None:
@@ -144,8 +144,10 @@ class Service:
             for path in (word.removeprefix("-") for word in shlex.split(value))
             if os.path.exists(path)
         )
-        for folder in ("/home", "/root", "/tmp"):
-            _mount("tmpfs", folder, "tmpfs", 0, "mode=1777" if folder == "/tmp" else "mode=755")
+        hidden = [word.removesuffix(":ro") for word in self.values["TemporaryFileSystem"][0].split()]
+        for folder in filter(os.path.isdir, hidden):
+            _mount("tmpfs", folder, "tmpfs", 0, "mode=755")
+        _mount("tmpfs", "/tmp", "tmpfs", 0, "mode=1777")
         for path, descriptor, flags in binds:
             source = f"/proc/self/fd/{descriptor}"
             path.parent.mkdir(parents=True, exist_ok=True)

@@ -1,7 +1,8 @@
-"""Run the scenario: ``python -m tests.systemd [ada|root]``, where the argument is the operator's account."""
+"""Run the scenario: ``python -m tests.systemd [ada|root] [--debian 13|12]``."""
 
 from __future__ import annotations
 
+import argparse
 import asyncio
 import os
 import shutil
@@ -9,13 +10,13 @@ import sys
 import time
 
 from codemojex.local.telegram import LocalTelegram
-from tests.systemd import image
 from tests.systemd.guest import UNSHARE, Guest
+from tests.systemd.image import IMAGES, Image
 from tests.systemd.scenario import Scenario
 
 
-async def run(user: str) -> None:
-    guest = Guest()
+async def run(image: Image, user: str) -> None:
+    guest = Guest(image)
     async with LocalTelegram() as telegram:
         scenario = Scenario(guest, telegram, user)
         try:
@@ -34,8 +35,13 @@ async def run(user: str) -> None:
 
 
 def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("user", nargs="?", choices=("ada", "root"), default="ada", help="the operator")
+    parser.add_argument("--debian", choices=IMAGES, default=max(IMAGES))
+    options = parser.parse_args()
+    image = IMAGES[options.debian]
     if os.getpid() == 1:
-        asyncio.run(run(sys.argv[1] if sys.argv[1:] else "ada"))
+        asyncio.run(run(image, options.user))
         return
     if os.geteuid() or not all(map(shutil.which, ("debootstrap", "systemd-nspawn", "ip"))):
         sys.exit("This needs root, and Debian's packages debootstrap, systemd-container and iproute2.")

@@ -13,7 +13,7 @@ import subprocess
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
-from tests.systemd import image
+from tests.systemd.image import Image
 
 UNSHARE = ("unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "--kill-child")
 
@@ -38,15 +38,16 @@ class Guest:
         root: its root folder.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, image: Image) -> None:
         assert os.getpid() == 1, "these mounts must never reach the real machine"
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"], check=True)
         self.root = Path("/run/guest")
         self.root.mkdir()
         subprocess.run(
-            ["tar", "--extract", "--numeric-owner", "-f", image.SYSTEM, "-C", self.root], check=True
+            ["tar", "--extract", "--numeric-owner", "-f", image.system, "-C", self.root], check=True
         )
+        self._image = image
         self._container: subprocess.Popen[bytes] | None = None
 
     def write(self, path: str, text: str) -> None:
@@ -58,7 +59,7 @@ class Guest:
     async def boot(self, *options: str) -> None:
         """Start the guest with these options of systemd-nspawn, and wait until it can be used."""
         self._container = subprocess.Popen(
-            [*_NSPAWN, f"--directory={self.root}", f"--bind-ro={image.WHEELS}:/srv/wheels", *options],
+            [*_NSPAWN, f"--directory={self.root}", f"--bind-ro={self._image.wheels}:/srv/wheels", *options],
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
         )

@@ -4,40 +4,61 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from dataclasses import dataclass
 from pathlib import Path
 
 from tests.compat.frozen import PREVIOUS_COMMIT
 
 ROOT = Path(__file__).parents[2]
 CACHE = ROOT / "build/systemd"
-# An archive, because tools that scan the checkout would follow the system's absolute links to the host's files.
-SYSTEM = CACHE / "debian.tar"
-WHEELS = CACHE / "wheels"
 
-_SUITE, _PYTHON_VERSION = "bookworm", "3.11"
 _SERVER_PACKAGES = ("systemd", "systemd-sysv", "dbus", "libpam-systemd", "sudo", "ca-certificates")
-_README_PACKAGES = ("git", "make", "python3-venv", "caddy")
+_MANUAL_PACKAGES = ("git", "make", "python3-venv", "caddy", "rsync")
+_EXTRA_PINS = ("pip>=25", "sentry-sdk", "urllib3")
 
 
-def prepare() -> None:
-    """Fill the cache. DEBIAN_MIRROR selects another mirror than debootstrap's."""
-    if not SYSTEM.exists():
+@dataclass(frozen=True)
+class Image:
+    """A release of Debian, and the version of its Python."""
+
+    suite: str
+    python_version: str
+
+    @property
+    def system(self) -> Path:
+        """An archive, because tools that scan the checkout would follow the system's links to the host's files."""
+        return CACHE / f"{self.suite}.tar"
+
+    @property
+    def wheels(self) -> Path:
+        return CACHE / f"{self.suite}-wheels"
+
+    def prepare(self) -> None:
+        """Fill the cache. DEBIAN_MIRROR selects another mirror than debootstrap's."""
+        if not self.system.exists():
+            self._download_system()
+        previous_pins = subprocess.check_output(
+            ["git", "show", f"{PREVIOUS_COMMIT}:requirements.txt"], cwd=ROOT
+        )
+        download = [sys.executable, "-m", "pip", "download", "--quiet", "--no-deps", "-d", self.wheels]
+        download += ["--only-binary=:all:", f"--python-version={self.python_version}"]
+        for pins in {previous_pins, (ROOT / "requirements.txt").read_bytes()}:
+            subprocess.run([*download, "-r", "/dev/stdin", *_EXTRA_PINS], input=pins, check=True)
+
+    def _download_system(self) -> None:
         print("Downloading Debian (first run only) ...", flush=True)
         CACHE.mkdir(parents=True, exist_ok=True)
-        packages = ",".join(_SERVER_PACKAGES + _README_PACKAGES)
+        packages = ",".join(_SERVER_PACKAGES + _MANUAL_PACKAGES)
         # With its own mounts and processes, nothing that a package starts can outlive the command.
         script = f"""
             mount -t tmpfs -o mode=755 tmpfs /mnt
-            debootstrap --variant=minbase --include={packages} {_SUITE} /mnt/debian $DEBIAN_MIRROR > /dev/null
+            debootstrap --variant=minbase --include={packages} {self.suite} /mnt/debian $DEBIAN_MIRROR > /dev/null
             tar --create --one-file-system --file="$0.partial" --directory=/mnt/debian .
             mv "$0.partial" "$0"
         """
-        subprocess.run(["unshare", "--mount", "--pid", "--fork", "sh", "-ec", script, SYSTEM], check=True)
-    previous_pins = subprocess.check_output(["git", "show", f"{PREVIOUS_COMMIT}:requirements.txt"], cwd=ROOT)
-    options = ["--quiet", "--no-deps", "--only-binary=:all:", f"--python-version={_PYTHON_VERSION}"]
-    for pins in {previous_pins, (ROOT / "requirements.txt").read_bytes()}:
         subprocess.run(
-            [sys.executable, "-m", "pip", "download", *options, "-d", WHEELS, "-r", "/dev/stdin", "pip>=25"],
-            input=pins,
-            check=True,
+            ["unshare", "--mount", "--pid", "--fork", "sh", "-ec", script, self.system], check=True
         )
+
+
+IMAGES = {"13": Image("trixie", "3.13"), "12": Image("bookworm", "3.11")}

@@ -24,7 +24,7 @@ from codemojex.store.urls import database_url
 SYSTEM_ACCOUNT = "codemojex"
 """The account that runs the service if the operator is root."""
 
-# ProtectHome= and PrivateTmp= replace these folders with empty ones.
+# TemporaryFileSystem= and PrivateTmp= replace these folders with empty ones.
 _HIDDEN_FOLDERS = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")  # noqa: S108
 _POSTGRES_CLIENT_FILES = (".pgpass", ".pg_service.conf", ".postgresql")
 _DATA_FOLDER_ENTRIES = ("codemojex.sqlite3", "queue/owner.lock", "owner")

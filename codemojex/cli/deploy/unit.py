@@ -58,7 +58,8 @@ def render_unit(bot_id: int, settings_file: Path, sandbox: Sandbox) -> str:
     lines += [
         f"ExecStart={_command_line(command)}",
         "# Home folders appear empty, except for these paths. If one is missing, the program starts and reports it.",
-        "ProtectHome=tmpfs",
+        # ProtectHome=tmpfs would give /root the mode 0700, which keeps the service's account out.
+        "TemporaryFileSystem=/root:ro /home:ro /run/user:ro",
         *(f"BindReadOnlyPaths={_quote(f'-{path}')}" for path in sandbox.readable),
         *(f"BindPaths={_quote(f'-{path}')}" for path in sandbox.writable),
         "# Otherwise the account's other processes would offer a way out of the sandbox, through /proc.",

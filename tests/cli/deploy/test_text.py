@@ -83,6 +83,8 @@ def test_systemd_reads_back_unusual_paths(tmp_path):
     assert f"WorkingDirectory: {folder}\n" in dump
     assert f"BindReadOnlyPaths: -{folder}/.env:{folder}/.env:rbind\n" in dump
     assert f"BindPaths: -{folder}/data:{folder}/data:rbind\n" in dump
+    assert "TemporaryFileSystem: /root:ro\n" in dump
+    assert "ProtectHome: no\n" in dump
 
 
 def test_a_path_cannot_add_lines_to_the_unit():
