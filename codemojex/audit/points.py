@@ -71,8 +71,8 @@ def points_checks() -> Iterator[Check]:
     )
     yield Check(
         "points_missing",
-        "Every counted result is in its player's totals and on its group's points leaderboard.",
-        _players_where(finishes, finishes.c.counted, lacks_totals | lacks_group_row).select_from(_RESULTS),
+        "Every result is in its player's totals and on its group's points leaderboard.",
+        _players_where(finishes, lacks_totals | lacks_group_row).select_from(_RESULTS),
     )
     signed_points = case((points.c.period == ALL_TIME, CURRENT_POINTS), else_=-CURRENT_POINTS)
     yield Check(
@@ -134,7 +134,7 @@ def _differs_from_results(
     return (
         select(or_(*(_is_unexplained(table.c[name] - value) for name, value in expected.items())))
         .select_from(_RESULTS)
-        .where(finishes.c.player_id == table.c.player_id, finishes.c.counted, *conditions)
+        .where(finishes.c.player_id == table.c.player_id, *conditions)
         .correlate(table)
         .scalar_subquery()
     )

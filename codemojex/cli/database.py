@@ -44,14 +44,17 @@ def db_downgrade(
     ] = False,
     as_json: Json = False,
     to: Annotated[
-        str, typer.Option("--to", metavar="VERSION", help="The version to return to: 0.3.0, 0.2.0 or 0.1.0.")
+        str,
+        typer.Option(
+            "--to", metavar="VERSION", help="The version to return to: 0.4.0, 0.3.0, 0.2.0 or 0.1.0."
+        ),
     ] = "0.1.0",
     yes: Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")] = False,
 ) -> None:
     """Roll back the schema to an earlier version, keeping every game. Stop all processes first.
 
     In a terminal, the command lists what it will delete and asks for confirmation. It then saves a backup in
-    BACKUP_DIR, or else beside a SQLite database or in the data folder. Version 0.3.0 also runs without a downgrade.
+    BACKUP_DIR, or else beside a SQLite database or in the data folder. Versions from 0.3.0 also run without one.
     """
     from codemojex.cli import downgrade
     from codemojex.store import backups, revision

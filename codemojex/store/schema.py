@@ -428,7 +428,7 @@ finishes = Table(
     Column("cracked", Boolean, nullable=False, default=False, server_default=text("false")),
     Column("moved", Integer),  # the rating change; null: unrated
     Column("closed_at", UtcDateTime, nullable=False),
-    # Whether it has been added to `points` and `totals`. Version 0.1.0 leaves it false; see play/results/points.py.
+    # Whether it has been added to `points` and `totals`. Always true; the sweeps up to 0.4.0 would count it again.
     Column("counted", Boolean, nullable=False, default=False, server_default=text("false")),
     Index(None, "player_id", "closed_at"),
 )
@@ -739,8 +739,8 @@ Index(
     sqlite_where=HAS_UNSETTLED_POINTS,
     postgresql_where=HAS_UNSETTLED_POINTS,
 )
-UNCOUNTED = text("NOT counted")
-_define_partial_index("ix_finishes_uncounted", finishes.c.game_id, UNCOUNTED.text)
+# Always empty. Versions up to 0.4.0 require it, and their sweeps read it.
+_define_partial_index("ix_finishes_uncounted", finishes.c.game_id, "NOT counted")
 IS_ENDING = rooms.c.ending.is_not(None)
 _define_partial_index("ix_rooms_ending", rooms.c.day, "ending IS NOT NULL")
 _define_partial_index("ix_players_banned", players.c.id, "banned_at IS NOT NULL")

@@ -26,10 +26,9 @@ from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
 from codemojex.play.daily import reminders
-from codemojex.play.lifecycle import daily_ending, friend_reports, migration, schedules, settlement
+from codemojex.play.lifecycle import daily_ending, friend_reports, schedules, settlement
 from codemojex.play.lifecycle.schedules import AutoStartConfig, ScheduledStart
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
-from codemojex.play.results import points
 from codemojex.scoring.guess_lanes import GuessLanes, in_queue
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown, Work
@@ -136,8 +135,6 @@ class Sweeper:
             (self._broadcast, None),
             (reconciler.repair_notices, _INFREQUENT_STEP_INTERVAL),
             (UnregisteredPeople(store).forget_some, None),
-            (self._add_uncounted_points, None),
-            (self._move_stranded_points, _INFREQUENT_STEP_INTERVAL),
             (self._requeue, None),
             (reconciler.repair_jobs, _INFREQUENT_STEP_INTERVAL),
             (self._retention.delete_expired, None),
@@ -279,17 +276,9 @@ class Sweeper:
                 return
             self._announce(await self._store.transact(queue_batch))
 
-    async def _add_uncounted_points(self, now: datetime) -> None:
-        """Add the results that version 0.1.0 wrote during a rolling upgrade to the points and totals."""
-        if await self._store.read(points.has_uncounted_results):
-            await self._store.transact(lambda tx: points.catch_up(tx, self._intervals.tz, _BATCH_SIZE))
-
     async def _continue_endings(self, now: datetime) -> None:
         """Work on the endings of dailies for up to one sweep interval, so that the other steps still run regularly."""
         self._has_daily_work = await self._dailies.continue_endings(self._intervals.every_s)
-
-    async def _move_stranded_points(self, now: datetime) -> None:
-        await self._store.transact(migration.move_stranded_points)
 
     async def _requeue(self, now: datetime) -> None:
         """Enqueue overdue guesses again. The queue returns `duplicate` for those that it has not lost.

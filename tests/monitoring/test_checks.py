@@ -40,25 +40,22 @@ async def run(checks: PublicChecks, *, bot_is_running: bool = True) -> dict[str,
 
 
 @pytest.mark.parametrize(
-    ("status", "body", "token", "secret", "level"),
+    ("status", "token", "secret", "level"),
     [
-        (200, "", TOKEN, "s", Level.OK),  # any process of this bot
-        (403, "", TOKEN, None, Level.OK),  # `doctor` does not know the secret
-        (415, "the content type must be JSON", None, "s", Level.OK),  # version 0.2.0
-        (403, "wrong secret", None, None, Level.OK),
-        (200, "", "8:other", "s", Level.FAILED),
-        (403, "", TOKEN, "s", Level.FAILED),
-        (403, "wrong secret", None, "s", Level.FAILED),
-        (401, "", TOKEN, "s", Level.FAILED),  # the proxy drops the header
-        *((status, "", None, "s", Level.FAILED) for status in (200, 204, 308, 401, 404, 415, 502)),
-        (403, "", None, "s", Level.NOTE),  # the proxy may admit only Telegram
+        (200, TOKEN, "s", Level.OK),  # any process of this bot
+        (403, TOKEN, None, Level.OK),  # `doctor` does not know the secret
+        (200, "8:other", "s", Level.FAILED),
+        (403, TOKEN, "s", Level.FAILED),
+        (401, TOKEN, "s", Level.FAILED),  # the proxy drops the header
+        *((status, None, "s", Level.FAILED) for status in (200, 204, 308, 401, 404, 415, 502)),
+        (403, None, "s", Level.NOTE),  # the proxy may admit only Telegram
     ],
 )
-async def test_webhook_check_judges_who_answered(tmp_path, status, body, token, secret, level):
+async def test_webhook_check_judges_who_answered(tmp_path, status, token, secret, level):
     async def answer(request: web.BaseRequest) -> web.Response:
         assert SECRET_HEADER in request.headers
         proof = {PROOF_HEADER: prove(token, request.headers[CHALLENGE_HEADER])} if token else {}
-        return web.Response(status=status, text=body, headers=proof)
+        return web.Response(status=status, headers=proof)
 
     async with RawTestServer(answer) as server:
         url = str(server.make_url("/hush"))
@@ -92,8 +89,8 @@ async def test_a_failed_connection_is_a_problem_only_on_a_machine_that_has_conne
 async def test_certificate_is_verified_against_ssl_cert_file(tmp_path, monkeypatch):
     require_program("openssl")
 
-    async def answer(_: web.BaseRequest) -> web.Response:
-        return web.Response(status=415, text="the content type must be JSON")
+    async def answer(request: web.BaseRequest) -> web.Response:
+        return web.Response(headers={PROOF_HEADER: prove(TOKEN, request.headers[CHALLENGE_HEADER])})
 
     certificate, key = make_certificate(tmp_path)  # valid for one day
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

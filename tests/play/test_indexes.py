@@ -28,7 +28,6 @@ from codemojex.play.people import players, preferences
 from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.play.privacy import forget
 from codemojex.play.privacy.export import export
-from codemojex.play.results import points
 from codemojex.play.rooms import challenges, games, members, rooms
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
@@ -184,8 +183,6 @@ async def _people(table):
         reminders.remind(tx, mint, T0, "UTC", 9)
         stats.stats(tx, ADA.id, day)
         points_board(tx, GROUP, leaderboards.Period.WEEK, day, ADA.id)
-        points.has_uncounted_results(tx)
-        points.catch_up(tx, "UTC", 9)
         stats.history(tx, ADA.id, 1)
         leaderboards.global_leaderboard(tx, leaderboards.Period.ALL, T0, "UTC", ADA.id)
         leaderboards.group_leaderboard(tx, GROUP, leaderboards.Period.MONTH, T0, "UTC", ADA.id)

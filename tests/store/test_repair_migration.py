@@ -1,4 +1,4 @@
-"""Migration 0039 repairs what version 0.2.0 left. tests/compat/data has a database that it really wrote."""
+"""Migrations 0039 and 0040 repair what versions 0.2.0 and 0.1.0 left. tests/compat/data has 0.2.0's real output."""
 
 import asyncio
 from contextlib import aclosing
@@ -16,13 +16,34 @@ from codemojex.store.clock import machine_time
 from codemojex.store.engine import open_store
 from codemojex.store.locks import lock_game
 from codemojex.upkeep import unreadable_notices
+from tests.play.histories import TZ, play_history
 from tests.play.lifecycle.test_daily_ending import advance_until_recorded, in_batches  # noqa: F401
-from tests.play.makers import ADA, BO, CY, NEAR, SECRET, T0, WRONG, composer, mint, open_table, puzzle, rows
+from tests.play.makers import (
+    ADA,
+    BO,
+    CY,
+    GROUP,
+    NEAR,
+    SECRET,
+    T0,
+    WRONG,
+    composer,
+    group,
+    mint,
+    open_table,
+    puzzle,
+    rows,
+)
 from tests.play.results.test_daily_points import DAY, DAY_OVER_S, boards, crack, execute, points_violations
 from tests.store.backups.support import connected
 from tests.system.deployment import until
 
 AS_SCORED_BY_0_2 = delete(schema.points), update(schema.tallies).values(credited=0)
+AS_SETTLED_BY_0_1 = (
+    delete(schema.points),
+    delete(schema.totals),
+    update(schema.finishes).values(counted=False),
+)
 
 
 @pytest.fixture
@@ -31,15 +52,15 @@ async def store(own_database_url):
         yield store
 
 
-def migrate(url):
-    """Run only this migration again."""
+def migrate(url, tz="UTC"):
+    """Run only these migrations again."""
     revision.downgrade(url, to="0038")
-    revision.upgrade(url)
+    revision.upgrade(url, tz)
 
 
 @pytest.fixture
 def repair(own_database_url):
-    return lambda: asyncio.to_thread(migrate, own_database_url)
+    return lambda *tz: asyncio.to_thread(migrate, own_database_url, *tz)
 
 
 @pytest.mark.parametrize("mode", [Mode.PEGS, Mode.CLASSIC])
@@ -110,6 +131,44 @@ async def test_a_finisher_whom_version_0_3_is_adding_counts_once(own_postgres_ur
         assert await boards(store) == [{ADA.id: 600}] * 4
 
 
+async def test_uncounted_results_get_the_points_that_settlement_gives(store, repair):
+    await store.transact(lambda tx: play_history(tx, 1, 20))
+    expected = await rows(store, schema.points), await rows(store, schema.totals)
+    await execute(store, *AS_SETTLED_BY_0_1)
+
+    for _ in range(2):
+        await repair(TZ)
+        assert (await rows(store, schema.points), await rows(store, schema.totals)) == expected
+
+
+async def test_an_uncounted_daily_counts_for_its_own_day(store, repair):
+    table = await puzzle(store)
+    await crack(table, ADA)
+    await table.settle(seconds=DAY_OVER_S)
+    await execute(store, *AS_SETTLED_BY_0_1)
+
+    await repair()
+
+    assert await boards(store) == [{ADA.id: 600}] * 4
+
+
+@pytest.mark.parametrize("is_counted", [True, False])
+async def test_stranded_points_are_added_to_the_supergroup(store, repair, is_counted):
+    table, supergroup = await group(store), GROUP - 1
+    await table.score(*await table.admit((SECRET, BO)))
+    await table.settle()
+    await execute(store, *(() if is_counted else AS_SETTLED_BY_0_1), delete(schema.chats))
+    moved = {"id": GROUP, "kind": "group", "title": "", "created_at": T0, "moved_to": supergroup}
+    later = {"scope": supergroup, "period": "all", "player_id": BO.id, "points": 50, "wins": 0, "games": 1}
+    await execute(store, insert(schema.chats).values(moved), insert(schema.points).values(later))
+
+    await repair()
+
+    assert await rows(store, schema.points, scope=GROUP) == []
+    moved_rows = await rows(store, schema.points, scope=supergroup)
+    assert sorted((row.points, row.games) for row in moved_rows) == [(600, 1)] * 3 + [(650, 2)]
+
+
 async def drop_as_unreadable(store, ids, hours_ago=0):
     at = machine_time() - timedelta(hours=hours_ago)
     await store.transact(lambda tx: outbox.drop(tx, ids, "unreadable", at))
@@ -159,6 +218,8 @@ _ADD_HISTORY = (
     " opened_by, opened_at, closed_at) SELECT id, id, '', '', '', '', '', '', '', 1, 'closed', id, '', '' FROM ids",
     "INSERT INTO guesses (id, game_id, player_id, chat_id, message_id, ordinal, number, symbols, admitted_at)"
     " SELECT id, id, id, id, 1, 1, 1, '', '' FROM ids",
+    "INSERT INTO finishes (game_id, player_id, rank, points, guesses, hints, won, closed_at, counted)"
+    " SELECT id, id, 1, 9, 1, 0, 0, '', 1 FROM ids",
     "INSERT INTO notices (id, chat_id, kind, data, created_at, sent_at) SELECT id, id, '', '', '', '' FROM ids",
 )
 
@@ -177,6 +238,9 @@ async def test_the_repair_costs_the_same_with_ten_times_the_history(sqlite_url, 
             await execute(store, text(f"{_NUMBERS} {statement}").bindparams(first=first, last=last))
         await execute(store, delete(schema.points).filter_by(player_id=ADA.id))
         await store.transact(lambda tx: points.add_unsettled(tx, {("2026-11-30", BO.id): 77}))
+        await execute(
+            store, update(schema.finishes).filter_by(player_id=first).values(counted=False, closed_at=T0)
+        )
         steps.clear()
         event.listen(Engine, "connect", count_steps)
         try:

@@ -209,17 +209,6 @@ async def test_a_player_keeps_their_level_when_their_last_game_was_never_played(
     assert await store.read(lambda tx: game_options.last_level_of_player(tx, ADA.id)) is Level.HARD
 
 
-async def test_a_game_is_not_deleted_before_its_points_are_counted(store):
-    for _ in range(2):
-        await _play(await open_table(store), (SECRET, ADA))
-    await _deliver_all(store)
-    await store.transact(lambda tx: tx.execute(update(schema.finishes).values(counted=False)))
-
-    await Retention(store, KEPT).delete_expired(LATER)
-
-    assert len(await rows(store, schema.games)) == 2
-
-
 async def _old_data(store):
     """Store two games, a failed update and a held update."""
     for _ in range(2):

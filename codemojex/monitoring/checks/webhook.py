@@ -23,13 +23,6 @@ from codemojex.net.webhook_challenge import CHALLENGE_HEADER, PROOF_HEADER, SECR
 from codemojex.store import monitor_state
 from codemojex.store.clock import database_time
 
-# Version 0.2.0 knows no challenge. It is recognized by how it refuses a request that is not JSON.
-_REFUSALS = {
-    (HTTPStatus.UNSUPPORTED_MEDIA_TYPE, b"the content type must be JSON"),
-    (HTTPStatus.UNAUTHORIZED, b"no secret"),
-    (HTTPStatus.FORBIDDEN, b"wrong secret"),
-}
-_MAX_BODY_BYTES = 100
 # An update that was in flight when the proxy broke is recorded slightly later, and proves nothing.
 _IN_FLIGHT_PERIOD = timedelta(seconds=5)
 _MAX_UPDATE_AGE = timedelta(days=1)
@@ -46,12 +39,11 @@ async def send_challenge(http: aiohttp.ClientSession, url: str, settings: Settin
             http.post(url, data="check", headers=headers, allow_redirects=False) as response,
         ):
             status, proof = response.status, response.headers.get(PROOF_HEADER)
-            body = await response.content.read(_MAX_BODY_BYTES)
     except https.REQUEST_ERRORS as error:
         return https.explain(error, "WEBHOOK_URL")
-    if proof is None and (status, body) not in _REFUSALS:
+    if proof is None:
         return _explain_foreign_answer(status, settings)
-    if proof and settings.telegram_token and proof != prove(settings.token(), challenge):
+    if settings.telegram_token and proof != prove(settings.token(), challenge):
         return Failure("WEBHOOK_URL leads to another bot", _forwarding_fix(settings))
     if status == HTTPStatus.UNAUTHORIZED:
         return Failure("requests arrive without the secret", f"make the proxy forward {SECRET_HEADER}")

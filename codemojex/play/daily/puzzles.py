@@ -90,9 +90,6 @@ class FinishedDaily:
             "streak": self.shared.streak,
             "best_streak": self.shared.best_streak,
             "hints": self.shared.hints,
-            # Version 0.1.0 reads "number" during a rolling upgrade. The calendar is stored as "days" because that
-            # version would fail on the mark for a lost day under the key "calendar".
-            "number": len(self.shared.guesses) if self.shared.cracked else None,
             "game": self.game_id,
             "days": calendar,
             "code": self.code,

@@ -11,7 +11,7 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import Connection, Table, bindparam, delete, exists, func, select, update
+from sqlalchemy import Connection, Table, bindparam, delete, func, select, update
 
 from codemojex.play.lifecycle import settlement
 from codemojex.play.outbox import cards as cards_
@@ -120,17 +120,6 @@ def _move_settings(tx: Connection, old_id: int, new_id: int) -> bool:
     tx.execute(_upsert_settings(tx.dialect.name), values)
     tx.execute(update(chats).where(chats.c.id == old_id).values(moved_to=new_id))
     return True
-
-
-def move_stranded_points(tx: Connection) -> None:
-    """Move any points that are still stored under a migrated group's old id to its new id.
-
-    Version 0.1.0 leaves them behind when it migrates a chat.
-    """
-    conditions = chats.c.moved_to.is_not(None), exists().where(points.c.scope == chats.c.id)
-    query = select(chats.c.id, chats.c.moved_to).where(*conditions).with_for_update(skip_locked=True)
-    for old_id, new_id in tx.execute(query).all():
-        _move_scope(tx, points, old_id, new_id)
 
 
 def _move_scope(tx: Connection, table: Table, old_id: int, new_id: int) -> bool:

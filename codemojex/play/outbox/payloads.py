@@ -206,7 +206,7 @@ class DailyDone(TypedDict):
     streak: int
     best_streak: int
     hints: int
-    number: int | None
+    number: NotRequired[int | None]  # early builds of version 0.1.0 wrote this instead of the guesses
     game: int | None
     days: str
     code: str

@@ -6,9 +6,6 @@ was given up earns no points: otherwise one good guess and `/giveup`, repeated, 
 A daily is settled after midnight, but counts as soon as a player finishes it. Until settlement, its points are in the
 column `unsettled_points`. A day has one daily, so the day's row records how much to take out of the week, month and
 all-time rows again.
-
-Settlement adds its results immediately. Results that version 0.1.0 wrote after these tables were created have
-`finishes.counted` false until the sweep calls `catch_up`.
 """
 
 from __future__ import annotations
@@ -28,14 +25,13 @@ from sqlalchemy import (
     or_,
     select,
     true,
-    update,
 )
 
 from codemojex.game.calendar import local_day
-from codemojex.play.results.periods import GLOBAL_SCOPE, GROUP_ROOM_KINDS, periods_of, week_of
+from codemojex.play.results.periods import GLOBAL_SCOPE, periods_of, week_of
 from codemojex.play.rooms.games import EndReason
-from codemojex.store.schema import UNCOUNTED, finishes, games, points, rooms, totals
-from codemojex.store.statements import in_list, pair_in_list, rows_from_json, upsert
+from codemojex.store.schema import points, totals
+from codemojex.store.statements import in_list, rows_from_json, upsert
 
 
 class Result(NamedTuple):
@@ -149,20 +145,6 @@ def _lock_unsettled_points(tx: Connection, results: Collection[Result]) -> dict[
     return {(day, player_id): unsettled_points or 0 for day, player_id, unsettled_points in rows}
 
 
-def has_uncounted_results(tx: Connection) -> bool:
-    """Return whether `catch_up` has results to count."""
-    return tx.execute(_SELECT_ANY_UNCOUNTED).first() is not None
-
-
-def catch_up(tx: Connection, tz: str, limit: int) -> int:
-    """Count up to ``limit`` uncounted results and return how many. Safe to run from several processes at once."""
-    rows = tx.execute(_SELECT_UNCOUNTED_RESULTS, {"limit": limit}).all()
-    tx.execute(_MARK_COUNTED, {"keys": [(row.game_id, row.player_id) for row in rows]})
-    # Forgotten players have negative ids and appear on no leaderboard.
-    record(tx, (Result(*row[1:]) for row in rows if row.player_id > 0), tz)
-    return len(rows)
-
-
 def expire(tx: Connection, player_ids: Collection[int], before: datetime) -> None:
     """Delete these players' daily and weekly points from before ``before``, which no command shows any more."""
     day = (before - timedelta(days=1)).date().isoformat()  # one extra day allows for every time zone
@@ -193,24 +175,6 @@ def _lock_day_rows(dialect: str) -> Any:
     return select(*key.values(), lookup.with_for_update(of=points).scalar_subquery())
 
 
-_SELECT_ANY_UNCOUNTED = select(finishes.c.game_id).where(UNCOUNTED).limit(1)
-_SELECT_UNCOUNTED_RESULTS = (
-    select(
-        finishes.c.game_id, finishes.c.player_id, case((rooms.c.kind.in_(GROUP_ROOM_KINDS), rooms.c.chat_id))
-    )
-    .add_columns(finishes.c.closed_at, games.c.closed_reason, finishes.c.points)
-    .add_columns(finishes.c.guesses, finishes.c.won, finishes.c.cracked, rooms.c.day)
-    .join_from(finishes, games, games.c.id == finishes.c.game_id)
-    .join(rooms, rooms.c.id == games.c.room_id)
-    .where(UNCOUNTED)
-    .limit(bindparam("limit"))
-    .with_for_update(of=finishes, skip_locked=True)
-)
-_MARK_COUNTED = (
-    update(finishes)
-    .where(pair_in_list(finishes.c.game_id, finishes.c.player_id, "keys"))
-    .values(counted=True)
-)
 _DELETE_EXPIRED_POINTS = delete(points).where(
     in_list(points.c.player_id, "players"),
     points.c.unsettled_points == 0,  # `record` still needs the others

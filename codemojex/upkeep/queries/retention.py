@@ -49,7 +49,6 @@ from codemojex.store.predicates import (
 )
 from codemojex.store.schema import (
     IS_ENDING,
-    UNCOUNTED,
     cards,
     challenges,
     coachings,
@@ -252,7 +251,6 @@ def _can_fold() -> ColumnElement[bool]:
         games.c.closed_at < bindparam("before"),
         games.c.challenge_id.is_(None),
         ~any_row(challenges.c.id, challenges.c.game_id == games.c.id),
-        ~any_row(finishes.c.game_id, finishes.c.game_id == games.c.id, UNCOUNTED),
         is_finished,
     )
 

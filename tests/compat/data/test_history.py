@@ -223,8 +223,9 @@ async def check_exports(upgraded, game):
         [file] = [message for message in person.chat.messages if "document" in message.raw]
         old, new = changes.exported(upgraded.release, player["export"]), json.loads(game.document(file))
         assert old["guesses"]
-        # Bo's guess in flight used his rate limit after he had exported.
-        changing = {f"player.{name}" for name in ("seen_at", "pace_tokens", "pace_at", *STREAK_COLUMNS)}
+        # Bo's guess in flight used his rate limit after he had exported, and `/friends` has reset `reports_ignored`.
+        columns = ("seen_at", "pace_tokens", "pace_at", "reports_ignored", *STREAK_COLUMNS)
+        changing = {f"player.{name}" for name in columns}
         assert losses(old, new, ignore={"updates", *changing}) == {}
         for name in STREAK_COLUMNS:
             if before := old["player"][0].get(name):

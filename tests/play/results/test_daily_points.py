@@ -8,7 +8,7 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from sqlalchemy import delete, insert, text, update
+from sqlalchemy import insert, text, update
 
 from codemojex.audit import audit
 from codemojex.game.modes import Mode
@@ -109,17 +109,6 @@ async def test_a_forgotten_finisher_leaves_the_leaderboards(store):
     assert await boards(store) == [{BO.id: 600}] * 4
     await table.settle(seconds=DAY_OVER_S)
     assert await boards(store) == [{BO.id: 600}] * 4
-
-
-async def test_catching_up_counts_a_daily_for_its_own_day(store):
-    table = await puzzle(store)
-    await crack(table, ADA)
-    await table.settle(seconds=DAY_OVER_S)
-    await execute(store, delete(schema.points), update(schema.finishes).values(counted=False))
-
-    await store.transact(lambda tx: points.catch_up(tx, "UTC", 9))
-
-    assert await boards(store) == [{ADA.id: 600}] * 4
 
 
 async def test_retention_keeps_the_unsettled_points_that_settlement_must_remove(store):

@@ -1,10 +1,8 @@
-"""Points: how they accrue, how leaderboards show them, and how they survive a rolling upgrade."""
+"""Points: how they accrue, and how leaderboards show them."""
 
 from __future__ import annotations
 
-import asyncio
-
-from sqlalchemy import delete, update
+from sqlalchemy import update
 
 from codemojex.play.lifecycle import migration
 from codemojex.play.people import players
@@ -15,7 +13,6 @@ from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.leaderboards import Period
 from codemojex.play.views.points import points_board
 from codemojex.store import schema
-from tests.play.histories import TZ, play_history
 from tests.play.makers import ADA, BO, GROUP, NEAR, SECRET, T0, group, mint, open_table, rows
 
 SUPERGROUP = GROUP - 1
@@ -91,30 +88,3 @@ async def test_chat_migration_merges_points(store):
 
     assert [row.points for row in (await _board(store, SUPERGROUP)).rows] == [350, 200]
     assert await rows(store, schema.points, scope=GROUP) == []
-
-
-async def test_points_follow_a_chat_that_the_previous_release_migrated(store):
-    await _award(store, {1: 300})
-    moved = schema.chats.insert().values(id=GROUP, kind="group", title="", created_at=T0, moved_to=SUPERGROUP)
-    await store.transact(lambda tx: tx.execute(moved))
-
-    for _ in range(2):
-        await store.transact(migration.move_stranded_points)
-
-    assert [row.points for row in (await _board(store, SUPERGROUP)).rows] == [300]
-
-
-async def test_concurrent_sweeps_count_results_from_the_previous_release_exactly_once(crowd):
-    # Reset the results to the state in which 0.1.0 writes them.
-    await crowd.transact(lambda tx: play_history(tx, 1, 20))
-    expected = await rows(crowd, schema.points), await rows(crowd, schema.totals)
-    undo = delete(schema.points), delete(schema.totals), update(schema.finishes).values(counted=False)
-    await crowd.transact(lambda tx: [tx.execute(statement) for statement in undo])
-
-    async def sweep():
-        while await crowd.read(points.has_uncounted_results):
-            await crowd.transact(lambda tx: points.catch_up(tx, TZ, 3))
-
-    await asyncio.gather(sweep(), sweep(), sweep())
-
-    assert (await rows(crowd, schema.points), await rows(crowd, schema.totals)) == expected
