@@ -8,9 +8,6 @@ PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; 
 	$$p -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1 && echo $$p && break; done)
 VENV := .venv
 BIN := $(VENV)/bin
-PIP_INSTALL := -m pip install --disable-pip-version-check -q
-# Python 3.11's bundled pip takes a minute to resolve dependencies, so upgrade it. $(1) is the interpreter.
-NEW_PIP = $(1) $(PIP_INSTALL) "pip>=25" >&2 || echo "Could not upgrade pip; installation will take a minute longer." >&2
 # Quick tests are mostly CPU-bound; the others mostly wait for processes.
 CORES := $(shell getconf _NPROCESSORS_ONLN)
 
@@ -26,9 +23,10 @@ $(VENV)/made:
 	@touch $@
 
 # Installation writes to stderr, so that stdout of `make play` contains only the game.
+# Python 3.11's bundled pip takes a minute to resolve dependencies, so it is upgraded first.
 $(VENV)/runs: requirements.txt pyproject.toml $(VENV)/made
 	@echo "Installing the game's dependencies (first run only) ..." >&2
-	@$(call NEW_PIP,$(BIN)/python)
+	@$(BIN)/python -m pip install --disable-pip-version-check -q "pip>=25" >&2 || echo "Could not upgrade pip; installation will take a minute longer." >&2
 	@$(BIN)/python packaging/install.py --editable >&2
 	@touch $@
 
@@ -47,23 +45,11 @@ $(JS_TOOLS): $(JS)/package.json $(JS)/package-lock.json
 	@cd $(JS) && $(NPM) ci --loglevel=error >&2
 
 PREFIX ?= $(HOME)/.local
-# A separate environment, unaffected by this checkout and by other programs.
-INSTALLED = $(PREFIX)/lib/codemojex
-WAS_INSTALLED := $(wildcard $(INSTALLED)/bin/codemojex)
+EXTRAS :=
 
-install: ## Install or upgrade the codemojex command under PREFIX=~/.local.
+install: ## Install or upgrade the codemojex command under PREFIX=~/.local. EXTRAS=sentry adds an optional feature.
 	@$(HAVE_PYTHON)
-	@echo "Installing codemojex in $(INSTALLED); it takes a minute or two ..."
-	@$(PYTHON) -m venv $(INSTALLED)
-	@$(call NEW_PIP,$(INSTALLED)/bin/python)
-	@$(INSTALLED)/bin/python packaging/install.py --keep-old
-	@mkdir -p $(PREFIX)/bin && ln -sf $(INSTALLED)/bin/codemojex $(PREFIX)/bin/codemojex
-	@test "$$(command -v codemojex)" = $(PREFIX)/bin/codemojex || echo 'Put the command first on your PATH: export PATH="$(PREFIX)/bin:$$PATH"'
-ifeq ($(WAS_INSTALLED),)
-	@echo "Next, run this in the folder that will hold the bot's settings: codemojex init"
-else
-	@echo "A running bot still has the old code. To upgrade its service, run this in its folder: codemojex deploy"
-endif
+	@$(PYTHON) packaging/builds.py --extras "$(EXTRAS)" $(PREFIX)
 
 play: $(VENV)/runs ## Play in this terminal, without a token or servers. ARGS=--help lists the options.
 	@$(BIN)/codemojex play $(ARGS)

@@ -1,15 +1,13 @@
 """Install the game from this checkout, with pinned dependencies, into the environment that runs this script.
 
-The Makefile uses it for what package metadata cannot express: choosing the embedded queue server by C library, removing
-the standalone emq distribution, whose files the game's distribution also contains, and keeping the replaced version.
+The Makefile uses it for what package metadata cannot express: choosing the embedded queue server by C library, and
+removing the standalone emq distribution, whose files the game's distribution also contains.
 """
 
 from __future__ import annotations
 
 import argparse
-import os
 import platform
-import shutil
 import subprocess
 import sys
 import sysconfig
@@ -28,11 +26,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--editable", action="store_true", help="run the game from the checkout")
     parser.add_argument("--tests", action="store_true", help="also install requirements-dev.txt")
-    parser.add_argument("--keep-old", action="store_true", help="keep a copy of another installed version")
     options = parser.parse_args()
 
-    if options.keep_old:
-        keep_old_version()
     requirements = pins(platform.system(), *platform.libc_ver())
     if options.tests:
         dev_pins = read_pins("requirements-dev.txt")
@@ -49,42 +44,6 @@ def main() -> None:
     if any(metadata.distributions(name="emq", path=[sysconfig.get_path("purelib")])):
         pip("uninstall", "--yes", "emq")
     install("--no-deps", "--no-build-isolation", *(["--editable"] if options.editable else []), str(ROOT))
-
-
-def keep_old_version() -> None:
-    """If this environment has another version, copy it to PREFIX-VERSION, from where `deploy` can roll back to it."""
-    installed = metadata.distributions(name="codemojex", path=[sysconfig.get_path("purelib")])
-    old_version = next((each.version for each in installed), None)
-    copy = Path(f"{sys.prefix}-{old_version}")
-    if old_version in (None, checkout_version()) or copy.exists():
-        return
-    draft = Path(f"{copy}.partial")
-    shutil.rmtree(draft, ignore_errors=True)
-    shutil.copytree(sys.prefix, draft, symlinks=True, copy_function=link_or_copy)
-    old_path, new_path = os.fsencode(f"{sys.prefix}/bin/"), os.fsencode(f"{copy}/bin/")
-    for script in (draft / "bin").iterdir():
-        # A command's first lines name its interpreter, which would otherwise be the new version's.
-        if script.is_file() and not script.is_symlink() and (text := script.read_bytes()).startswith(b"#!"):
-            script.unlink()
-            script.write_bytes(text.replace(old_path, new_path))
-            script.chmod(0o755)
-    draft.rename(copy)
-    sys.stdout.write(
-        f"Kept version {old_version} in {copy}, for a rollback. Delete it once no service uses it.\n"
-    )
-
-
-def link_or_copy(source: str, target: str) -> None:
-    """Share a file between two environments. That is safe, because pip replaces files instead of changing them."""
-    try:
-        os.link(source, target)
-    except OSError:
-        shutil.copy2(source, target)
-
-
-def checkout_version() -> str:
-    """Return the version that this checkout installs."""
-    return (ROOT / "emq/__init__.py").read_text("utf-8").partition('\n__version__ = "')[2].partition('"')[0]
 
 
 def pins(system: str, libc: str, libc_version: str) -> list[str]:
