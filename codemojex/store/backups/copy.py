@@ -20,18 +20,14 @@ from codemojex.store.backups.access import (
     transaction,
     translate_driver_errors,
 )
-from codemojex.store.backups.errors import BadBackup, NotEmpty
+from codemojex.store.backups.errors import BadBackup
 from codemojex.store.backups.transfer import Progress, no_progress, transfer
 from codemojex.store.errors import SchemaBehind, SchemaMissing, StoreError
-from codemojex.store.schema import deployment
 from codemojex.store.urls import database_url, display_url
 from codemojex.store.version_table import read_revision
 
 Audit: TypeAlias = Callable[[Connection], dict[str, int]]
 """Returns the number of violations of each audit check that fails."""
-
-# These tables get rows as soon as the bot starts, so they are ignored when checking whether the target is empty.
-_BOOKKEEPING_TABLES = {tables.VERSION_TABLE, tables.HEARTBEATS_TABLE, deployment.name}
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +71,7 @@ def copy_database(
         transaction(destination, exclusive=True) as target,
     ):
         if not replace:
-            _require_empty(target)
+            tables.require_empty(target)
         tables.drop_all(target)
         rows = transfer(source, target, revision.head(), progress)
         total = sum(rows.values())
@@ -125,14 +121,3 @@ def _open_locked_source(url: URL) -> Iterator[Connection]:
                 sql.SQL("LOCK TABLE {} IN SHARE MODE").format(tables.quote_identifiers(names))
             )
         yield tx
-
-
-def _require_empty(target: Connection) -> None:
-    names, target_revision = set(tables.existing_names(target)), read_revision(target)
-    if target_revision is not None:
-        revision.require_known(target.engine.url, target_revision)
-    # If there are tables but no schema revision, the tables belong to another application.
-    if (names and target_revision is None) or any(
-        tables.count_rows(target, name) for name in names - _BOOKKEEPING_TABLES
-    ):
-        raise NotEmpty(target.engine.url)

@@ -12,7 +12,7 @@ from sqlalchemy.exc import DBAPIError
 
 from codemojex.store import deployment, revision
 from codemojex.store.backups import access, pg_archives, sqlite_files, tables
-from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup, NotEmpty
+from codemojex.store.backups.errors import BadBackup, DamagedBackup, NotABackup
 from codemojex.store.backups.transfer import transfer
 from codemojex.store.errors import SchemaAhead
 from codemojex.store.urls import database_url, display_url
@@ -40,7 +40,7 @@ def restore(url: str, file: Path, *, replace: bool = False) -> RestoreResult:
     """Replace the database's contents with a backup. A failure or crash leaves them unchanged.
 
     Args:
-        replace: overwrite a database that has tables or is damaged.
+        replace: overwrite a database that has data or is damaged.
 
     Raises:
         StoreError: the file is not an intact backup, or the database is in use, not empty or unavailable.
@@ -125,9 +125,9 @@ def _has_only_oldest_tables(tx: Connection) -> bool:
 def _transaction_with_tables_dropped(target: URL, replace: bool) -> Iterator[tuple[Connection, int | None]]:
     """Drop the game's tables in a PostgreSQL transaction. Yield the transaction and the previous player count."""
     with access.transaction(target) as tx:
-        if not replace and tables.existing_names(tx):
-            raise NotEmpty(target)
-        players = _count_existing_players(tx)
+        if not replace:
+            tables.require_empty(tx)
+        players = _count_existing_players(tx) if replace else None
         tables.drop_all(tx)
         yield tx, players
 

@@ -17,6 +17,7 @@ from sqlalchemy import Connection, NullPool, create_engine
 from codemojex.store.backups import access, checksum, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotEmpty
 from codemojex.store.backups.staging import staged_file
+from codemojex.store.schema import metadata
 
 MAGIC = b"SQLite format 3\0"
 _DAMAGE_ERRORS = ("SQLITE_CORRUPT", "SQLITE_NOTADB", "SQLITE_ERROR")
@@ -96,10 +97,10 @@ def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Replace
             sqlite3.connect(path, isolation_level=None, timeout=access.DISCONNECT_TIMEOUT_S)
         ) as target:
             if _lock_and_check(target, path):
-                if not replace and target.execute("SELECT 1 FROM sqlite_master LIMIT 1").fetchall():
+                if not replace and _has_data(target):
                     raise NotEmpty(url)
                 players = None
-                if "players" in _table_names(target):
+                if replace and "players" in _table_names(target):
                     ((players,),) = target.execute("SELECT count(*) FROM players")
                 target.execute("COMMIT")
                 _overwrite(target, backup)
@@ -107,6 +108,17 @@ def restore(backup: sqlite3.Connection, path: Path, *, replace: bool) -> Replace
         if not replace:
             raise BadBackup(f"The database at {path} is damaged; add --replace to move it aside and restore.")
         return ReplacedDatabase(damaged_files=_replace_damaged(backup, path))
+
+
+def _has_data(database: sqlite3.Connection) -> bool:
+    """Return whether a file has more than the empty tables that `codemojex init` creates."""
+    names = {
+        name for name in _table_names(database) if not name.startswith("sqlite_")
+    } - tables.BOOKKEEPING_TABLES
+    return not names.issubset(metadata.tables) or any(
+        database.execute(f"SELECT 1 FROM {name} LIMIT 1").fetchall()  # noqa: S608
+        for name in names
+    )
 
 
 def _overwrite(target: sqlite3.Connection, backup: sqlite3.Connection) -> None:

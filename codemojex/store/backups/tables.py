@@ -11,13 +11,15 @@ from sqlalchemy import Connection, MetaData, NullPool, Table, create_engine, fun
 
 from codemojex.store import revision, version_table
 from codemojex.store.backups.access import raw_connection, require_no_clients
-from codemojex.store.backups.errors import BadBackup
-from codemojex.store.schema import metadata
+from codemojex.store.backups.errors import BadBackup, NotEmpty
+from codemojex.store.schema import deployment, metadata
 from codemojex.store.urls import display_url
 
 VERSION_TABLE = version_table.TABLE_NAME
 # Heartbeats are never copied or restored, because their processes would be reported as dead.
 HEARTBEATS_TABLE = "heartbeats"
+# These tables get rows as soon as the bot starts, so they are ignored when checking whether a database is empty.
+BOOKKEEPING_TABLES = {VERSION_TABLE, HEARTBEATS_TABLE, deployment.name}
 
 
 def existing_names(tx: Connection) -> list[str]:
@@ -28,6 +30,18 @@ def existing_names(tx: Connection) -> list[str]:
 def count_rows(tx: Connection, name: str) -> int:
     """Return the number of rows in a table."""
     return tx.execute(select(func.count()).select_from(table(name))).scalar_one()
+
+
+def require_empty(tx: Connection) -> None:
+    """Raise a `StoreError` if the game's tables hold data. Those that `codemojex init` has just created hold none."""
+    names, current_revision = set(existing_names(tx)), version_table.read_revision(tx)
+    if current_revision is not None:
+        revision.require_known(tx.engine.url, current_revision)
+    # If there are tables but no schema revision, the tables belong to another application.
+    if (names and current_revision is None) or any(
+        count_rows(tx, name) for name in names - BOOKKEEPING_TABLES
+    ):
+        raise NotEmpty(tx.engine.url)
 
 
 def columns(tx: Connection) -> set[str]:

@@ -11,7 +11,7 @@ from subprocess import PIPE, Popen
 import pytest
 from sqlalchemy import make_url
 
-from codemojex.store import backups, revision, schema
+from codemojex.store import backups, deployment, revision, schema
 from codemojex.store.backups import pg_archives
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotABackup, NotEmpty
 from codemojex.store.errors import SchemaAhead, StoreError
@@ -59,6 +59,26 @@ def test_restore_returns_every_row_of_a_backup_taken_while_in_use(own_database_u
         assert revision.differences(tx) == []
     assert list(file.parent.glob("*backup*")) == [file]
     assert file.stat().st_mode & 0o777 == 0o600
+
+
+def test_the_empty_tables_that_init_creates_need_no_replace_flag(own_database_url, file):
+    file.write_bytes(released_backup(own_database_url))
+    with connected(own_database_url) as tx:
+        deployment.claim_owner(tx, 7)
+
+    restored = backups.restore(own_database_url, file)
+
+    assert (restored.players > 0, restored.replaced_players) == (True, None)
+    with pytest.raises(NotEmpty):
+        backups.restore(own_database_url, file)
+
+
+def test_another_programs_empty_table_in_a_sqlite_file_needs_the_replace_flag(sqlite_url, file):
+    file.write_bytes(released_backup(sqlite_url))
+    execute(sqlite_url, "CREATE TABLE unrelated (id INTEGER)")
+
+    with pytest.raises(NotEmpty):
+        backups.restore(sqlite_url, file)
 
 
 def test_restore_refuses_a_database_in_use(own_database_url, file, impatient):
