@@ -14,31 +14,38 @@ from codemojex.store.backups.access import sqlite_path
 from codemojex.store.revision import RELEASE_REVISIONS
 from codemojex.store.urls import database_url
 
-# What each version has no place for, compared with the next one.
-_LOSSES = {
-    "0.3.0": ("the state of the messages about friends' results", "the names stored with friend requests"),
-    "0.2.0": (
+LOSSES = {
+    "0040": (),
+    "0039": (),
+    "0038": ("the state of the messages about friends' results", "the names stored with friend requests"),
+    "0031": (
         "all friendships, friend requests and friend links",
         "the people seen in groups",
         "the spots that hints revealed",
         "the closing messages of a daily puzzle that are not yet queued",
     ),
-    "0.1.0": (
+    "0025": (
         "all points and rating changes",
         "the Mini App's notes and reviews",
         "the blind mode preference and the time zones of reminders",
         "pending rematch invitations",
     ),
 }
+"""What undoing each migration deletes. Those before 0038 are listed together, under the first of each release."""
+
+
+def losses(current_revision: str, target_revision: str) -> list[str]:
+    """Return descriptions of the data that a downgrade deletes."""
+    return [loss for each in LOSSES if target_revision < each <= current_revision for loss in LOSSES[each]]
 
 
 def confirm(database: str, current_revision: str, to: str) -> None:
     """List what a downgrade to the version ``to`` deletes, and abort the command unless the user agrees."""
-    echo(f"Downgrading {database} to version {to} keeps every game, but deletes:", err=True)
-    for version, losses in _LOSSES.items():
-        if RELEASE_REVISIONS[to] <= RELEASE_REVISIONS[version] < current_revision:
-            for loss in losses:
-                echo(f"  - {loss}", err=True)
+    deleted = losses(current_revision, RELEASE_REVISIONS[to])
+    effect = "keeps every game, but deletes:" if deleted else "deletes nothing."
+    echo(f"Downgrading {database} to version {to} {effect}", err=True)
+    for loss in deleted:
+        echo(f"  - {loss}", err=True)
     echo("A backup is saved first. To choose another version, use --to.", err=True)
     if not typer.confirm("Downgrade?", err=True):
         echo("Nothing was changed.", err=True)

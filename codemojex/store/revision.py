@@ -40,6 +40,7 @@ T = TypeVar("T")
 
 
 __all__ = [
+    "MIGRATION_ADVICE",
     "RELEASE_REVISIONS",
     "SchemaAhead",
     "SchemaBehind",
@@ -71,6 +72,7 @@ RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030", "0.3.0": "0037", "0.4.0":
 _FIRST_REVISION_WITH_POINTS = "0025"
 
 _UPGRADE_ADVICE = "Run `codemojex db upgrade`"
+MIGRATION_ADVICE = "Run `codemojex deploy` for a systemd service, or else `codemojex db upgrade`"
 _CREATE_OR_RESTORE_ADVICE = (
     f"{_UPGRADE_ADVICE} for a new installation, "
     "or `codemojex restore FILE` to recover lost data from a backup"
@@ -115,7 +117,7 @@ async def check(store: Store) -> None:
     if current_revision in _known_revisions():
         raise SchemaBehind(
             f"The database at {store.name} is at revision {current_revision}, "
-            f"but this version needs {head_revision}. {_UPGRADE_ADVICE}."
+            f"but this version needs {head_revision}. {MIGRATION_ADVICE}."
         )
     raise _ahead_error(store.url, current_revision)
 
@@ -213,7 +215,7 @@ def is_new(url: str) -> bool:
     return revision_at(url) is None
 
 
-def upgrade(url: str, tz: str = "UTC") -> str:
+def upgrade(url: str, tz: str = "UTC", *, is_backed_up: bool = False) -> str:
     """Migrate the database at ``url`` to the required revision, in one transaction.
 
     It is idempotent, and concurrent calls wait for each other. A SQLite file is copied first. The call blocks, so use
@@ -221,6 +223,7 @@ def upgrade(url: str, tz: str = "UTC") -> str:
 
     Args:
         tz: DAILY_TZ, for migrations that group games by day.
+        is_backed_up: the caller has made a backup, so a SQLite file is not copied.
 
     Returns:
         A message that says what was done.
@@ -233,7 +236,7 @@ def upgrade(url: str, tz: str = "UTC") -> str:
     """
     require_old_releases_stopped(url)
     target = database_url(url)
-    return _with_migration_lock(target, lambda connection: _upgrade(connection, target, tz))
+    return _with_migration_lock(target, lambda connection: _upgrade(connection, target, tz, is_backed_up))
 
 
 def require_old_releases_stopped(url: str) -> None:
@@ -277,7 +280,7 @@ def downgrade(url: str, *, to: str = "0024", force: bool = False) -> str:
     This deletes the data that the earlier release has no place for, so make a backup first.
 
     Args:
-        to: one of `RELEASE_REVISIONS`.
+        to: one of `RELEASE_REVISIONS`, or the revision of a build that can run beside this one.
         force: proceed even if a later upgrade could not rebuild the dropped points exactly.
 
     Raises:
@@ -348,7 +351,7 @@ def _with_migration_lock(target: URL, work: Callable[[Connection], T]) -> T:
         engine.dispose()
 
 
-def _upgrade(connection: Connection, target: URL, tz: str) -> str:
+def _upgrade(connection: Connection, target: URL, tz: str, is_backed_up: bool) -> str:
     current_revision, copy_note = read_revision(connection), ""
     if _is_newer_but_compatible(version_table.read(connection)):
         return (
@@ -357,7 +360,7 @@ def _upgrade(connection: Connection, target: URL, tz: str) -> str:
         )
     if current_revision is not None and current_revision != head():
         require_known(target, current_revision)
-        copy_note = _copy_before_change(target, current_revision)
+        copy_note = "" if is_backed_up else _copy_before_change(target, current_revision)
     created_tables = create_omitted_tables(connection, tz)
     if current_revision is None and connection.dialect.name == "sqlite":
         _make_tables(connection)

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from sqlalchemy import NullPool, create_engine, text
 
+from codemojex.cli.downgrade import LOSSES
 from codemojex.store import revision
 from tests.commands import run_codemojex
 from tests.store.backups.support import add_player
@@ -71,6 +72,12 @@ def test_a_downgrade_changes_nothing_if_its_backup_fails(own_database_url, tmp_p
 
     (tmp_path / "disk").mkdir()
     assert Path(json.loads(downgrade().stdout)["backup"]).parent == tmp_path / "disk/backups"
+
+
+def test_every_migration_says_what_its_downgrade_deletes():
+    numbers = range(int(revision.RELEASE_REVISIONS["0.3.0"]) + 1, int(revision.head()) + 1)
+
+    assert {f"{number:04}" for number in numbers} <= LOSSES.keys()
 
 
 def test_a_downgrade_that_has_nothing_to_do_makes_no_backup(sqlite_url, tmp_path):

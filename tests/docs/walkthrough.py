@@ -26,6 +26,7 @@ OTHER_PROGRAMS = {
 
 NOT_RUN = {
     r"deploy .*--domain": "needs a domain and Caddy; see tests/install",
+    r"deploy .*--rollback": "needs an upgraded service; see tests/systemd",
     r"doctor .*--live": "needs an operator's chat; see its own tests",
     r"alerts\b": "waits for a tap in the operator's chat; see its own tests",
     r"swarm\b": "is a load test; see tests/swarm",

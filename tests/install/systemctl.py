@@ -58,6 +58,7 @@ class Service:
         print(f"LoadState={'loaded' if self.file.exists() else 'not-found'}")
         print(f"UnitFileState={'enabled' if self.state_file('enabled').exists() else 'disabled'}")
         print(f"ActiveState={state}\nMainPID={self.pid}")
+        print(f"InvocationID={self.state_file('pid').read_text() if state != 'inactive' else ''}")
         print(f"ExecStart={{ argv[]={''.join(self.values['ExecStart'])} ; }}")
 
     status = show

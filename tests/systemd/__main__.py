@@ -10,17 +10,17 @@ import sys
 import time
 
 from codemojex.local.telegram import LocalTelegram
-from tests.systemd.guest import UNSHARE, Guest
+from tests.systemd.guest import UNSHARE, isolate
 from tests.systemd.image import IMAGES, Image
 from tests.systemd.scenario import Scenario
 
 
 async def run(image: Image, user: str) -> None:
-    guest = Guest(image)
+    isolate()
     async with LocalTelegram() as telegram:
-        scenario = Scenario(guest, telegram, user)
+        scenario = Scenario(image, telegram, user)
         try:
-            for step in (scenario.prepare, *scenario.steps):
+            for step in scenario.steps:
                 started_at = time.monotonic()
                 await step()
                 print(
@@ -28,10 +28,12 @@ async def run(image: Image, user: str) -> None:
                     flush=True,
                 )
         except (AssertionError, TimeoutError):
-            print(await guest.run("journalctl -u codemojex --lines=40 --no-pager", status=None))
+            print(
+                await scenario.server.guest.run("journalctl -u codemojex --lines=40 --no-pager", status=None)
+            )
             raise
         finally:
-            await guest.shut_down()
+            await scenario.server.guest.shut_down()
 
 
 def main() -> None:

@@ -31,6 +31,13 @@ _NSPAWN = (
 )
 
 
+def isolate() -> None:
+    """Prepare the namespaces of `UNSHARE` for guests, of which one can run at a time."""
+    assert os.getpid() == 1, "these mounts must never reach the real machine"
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"], check=True)
+
+
 class Guest:
     """A Debian server.
 
@@ -38,11 +45,8 @@ class Guest:
         root: its root folder.
     """
 
-    def __init__(self, image: Image) -> None:
-        assert os.getpid() == 1, "these mounts must never reach the real machine"
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"], check=True)
-        self.root = Path("/run/guest")
+    def __init__(self, image: Image, name: str) -> None:
+        self.root = Path("/run", name)
         self.root.mkdir()
         subprocess.run(
             ["tar", "--extract", "--numeric-owner", "-f", image.system, "-C", self.root], check=True

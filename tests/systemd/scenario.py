@@ -1,179 +1,272 @@
-"""What an operator does and suffers, in order. After each step, a guess is answered or one alert names the cause."""
+"""What an operator does and suffers, in order. After each step, an open game goes on or one alert names the cause."""
 
 from __future__ import annotations
 
 import itertools
 import re
-import shutil
-import sqlite3
-import subprocess
-from contextlib import closing
+from pathlib import Path
 
 import emq
 from codemojex.local.telegram import LocalTelegram
+from codemojex.store import revision
 from tests.compat.frozen import PREVIOUS_COMMIT, PREVIOUS_VERSION
-from tests.systemd.guest import Guest, until
-from tests.systemd.image import ROOT
+from tests.systemd.guest import until
+from tests.systemd.image import ROOT, Image
+from tests.systemd.server import DOMAIN, Server
 
-DOMAIN = "play.example.test"
-_DATABASE = ".local/share/codemojex/codemojex.sqlite3"
-_WITH_DISK = "--bind=/run/disk:/mnt/disk"
+_OLD_SCHEMA, _NEW_SCHEMA = revision.RELEASE_REVISIONS[PREVIOUS_VERSION], revision.head()
+_DISK = Path("/run/disk")
+_WITH_DISK = f"--bind={_DISK}:/mnt/disk"
+_DROP_IN = "/etc/systemd/system/codemojex.service.d/override.conf"
+# Version 0.4.0 cannot start as root on Debian 13 without the first two lines.
+_OLD_SERVICE_OVERRIDES = "[Service]\nProtectHome=no\nTemporaryFileSystem=/root:ro /home:ro\nWatchdogSec=0\n"
+_DEPLOY_STEPS = (
+    r"\[reload\]",
+    "Backing up",
+    "Migrating",
+    r"\[unit written\]",
+    r"\[daemon-reload\]",
+    r"\[restart\]",
+    r"\[restart\].*\[unit written\]",
+)
 
 
 class Scenario:
     """One operator's server, with the operator's chat and one player."""
 
-    def __init__(self, guest: Guest, telegram: LocalTelegram, user: str) -> None:
-        self._guest, self._telegram, self._user = guest, telegram, user
+    def __init__(self, image: Image, telegram: LocalTelegram, user: str) -> None:
+        self.server = Server(image, "first", user)
+        self._image, self._telegram = image, telegram
         self._operator, self._player = telegram.person("Operator", known=True), telegram.person("Bo")
-        self._guesses = itertools.permutations("🍎🍌🍇🍓")
+        self._guesses = itertools.permutations("🍎🍌🍇🍓🍒", 4)
         self._guess_count = self._read_alert_count = 0
+        self._open_game = self._old_build = self._new_build = ""
         self.steps = [
             self.deploy_the_previous_release,
-            self.fail_to_upgrade_and_take_the_way_back,
+            self.install_and_leave_the_old_bot_running,
+            self.fail_to_upgrade,
+            self.upgrade,
+            self.roll_back_then_back_up_and_restore,
+            self.hang_up_at_each_step,
+            self.kill_at_each_step,
             self.upgrade,
             self.reboot,
             self.boot_without_the_backup_disk,
             self.make_a_typo,
+            self.deploy_a_broken_commit_of_the_same_version,
+            self.move_to_a_new_server,
             self.undo,
         ]
 
-    async def prepare(self) -> None:
-        """Boot a server that has the README's packages, a second disk, and a clone with the working tree as `next`."""
-        guest = self._guest
-        guest.write("/etc/hosts", f"127.0.0.1 localhost guest {DOMAIN}\n")
-        guest.write("/etc/hostname", "guest\n")
-        guest.write("/etc/pip.conf", "[global]\nno-index = true\nfind-links = /srv/wheels\n")
-        guest.write("/etc/caddy/Caddyfile", "{\n\tlocal_certs\n\tskip_install_trust\n}\n\nlocalhost {\n}\n")
-        guest.write("/etc/sudoers.d/ada", "ada ALL=(ALL) NOPASSWD: ALL\n")
-        clone = guest.root / "srv/codemojex"
-        subprocess.run(["git", "clone", "--quiet", ROOT, clone], check=True)
-        changes = subprocess.check_output(
-            ["git", "ls-files", "-z", "--modified", "--others", "--exclude-standard"], cwd=ROOT
-        )
-        for name in filter(None, changes.decode().split("\0")):
-            (clone / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(ROOT / name, clone / name) if (ROOT / name).exists() else (clone / name).unlink()
-        (guest.root.parent / "disk").mkdir()
-        await guest.boot(_WITH_DISK)
-        await guest.run(
-            f"useradd --create-home --shell /bin/bash ada; chown -R {self._user}: /srv/codemojex /mnt/disk"
-        )
-        authority = "/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt"
-        await until(lambda: guest.run(f"cat {authority} 2>/dev/null", status=None), "Caddy has a certificate")
-        await guest.run(f"cp {authority} /usr/local/share/ca-certificates/; update-ca-certificates")
-        await self._run(
-            "mkdir -p ~/mybot; cd /srv/codemojex; git checkout -qb next; git add -A; "
-            "git -c user.name=Test -c user.email=test@example.org commit -qm Next --allow-empty"
-        )
-
     async def deploy_the_previous_release(self) -> None:
-        await self._install(PREVIOUS_COMMIT)
-        await self._run(
-            f"TELEGRAM_API_URL={self._telegram.url} OPERATOR_CHAT_ID={self._operator.id} BACKUP_DIR=/mnt/disk/backups "
-            f"codemojex init --token {self._telegram.token}\n"
+        _DISK.mkdir()
+        await self.server.prepare(_WITH_DISK)
+        self._old_build = await self.server.install(PREVIOUS_COMMIT)
+        self.server.guest.write(_DROP_IN, _OLD_SERVICE_OVERRIDES)
+        await self.server.run(
+            f"{self._old_build}/bin/pip install --quiet sentry-sdk\n"
+            f"OPERATOR_CHAT_ID={self._operator.id} BACKUP_DIR=/mnt/disk/backups {self._init_command}\n"
             f"codemojex deploy --yes --domain {DOMAIN}"
         )
-        await self._is_playable(PREVIOUS_VERSION)
+        await self._open_a_game()
 
-    async def fail_to_upgrade_and_take_the_way_back(self) -> None:
-        assert "codemojex deploy" in await self._install("next")
-        module = "~/.local/lib/codemojex/lib/*/site-packages/codemojex/process/bot.py"
-        await self._run(f"sed -i.good 's/^from __future__.*/&; raise RuntimeError/' {module}")
+    async def install_and_leave_the_old_bot_running(self) -> None:
+        """The bot is paused meanwhile, so that its first backup and check start their processes afterwards."""
+        server, pid = self.server, await self.server.service("MainPID")
+        await server.guest.run(f"kill -STOP {pid}")
+        await server.install("broken")
+        assert not list(_DISK.rglob("*.backup"))
+        await server.guest.run(f"kill -CONT {pid}")
 
-        output = await self._run("codemojex deploy --yes", status=1)
+        await self._game_goes_on(self._old_build, _OLD_SCHEMA)
+        await self._doctor_says("ok     backups:", "audit: no violations", program=self._old_command)
+        assert "Run `codemojex deploy`" in await server.run("codemojex doctor", status=1)
+        assert await server.service("MainPID") == pid
 
-        assert "RuntimeError" in await self._one_alert()
-        way_back = re.findall(
-            "^    (.*)", output.partition(f"return to version {PREVIOUS_VERSION}:")[2], re.MULTILINE
-        )
-        await self._run("\n".join(way_back) + " --yes")
-        await self._is_playable(PREVIOUS_VERSION)
-        await self._run(f"mv {module}.good {module}")
-        assert "resolved" in await self._one_alert()
+    async def fail_to_upgrade(self) -> None:
+        output = await self.server.run("codemojex deploy --yes", status=1)
+
+        assert ("RuntimeError" in output, "All changes were undone" in output) == (True, True), output
+        await self._game_goes_on(self._old_build, _OLD_SCHEMA)
+        await self._is_alerted("RuntimeError", "resolved")
+        await self.server.guest.run(f"rm {_DROP_IN}")
+        self._new_build = await self.server.install("next")
+
+    async def hang_up_at_each_step(self) -> None:
+        await self._interrupt_each_step("hangup")
+
+    async def kill_at_each_step(self) -> None:
+        await self._interrupt_each_step("kill")
 
     async def upgrade(self) -> None:
-        output = await self._run("codemojex deploy --yes")
-        assert re.search(r"/mnt/disk/backups/before-\S+\.backup", output), output
-        await self._is_playable(emq.__version__)
+        old_copies = self._database_copies()
+        output = await self.server.run("codemojex deploy --yes")
+
+        [copy] = self._database_copies() - old_copies
+        assert f"/mnt/disk/backups/{copy.name}" in output, output
+        await self._game_goes_on(self._new_build)
+        await self._doctor_says(f"bot: running; 1 instance, version {emq.__version__}")
+        await self.server.run(f"{self._new_build}/bin/python -c 'import sentry_sdk'")
+
+    async def roll_back_then_back_up_and_restore(self) -> None:
+        output = await self.server.run_in_terminal("codemojex deploy --rollback")
+
+        assert re.search(r"which deletes.*Continue\?", output, re.DOTALL), output
+        assert f"{self._old_command} COMMAND" in output, output
+        await self._game_goes_on(self._old_build, _OLD_SCHEMA)
+        await self.server.run(
+            f"{self._old_command} backup game.backup; sudo systemctl stop codemojex\n"
+            f"{self._old_command} restore --replace game.backup; sudo systemctl start codemojex"
+        )
+        await self._game_goes_on(self._old_build, _OLD_SCHEMA)
 
     async def reboot(self) -> None:
-        await self._guest.shut_down()
-        await self._guest.boot(_WITH_DISK)
-        await self._is_playable(emq.__version__)
+        await self.server.guest.shut_down()
+        await self.server.guest.boot(_WITH_DISK)
+        await self._game_goes_on(self._new_build)
         await self._doctor_says("ok     service: codemojex.service is running", "ok     audit: no violations")
 
+    async def boot_without_the_backup_disk(self) -> None:
+        await self.server.guest.shut_down()
+        await self.server.guest.boot()
+        await self._game_goes_on(self._new_build)
+        await self._is_alerted("/mnt/disk/backups")
+        output = await self.server.run("codemojex deploy --yes; test ! -e /mnt/disk/backups")
+        assert "has disappeared" in output
+        await self._game_goes_on(self._new_build)
+
     async def make_a_typo(self) -> None:
-        await self._run("echo DAILY_TZ=Europe/Berlinn >> .env; sudo systemctl restart --no-block codemojex")
+        server = self.server
+        await server.run("echo DAILY_TZ=Europe/Berlinn >> .env; sudo systemctl restart --no-block codemojex")
 
         async def has_restarted_three_times() -> bool:
-            return int(await self._run("systemctl show codemojex --property=NRestarts --value")) >= 3
+            return int(await server.service("NRestarts")) >= 3
 
         await until(has_restarted_three_times, "the service has restarted three times")
-        assert re.search(r"\.env, line \d+: DAILY_TZ", await self._one_alert())
-        assert "DAILY_TZ" in await self._run("sudo journalctl -u 'codemojex*' --since -15min")
-        await self._run(
-            "sed -i s/Berlinn/Berlin/ .env"
-        )  # after a relapse, the recovery is announced much later
-        await self._is_playable(emq.__version__)
+        await self._is_alerted(r"\.env, line \d+: DAILY_TZ")
+        assert "DAILY_TZ" in await server.run("sudo journalctl -u 'codemojex*' --since -15min")
+        await server.run("sed -i /Berlinn/d .env")
+        await self._game_goes_on(self._new_build)
 
-    async def boot_without_the_backup_disk(self) -> None:
-        await self._guest.shut_down()
-        await self._guest.boot()
-        await self._is_playable(emq.__version__)
-        assert "/mnt/disk/backups" in await self._one_alert()
-        assert "has disappeared" in await self._run("codemojex deploy --yes; test ! -e /mnt/disk/backups")
-        await self._is_playable(emq.__version__)
+    async def deploy_a_broken_commit_of_the_same_version(self) -> None:
+        await self.server.install("broken")
+        assert "All changes were undone" in await self.server.run("codemojex deploy --yes", status=1)
+        await self._game_goes_on(self._new_build)
+
+        await self.server.run_in_terminal("codemojex deploy", "kill", r"\[restart\]")
+        await self.server.install("broken")  # the unit's fallback must outlive another installation
+        await self.server.run("codemojex deploy --yes", status=1)
+        await self._game_goes_on(self._new_build)
+
+    async def move_to_a_new_server(self) -> None:
+        """Paste the manual's commands. rsync reaches the new server's home folder through a mount instead of SSH."""
+        manual = (
+            (ROOT / "docs/operating/backup.md").read_text("utf-8").partition("## Move to a new server")[2]
+        )
+        on_old_server, on_new_server, *_ = re.findall("```sh\n(.*?)```", manual, re.DOTALL)
+        old, new = self.server, Server(self._image, "second", self.server.user)
+        await old.guest.shut_down()
+        self.server = new
+        await new.prepare()
+        build = await new.install("next")
+        await new.run(self._init_command)  # as the installation page says
+        await new.guest.shut_down()
+
+        self.server = old
+        old.guest.write("/srv/ssh", 'cd /mnt/new-server; shift; exec "$@"\n')
+        await old.guest.boot(f"--bind={new.home}:/mnt/new-server")
+        await old.run_in_terminal(f"export RSYNC_RSH='sh /srv/ssh'\n{on_old_server}")
+        await old.guest.shut_down()
+
+        self.server = new
+        await new.guest.boot()
+        await new.run("sed -i 's|^BACKUP_DIR=.*|BACKUP_DIR=~/.local/share/codemojex/backups|' .env")
+        await new.run_in_terminal(on_new_server.replace("deploy ", f"deploy --domain {DOMAIN} "))
+        await self._game_goes_on(build)
 
     async def undo(self) -> None:
-        undo = re.search("^Undo: +(.*)", await self._run("codemojex deploy --yes"), re.MULTILINE)[1]
+        server = self.server
+        undo = re.search("^Undo: +(.*)", await server.run("codemojex deploy --yes"), re.MULTILINE)[1]
         stop, delete = undo.split(" && ")
-        await self._run(stop)
+        await server.run(stop)
         await self._doctor_says("FAILED service: codemojex.service is stopped")
-        await self._run(
+        await server.run(
             f"{delete}; sed -i /^MINIAPP_URL=/d .env\n"
             "sudo sed -i '/^# BEGIN codemojex/,/^# END codemojex/d' /etc/caddy/Caddyfile; sudo systemctl reload caddy"
         )
-        assert "restarting" not in await self._run("codemojex doctor", status=None)
-        await self._run("nohup codemojex up > up.log 2>&1 &")
-        await self._is_playable(emq.__version__)
+        assert "restarting" not in await server.run("codemojex doctor", status=None)
+        await server.run("nohup codemojex up > up.log 2>&1 &")
+        await self._guess_in_the_open_game()
 
-    async def _run(self, script: str, status: int | None = 0) -> str:
-        """Run commands as the operator, in the bot's folder."""
-        preamble = 'export PATH="$HOME/.local/bin:$PATH"; mkdir -p ~/mybot; cd ~/mybot'
-        return await self._guest.run(f"{preamble}\n{script}", self._user, status)
+    @property
+    def _init_command(self) -> str:
+        return f"TELEGRAM_API_URL={self._telegram.url} codemojex init --token {self._telegram.token}"
 
-    async def _install(self, commit: str) -> str:
-        return await self._run(f"cd /srv/codemojex; git checkout -q {commit}; make install")
+    @property
+    def _old_command(self) -> str:
+        return f"{self._old_build}/bin/python -Pm codemojex"
 
-    async def _is_playable(self, version: str) -> None:
-        """Check that a new guess is answered, by this version, and that no earlier guess was lost."""
+    async def _interrupt_each_step(self, interruption: str) -> None:
+        server = self.server
+        for step in _DEPLOY_STEPS:
+            await server.run_in_terminal("codemojex deploy", interruption, step)
+
+            build = await server.running_build()
+            print(f"  {interruption} at {step}: {Path(build).name} runs on schema {self._schema}", flush=True)
+            assert build == self._old_build or (build, self._schema) == (self._new_build, _NEW_SCHEMA)
+            await self._guess_in_the_open_game()
+            if self._schema != _OLD_SCHEMA:
+                await server.run("codemojex deploy --rollback --yes")
+            assert (await server.running_build(), self._schema) == (self._old_build, _OLD_SCHEMA)
+
+    @property
+    def _schema(self) -> str:
+        return self.server.query("SELECT latest_num FROM alembic_version")[0][0]
+
+    def _database_copies(self) -> set[Path]:
+        return {*_DISK.rglob("before-*.backup"), *self.server.home.glob(".local/share/*/codemojex.sqlite3.*")}
+
+    async def _game_goes_on(self, build: str, schema: str = _NEW_SCHEMA) -> None:
+        await self._guess_in_the_open_game()
+        assert (await self.server.running_build(), self._schema) == (build, schema)
+
+    async def _guess_in_the_open_game(self) -> None:
+        """Check that a guess in the game from before this step is answered, and that no earlier guess was lost."""
         guess = "".join(next(self._guesses))
-        for text in ("/giveup yes", "/new first", guess):
-            await self._player.send(text)
-        await self._player.wait_for(guess, timeout_s=240)
+        last_id = (await self._player.send(guess)).message_id  # an earlier message may reveal the same code
+        await self._player.wait_for(
+            lambda each: each.message_id > last_id and guess in each.text, timeout_s=240
+        )
         self._guess_count += 1
-        await self._doctor_says(f"bot: running; 1 instance, version {version}")
-        database = self._guest.root / ("root" if self._user == "root" else "home/ada") / _DATABASE
-        with closing(sqlite3.connect(f"{database.as_uri()}?mode=ro", uri=True)) as connection:
-            assert connection.execute("SELECT count(*) FROM guesses").fetchone() == (self._guess_count,)
+        games = self.server.query("SELECT game_id FROM guesses ORDER BY id")
+        assert (len(games), games[-1][0]) == (self._guess_count, self._open_game), games
+        await self._open_a_game()
 
-    async def _doctor_says(self, *lines: str) -> None:
+    async def _open_a_game(self) -> None:
+        async def new_games() -> set[str]:
+            rows = self.server.query("SELECT id FROM games WHERE closed_at IS NULL")
+            return {id for (id,) in rows} - {self._open_game}
+
+        for text in ("/giveup yes", "/new first"):
+            await self._player.send(text)
+        await until(new_games, "a new game is open")
+        [self._open_game] = await new_games()
+
+    async def _doctor_says(self, *lines: str, program: str = "codemojex") -> None:
         async def says() -> bool:
-            output = await self._run("codemojex doctor", status=None)
+            output = await self.server.run(f"{program} doctor", status=None)
             return all(line in output for line in lines)
 
         await until(says, f"doctor says {lines}")
 
-    async def _one_alert(self) -> str:
-        """Wait for a message to the operator, and check that it is the only new one."""
+    async def _is_alerted(self, *patterns: str) -> None:
+        """Wait for one message to the operator for each pattern, and check that there are no other new ones."""
 
-        async def new_alerts() -> list[str]:
-            return [message.text for message in self._operator.messages[self._read_alert_count :]]
+        async def have_arrived() -> bool:
+            return len(self._operator.messages) >= self._read_alert_count + len(patterns)
 
-        await until(new_alerts, "the operator has a message")
-        alert, *others = await new_alerts()
-        assert not others, (alert, others)
-        self._read_alert_count += 1
-        print(f"  {alert.splitlines()[0]}", flush=True)
-        return alert
+        await until(have_arrived, f"the operator is told {patterns}")
+        alerts = [message.text for message in self._operator.messages[self._read_alert_count :]]
+        assert len(alerts) == len(patterns), alerts
+        assert all(map(re.search, patterns, alerts)), alerts
+        self._read_alert_count += len(alerts)

@@ -94,6 +94,15 @@ def require_working_bot(settings: Settings, *, will_migrate: bool) -> None:
 
 def local_bots(settings: Settings) -> list[Heartbeat]:
     """Return the heartbeats of the processes on this machine that receive this bot's updates."""
+    return [
+        each
+        for each in live_processes(settings)
+        if (each.role, each.host) == (Role.BOT, socket.gethostname())
+    ]
+
+
+def live_processes(settings: Settings) -> list[Heartbeat]:
+    """Return the heartbeats of this bot's processes, on any machine."""
 
     async def read() -> list[Heartbeat]:
         async with open_database(settings, any_revision=True) as store:
@@ -103,8 +112,8 @@ def local_bots(settings: Settings) -> list[Heartbeat]:
     return [
         process
         for process in runtime.run(read)
-        if (process.role, process.host) == (Role.BOT, socket.gethostname())
-        and Path("/proc", str(process.pid)).exists()  # a killed process's heartbeat lasts a while
+        # A killed process's heartbeat lasts a while.
+        if process.host != socket.gethostname() or Path("/proc", str(process.pid)).exists()
     ]
 
 

@@ -34,19 +34,24 @@ def deploy(
     ] = None,
     yes: Yes = False,
     as_json: Json = False,
+    rollback: Annotated[
+        bool,
+        typer.Option("--rollback", help="Return to the previous build and its schema."),
+    ] = False,
 ) -> None:
     """Install the bot in this folder as a systemd service, with HTTPS if a domain is given.
 
     The settings and data stay where they are. Run it without sudo; it calls sudo itself.
     It shows its plan first, and undoes its changes if a step fails.
-    Run it again after a change of settings, or after installing a new version: it then also backs up the database
-    and migrates it.
+    Run it again after changing settings or installing a new version. It then backs up and migrates the database.
     """
     from codemojex.cli.doctor.findings import Level
     from emq.cli.shell import print_json
 
+    if rollback and root:
+        raise typer.BadParameter("cannot be used with --root", param_hint="--rollback")
     with contextlib.redirect_stdout(sys.stderr if as_json else sys.stdout):
-        plan, findings = _deploy(domain, root, yes=yes)
+        plan, findings = _deploy(domain, root, yes=yes, rollback=rollback)
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
         print_json(
@@ -62,7 +67,9 @@ def deploy(
         raise SystemExit(1)
 
 
-def _deploy(domain: str | None, root: Path | None, *, yes: bool) -> tuple[Plan, list[Finding]]:
+def _deploy(
+    domain: str | None, root: Path | None, *, yes: bool, rollback: bool
+) -> tuple[Plan, list[Finding]]:
     """Deploy, printing the plan and the outcome. Return the plan and the doctor's findings."""
     from codemojex.cli.deploy import bot, report
     from codemojex.cli.deploy.domain import parse_domain
@@ -81,7 +88,7 @@ def _deploy(domain: str | None, root: Path | None, *, yes: bool) -> tuple[Plan, 
                 machine.require_systemd()
                 echo("Checking the bot and this machine …")
                 machine.require_root_access()
-            plan = make_plan(machine, file, domain)
+            plan = make_plan(machine, file, domain, rollback=rollback)
             if root is None:
                 echo("\n".join(["", *report.describe_plan(plan), ""]))
                 _confirm(plan, yes)
@@ -92,7 +99,8 @@ def _deploy(domain: str | None, root: Path | None, *, yes: bool) -> tuple[Plan, 
     if root is not None:
         echo("\n".join(report.describe_written_files(machine, plan)))
         return plan, findings
-    echo("")
+    if findings:
+        echo("")
     is_healthy = print_findings(findings)
     outcome = (
         "is running"
@@ -104,15 +112,16 @@ def _deploy(domain: str | None, root: Path | None, *, yes: bool) -> tuple[Plan, 
 
 
 def _confirm(plan: Plan, yes: bool) -> None:
-    if plan.upgrade and plan.upgrade.migrates and plan.upgrade.is_shared:
-        question = (
-            "Other machines may use this database, and their writes wait while it is migrated. Migrate it?"
-        )
+    if (change := plan.database) and change.is_shared and change.old_revision != change.new_revision:
+        verb, command = "Migrate", command_line("db", "upgrade")
+        if change.downgrades:
+            verb, command = "Downgrade", command_line("db", "downgrade", "--to", plan.switch.target.version)
+        question = f"Other machines may use this database, and their writes wait while it changes. {verb} it?"
         if yes or not sys.stdin.isatty() or not typer.confirm(question):
             raise CommandError(
-                "Nothing was changed. Other machines may use this database, so --yes does not cover its migration. "
-                f"Agree to it in a terminal, or first run `{command_line('backup', plan.upgrade.backup_file)}` "
-                f"and `{command_line('db', 'upgrade')}`."
+                "Nothing was changed. Other machines may use this database, so --yes does not cover a change of its "
+                f"schema. Agree to it in a terminal, or first run `{command_line('backup', change.backup_file)}` "
+                f"and `{command}`."
             )
     if yes:
         return
@@ -136,16 +145,16 @@ def _apply(machine: Machine, plan: Plan) -> list[Finding]:
             installation.write_files()
             return []
         installation.install()
+        if plan.switch.is_rollback:  # this build's checks need its own schema
+            return []
         return (
             runtime.run(lambda: run_checks(plan.settings))
             + runtime.run(lambda: check_roles(plan.settings))[0]
         )
     except BaseException as error:
-        errors = installation.roll_back()
-        lines = ["Some changes could not be undone:", *errors] if errors else []
-        if plan.upgrade and installation.has_stopped_service:
-            lines += report.describe_way_back(plan.upgrade, plan.service)
-        outcome = "\n".join(lines) or "All changes were undone."
+        outcome = report.describe_failure(
+            plan, installation.roll_back(), has_started=installation.has_started
+        )
         if isinstance(error, KeyboardInterrupt):
             echo(f"\ncodemojex: Interrupted. {outcome}", err=True)
             raise typer.Abort from None

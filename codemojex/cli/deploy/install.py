@@ -1,4 +1,8 @@
-"""Apply a plan. Each step first records how to undo it, so that a failure or Ctrl-C restores the previous state."""
+"""Apply a plan. Each step first records how to undo it, so that a failure or Ctrl-C restores the previous state.
+
+After SIGKILL nothing is undone, and after a hangup sudo may refuse. So no step stops a running service: the old build
+runs during the migration, and systemd carries out the restart by itself.
+"""
 
 from __future__ import annotations
 
@@ -11,33 +15,39 @@ from functools import partial
 from pathlib import Path
 
 from codemojex.cli import echo
-from codemojex.cli.deploy.bot import local_bots
+from codemojex.cli.common import command_line
+from codemojex.cli.deploy.bot import live_processes, local_bots
+from codemojex.cli.deploy.build import Build
 from codemojex.cli.deploy.caddy import CADDYFILE
+from codemojex.cli.deploy.database import DatabaseChange
 from codemojex.cli.deploy.domain import has_certificate
 from codemojex.cli.deploy.machine import CommandFailed, Machine
 from codemojex.cli.deploy.plan import Plan, Site
+from codemojex.cli.deploy.unit import on_trial
 from codemojex.config.env_file import EnvFileError, replace_settings_file
 from codemojex.config.errors import CommandError
 from codemojex.store import backups, revision
-from codemojex.store.heartbeats import ProcessState
+from codemojex.store.errors import StoreError
+from codemojex.store.heartbeats import ProcessState, release_number
 
 CERTIFICATE_TIMEOUT_S = START_TIMEOUT_S = 90.0
 _POLL_INTERVAL_S = 0.5
-_STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 class Installation:
     """The steps of one deployment, and the steps that undo those taken so far.
 
     Attributes:
-        has_stopped_service: the old process is gone, so undoing the steps does not bring back an old version.
+        has_started: the service is serving players as planned, so nothing is undone any more.
     """
 
     def __init__(self, machine: Machine, plan: Plan) -> None:
-        self.has_stopped_service = False
+        self.has_started = False
         self._machine = machine
         self._plan = plan
         self._undo_steps: list[Callable[[], object]] = []
+        self._undo_errors: list[str] = []
+        self._has_changed_unit = False
 
     def write_files(self) -> None:
         """Write the files under the machine's root folder, and start nothing."""
@@ -50,51 +60,50 @@ class Installation:
         replace_settings_file(settings_copy, plan.file.with_values(plan.new_values))
 
     def install(self) -> None:
-        """Back up before an upgrade, configure Caddy, then install and start the service."""
-        plan = self._plan
-        if plan.upgrade:
-            echo(f"Backing up the database to {plan.upgrade.backup_file} …")
-            backups.back_up(plan.settings.store_url, plan.upgrade.backup_file, require_pg_dump=False)
+        """Configure Caddy, migrate the database, and restart the service with its new unit."""
+        plan, change = self._plan, self._plan.database
         # The certificate comes first. It proves the DNS record and the firewall before players see any button.
         if plan.site:
             self._serve_site(plan.site)
-        if plan.state.is_started:
-            self._undo_with("systemctl", "start", "--no-block", plan.service)
-        self._undo_with("systemctl", "daemon-reload")
+        if change and not change.downgrades:
+            self._back_up(change)
+            self._migrate(change)
+        self._undo_steps.append(self._restore_service)
         self._prepare_files()
         if plan.sandbox.takes_ownership:
             self._prepare_account()
-        self._write(plan.unit_file, plan.unit_text)
-        self._machine.run("systemctl", "daemon-reload")
-        self._stop_service()
-        if plan.upgrade and plan.upgrade.migrates:
-            echo("Migrating the database …")
-            echo(revision.upgrade(plan.settings.store_url, plan.settings.daily_tz))
-        self._start_service()
+        self._switch_service()
+
+        self._undo_steps.clear()
+        self.has_started = True
+        if self._machine.read(plan.unit_file) != plan.unit_text:
+            self._install_unit(plan.unit_text)
+        # The build that needs the newer schema is gone now, and the older one runs on both.
+        if change and change.downgrades:
+            self._back_up(change)
+            echo("Downgrading the database …")
+            self._downgrade(plan.switch.target)
 
     def roll_back(self) -> list[str]:
         """Undo every step, even if some fail, and return the errors."""
-        errors = []
         with handling_stop_signals(signal.SIG_IGN):
             while self._undo_steps:
                 try:
                     self._undo_steps.pop()()
-                except (CommandError, EnvFileError, OSError) as error:
-                    errors.append(str(error))
-        return errors
+                except (CommandError, EnvFileError, OSError, StoreError) as error:
+                    self._undo_errors.append(str(error))
+        return self._undo_errors
 
     def _undo_with(self, *command: str | Path) -> None:
         self._undo_steps.append(lambda: self._machine.run(*command))
 
     def _write(self, path: Path, text: str) -> None:
-        old_text = self._machine.read(path)
-        if text != old_text:
-            self._undo_steps.append(partial(self._restore, path, old_text))
-            self._machine.write(path, text)
+        self._undo_steps.append(partial(self._write_if_different, path, self._machine.read(path)))
+        self._write_if_different(path, text)
 
-    def _restore(self, path: Path, old_text: str | None) -> None:
-        if self._machine.read(path) != old_text:  # a write that failed has changed nothing
-            self._machine.write(path, old_text)
+    def _write_if_different(self, path: Path, text: str | None) -> None:
+        if self._machine.read(path) != text:
+            self._machine.write(path, text)
 
     def _enable(self, unit: str) -> None:
         self._undo_with("systemctl", "disable", unit)
@@ -142,31 +151,81 @@ class Installation:
             self._undo_with("chown", _owner(file), file)
             self._machine.run("chown", f"{account}:", file)
 
-    def _stop_service(self) -> None:
-        self._undo_with("systemctl", "stop", self._plan.service)
-        self.has_stopped_service = True
-        self._machine.run("systemctl", "stop", self._plan.service)
+    def _back_up(self, change: DatabaseChange) -> None:
+        echo(f"Backing up the database to {change.backup_file} …")
+        backups.back_up(self._plan.settings.store_url, change.backup_file, require_pg_dump=False)
 
-    def _start_service(self) -> None:
-        machine, plan = self._machine, self._plan
+    def _migrate(self, change: DatabaseChange) -> None:
+        settings = self._plan.settings
+        self._undo_steps.append(partial(self._undo_migration, change))
+        if change.migrates:
+            echo("Migrating the database …")
+            echo(revision.upgrade(settings.store_url, settings.daily_tz, is_backed_up=True))
+
+    def _undo_migration(self, change: DatabaseChange) -> None:
+        plan, fallback = self._plan, self._plan.switch.fallback
+        current_revision = revision.revision_at(plan.settings.store_url)
+        if current_revision == (fallback.revision if fallback else change.old_revision):
+            return
+        is_switched_back = not self._undo_errors and self._machine.read(plan.unit_file) == plan.fallback_unit
+        if not (fallback and change.undo_revision and is_switched_back):
+            advice = f" Run `{command_line('deploy')}` again, or with --rollback." if fallback else ""
+            raise CommandError(
+                f"The database stays at revision {current_revision}; its backup is {change.backup_file}.{advice}"
+            )
+        self._downgrade(fallback)
+
+    def _downgrade(self, build: Build) -> None:
+        for process in live_processes(self._plan.settings):
+            if release_number(process.version) > release_number(build.version):
+                raise CommandError(
+                    f"The database was not downgraded, because process {process.pid} on {process.host} runs version "
+                    f"{process.version}. Stop it or roll it back, then run `{command_line('deploy', '--rollback')}`."
+                )
+        revision.downgrade(self._plan.settings.store_url, to=build.revision)
+
+    def _switch_service(self) -> None:
+        plan = self._plan
+        self._has_changed_unit = True
+        is_trial = plan.switch.fallback and not plan.switch.is_rollback
+        self._install_unit(on_trial(plan.unit_text) if is_trial else plan.unit_text)
         echo(f"Starting {plan.service}.service …")
         if not plan.state.is_enabled:
             self._enable(plan.service)
-        if machine.state_of(plan.service).has_failed:  # or an earlier failure would be taken for a new one
-            machine.run("systemctl", "reset-failed", plan.service)
-        # The unit has no start timeout, because the bot waits for Telegram, so a blocking start might never return.
-        machine.run("systemctl", "start", "--no-block", plan.service)
-        if not _wait_until(self._has_started, START_TIMEOUT_S):
-            raise self._failure(plan.service, f"The service did not start within {START_TIMEOUT_S:g} s.")
+        if not plan.state.is_started:
+            self._undo_with("systemctl", "stop", plan.service)
+        self._restart("The service")
 
-    def _has_started(self) -> bool:
-        state = self._machine.state_of(self._plan.service)
-        if state.has_failed:
-            raise self._failure(self._plan.service, "The service failed to start.")
-        return state.is_ready and any(
-            process.pid == state.pid and process.state != ProcessState.STARTING
-            for process in local_bots(self._plan.settings)
-        )
+    def _restore_service(self) -> None:
+        if self._has_changed_unit:
+            self._install_unit(self._plan.fallback_unit)
+            if self._plan.state.is_started:
+                self._restart("With its old unit and settings, the service also")
+
+    def _install_unit(self, text: str | None) -> None:
+        self._write_if_different(self._plan.unit_file, text)
+        self._machine.run("systemctl", "daemon-reload")
+
+    def _restart(self, subject: str) -> None:
+        """Restart the service, and wait until its bot runs. ``subject`` begins the message of a failure."""
+        machine, service = self._machine, self._plan.service
+        old_invocation = machine.state_of(service).invocation
+
+        def has_started() -> bool:
+            state = machine.state_of(service)
+            if state.invocation == old_invocation:
+                return False
+            if state.has_failed:
+                raise self._failure(service, f"{subject} failed to start.")
+            return state.is_ready and any(
+                process.pid == state.pid and process.state != ProcessState.STARTING
+                for process in local_bots(self._plan.settings)
+            )
+
+        # The unit has no start timeout, because the bot waits for Telegram, so a blocking start might never return.
+        machine.run("systemctl", "restart", "--no-block", service)
+        if not _wait_until(has_started, START_TIMEOUT_S):
+            raise self._failure(service, f"{subject} did not start within {START_TIMEOUT_S:g} s.")
 
     def _failure(self, unit: str, message: str) -> CommandError:
         log_lines = [f"  {line}" for line in self._machine.recent_log(unit).splitlines()]
@@ -178,7 +237,9 @@ class Installation:
 @contextlib.contextmanager
 def handling_stop_signals(handler: Callable[..., object] | signal.Handlers) -> Iterator[None]:
     """Use ``handler`` for Ctrl-C, `kill` and a closed terminal while the block runs."""
-    previous_handlers = {number: signal.signal(number, handler) for number in _STOP_SIGNALS}
+    is_under_nohup = signal.getsignal(signal.SIGHUP) is signal.SIG_IGN
+    numbers = (signal.SIGINT, signal.SIGTERM, *(() if is_under_nohup else (signal.SIGHUP,)))
+    previous_handlers = {number: signal.signal(number, handler) for number in numbers}
     try:
         yield
     finally:

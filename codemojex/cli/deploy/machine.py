@@ -41,7 +41,12 @@ class CommandFailed(CommandError):
 
 @dataclass(frozen=True, slots=True)
 class UnitState:
-    """What systemd reports about a service. The defaults describe one that is not installed."""
+    """What systemd reports about a service. The defaults describe one that is not installed.
+
+    Attributes:
+        program: the program of its running process. ``command`` is the one for its next start.
+        invocation: an id that changes at each start.
+    """
 
     exists: bool = False
     is_enabled: bool = False
@@ -52,6 +57,8 @@ class UnitState:
     command: str = ""
     exit_status: int = 0
     restarts: int = 0
+    program: Path | None = None
+    invocation: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,9 +134,10 @@ class Machine:
         """Ask systemd about a service. Other users than root can do so only through D-Bus, which a server may lack."""
         if self.root is not None:
             return UnitState()
-        names = "LoadState,UnitFileState,ActiveState,SubState,MainPID,ExecStart,ExecMainStatus,NRestarts"
+        names = "LoadState,UnitFileState,ActiveState,SubState,MainPID,ExecStart,ExecMainStatus,NRestarts,InvocationID"
         lines = self.run("systemctl", "show", unit, f"--property={names}", as_root=as_root).splitlines()
         values = {name: value for name, _, value in (line.partition("=") for line in lines)}
+        pid = int(values.get("MainPID") or 0)
         return UnitState(
             exists=values.get("LoadState") == "loaded",
             is_enabled=values.get("UnitFileState") == "enabled",
@@ -137,10 +145,12 @@ class Machine:
             is_ready=values.get("ActiveState") == "active",
             has_failed=values.get("ActiveState") == "failed"
             or values.get("SubState", "").startswith("auto-restart"),
-            pid=int(values.get("MainPID") or 0),
+            pid=pid,
             command=values.get("ExecStart", ""),
             exit_status=int(values.get("ExecMainStatus") or 0),
             restarts=int(values.get("NRestarts") or 0),
+            program=_program_of(pid),
+            invocation=values.get("InvocationID", ""),
         )
 
     def recent_log(self, unit: str) -> str:
@@ -163,6 +173,12 @@ def _require_program(name: str) -> str:
     if (path := find_program(name)) is None:
         raise CommandError(f"{name} is not installed.")
     return path
+
+
+def _program_of(pid: int) -> Path | None:
+    with contextlib.suppress(OSError):
+        return Path(os.fsdecode(Path(f"/proc/{pid}/cmdline").read_bytes().partition(b"\0")[0]))
+    return None
 
 
 def _listening_ports() -> Iterator[int]:

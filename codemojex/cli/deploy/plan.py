@@ -12,25 +12,29 @@ from urllib.parse import urlsplit
 
 from codemojex.cli.common import command_line
 from codemojex.cli.deploy import bot, caddy
+from codemojex.cli.deploy.build import Build
 from codemojex.cli.deploy.caddy import CADDYFILE, Caddyfile
+from codemojex.cli.deploy.database import DatabaseChange, plan_database_change
 from codemojex.cli.deploy.domain import HTTP_PORT, HTTPS_PORT, is_own_address, resolve
 from codemojex.cli.deploy.machine import Machine, UnitState, find_program
 from codemojex.cli.deploy.sandbox import Sandbox, design_sandbox
 from codemojex.cli.deploy.service import service_names
+from codemojex.cli.deploy.switch import Switch, plan_rollback, plan_switch
 from codemojex.cli.deploy.unit import (
     deployed_version,
     is_unit_of,
     is_written_by_deploy,
+    read_builds,
     render_unit,
     runs_in,
     unit_path,
     writes_to,
 )
-from codemojex.cli.deploy.upgrade import Upgrade, plan_upgrade
 from codemojex.cli.setup import backup_setting
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings, read_settings
+from codemojex.store import revision
 
 _DEFAULT_SERVICE = "codemojex"
 
@@ -50,6 +54,7 @@ class Plan:
 
     Attributes:
         state: the service's state before the change.
+        fallback_unit: the unit to return to if the service does not start; None if there was no unit.
         settings: the settings after ``new_values`` are written to ``file``.
         new_folders: the writable folders to create.
         notes: what the operator should know before agreeing.
@@ -57,13 +62,15 @@ class Plan:
 
     service: str
     state: UnitState
+    switch: Switch
     unit_text: str
+    fallback_unit: str | None
     sandbox: Sandbox
     file: EnvFile
     new_values: dict[str, str]
     settings: Settings
     site: Site | None
-    upgrade: Upgrade | None
+    database: DatabaseChange | None
     new_folders: list[Path]
     notes: list[str]
 
@@ -73,7 +80,7 @@ class Plan:
         return unit_path(self.service)
 
 
-def make_plan(machine: Machine, file: EnvFile, domain: str | None) -> Plan:
+def make_plan(machine: Machine, file: EnvFile, domain: str | None, *, rollback: bool = False) -> Plan:
     """Return the plan for the bot that ``file`` configures.
 
     Raises:
@@ -85,11 +92,14 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None) -> Plan:
     new_values = bot.settings_to_pin(file, current) | backup_setting(file, current)
     manual_units = _manual_units(machine, file)
     service = _choose_service_name(machine, bot_id, file.path)
-    state, old_unit_text = machine.state_of(service), machine.read(unit_path(service)) or ""
-    upgrade = None
+    state, old_unit = machine.state_of(service), machine.read(unit_path(service)) or ""
+    switch, database, schema = Switch(Build.current()), None, None
     if machine.root is None:
-        upgrade = plan_upgrade(current, deployed_version(old_unit_text))
-        bot.require_working_bot(current, will_migrate=upgrade is not None and upgrade.migrates)
+        schema = revision.revision_at(current.store_url)
+        switch = plan_rollback(old_unit, state, schema) if rollback else plan_switch(old_unit, state)
+        database = plan_database_change(current, switch, schema, deployed_version(old_unit))
+        if not rollback:  # these checks belong to the build that a rollback leaves
+            bot.require_working_bot(current, will_migrate=database is not None and database.migrates)
         _require_no_other_process(current, state)
 
     # A running service is assumed to hold its own ports. If it does not, it fails to start, and is rolled back.
@@ -108,16 +118,37 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None) -> Plan:
                 f"Another program listens on port {port}. Set {name} to a free port in {file.path}."
             )
 
-    sandbox = design_sandbox(file, settings)
-    unit_text = render_unit(bot_id, file.path, sandbox)
+    sandbox = design_sandbox(file, settings, switch.target)
+    unit_text = render_unit(bot_id, file.path, sandbox, switch.target, switch.previous)
+    fallback_unit = old_unit or None
+    if (fallback := switch.fallback) and read_builds(old_unit).previous == fallback.python:
+        # A run that was killed has already replaced the fallback's unit.
+        fallback_unit = render_unit(bot_id, file.path, design_sandbox(file, current, fallback), fallback)
     site = _plan_site(machine, domain, settings, caddyfile) if domain else None
     missing_folders = [folder for folder in sandbox.writable if not os.path.exists(folder)]
     # A folder that has disappeared is probably on a disk that is not mounted. A new one would be on the wrong disk.
-    lost_folders = [folder for folder in missing_folders if writes_to(old_unit_text, folder)]
+    lost_folders = [folder for folder in missing_folders if writes_to(old_unit, folder)]
     new_folders = [folder for folder in missing_folders if folder not in lost_folders]
     notes = list(_notes(machine, settings, domain, manual_units, lost_folders))
+    if schema and schema > switch.target.revision and not rollback:
+        notes.append(
+            f"A newer build has migrated the database to revision {schema}, so backups and restores may fail. "
+            "For a complete rollback, run that build's `deploy --rollback` instead."
+        )
     return Plan(
-        service, state, unit_text, sandbox, file, new_values, settings, site, upgrade, new_folders, notes
+        service,
+        state,
+        switch,
+        unit_text,
+        fallback_unit,
+        sandbox,
+        file,
+        new_values,
+        settings,
+        site,
+        database,
+        new_folders,
+        notes,
     )
 
 

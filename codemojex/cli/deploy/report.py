@@ -3,28 +3,22 @@
 from __future__ import annotations
 
 import os
+import shlex
 from collections.abc import Iterator
 from pathlib import Path
 
-import emq
 from codemojex.cli.common import command_line
 from codemojex.cli.deploy.caddy import CADDYFILE
 from codemojex.cli.deploy.machine import Machine
 from codemojex.cli.deploy.plan import Plan
-from codemojex.cli.deploy.upgrade import Upgrade
-from codemojex.store import revision
-from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION
+from codemojex.cli.downgrade import losses
 
 
 def describe_plan(plan: Plan) -> Iterator[str]:
     """Yield the lines that the operator is asked to confirm."""
     sandbox = plan.sandbox
     yield "Plan:"
-    if upgrade := plan.upgrade:
-        yield f"- Change from {_old_version(upgrade)} to {emq.__version__}. First back up the database to:"
-        yield f"    {upgrade.backup_file}"
-        if upgrade.migrates:
-            yield f"- Migrate the database from revision {upgrade.old_revision} to {revision.head()}."
+    yield from _describe_switch(plan)
     for folder in plan.new_folders:
         yield f"- Create {folder}, on the disk of {_mount_point(folder)}. If it belongs on another, mount that first."
     if plan.site:
@@ -54,12 +48,16 @@ def describe_written_files(machine: Machine, plan: Plan) -> Iterator[str]:
 def describe_next_steps(plan: Plan) -> Iterator[str]:
     """Yield how to operate and remove the service."""
     yield f"Log:      sudo journalctl -fu {plan.service}"
-    yield "Update:   codemojex deploy, after an upgrade or a change of settings"
+    if plan.switch.is_rollback:
+        yield "Update:   codemojex deploy --rollback, after a change of settings; without it, deploy upgrades again"
+        # The `codemojex` beside that interpreter may be a link to a newer build.
+        yield f"Commands: {shlex.quote(str(plan.switch.target.python))} -Pm codemojex COMMAND"
+    else:
+        yield "Update:   codemojex deploy, after an upgrade or a change of settings"
+    if plan.switch.previous and not plan.switch.is_rollback:
+        yield f"Rollback: {command_line('deploy', '--rollback')}"
     if plan.settings.operator_chat_id is None:
         yield "Alerts:   codemojex alerts, to get a Telegram message when something breaks"
-    if plan.upgrade and plan.upgrade.was_deployed and plan.upgrade.old_revision >= OLDEST_COMPATIBLE_REVISION:
-        first, *others = plan.upgrade.way_back(plan.service)
-        yield from (f"Rollback: {first}", *(f"          {line}" for line in others))
     yield f"Undo:     sudo systemctl disable --now {plan.service} && sudo rm {plan.unit_file}"
     if plan.site:
         yield f"          Then clear MINIAPP_URL, delete the marked block in {CADDYFILE}, and run:"
@@ -67,16 +65,37 @@ def describe_next_steps(plan: Plan) -> Iterator[str]:
         yield "          Start `codemojex up` once to reset the menu button, and disable the app in @BotFather."
 
 
-def describe_way_back(upgrade: Upgrade, service: str) -> Iterator[str]:
-    """Yield what to do after the new version has failed to start."""
-    yield f"The settings and the unit were put back, but the installed version is still {emq.__version__}."
-    yield f"No data was lost. There is also a backup: {upgrade.backup_file}"
-    yield f"Correct the cause and run `{command_line('deploy')}` again, or return to {_old_version(upgrade)}:"
-    yield from (f"    {line}" for line in upgrade.way_back(service))
+def describe_failure(plan: Plan, undo_errors: list[str], *, has_started: bool) -> str:
+    """Return the state in which a failure or an interruption has left the service."""
+    if has_started:
+        return f"The service runs {plan.switch.target}. Run this command again to finish."
+    if undo_errors:
+        return "\n".join(["Some changes could not be undone:", *undo_errors])
+    if plan.switch.fallback and plan.state.is_ready:
+        return f"All changes were undone. The service runs {plan.switch.fallback}."
+    return "All changes were undone."
 
 
-def _old_version(upgrade: Upgrade) -> str:
-    return f"version {upgrade.old_version}" if upgrade.old_version else "the earlier version"
+def _describe_switch(plan: Plan) -> Iterator[str]:
+    switch, change = plan.switch, plan.database
+    if switch.fallback or switch.is_rollback:
+        yield f"- Switch the service to {switch.target}."
+    if change:
+        yield f"- Back up the database to {change.backup_file}"
+    if change and change.migrates:
+        yield f"- Migrate the database from revision {change.old_revision} to {change.new_revision}."
+    if change and change.downgrades:
+        yield from _describe_downgrade("- Downgrade", change.old_revision, change.new_revision)
+    if switch.fallback:
+        yield f"- If the service does not start, switch back to {switch.fallback}."
+    if change and change.undo_revision:
+        yield from _describe_downgrade("  Then downgrade", change.new_revision, change.undo_revision)
+
+
+def _describe_downgrade(verb: str, current_revision: str, target_revision: str) -> Iterator[str]:
+    deleted = losses(current_revision, target_revision)
+    yield f"{verb} the database to revision {target_revision}, which deletes{':' if deleted else ' nothing.'}"
+    yield from (f"    {loss}" for loss in deleted)
 
 
 def _mount_point(folder: Path) -> Path:

@@ -6,14 +6,12 @@ import contextlib
 import os
 import pwd
 import re
-import site
 import stat
-import sys
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-import codemojex
+from codemojex.cli.deploy.build import Build
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
 from codemojex.config.secret_files import SECRET_NAMES
@@ -47,14 +45,14 @@ class Sandbox:
     private_files: Sequence[Path] = ()
 
 
-def design_sandbox(file: EnvFile, settings: Settings) -> Sandbox:
-    """Return the smallest sandbox in which this installation can run this bot.
+def design_sandbox(file: EnvFile, settings: Settings, build: Build) -> Sandbox:
+    """Return the smallest sandbox in which a build can run this bot.
 
     Raises:
         CommandError: the service would be able to change files that are not the bot's.
     """
     is_root = os.geteuid() == 0
-    program_paths = _outermost(_program_paths())
+    program_paths = _outermost(_program_paths(build))
     writable = _outermost(_data_folders(settings))
     for folder in writable:
         if any(path.is_relative_to(folder) for path in (Path.home(), *program_paths)):
@@ -102,14 +100,11 @@ def _is_dedicated(folder: Path) -> bool:
     )
 
 
-def _program_paths() -> Iterator[Path]:
+def _program_paths(build: Build) -> Iterator[Path]:
     """Yield the folders of the interpreter and the packages, any of which may be in a home folder."""
-    yield from map(Path, (sys.prefix, sys.base_prefix))
-    yield Path(codemojex.__file__).parents[1]  # outside the prefix in an editable installation
-    if site.getusersitepackages() in sys.path:
-        yield Path(site.getusersitepackages())
+    yield from build.folders
     # With pyenv and uv, an environment's interpreter is a chain of links, and each of them must be visible.
-    link = Path(sys.executable)
+    link = build.python
     while link.is_symlink():
         link = Path(os.path.normpath(link.parent.resolve() / link.readlink()))
         yield link.parent

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Iterable
 from importlib.resources import files
 from pathlib import Path
+from typing import NamedTuple
 
-import emq
+from codemojex.cli.deploy.build import Build
 from codemojex.cli.deploy.sandbox import Sandbox
 from codemojex.config.errors import CommandError
 
@@ -23,8 +23,19 @@ _OWNER_LINE = re.compile(r"^# Written by `codemojex deploy` for bot ([0-9]+)\.",
 _SETTINGS_FILE_LINE = re.compile(r"^# Settings: (.+)$", re.MULTILINE)
 _VERSION_LINE = re.compile(r"^# Version: (\S+)$", re.MULTILINE)
 _VERSION_WITHOUT_LINE = "0.3.0"
+_PROGRAM_LINE = re.compile(r'^ExecStart="?((?<=")[^"]+|\S+)', re.MULTILINE)
+_PREVIOUS_LINE = re.compile(r"^# Previous build: (.+)$", re.MULTILINE)
+_TRIAL_LINE = "# `deploy` has not yet seen this build start.\n"
 # An operator's account can often become root through these.
 _CONTROL_SOCKETS = ("/run/dbus", "/run/docker.sock", "/var/snap/lxd", "/var/lib/incus")
+
+
+class UnitBuilds(NamedTuple):
+    """The interpreters that a unit names, and whether it is marked by `on_trial`."""
+
+    deployed: Path | None
+    previous: Path | None
+    is_on_trial: bool
 
 
 def unit_path(service: str) -> Path:
@@ -32,17 +43,22 @@ def unit_path(service: str) -> Path:
     return UNIT_FOLDER / f"{service}.service"
 
 
-def render_unit(bot_id: int, settings_file: Path, sandbox: Sandbox) -> str:
+def render_unit(
+    bot_id: int, settings_file: Path, sandbox: Sandbox, build: Build, previous: Path | None = None
+) -> str:
     """Return the text of the unit.
+
+    Args:
+        previous: the interpreter for a rollback. `make install` keeps every build that a unit names.
 
     Raises:
         CommandError: a path has characters that a unit cannot express.
     """
-    if re.search(r"""["'\\$]""", sys.executable):
+    if re.search(r"""["'\\$]""", str(build.python)):
         raise CommandError(
-            f"systemd cannot run {sys.executable}. Install codemojex in a path without quotes, \\ or $."
+            f"systemd cannot run {build.python}. Install codemojex in a path without quotes, \\ or $."
         )
-    command = [sys.executable, "-P", "-m", "codemojex", "--env-file", str(settings_file), "up"]
+    command = [str(build.python), "-P", "-m", "codemojex", "--env-file", str(settings_file), "up"]
     lines = [
         f"User={sandbox.account}",
         # This value takes no quotes. The final slash protects a trailing space or backslash.
@@ -68,11 +84,24 @@ def render_unit(bot_id: int, settings_file: Path, sandbox: Sandbox) -> str:
     ]
     template = files(__package__).joinpath("units/codemojex.service").read_text("utf-8")
     body = _REPLACED_LINES.sub("", template[template.index("[Unit]") :])
+    previous_line = f"# Previous build: {_escape(previous)}\n" if previous else ""
     return (
         f"# Written by `codemojex deploy` for bot {bot_id}. Make your own changes with `systemctl edit`.\n"
-        f"# Settings: {_escape(settings_file)}\n# Version: {emq.__version__}\n\n"
+        f"# Settings: {_escape(settings_file)}\n# Version: {build.version}\n{previous_line}\n"
         + body.replace("[Service]\n", "\n".join(["[Service]", *lines, "", ""]))
     )
+
+
+def on_trial(text: str) -> str:
+    """Mark a unit, so that if `deploy` is killed, the next run knows that its previous build is the working one."""
+    return text.replace("[Unit]\n", f"{_TRIAL_LINE}[Unit]\n")
+
+
+def read_builds(text: str) -> UnitBuilds:
+    """Return the builds of a unit that `deploy` wrote."""
+    lines = (_PROGRAM_LINE.search(text), _PREVIOUS_LINE.search(text))
+    deployed, previous = (Path(line[1].replace("%%", "%")) if line else None for line in lines)
+    return UnitBuilds(deployed, previous, _TRIAL_LINE in text)
 
 
 def is_unit_of(text: str, bot_id: int, settings_file: Path) -> bool:

@@ -113,7 +113,7 @@ def _open_locked_source(url: URL) -> Iterator[Connection]:
     if source_revision != revision.head():
         revision.require_known(url, source_revision)
         raise SchemaBehind(
-            f"The database at {display_url(url)} is at revision {source_revision}; run `codemojex db upgrade` first."
+            f"The database at {display_url(url)} is at revision {source_revision}. {revision.MIGRATION_ADVICE}."
         )
     with transaction(url, exclusive=True) as tx:
         if tx.dialect.name == "postgresql":

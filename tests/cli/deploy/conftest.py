@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import socket
+import uuid
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -14,6 +15,7 @@ import pytest
 from codemojex.cli.deploy import bot, install, machine
 from codemojex.cli.deploy.caddy import CADDYFILE
 from codemojex.cli.deploy.machine import Machine, UnitState
+from codemojex.cli.deploy.unit import read_builds, unit_path
 from codemojex.cli.doctor import checks, roles
 from codemojex.store.heartbeats import Heartbeat
 from tests.commands import run_codemojex
@@ -26,12 +28,17 @@ RUNNING = UnitState(exists=True, is_enabled=True, is_started=True, is_ready=True
 
 @dataclass(frozen=True)
 class FakeMachine(Machine):
-    """Runs the commands that handle files, under ``folder``, and imitates the others."""
+    """Runs the commands that handle files, under ``folder``, and imitates the others.
+
+    Attributes:
+        broken_programs: the interpreters with which a service fails to start.
+    """
 
     folder: Path = Path()
     units: dict[str, UnitState] = field(default_factory=dict)
     accounts: set[str] = field(default_factory=set)
     ports: set[int] = field(default_factory=set)
+    broken_programs: set[Path] = field(default_factory=set)
     hooks: list[Callable[[list[str]], None]] = field(default_factory=list)
 
     def locate(self, path):
@@ -54,10 +61,26 @@ class FakeMachine(Machine):
                 output = Machine(self.folder).run(*command, stdin=stdin)
             case ["systemctl", "enable" | "disable" as verb, unit]:
                 self.units[unit] = replace(self.state_of(unit), is_enabled=verb == "enable")
-            case ["systemctl", "start" | "restart" | "stop" as verb, *_, unit]:
-                is_up = verb != "stop"
+            case ["systemctl", "stop", unit]:
                 self.units[unit] = replace(
-                    self.state_of(unit), is_started=is_up, is_ready=is_up, pid=int(is_up)
+                    self.state_of(unit),
+                    is_started=False,
+                    is_ready=False,
+                    has_failed=False,
+                    pid=0,
+                    program=None,
+                )
+            case ["systemctl", "restart", *_, unit]:
+                program = read_builds(self.read(unit_path(unit)) or "").deployed
+                is_up = program not in self.broken_programs
+                self.units[unit] = replace(
+                    self.state_of(unit),
+                    is_started=True,
+                    is_ready=is_up,
+                    has_failed=not is_up,
+                    pid=int(is_up),
+                    program=program if is_up else None,
+                    invocation=uuid.uuid4().hex,
                 )
             case ["useradd" | "userdel", *_, account]:
                 self.accounts.symmetric_difference_update({account})
@@ -90,7 +113,8 @@ class Server:
     def snapshot(self) -> tuple:
         """Return everything that a deployment could change."""
         files = {path: path.read_bytes() for path in self.folder.parent.rglob("*") if path.is_file()}
-        units = {name: state for name, state in self.machine.units.items() if state != UnitState()}
+        states = {name: replace(state, invocation="") for name, state in self.machine.units.items()}
+        units = {name: state for name, state in states.items() if state != UnitState()}
         return files, units, set(self.machine.accounts)
 
 

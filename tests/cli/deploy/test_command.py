@@ -38,7 +38,8 @@ def test_deploy_keeps_other_sites_and_is_safe_to_repeat(server):
 
     assert server.snapshot() == deployed
     assert server.text(CADDYFILE).startswith(f"{OTHER_SITES}\n")
-    assert server.machine.units["codemojex"] == replace(RUNNING, exists=False)
+    state = server.machine.units["codemojex"]
+    assert (state.is_enabled, state.is_ready) == (True, True)
     settings = dotenv_values(server.folder / ".env")
     assert settings["MINIAPP_URL"] == f"https://{DOMAIN}/"
     assert settings["BACKUP_DIR"] == str(server.folder / "data/backups")
@@ -259,6 +260,17 @@ def test_without_systemd_the_error_points_to_compose(server, monkeypatch):
     assert "compose.yaml" in server.deploy("--yes", code=1)
 
 
+def test_under_nohup_a_hangup_is_ignored(server):
+    server.machine.hooks.append(lambda _: signal.raise_signal(signal.SIGHUP))
+    previous_handler = signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    try:
+        server.deploy("--yes")
+    finally:
+        signal.signal(signal.SIGHUP, previous_handler)
+
+    assert server.machine.units["codemojex"].is_ready
+
+
 @pytest.mark.parametrize(
     ("stop_signal", "is_first_time"), [(signal.SIGINT, True), (signal.SIGTERM, False), (None, True)]
 )
@@ -288,5 +300,5 @@ def test_an_interruption_or_failure_at_any_step_restores_everything(
 
         assert len(output.strip().splitlines()) <= 2, output
         assert server.snapshot() == before, step
-        if commands[step][:2] == ["systemctl", "start"]:
+        if commands[step][:3] == ["systemctl", "restart", "--no-block"]:
             break

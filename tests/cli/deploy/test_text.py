@@ -5,18 +5,22 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
+from codemojex.cli.deploy.build import Build
 from codemojex.cli.deploy.caddy import Caddyfile
 from codemojex.cli.deploy.domain import parse_domain
 from codemojex.cli.deploy.sandbox import Sandbox, design_sandbox
-from codemojex.cli.deploy.unit import render_unit
+from codemojex.cli.deploy.unit import on_trial, read_builds, render_unit
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings
 from tests.requirements import require_program
+
+BUILD = Build.current()
 
 
 @pytest.mark.parametrize(
@@ -68,7 +72,9 @@ def test_systemd_reads_back_unusual_paths(tmp_path):
     folder = Path("""/home/ada/Ada's "бот": 100%h \\n; """)
     unit = tmp_path / "odd.service"
     unit.write_text(
-        render_unit(7, folder / ".env", Sandbox("codemojex", True, [folder / ".env"], [folder / "data"]))
+        render_unit(
+            7, folder / ".env", Sandbox("codemojex", True, [folder / ".env"], [folder / "data"]), BUILD
+        )
     )
 
     dump = subprocess.run(
@@ -87,9 +93,20 @@ def test_systemd_reads_back_unusual_paths(tmp_path):
     assert "ProtectHome: no\n" in dump
 
 
+@pytest.mark.parametrize("folder", ["/opt/bot", "/home/ада/100% my bot"])
+def test_a_units_builds_are_read_back(folder):
+    deployed, previous = Path(folder, "new/bin/python"), Path(folder, "old/bin/python")
+    sandbox = Sandbox("codemojex", True, [], [Path("/data")])
+
+    text = render_unit(7, Path("/bot/.env"), sandbox, replace(BUILD, python=deployed), previous)
+
+    assert read_builds(text) == (deployed, previous, False)
+    assert read_builds(on_trial(text)) == (deployed, previous, True)
+
+
 def test_a_path_cannot_add_lines_to_the_unit():
     with pytest.raises(CommandError, match="printable"):
-        render_unit(7, Path("/home/ada/bot\nUser=root/.env"), Sandbox("ada", False, [], []))
+        render_unit(7, Path("/home/ada/bot\nUser=root/.env"), Sandbox("ada", False, [], []), BUILD)
 
 
 def test_the_sandbox_shows_every_link_to_the_interpreter_and_the_secret_files(tmp_path, monkeypatch):
@@ -102,7 +119,9 @@ def test_the_sandbox_shows_every_link_to_the_interpreter_and_the_secret_files(tm
     (tmp_path / "token").write_text("7:token")
     file = EnvFile(tmp_path / ".env", f"TELEGRAM_TOKEN_FILE={tmp_path}/token\n")
 
-    sandbox = design_sandbox(file, Settings(None, codemojex_home=tmp_path / "data", database_url=None))
+    sandbox = design_sandbox(
+        file, Settings(None, codemojex_home=tmp_path / "data", database_url=None), Build.current()
+    )
 
     assert set(sandbox.readable) >= {links[1].parent, links[2].parent, tmp_path / "token", file.path}
     assert sandbox.writable == [tmp_path / "data"]
@@ -114,8 +133,8 @@ def test_root_gives_the_service_no_folder_that_holds_other_files(tmp_path, monke
     file = EnvFile(tmp_path / ".env", "")
     (tmp_path / "backups").mkdir()
     (tmp_path / "backups/Mon.backup").touch()
-    assert design_sandbox(file, settings).account == "codemojex"
+    assert design_sandbox(file, settings, BUILD).account == "codemojex"
 
     (tmp_path / "backups/shadow.bak").touch()
     with pytest.raises(CommandError, match="other files"):
-        design_sandbox(file, settings)
+        design_sandbox(file, settings, BUILD)

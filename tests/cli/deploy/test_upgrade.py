@@ -1,137 +1,372 @@
-"""`codemojex deploy` after the installation of another version."""
+"""`codemojex deploy` after the installation of another build, and `deploy --rollback`."""
 
 from __future__ import annotations
 
-import re
+import itertools
+import signal
 import sys
+from dataclasses import dataclass, replace
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 import emq
+from codemojex.cli import downgrade
 from codemojex.cli.deploy import install
+from codemojex.cli.deploy.build import Build
+from codemojex.cli.deploy.machine import CommandFailed
 from codemojex.store import backups, deployment, heartbeats, revision
+from tests.cli.deploy.conftest import Server
 from tests.cli.deploy.test_command import UNIT
 from tests.commands import run_codemojex
+from tests.compat.frozen import PREVIOUS_VERSION
 from tests.monitoring.makers import heartbeat
 from tests.store.backups.support import add_player, connected
 
 pytestmark = pytest.mark.slow
 
-
-def deploy_old_version(server, url=None, *, version="0.3.0", schema="0037"):
-    """Leave a service of version 0.3.0, whose unit names no version, with one player. Return its database's URL."""
-    if url:
-        server.configure(DATABASE_URL=url)
-    url = url or f"sqlite:///{server.folder}/data/codemojex.sqlite3"
-    revision.upgrade(url)
-    server.deploy("--yes")
-    (server.folder / "data/backups").mkdir()  # as the running service would
-    (server.folder / "data/owner").write_text("7\n")
-    add_player(url, 1)
-    revision.downgrade(url, to=schema)
-    line = "" if version == "0.3.0" else f"# Version: {version}\n"
-    server.machine.write(UNIT, re.sub("# Version: .*\n", line, server.text(UNIT)))
-    return url
+NEW = Build.current()
+OLD = Build(Path("/opt/old/bin/python"), PREVIOUS_VERSION, revision.RELEASE_REVISIONS[PREVIOUS_VERSION], ())
+NEXT = replace(NEW, python=Path("/opt/next/bin/python"))
+LOSS = "every player's hat"
 
 
-def saved_backups(server):
-    return list((server.folder / "data").rglob("before-*.backup"))
+class Killed(BaseException):
+    """Ends the command as SIGKILL would, because nothing is undone."""
 
 
-def test_an_upgrade_backs_up_then_migrates_while_the_service_is_stopped(server, tmp_path):
-    url, revisions = deploy_old_version(server), {}
-    server.machine.hooks.append(
-        lambda words: revisions.update({words[1 % len(words)]: revision.revision_at(url)})
-    )
+@dataclass
+class Service:
+    """A deployed bot with one player."""
 
-    output = server.deploy("--yes")
+    server: Server
+    url: str
+    installed: dict[Path, Build]
 
-    assert f"from version 0.3.0 to {emq.__version__}" in output
-    assert (revisions["stop"], revisions["start"]) == ("0037", revision.head())
-    [backup] = saved_backups(server)
+    def deploy(self, *words: str, code: int = 0, build: Build = NEW) -> str:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(Build, "current", lambda: build)
+            return self.server.deploy(*words, code=code)
+
+    def kill_deploy(self, *words: str, after: str | int) -> bool:
+        """Kill `deploy` after the first command with this word, or that number of them. Return whether it got there."""
+        numbers = itertools.count()
+
+        def kill(command):
+            if after in (*command, next(numbers)):
+                raise Killed
+
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(install.Installation, "roll_back", lambda _: [])
+            self.server.machine.hooks.append(kill)
+            try:
+                self.deploy("--yes", *words)
+            except Killed:
+                return True
+            finally:
+                self.server.machine.hooks.remove(kill)
+        return False
+
+    def runs(self, build: Build) -> bool:
+        """Return whether the service runs a build, on exactly the schema that this needs."""
+        state = self.server.machine.units["codemojex"]
+        return (state.is_ready, state.program, self.schema) == (True, build.python, build.revision)
+
+    @property
+    def schema(self) -> str:
+        return revision.revision_at(self.url)
+
+    @property
+    def copies(self) -> list[Path]:
+        """The full copies of the database."""
+        data = self.server.folder / "data"
+        return [*data.rglob("before-*.backup"), *data.glob("codemojex.sqlite3.*")]
+
+
+@pytest.fixture
+def deploy_old(server, monkeypatch):
+    """Return a function that leaves a service of an earlier build."""
+    installed = {build.python: build for build in (NEW, NEXT)}
+    monkeypatch.setattr(Build, "at", installed.get)
+
+    def deploy_old(url=None, build=OLD):
+        if url:
+            server.configure(DATABASE_URL=url)
+        service = Service(server, url or f"sqlite:///{server.folder}/data/codemojex.sqlite3", installed)
+        installed.setdefault(build.python, build)
+        revision.upgrade(service.url)
+        service.deploy("--yes", build=build)
+        (server.folder / "data/backups").mkdir()  # as the running service would
+        (server.folder / "data/owner").write_text("7\n")
+        add_player(service.url, 1)
+        revision.downgrade(service.url, to=build.revision)
+        return service
+
+    return deploy_old
+
+
+@pytest.fixture
+def service(deploy_old):
+    return deploy_old()
+
+
+@pytest.fixture
+def lossy_migration(monkeypatch):
+    monkeypatch.setitem(downgrade.LOSSES, revision.head(), (LOSS,))
+
+
+def answer_questions(monkeypatch, answer):
+    """Give the command a terminal, and return the list of the questions that it asks."""
+    questions = []
+
+    class Terminal:
+        stdin, stdout = SimpleNamespace(isatty=lambda: True), property(lambda _: sys.stdout)
+
+    monkeypatch.setattr("codemojex.cli.deploy.command.sys", Terminal())
+    monkeypatch.setattr("typer.confirm", lambda question: questions.append(question) or answer)
+    return questions
+
+
+def test_an_upgrade_makes_one_copy_migrates_beside_the_old_build_and_restarts_once(service, tmp_path):
+    steps = []
+    service.server.machine.hooks.append(lambda words: steps.append((*words[:2], service.schema)))
+
+    output = service.deploy("--yes")
+
+    assert [step for step in steps if step[1:2] in (("stop",), ("start",), ("restart",))] == [
+        ("systemctl", "restart", NEW.revision)
+    ]
+    assert service.runs(NEW)
+    [backup] = service.copies
     restored = backups.restore(f"sqlite:///{tmp_path}/restored", backup)
-    assert (restored.revision, restored.players, str(backup) in output) == ("0037", 1, True)
+    assert (restored.revision, restored.players, str(backup) in output) == (OLD.revision, 1, True)
 
-    assert "Rollback" not in server.deploy("--yes")
-    assert saved_backups(server) == [backup]
-
-
-def test_a_new_version_without_a_migration_is_backed_up_even_if_the_backup_disk_is_missing(server):
-    deploy_old_version(server, version="0.3.9", schema=revision.head())
-    (server.folder / "data/backups").rmdir()
-
-    output = server.deploy("--yes")
-
-    assert ("from version 0.3.9" in output, "Migrate" in output) == (True, False)
-    assert [file.parent for file in saved_backups(server)] == [server.folder / "data"]
+    service.deploy("--yes")
+    assert service.copies == [backup]
 
 
-def test_nothing_changes_if_the_backup_fails(server, monkeypatch):
+def test_a_new_version_without_a_migration_is_backed_up_even_if_the_backup_disk_is_missing(deploy_old):
+    service = deploy_old(build=replace(OLD, revision=NEW.revision))
+    (service.server.folder / "data/backups").rmdir()
+
+    assert "Migrate" not in service.deploy("--yes")
+    assert [file.parent for file in service.copies] == [service.server.folder / "data"]
+
+
+def test_nothing_changes_if_the_backup_fails(service, monkeypatch):
     def refuse(*_, **__):
         raise backups.Unwritable("No space left on device")
 
-    url = deploy_old_version(server)
-    unit = server.text(UNIT)
+    unit = service.server.text(UNIT)
     monkeypatch.setattr(backups, "back_up", refuse)
 
-    assert "All changes were undone" in server.deploy("--yes", code=1)
-    assert (revision.revision_at(url), server.text(UNIT)) == ("0037", unit)
-    assert server.machine.units["codemojex"].is_ready
+    assert "All changes were undone" in service.deploy("--yes", code=1)
+    assert (service.runs(OLD), service.server.text(UNIT)) == (True, unit)
 
 
-@pytest.mark.parametrize("schema", ["0024", "0037"])
-def test_a_version_that_does_not_start_prints_the_way_back(server, monkeypatch, tmp_path, schema):
-    url = deploy_old_version(server, schema=schema)
-    old_program = Path(f"{tmp_path}/codemojex-0.3.0/bin/codemojex")
-    old_program.parent.mkdir(parents=True)
-    old_program.touch()
-    monkeypatch.setattr(
-        "codemojex.cli.deploy.upgrade.sys", type("sys", (), {"prefix": f"{tmp_path}/codemojex"})
-    )
-    monkeypatch.setattr(install, "local_bots", lambda _: [])
-    monkeypatch.setattr(install, "START_TIMEOUT_S", 0)
+@pytest.mark.usefixtures("lossy_migration")
+@pytest.mark.parametrize("old", [OLD, NEXT], ids=["earlier release", "same version"])
+def test_a_build_that_does_not_start_is_replaced_by_the_old_one(deploy_old, old):
+    service = deploy_old(build=old)
+    unit = service.server.text(UNIT)
+    service.server.machine.broken_programs.add(NEW.python)
 
-    for _ in range(2 if schema == "0037" else 1):  # a second attempt still knows the old version
-        output = server.deploy("--yes", code=1)
-        stop, *downgrade, deploy = (line.strip() for line in output.splitlines() if line.startswith("    "))
-        assert (stop, deploy) == ("sudo systemctl stop codemojex", f"{old_program} deploy")
-        assert "All changes were undone" not in output
-
-    assert len(downgrade) == (schema == "0024")
-    for command in downgrade:
-        assert run_codemojex(*command.split()[1:], home=server.folder / "data").returncode == 0
-        assert revision.revision_at(url) == schema
+    assert "All changes were undone" in service.deploy("--yes", code=1)
+    assert (service.runs(old), service.server.text(UNIT)) == (True, unit)
 
 
-def test_another_bots_database_is_not_migrated(server):
-    url = deploy_old_version(server)
-    with connected(url) as tx:
+@pytest.mark.usefixtures("lossy_migration")
+def test_the_plan_says_what_switching_back_would_delete(service):
+    assert LOSS in service.deploy("--yes").partition("Backing up")[0]
+
+
+def test_a_failure_is_not_called_undone_if_the_old_program_was_overwritten(deploy_old):
+    service = deploy_old(build=replace(OLD, python=NEW.python))
+    service.server.machine.broken_programs.add(NEW.python)
+
+    output = service.deploy("--yes", code=1)
+
+    assert ("All changes were undone" in output, str(service.copies[0]) in output) == (False, True)
+    assert service.schema == NEW.revision
+    assert "no earlier build" in service.deploy("--yes", "--rollback", code=1)
+
+
+def test_after_a_kill_at_any_step_a_build_runs_and_the_command_can_be_repeated(service):
+    def assert_usable():
+        state = service.server.machine.units["codemojex"]
+        assert state.is_ready
+        assert service.installed[state.program].revision <= service.schema
+
+    for step in itertools.count():
+        was_killed = service.kill_deploy(after=step)
+        assert_usable()
+        service.deploy("--yes")
+        assert service.runs(NEW)
+
+        was_killed |= service.kill_deploy("--rollback", after=step)
+        assert_usable()
+        service.deploy("--yes", "--rollback")
+        assert service.runs(OLD)
+        if not was_killed:
+            break
+
+
+@pytest.mark.parametrize("last_command", ["daemon-reload", "restart"])
+def test_the_database_is_not_downgraded_if_sudo_refuses_after_a_hangup(service, monkeypatch, last_command):
+    def refuse(*_, **__):
+        raise CommandFailed("systemctl", "sudo: a terminal is required to read the password")
+
+    def hang_up(words):
+        if last_command in words:
+            patch.setattr(type(service.server.machine), "run", refuse)
+            signal.raise_signal(signal.SIGHUP)
+
+    service.server.machine.hooks.append(hang_up)
+    with monkeypatch.context() as patch:
+        patch.setattr(signal, "getsignal", lambda _: signal.SIG_DFL)  # the tests may run under nohup
+        assert "could not be undone" in service.deploy("--yes", code=130)
+
+    assert (service.server.machine.units["codemojex"].is_ready, service.schema) == (True, NEW.revision)
+
+
+@pytest.mark.parametrize("words", [(), ("--rollback",)], ids=["deploy", "rollback"])
+def test_the_next_run_recovers_from_a_kill_that_left_a_broken_build(service, monkeypatch, words):
+    monkeypatch.setattr(downgrade, "LOSSES", {})
+    service.server.machine.broken_programs.add(NEW.python)
+    assert service.kill_deploy(after="restart")
+
+    service.deploy("--yes", *words, code=0 if words else 1)
+
+    assert service.runs(OLD)
+
+
+@pytest.mark.usefixtures("lossy_migration")
+def test_switching_back_deletes_no_data_from_before_this_run(service):
+    assert service.kill_deploy(after="daemon-reload")
+    service.server.machine.broken_programs.add(NEW.python)
+
+    assert "--rollback" in service.deploy("--yes", code=1)
+
+    assert (service.server.machine.units["codemojex"].program, service.schema) == (OLD.python, NEW.revision)
+
+
+@pytest.mark.parametrize("was_killed", [False, True])
+def test_the_fallback_is_the_last_build_that_started(service, was_killed):
+    service.kill_deploy(after="restart" if was_killed else -1)
+    service.server.machine.broken_programs.add(NEXT.python)
+
+    service.deploy("--yes", code=1, build=NEXT)
+
+    assert service.runs(NEW)
+
+
+def test_a_build_that_has_started_is_not_blamed_for_a_later_failure(service):
+    service.deploy("--yes")
+    service.server.machine.broken_programs.add(NEW.python)
+    service.server.machine.run("systemctl", "restart", "codemojex")
+
+    service.deploy("--yes", code=1)
+
+    assert (f"ExecStart={NEW.python} " in service.server.text(UNIT), service.schema) == (True, NEW.revision)
+
+
+@pytest.mark.usefixtures("lossy_migration")
+def test_a_rollback_lists_its_losses_asks_and_backs_up(service, monkeypatch):
+    service.deploy("--yes")
+    assert "--yes" in service.deploy("--rollback", code=1)
+    answer_questions(monkeypatch, False)
+    service.deploy("--rollback", code=1)
+    assert service.runs(NEW)
+
+    answer_questions(monkeypatch, True)
+    output = service.deploy("--rollback")
+
+    assert (service.runs(OLD), LOSS in output.partition("Starting")[0]) == (True, True)
+    [backup] = (file for file in service.copies if f"before-{OLD.version}" in file.name)
+    assert revision.revision_at(f"sqlite:///{backup}") == NEW.revision
+
+
+def test_a_rollback_that_fails_leaves_the_new_build_and_its_schema(service):
+    service.deploy("--yes")
+    service.server.machine.broken_programs.add(OLD.python)
+    assert "All changes were undone" in service.deploy("--yes", "--rollback", code=1)
+
+    del service.installed[OLD.python]
+    assert str(OLD.python) in service.deploy("--yes", "--rollback", code=1)
+    assert service.runs(NEW)
+
+
+def test_the_database_is_not_downgraded_under_another_machines_new_process(service):
+    service.deploy("--yes")
+    with connected(service.url) as tx:
+        heartbeats.record(tx, [replace(heartbeat("worker", pid=7), version=emq.__version__)])
+        tx.commit()
+
+    assert "process 7 on host" in service.deploy("--yes", "--rollback", code=1)
+    assert service.schema == NEW.revision
+
+
+def test_a_rollback_to_a_build_that_cannot_use_the_schema_names_the_downgrade(deploy_old):
+    service = deploy_old(build=replace(OLD, version="0.2.0", revision="0030"))
+    service.deploy("--yes")
+
+    assert "db downgrade --to 0.2.0" in service.deploy("--yes", "--rollback", code=1)
+    assert service.runs(NEW)
+
+
+def test_an_older_builds_own_deploy_points_to_the_rollback(service):
+    service.deploy("--yes")
+
+    assert "--rollback` instead" in service.deploy("--yes", build=OLD)
+
+
+@pytest.mark.parametrize("command", ["doctor", "stats", "db copy sqlite:///copy"])
+def test_between_installing_and_deploying_commands_advise_deploy(service, command):
+    folder = service.server.folder
+    service.server.configure(TELEGRAM_API_URL="http://127.0.0.1:9")
+
+    done = run_codemojex(*command.split(), home=folder, CODEMOJEX_HOME=str(folder / "data"))
+
+    assert "Run `codemojex deploy`" in done.stdout + done.stderr
+
+
+def test_another_bots_database_is_not_migrated(service):
+    with connected(service.url) as tx:
         deployment.claim_owner(tx, 8)
 
-    assert "belongs to bot 8" in server.deploy("--yes", code=1)
-    assert revision.revision_at(url) == "0037"
+    assert "belongs to bot 8" in service.deploy("--yes", code=1)
+    assert service.runs(OLD)
 
 
-def test_the_service_keeps_running_if_a_process_of_version_0_2_prevents_the_migration(server):
-    url, commands = deploy_old_version(server), []
-    with connected(url) as tx:
+def test_the_service_keeps_running_if_a_process_of_version_0_2_prevents_the_migration(service):
+    with connected(service.url) as tx:
         heartbeats.record(tx, [heartbeat("worker", pid=7)])
         tx.commit()
-    server.machine.hooks.append(commands.extend)
 
-    assert "process 7 on host, version 0.2.0 (worker)" in server.deploy("--yes", code=1)
-    assert (revision.revision_at(url), saved_backups(server), "stop" in commands) == ("0037", [], False)
+    assert "process 7 on host, version 0.2.0 (worker)" in service.deploy("--yes", code=1)
+    assert (service.runs(OLD), service.copies) == (True, [])
 
 
-def test_a_database_server_is_migrated_only_after_its_own_question(server, own_postgres_url, monkeypatch):
-    url, questions = deploy_old_version(server, own_postgres_url), []
+def test_a_database_servers_schema_changes_only_after_its_own_question(
+    deploy_old, own_postgres_url, monkeypatch
+):
+    service = deploy_old(own_postgres_url)
+    assert "db upgrade" in service.deploy("--yes", code=1)
+    assert service.runs(OLD)
 
-    assert "db upgrade" in server.deploy("--yes", code=1)
-    assert revision.revision_at(url) == "0037"
+    questions = answer_questions(monkeypatch, True)
+    service.deploy()
+    assert (len(questions), service.runs(NEW)) == (2, True)
 
-    terminal = type("sys", (), {"stdin": type("stdin", (), {"isatty": lambda: True}), "stdout": sys.stdout})
-    monkeypatch.setattr("codemojex.cli.deploy.command.sys", terminal)
-    monkeypatch.setattr("typer.confirm", lambda question: questions.append(question) or True)
-    server.deploy()
-    assert (len(questions), revision.revision_at(url)) == (2, revision.head())
+    assert "db downgrade" in service.deploy("--yes", "--rollback", code=1)
+    service.deploy("--rollback")
+    assert (len(questions), service.runs(OLD)) == (4, True)
+
+
+def test_an_interpreter_describes_its_build(tmp_path):
+    build = Build.at(Path(sys.executable))
+
+    assert replace(build, folders=()) == replace(NEW, folders=())
+    assert set(NEW.folders) <= set(build.folders)
+    assert Build.at(tmp_path / "python") is None

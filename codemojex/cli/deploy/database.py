@@ -1,0 +1,88 @@
+"""What a switch to another build means for the database: a backup, and a migration or a downgrade."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+
+from codemojex.cli.common import command_line
+from codemojex.cli.deploy.switch import Switch
+from codemojex.cli.downgrade import losses
+from codemojex.concurrency import runtime
+from codemojex.config.errors import CommandError
+from codemojex.config.settings import Settings
+from codemojex.process.connections import read_database_usage
+from codemojex.store import revision
+from codemojex.store.urls import database_url
+from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION
+
+
+@dataclass(frozen=True, slots=True)
+class DatabaseChange:
+    """A backup, and the change of schema that follows it, if any.
+
+    Attributes:
+        undo_revision: the revision to downgrade to if the service returns to its fallback.
+        backup_file: the rotation of daily backups never deletes it.
+        is_shared: the database is on a server, which other machines may also use.
+    """
+
+    old_revision: str
+    new_revision: str
+    undo_revision: str | None
+    backup_file: Path
+    is_shared: bool
+
+    @property
+    def migrates(self) -> bool:
+        """Whether the schema becomes newer."""
+        return self.old_revision < self.new_revision
+
+    @property
+    def downgrades(self) -> bool:
+        """Whether the schema becomes older."""
+        return self.new_revision < self.old_revision
+
+
+def plan_database_change(
+    settings: Settings, switch: Switch, old_revision: str | None, deployed_version: str | None
+) -> DatabaseChange | None:
+    """Return the change, or None if neither the schema nor the service's version changes.
+
+    Raises:
+        CommandError: the database is another bot's, or a rollback needs the service to be stopped.
+        SchemaError: this build cannot make the change, or a release that cannot use its result is running.
+    """
+    if old_revision is None:
+        return None
+    target, fallback = switch.target, None if switch.is_rollback else switch.fallback
+    new_revision = (min if switch.is_rollback else max)(old_revision, target.revision)
+    undo_revision = fallback.revision if fallback and fallback.revision < new_revision else None
+    is_new_version = not switch.is_rollback and deployed_version not in (None, target.version)
+    if old_revision == new_revision and not (undo_revision or is_new_version):
+        return None
+    owner = runtime.run(lambda: read_database_usage(settings.store_url)).bot_id
+    if owner not in (None, settings.bot_id):
+        raise CommandError(
+            f"The database belongs to bot {owner}, but the token to bot {settings.bot_id}. "
+            "Use the token of the database's bot, or set DATABASE_URL to another database."
+        )
+    if not switch.is_rollback:
+        revision.require_old_releases_stopped(settings.store_url)
+    elif new_revision < OLDEST_COMPATIBLE_REVISION:
+        raise CommandError(
+            f"Version {target.version} cannot start on this database. Stop the service, run "
+            f"`{command_line('db', 'downgrade', '--to', target.version)}`, and then this command again."
+        )
+    else:
+        revision.check_downgrade(settings.store_url, to=new_revision, force=False)
+    folder = settings.backup_folder
+    if folder is None or not folder.is_dir():  # its disk may be missing
+        folder = settings.home.absolute()
+    backup_file = folder / f"before-{target.version}-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}.backup"
+    # A failed upgrade may delete what its own migration adds, but no data that the database has now.
+    if undo_revision and (old_revision > target.revision or losses(old_revision, undo_revision)):
+        undo_revision = None
+    is_shared = database_url(settings.store_url).get_backend_name() != "sqlite"
+    return DatabaseChange(old_revision, new_revision, undo_revision, backup_file, is_shared)
