@@ -7,27 +7,31 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import inspect
+import gc
 import logging
 import threading
+import warnings
 import weakref
 from collections.abc import Awaitable, Callable, Coroutine, Iterator
+from contextvars import ContextVar
 from functools import cache
+from types import CoroutineType
 from typing import Any, TypeVar, cast
 
 from ...loggers import enable_loggers
 from ...queue.dead_letter_log import task_name
 from ...results import Dead
 from ..lease import current_loop
-from . import unawaited
 from .threads import worker_loop
 
 T = TypeVar("T")
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
-_ENQUEUE, _APP_ENQUEUE = "Task.enqueue", "AppSender.aenqueue"
 _BEST_EFFORT_CALLS = ("HeldJob.progress", "HeldJob.log")
+
+_dropped_calls: ContextVar[dict[str, None] | None] = ContextVar("emq_dropped_calls", default=None)
+"""While a task's function runs, the names of the coroutines that it has dropped, as an ordered set."""
 
 
 def call_checked(function: Callable[[], T], name: str) -> T:
@@ -37,7 +41,13 @@ def call_checked(function: Callable[[], T], name: str) -> T:
         Dead: it dropped one of emq's coroutines. A retry would do the same, and repeat the function's other work.
             A dropped progress report or log line is only logged.
     """
-    value, dropped_calls = unawaited.call_recording(function, _coroutine_names())
+    _watch_dropped_coroutines()
+    dropped_calls: dict[str, None] = {}
+    token = _dropped_calls.set(dropped_calls)
+    try:
+        value = function()
+    finally:
+        _dropped_calls.reset(token)
     for call in dropped_calls:
         method = call.rpartition(".")[2]
         problem = (
@@ -51,37 +61,38 @@ def call_checked(function: Callable[[], T], name: str) -> T:
 
 
 @cache
-def _coroutine_names() -> frozenset[str]:
-    """Return the qualified names of the async functions that a task can call."""
-    from ...connection.connector import Connector
-    from ...queue import admin, dead_letters, flows, jobs, lanes, repeats
-    from ..job import HeldJob
-    from .handles import TaskHandle
+def _watch_dropped_coroutines() -> None:
+    """Extend the function that CPython calls to warn that a coroutine "was never awaited". The warning is unchanged.
 
-    queue_classes = (
-        jobs.Queue,
-        lanes.Lanes,
-        admin.Admin,
-        dead_letters.DeadLetters,
-        flows.Flows,
-        repeats.Repeats,
-    )
-    methods = (
-        method
-        for owner in (*queue_classes, Connector, HeldJob, TaskHandle)
-        for _, method in inspect.getmembers(owner, inspect.iscoroutinefunction)
-    )
-    return frozenset(
-        {_ENQUEUE, _APP_ENQUEUE, *(function.__qualname__ for function in (*methods, jobs.send_until_landed))}
-    )
+    The function is private, but the public hooks see only the warnings that pass the process's filters, which any job
+    can change. A finalizer cannot tell a dropped coroutine from a finished one, unless `watched` wraps each method.
+    """
+    warn = vars(warnings).get("_warn_unawaited_coroutine")
+    if warn is None:
+        return
+
+    def record_and_warn(coroutine: CoroutineType[Any, Any, Any]) -> None:
+        dropped_calls = _dropped_calls.get()
+        # What the garbage collector finds may belong to another job. Only the collector sets this flag in advance.
+        if dropped_calls is not None and _is_public(coroutine) and not gc.is_finalized(coroutine):
+            dropped_calls[coroutine.__qualname__] = None
+        warn(coroutine)
+
+    vars(warnings)["_warn_unawaited_coroutine"] = record_and_warn
+
+
+def _is_public(coroutine: CoroutineType[Any, Any, Any]) -> bool:
+    """Return whether a coroutine comes from one of emq's public functions."""
+    module = coroutine.cr_frame.f_globals.get("__name__", "") if coroutine.cr_frame else ""
+    return module.startswith("emq.") and not coroutine.__qualname__.rpartition(".")[2].startswith("_")
 
 
 def watched(send: Callable[[], Awaitable[T]], payload: str) -> Coroutine[Any, Any, T]:
     """Return a coroutine that awaits ``send()``. If blocking code outside a task drops it, log an error."""
     reports: list[weakref.finalize[..., Any]] = []
     coroutine = _enqueue(send, reports)
-    cast("Any", coroutine).__qualname__ = _ENQUEUE  # the name in Python's own warning
-    if current_loop() is None and not unawaited.is_recording():
+    cast("Any", coroutine).__qualname__ = "Task.enqueue"  # the name in Python's own warning
+    if current_loop() is None and _dropped_calls.get() is None:
         reports.append(weakref.finalize(coroutine, _log_dropped, payload))
     return coroutine
 

@@ -139,5 +139,26 @@ async def test_an_enqueue_that_another_thread_drops_is_logged_with_the_cure(jobs
     assert "emq.App" in record.getMessage()
 
 
-def test_no_private_function_of_the_warnings_module_is_replaced() -> None:
-    assert warnings._warn_unawaited_coroutine.__module__ in ("warnings", "_py_warnings")
+@pytest.mark.parametrize("action", ["ignore", "once", "error"])
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+@pytest.mark.parametrize("index", [1, 3])
+def test_a_dropped_call_is_noticed_under_any_warning_filter(jobs: emq.Queue, action: str, index: int) -> None:
+    """This fails on a Python that does not call `warnings._warn_unawaited_coroutine`."""
+
+    @emq.task
+    def quiet(job: emq.HeldJob) -> None:
+        with warnings.catch_warnings(action=action):
+            MISTAKES[index][1](job)
+
+    for _ in range(2):
+        with pytest.raises(emq.Dead):
+            quiet(held_job(source=jobs))
+
+
+def test_running_a_task_changes_no_warning_filter_and_adds_no_collector_callback() -> None:
+    before = list(warnings.filters), warnings.showwarning
+
+    forgetful(held_job(), "nothing")
+
+    assert (warnings.filters, warnings.showwarning) == before
+    assert [each for each in gc.callbacks if each.__module__.startswith("emq.")] == []
