@@ -12,6 +12,7 @@ from django.core.exceptions import ImproperlyConfigured
 
 from ..queue.dead_letter_log import task_name
 from ..results import Claim, Result
+from ..worker.hooks import Hooks
 from ..worker.job import HeldJob
 from ..worker.policy import JobPolicy
 from ..worker.tasks import Task, tasks
@@ -35,9 +36,11 @@ class Handler:
     """
 
     def __init__(self, run_blocking: RunBlocking = run_in_thread, *, one_at_a_time: bool = False) -> None:
-        self.claim_order: tuple[str] = ("priority",)
-        self.turn: asyncio.Lock | None = asyncio.Lock() if one_at_a_time else None
-        self.refusal_for: Callable[[Claim], object] = lambda claim: vars(self._tasks)["refusal_for"](claim)
+        Hooks(
+            refusal_for=lambda claim: Hooks.of(self._tasks).refusal_for(claim),
+            claim_order=("priority",),
+            turn=asyncio.Lock() if one_at_a_time else None,
+        ).attach(self)
         self._run_blocking = run_blocking
         self._load()
 

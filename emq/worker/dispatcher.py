@@ -264,7 +264,7 @@ class Dispatcher:
         slot.enter()
         context = copy_context()
         while (call := self._start_next(slot)) is not None:
-            must_wait = call.needs_mark or self._policies.turn
+            must_wait = call.needs_mark or self._policies.hooks.turn
             self._end_call(slot, await (self._wait_and_call if must_wait else self._call)(slot, call))
             if (
                 slot.task.cancelling()
@@ -299,7 +299,7 @@ class Dispatcher:
         if call.is_trial and (postponement := await self._isolator.prepare(call)):
             self._let_go(call, postponement)
             return {}
-        async with self._policies.turn or contextlib.nullcontext():
+        async with self._policies.hooks.turn or contextlib.nullcontext():
             return await self._call(slot, call) if await self._mark_started(call) else {}
 
     def _hold_back(self, call: Call) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import logging
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
@@ -11,6 +10,7 @@ from typing import Any, TypeAlias, cast
 
 from ..backoff import Backoff
 from ..results import Claim, Unrunnable
+from .hooks import Hooks
 from .job import HeldJob
 from .lease import Lease
 from .options import WorkerOptions, require_backoff, require_count
@@ -60,20 +60,18 @@ class Policies:
 
     Attributes:
         late: the policies that running handlers have supplied, by the job's lease.
-        turn: the handler's ``turn`` attribute, if it has one: a lock that each call holds, so that the workers of
-            several queues run one job at a time between them.
+        hooks: the handler's hooks.
     """
 
     def __init__(self, options: WorkerOptions, handler: object) -> None:
         self._options = options
         # Look at the class and the instance dict, because hasattr() on a mock handler is always true.
         attributes = getattr(handler, "__dict__", {})
-        has_job_policy = attributes.get("job_policy", getattr(type(handler), "job_policy", None)) is not None
+        has_job_policy = callable(attributes.get("job_policy", getattr(type(handler), "job_policy", None)))
         self._job_policy: Callable[[Claim], object] = (
             cast(Any, handler).job_policy if has_job_policy else _nothing
         )
-        self._refusal_for: Callable[[Claim], Unrunnable | None] = attributes.get("refusal_for", _nothing)
-        self.turn: asyncio.Lock | None = attributes.get("turn")
+        self.hooks = Hooks.of(handler)
         self.late: dict[Lease, JobPolicy] = {}
 
     def is_at_most_once(self, limit: int) -> bool:
@@ -83,7 +81,7 @@ class Policies:
     def refusal(self, claim: Claim) -> Unrunnable | None:
         """Return why the handler cannot run a job, if it can tell in advance."""
         try:
-            return self._refusal_for(claim)
+            return self.hooks.refusal_for(claim)
         except Exception:  # such as a payload that is not a task call; running the job reports the error
             return None
 

@@ -10,7 +10,7 @@ import math
 import time
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Any, Literal, TypeAlias, cast, overload
+from typing import Any, cast, overload
 
 from ..compat.calls import argument_aliases
 from ..compat.connectors import accepts_connector
@@ -43,8 +43,6 @@ from .starter import Starter
 KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
 """How long a stopping worker waits for the server to confirm its last releases."""
-
-ClaimSource: TypeAlias = Literal["lanes", "pending", "priority"]
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -142,18 +140,14 @@ class Worker:
             self._records,
             policies,
         )
-        handler_attributes = getattr(handler, "__dict__", {})
-        # A handler that owns resources, such as child processes, provides an `on_worker_stop` callback to free them.
-        self._handler_cleanup = handler_attributes.get("on_worker_stop")
+        self._handler_cleanup = policies.hooks.on_stop
         self._has_started = False
         self._claim_reply_lost = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_count = 0
         self._claimed_at: float | None = None
         self._has_claimed = asyncio.Event()
-        # A handler can replace the alternation of lanes and other jobs with a `claim_order` attribute.
-        claim_order: Sequence[ClaimSource] = handler_attributes.get("claim_order", ("lanes", "pending"))
-        self._first_sources = itertools.cycle(claim_order)
+        self._first_sources = itertools.cycle(policies.hooks.claim_order)
         self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
         self._helper_error: BaseException | None = None
         self._wait_future: asyncio.Future[bytes | None] | None = None

@@ -73,7 +73,10 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
             )
         if isinstance(function, BaseTask):  # the same function under another name, or with other options
             function = function.function
-        functools.update_wrapper(self, function)
+        # Copy the function's attributes, except those that would hide the task's methods.
+        attributes = getattr(function, "__dict__", {})
+        vars(self).update({key: value for key, value in attributes.items() if not hasattr(type(self), key)})
+        functools.update_wrapper(self, function, updated=())
         self._task: BaseTask[..., EnqueueParams, R] = self  # a task is its own sender, without options
         self._options = SendOptions()
         self.function: Callable[CallParams, Any] = function

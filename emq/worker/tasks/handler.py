@@ -13,6 +13,7 @@ from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
 from ..handlers import EachHandler
+from ..hooks import Hooks
 from ..job import HeldJob
 from ..policy import JobPolicy
 from ..slots import apply_policy
@@ -120,8 +121,8 @@ def tasks(
         return outcome
 
     # The handler is a function with attributes, not an object, so that `functools.wraps` copies them to a wrapper.
-    vars(handle)["on_worker_stop"] = processes.close
-    vars(handle)["refusal_for"] = refusal_for
+    Hooks(on_stop=processes.close, refusal_for=refusal_for).attach(handle)
+    vars(handle)["on_worker_stop"] = processes.close  # for a program that calls the handler without a worker
     if policies:
         vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_for
     return handle

@@ -9,6 +9,7 @@ import pytest
 
 import emq
 from emq.backoff import fixed
+from emq.testing import run_until_empty
 from emq.worker.policy import JobPolicy
 
 OPTIONS = emq.WorkerOptions(max_attempts=3, backoff=fixed(0))
@@ -61,3 +62,22 @@ async def test_a_broken_policy_falls_back_to_the_options(jobs: emq.Jobs, payload
 def test_a_policy_rejects_invalid_fields(fields: dict[str, Any]) -> None:
     with pytest.raises(emq.MalformedArgument, match=next(iter(fields))):
         JobPolicy(**fields)
+
+
+@pytest.mark.parametrize("value", [True, "mine", lambda *_: 1 / 0], ids=["bool", "str", "function"])
+async def test_the_attributes_of_a_handler_or_task_object_mean_nothing_to_emq(
+    jobs: emq.Queue, value: object
+) -> None:
+    class Handler:
+        def __init__(self) -> None:
+            names = ["turn", "claim_order", "refusal_for", "on_worker_stop"]
+            names += ["enqueue", "payload", "job", "run", "arguments", "returns", "using"]
+            vars(self).update(dict.fromkeys(names, value))
+
+        async def __call__(self, job: emq.HeldJob) -> None: ...
+
+    task = emq.task(Handler())
+    for handler in (Handler(), emq.tasks(task)):
+        await task.enqueue(jobs)
+
+        assert (await run_until_empty(jobs, handler)).completed == 1

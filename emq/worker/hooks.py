@@ -1,0 +1,42 @@
+"""What emq's own handlers ask of their worker, beyond running jobs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
+from typing import Literal, TypeAlias
+
+from ..results import Claim, Unrunnable
+
+ClaimSource: TypeAlias = Literal["lanes", "pending", "priority"]
+
+# The name cannot collide with a user's attribute, and `functools.wraps` copies it to a wrapper.
+_ATTRIBUTE = "__emq_hooks__"
+
+
+@dataclass(frozen=True, slots=True)
+class Hooks:
+    """The callbacks and settings that come with a handler.
+
+    Attributes:
+        on_stop: frees the handler's resources, such as child processes, when its worker stops.
+        refusal_for: returns why the handler cannot run a job, if it can tell in advance.
+        claim_order: where successive claims look first.
+        turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
+    """
+
+    on_stop: Callable[[], Awaitable[None]] | None = None
+    refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
+    claim_order: Sequence[ClaimSource] = ("lanes", "pending")
+    turn: asyncio.Lock | None = None
+
+    @staticmethod
+    def of(handler: object) -> Hooks:
+        """Return the hooks that are attached to a handler, or the defaults."""
+        hooks: Hooks | None = getattr(handler, "__dict__", {}).get(_ATTRIBUTE)
+        return hooks or Hooks()
+
+    def attach(self, handler: object) -> None:
+        """Make these the hooks of ``handler``."""
+        vars(handler)[_ATTRIBUTE] = self
