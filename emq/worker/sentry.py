@@ -1,4 +1,4 @@
-"""Reports failed jobs to Sentry, if the application uses it. This module never loads the SDK itself."""
+"""Reports each job that dies to Sentry, if the application uses it. This module never loads the SDK itself."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def middleware() -> list[Middleware]:
 
 
 async def _report_errors(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:
-    """Run a handler call in a scope of its own, and capture its exception there."""
+    """Run a handler call in a scope of its own, and capture its exception there unless the job will be retried."""
     import sentry_sdk
 
     if not sentry_sdk.get_client().is_active():
@@ -37,6 +37,7 @@ async def _report_errors(given: Any, call_next: Callable[[Any], Awaitable[object
     first = jobs[0]
     with sentry_sdk.isolation_scope() as scope:
         scope.clear_breadcrumbs()
+        scope.add_event_processor(_once_per_exception())
         scope.set_tag("emq.queue", first.queue)
         scope.set_context("emq", {"job": first.id, "attempt": first.attempt, "batch_size": len(jobs)})
         if name := task_name(first.payload):
@@ -47,12 +48,29 @@ async def _report_errors(given: Any, call_next: Callable[[Any], Awaitable[object
         except (Later, Unrunnable, LeaseLost):
             raise
         except (Exception, SystemExit, KeyboardInterrupt) as error:
-            if not isinstance(error, Again) or error.__cause__ or error.__context__:
+            dying_ids = [job.id for job in jobs if isinstance(error, Dead) or job.attempt >= job.max_attempts]
+            if dying_ids and (not isinstance(error, Again) or error.__cause__ or error.__context__):
                 sentry_sdk.capture_exception(error)
-                _reported_ids.extend(
-                    job.id for job in jobs if isinstance(error, Dead) or job.attempt >= job.max_attempts
-                )
+                _reported_ids.extend(dying_ids)
             raise
+
+
+def _once_per_exception() -> Callable[[Any, Any], Any]:
+    """Return an event processor that drops an exception's second event, as when Django has already logged it.
+
+    sentry-sdk 2 does this too, but not if the events come from different threads.
+    """
+    latest: BaseException | None = None
+
+    def process(event: Any, hint: Any) -> Any:
+        nonlocal latest
+        error = (hint.get("exc_info") or (None, None))[1]
+        if error is not None and error is latest:
+            return None
+        latest = error or latest
+        return event
+
+    return process
 
 
 @functools.cache
@@ -61,7 +79,11 @@ def _watch_dead_letters() -> None:
     import sentry_sdk
 
     def report(record: Any) -> bool:
-        if _is_dead_letter(record) and record.job_id not in _reported_ids:
+        if not _is_dead_letter(record):
+            return True
+        try:
+            _reported_ids.remove(record.job_id)  # if it is requeued and dies again, that is a new event
+        except ValueError:
             sentry_sdk.capture_message(
                 record.getMessage(),
                 "error",

@@ -83,6 +83,16 @@ def test_worker_command_supervises_processes_and_stops_on_sigterm(emq_server: st
         ]
 
 
+def test_sentry_gets_one_event_for_each_task_that_dies(emq_server: str) -> None:
+    events = python("report_to_sentry.py", DJANGO_SETTINGS_MODULE="demo.settings", REDIS_URL=emq_server)
+
+    assert events.splitlines() == [
+        "demo.tasks.fail KeyError",
+        "demo.tasks.fail_async KeyError",
+        "demo.tasks.succeed_on OSError",
+    ]
+
+
 def test_emq_does_not_import_django() -> None:
     code = "import sys, emq; emq.tasks(emq.task(lambda: 1)); print({'django', 'asgiref'} & set(sys.modules))"
 

@@ -58,7 +58,23 @@ def postpone():
 async def hang():
     await asyncio.sleep(60)
 
-for each in (sign_in, sign_in_async, fail, fail_as_cleo, postpone, hang):
+@task
+def log_and_fail():
+    try:
+        raise OSError
+    except OSError:
+        logging.exception("cannot send")
+        raise
+
+@sign_in.app.task(queue=sys.argv[2], backoff=0)
+def fail_twenty_times():
+    raise ValueError
+
+@sign_in.app.task(queue=sys.argv[2], backoff=0)
+def recover(job: emq.HeldJob):
+    assert job.attempt == 3
+
+for each in (sign_in, sign_in_async, fail, fail_as_cleo, postpone, hang, log_and_fail, fail_twenty_times, recover):
     each.enqueue()
 options = emq.WorkerOptions(concurrency=1)
 fail.queue.call(lambda queue: run_until_empty(queue, emq.tasks(fail.app), options=options))
@@ -67,7 +83,7 @@ fail.queue.call(lambda queue: run_until_empty(queue, emq.tasks(fail.app), option
 
 @pytest.mark.slow
 @pytest.mark.parametrize("logs", ["", "with log events"])
-def test_sentry_gets_one_event_for_each_failure_in_the_scope_of_its_job(
+def test_sentry_gets_one_event_for_each_dead_job_in_its_own_scope(
     valkey_url: str, queue: str, logs: str
 ) -> None:
     done = subprocess.run(
@@ -78,6 +94,8 @@ def test_sentry_gets_one_event_for_each_failure_in_the_scope_of_its_job(
         ["KeyError", "fail", "fail", None],
         ["Dead", "fail_as_cleo", "fail_as_cleo", "cleo"],
         [None, None, "hang", None],
+        ["OSError", "log_and_fail", "log_and_fail", None],
+        ["ValueError", "fail_twenty_times", "fail_twenty_times", None],
     ], done.stderr.decode()
 
 
