@@ -6,7 +6,8 @@ Active jobs are validated one by one, and then deleted in one batch.
 
 KEYS   1 active     zset    job id -> lease deadline, server ms
        2 base       string  emq:{q}:
-ARGV   1 remember   int     ms that the id stays taken; 0: it is free at once
+ARGV   1 lifetime   string  `remember`, the ms that the id stays taken; 0: it is free at once. A space and `linger` may
+                            follow: for that many ms at the end, the marker keeps the id taken but reads as absent.
        2.. id, token        pairs: the job, and the fencing token of its claim, then a space and any result
 BUILT  job:<id>     hash    the job, or its parent
        job:<id>:logs list its log
@@ -39,7 +40,7 @@ REPLY  {settlement ...}     one for each pair, in input order; a server error on
        EMQSTALE             a later claim holds it, or it is neither in flight nor waiting
 ]]
 local active, base = KEYS[1], KEYS[2]
-local remember = ARGV[1]
+local lifetime = ARGV[1]
 
 -- include: number
 -- include: place
@@ -47,6 +48,8 @@ local remember = ARGV[1]
 -- include: each
 -- include: ended
 
+local remember, linger = string.match(lifetime, '^(%d+) (%d+)$')
+remember = remember or lifetime
 if not whole(remember) then
   return redis.error_reply('EMQARG remember must be a whole number of ms')
 end
@@ -83,11 +86,25 @@ local function check(i)
   return false, place, group, job[3], job[4], result
 end
 
+-- Write one `completed` marker, and return whether it was written. A result that would never be read is left out.
+local function write_marker(row, result)
+  if not note_end(row, 'completed', remember) then
+    return false
+  end
+  if linger then
+    redis.pcall('HSET', row, 'linger', linger)
+  end
+  if result and linger ~= remember then
+    redis.pcall('HSET', row, 'result', result)
+  end
+  return true
+end
+
 -- Write the `completed` markers for deleted rows. Copying the first marker, with its time to live, is three times as
 -- fast as writing each one.
 local function write_markers(deleted)
   local first, try_call = deleted[1], redis.pcall
-  if note_end(first, 'completed', remember) then
+  if write_marker(first) then
     for i = 2, #deleted do
       try_call('COPY', first, deleted[i])
     end
@@ -121,9 +138,7 @@ local function finish(id, group, place, has_extra_keys, result)
   else
     redis.call('DEL', row, base .. 'job:' .. id .. ':logs')
   end
-  if note_end(row, 'completed', remember) and result then
-    redis.pcall('HSET', row, 'result', result)
-  end
+  write_marker(row, result)
   take_out(base, id, group, place)
   ring_update(base, group, place)
   if dedup then

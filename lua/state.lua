@@ -21,18 +21,19 @@ REPLY  pending              is waiting, without a lane
        completed            was completed, and is remembered
        cancelled            was cancelled, and is remembered
        unknown              has a row and is in no set
-       absent               has no row
+       absent               has no row, or only a marker that lingers; see complete.lua
 ]]
 local row, base = KEYS[1], KEYS[2]
 local id = ARGV[1]
 
-local job = redis.call('HMGET', row, 'state', 'group', 'folded_into')
-if job[3] then
-  id = job[3]
-  job = redis.call('HMGET', base .. 'job:' .. id, 'state', 'group')
+local job = redis.call('HMGET', row, 'state', 'group', 'linger', 'folded_into')
+if job[4] then
+  id = job[4]
+  row = base .. 'job:' .. id
+  job = redis.call('HMGET', row, 'state', 'group', 'linger')
 end
-local state, group = job[1], job[2]
-if not state then
+local state, group, linger = job[1], job[2], tonumber(job[3] or '')
+if not state or (linger and redis.call('PTTL', row) <= linger) then
   return 'absent'
 end
 if state == 'completed' then

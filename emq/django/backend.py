@@ -83,10 +83,11 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         call, run_after = Call.of(task, self.alias, *json.loads(to_json([args, kwargs]))), task.run_after
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
-        payload = with_trace(adapt(find(task.module_path)).payload(call))
+        adapted = adapt(find(task.module_path))
+        payload = with_trace(adapted.payload(call))
         options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
         queue = _queue(self.active_url, task.queue_name)
-        job_id, _ = queue._enqueue(lambda queue: options.send_with_retry(queue, payload))
+        job_id, _ = queue._enqueue(lambda queue: options.send_with_retry(queue, payload, adapted.attempts))
         result = build_result(task, job_id, records.Record(task.module_path, call))
         signals.task_enqueued.send(type(self), task_result=result)
         return result

@@ -15,6 +15,7 @@ from ..digits import read_number
 from ..keys import Keyspace
 from ..limits import ellipsize
 from ..queue.jobs import Queue
+from ..queue.settling import is_lingering
 from ..queue.views import history
 from ..results import Dead
 from ..worker.tasks.arguments import parse_payload
@@ -31,6 +32,7 @@ _ROW_FIELDS = (
     "checkpoint",
     "progress",
     "result",
+    "linger",
     "history",
     "last_error",
     "dead_at",
@@ -111,8 +113,11 @@ class Record:
 
 async def load(queue: Queue, job_id: str) -> Record | None:
     """Return a job's record, or ``None`` if the job does not exist or is not a call of a Django task."""
-    values = await queue.conn.command("HMGET", Keyspace(queue.name).job(job_id), *_ROW_FIELDS)
+    key = Keyspace(queue.name).job(job_id)
+    values = await queue.conn.command("HMGET", key, *_ROW_FIELDS)
     row = {name: value for name, value in zip(_ROW_FIELDS, values, strict=True) if value is not None}
+    if await is_lingering(queue.conn, key, row.get("linger")):
+        return None
     try:
         return _from_result(row["result"]) if "result" in row else _from_row(row)
     except (Dead, LookupError, TypeError, ValueError):

@@ -83,7 +83,7 @@ async def flush_chunks(
     *,
     max_items: int = CHUNK,
     payloads: Sequence[bytes] = (),
-    leading_args: Sequence[int] = (),
+    leading_args: Sequence[int | str] = (),
 ) -> list[T]:
     """Like :func:`flush_each`, for a script that takes many items and returns a list with one reply per item.
 

@@ -81,7 +81,7 @@ class QueueCore:
         outcomes: list[T | None],
         read: Callable[[Reply], T],
         payloads: Sequence[bytes] = (),
-        leading_args: Sequence[int] = (),
+        leading_args: Sequence[int | str] = (),
     ) -> list[T]:
         """Call :func:`flush_chunks` with this queue's chunk size."""
         lua_script, chunk = script(script_name), self._chunk

@@ -10,6 +10,7 @@ from ..connection.connector import Connector
 from ..errors import Cancelled, Died, Gone
 from ..keys import Keyspace
 from .events import Events
+from .settling import is_lingering
 
 POLL_INTERVAL_S = 5.0
 """How often a job's state is polled when no event arrives, because events can be missed or turned off."""
@@ -48,11 +49,11 @@ class ResultWaiter:
 
         The two ids differ if debouncing passed the payload on to a waiting job.
         """
-        command = ("HMGET", self._keys.job(id), "state", "result", "last_error", "folded_into")
-        state, result, error, folded_into = await self._conn.command(*command)
+        row, fields = self._keys.job(id), ("state", "result", "last_error", "folded_into", "linger")
+        state, result, error, folded_into, linger_ms = await self._conn.command("HMGET", row, *fields)
         if folded_into is not None:
             return await self._read_result(folded_into.decode())
-        if state is None:
+        if state is None or await is_lingering(self._conn, row, linger_ms):
             raise Gone(f"{id} has no row: it never existed, was removed, or its result has expired")
         if state == b"cancelled":
             raise Cancelled(f"{id} was cancelled")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Literal
 
+from ..connection.connector import Connector
 from ..connection.resp import Reply, checked
 from ..durations import Milliseconds
 from ..errors import (
@@ -31,6 +32,14 @@ ERROR_LENGTH = 2_000
 
 TRACEBACK_LENGTH = 4_000
 """The maximum number of characters that are stored from the end of a traceback."""
+
+MIN_KEPT_ID_MS = 60_000
+"""How long the id of a completed task with a single attempt stays taken at least, because `enqueue` may resend it."""
+
+
+async def is_lingering(conn: Connector, row: str, linger_ms: bytes | None) -> bool:
+    """Return whether a marker, whose field ``linger`` is given, only reserves its id and must be read as absent."""
+    return linger_ms is not None and await conn.command("PTTL", row) <= int(linger_ms)
 
 
 class Settling(QueueCore):
@@ -62,7 +71,7 @@ class Settling(QueueCore):
     async def complete_many(
         self, held: Iterable[tuple[str, int] | Held], results: Mapping[str, str | bytes] | None = None
     ) -> list[Settlement | Refused]:
-        """Complete several jobs in one round trip. A stale or missing job does not affect the others.
+        """Complete several jobs, up to 200 per round trip. A stale or missing job does not affect the others.
 
         Args:
             held: claims, or (job id, fencing token) pairs.
@@ -79,8 +88,18 @@ class Settling(QueueCore):
 
         Source: lua/complete.lua
         """
+        return await self._complete_many(held, results)
+
+    async def _complete_many(
+        self,
+        held: Iterable[tuple[str, int] | Held],
+        results: Mapping[str, str | bytes] | None,
+        linger_ms: int = 0,
+    ) -> list[Settlement | Refused]:
+        """Like `complete_many`, but the ids stay taken for another ``linger_ms`` after their results have expired."""
         ids, tokens, outcomes = split_held_jobs(held, "complete")
-        keys, leading_args = (self._keys.active, self._keys.base), (self._remember_ms,)
+        lifetime = f"{self._remember_ms + linger_ms} {linger_ms}" if linger_ms else self._remember_ms
+        keys, leading_args = (self._keys.active, self._keys.base), (lifetime,)
         if not results:
             return await self._flush(
                 "complete", keys, (ids, tokens), outcomes, read_settlement, leading_args=leading_args

@@ -14,6 +14,7 @@ from ..errors import Gone, NotSent, ServerRefused, Stale, Uncertain
 from ..keys import Keyspace
 from ..queue.base import QueueBase
 from ..queue.dead_letter_log import log_dead_letter
+from ..queue.settling import MIN_KEPT_ID_MS
 from ..results import (
     DONE,
     Again,
@@ -104,7 +105,7 @@ async def send_endings(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple
     """Send endings, those of one kind together. Return each with the server's reply or an error."""
     batches: defaultdict[_Sender, list[Ending]] = defaultdict(list)
     for ending in endings:
-        batches[_sender_for(ending.outcome)].append(ending)
+        batches[_sender_for(jobs, ending)].append(ending)
     answered: list[tuple[Ending, Answer]] = []
     for send, batch in batches.items():
         answered += zip(batch, await answers_to(send(jobs, batch), len(batch)), strict=True)
@@ -127,15 +128,26 @@ async def answers_to(request: Awaitable[Sequence[Answer]], count: int) -> Sequen
         return [error] * count
 
 
-def _sender_for(outcome: Outcome | Release | Place) -> _Sender:
-    if isinstance(outcome, Enum):
-        return _SENDERS[outcome]
-    return _complete if isinstance(outcome, Result) else _settle_each
+def _sender_for(jobs: QueueBase, ending: Ending) -> _Sender:
+    outcome, lease = ending.outcome, ending.lease
+    if outcome is DONE or isinstance(outcome, Result):
+        must_keep_id = lease is not None and lease.keeps_id and jobs.remember_ms < MIN_KEPT_ID_MS
+        return _complete_and_keep_ids if must_keep_id else _complete
+    return _SENDERS[outcome] if isinstance(outcome, Enum) else _settle_each
 
 
 async def _complete(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
-    results = {ending.id: ending.outcome.value for ending in endings if isinstance(ending.outcome, Result)}
-    return await jobs.complete_many(endings, results)
+    return await jobs.complete_many(endings, _results_of(endings))
+
+
+async def _complete_and_keep_ids(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
+    return await jobs._complete_many(
+        endings, _results_of(endings), linger_ms=MIN_KEPT_ID_MS - jobs.remember_ms
+    )
+
+
+def _results_of(endings: Sequence[Ending]) -> dict[str, str | bytes]:
+    return {ending.id: ending.outcome.value for ending in endings if isinstance(ending.outcome, Result)}
 
 
 async def _release(jobs: QueueBase, endings: Sequence[Ending], started: bool) -> Sequence[Answer]:
@@ -200,7 +212,6 @@ async def _was_dead_lettered(jobs: QueueBase, ending: Ending) -> bool:
 _Sender: TypeAlias = Callable[[QueueBase, Sequence[Ending]], Awaitable[Sequence[Answer]]]
 
 _SENDERS: dict[Enum, _Sender] = {
-    DONE: _complete,
     Release.UNSTARTED: partial(_release, started=False),
     Release.INTERRUPTED: partial(_release, started=True),
     Place.VACATE: _vacate,

@@ -39,6 +39,7 @@ class Lease:
         id: the job id.
         token: the fencing token of the claim.
         cancelled: whether the lease was lost because the job was cancelled.
+        keeps_id: set for a task with a single attempt, whose id stays taken for `MIN_KEPT_ID_MS` after it completes.
     """
 
     __slots__ = (
@@ -50,6 +51,7 @@ class Lease:
         "_was_notified",
         "cancelled",
         "id",
+        "keeps_id",
         "renew_at",
         "token",
     )
@@ -68,6 +70,7 @@ class Lease:
         self.id: str = id
         self.token: int = token
         self.cancelled: bool = False
+        self.keeps_id: bool = False
         self.renew_at: float = renew_at
         self._until = until
         self._on_lost = on_lost

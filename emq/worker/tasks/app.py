@@ -47,13 +47,17 @@ class AppSender(Generic[P, R]):
         """
         task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
         sync_queue = task.queue
-        id, duplicate = sync_queue._enqueue(lambda queue: self._options.send_with_retry(queue, payload))
+        id, duplicate = sync_queue._enqueue(
+            lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
+        )
         return SyncTaskHandle(sync_queue, id, task.decode_result, duplicate)
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
         task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
-        id, duplicate = await task.queue.acall(lambda queue: self._options.send_with_retry(queue, payload))
+        id, duplicate = await task.queue.acall(
+            lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
+        )
         return TaskHandle(task.queue, id, task.decode_result, duplicate)
 
 

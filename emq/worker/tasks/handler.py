@@ -110,6 +110,8 @@ def tasks(
         task, _, returns, location = entries[name]
         if name in policies:
             job = await apply_policy(job, policies[name])
+        if job.max_attempts == 1:
+            job.lease.keeps_id = True
         if location is not None:
             outcome = await processes.run(location, job.payload, task.timeout_ms)
         elif task.is_async:  # `Task.run` inlined, to avoid creating another coroutine

@@ -7,10 +7,12 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
+from ...clock import now
 from ...durations import Duration, optional_ms
 from ...errors import EmqError, MalformedArgument, Uncertain
 from ...ids import is_valid, mint
 from ...queue.jobs import Queue
+from ...queue.settling import MIN_KEPT_ID_MS
 from ...queue.validation import to_unix_ms
 from ...results import DUPLICATE
 from ..trace_context import with_trace
@@ -23,6 +25,9 @@ if TYPE_CHECKING:
 
 EnqueueParams = ParamSpec("EnqueueParams")
 R = TypeVar("R")
+
+RESEND_WITHIN_S = MIN_KEPT_ID_MS / 2_000
+"""A later resend of a task with a single attempt might arrive after the job has run and its id has expired."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,12 +78,14 @@ class SendOptions:
         at_ms = None if at is None else to_unix_ms(at)
         return cls(id, delay_ms, at_ms, key, optional_ms(ttl, "ttl", allow_zero=False), debounce_ms, lane)
 
-    async def send_with_retry(self, queue: Queue, payload: str) -> tuple[str, bool]:
-        """Like `send`, but if the reply is lost, resend once with the same id."""
-        id = self.id or mint("JOB")
+    async def send_with_retry(self, queue: Queue, payload: str, attempts: int | None) -> tuple[str, bool]:
+        """Like `send`, but if the reply is lost, resend once with the same id. ``attempts`` is the task's limit."""
+        id, sent_at = self.id or mint("JOB"), now()
         try:
             return await self.send(queue, payload, id)
         except Uncertain as first_error:
+            if attempts == 1 and now() - sent_at >= RESEND_WITHIN_S:
+                raise
             try:
                 holder_id, duplicate = await self.send(queue, payload, id)
             except EmqError as error:

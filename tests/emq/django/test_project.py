@@ -83,6 +83,19 @@ def test_worker_command_supervises_processes_and_stops_on_sigterm(emq_server: st
         ]
 
 
+@pytest.mark.parametrize("ttl", ["0", "0.05", "3600"])
+def test_a_task_runs_once_if_it_ends_before_its_enqueue_is_resent(emq_server: str, ttl: str) -> None:
+    env = {"DJANGO_SETTINGS_MODULE": "demo.settings", "REDIS_URL": emq_server, "RESULT_TTL": ttl}
+    command = [sys.executable, "-m", "django", "emq_worker"]
+    with subprocess.Popen(command, cwd=PROJECT, env=os.environ | env) as worker:
+        try:
+            outcome = json.loads(python("lose_reply.py", **env))
+        finally:
+            worker.terminate()
+
+    assert outcome == {"runs": 1, "has_result": ttl == "3600"}
+
+
 def test_sentry_gets_one_event_for_each_task_that_dies(emq_server: str) -> None:
     events = python("report_to_sentry.py", DJANGO_SETTINGS_MODULE="demo.settings", REDIS_URL=emq_server)
 

@@ -315,10 +315,18 @@ async def generation(conn: emq.Connector, _: Ids) -> None:
             await asyncio.sleep(0.01)
 
 
+async def lingering(conn: emq.Connector, ids: Ids) -> None:
+    """A task with one attempt has completed. Its result has expired, but its id is taken for another minute."""
+    charge = emq.task(name="charge", attempts=1)(lambda: "paid")
+    queue = conn.queue("lingering", remember_ms=0)
+    ids["completed"] = str((await charge.enqueue(queue)).id)
+    await emq.Worker(queue, emq.tasks(charge)).run(until_empty=True)
+
+
 async def main(redis_url: str, report_file: str) -> None:
     features = [states, paused, lanes, results, keys, rates, flows, repeats, tasks]
     features += [task_options, ordered, crashes, failed_flows, cancellations, busy_lanes]
-    features += [stopping, unknown_tasks, folded, generation]
+    features += [stopping, unknown_tasks, folded, generation, lingering]
     report: dict[str, Ids] = defaultdict(Ids)
     async with await emq.connect(redis_url) as conn:
         for feature in features:

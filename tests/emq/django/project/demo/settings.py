@@ -1,3 +1,5 @@
+import os
+
 SECRET_KEY = "for tests"
 TIME_ZONE = "Asia/Tokyo"
 INSTALLED_APPS = ["django.contrib.contenttypes", "emq.django", "demo"]
@@ -6,7 +8,7 @@ TASKS = {
     "default": {
         "BACKEND": "emq.django.EmqBackend",
         "QUEUES": ["default", "bulk-mail"],
-        "OPTIONS": {"RESULT_TTL": 3_600},
+        "OPTIONS": {"RESULT_TTL": float(os.environ.get("RESULT_TTL", 3_600))},
     },
     "other": {"BACKEND": "emq.django.EmqBackend", "QUEUES": []},
 }

@@ -1,0 +1,103 @@
+"""An enqueue whose reply is lost is sent again, and a task with a single attempt still runs once."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+
+import pytest
+
+import emq
+from emq.scripts import script
+from emq.testing import run_until_empty
+from emq.worker.tasks import sender
+from tests.emq.core.makers import load_scripts
+from tests.emq.runtime.conftest import until
+from tests.proxy import FaultProxy
+
+
+@contextlib.asynccontextmanager
+async def working(queue, handler, **options):
+    worker = emq.Worker(queue, handler, options=emq.WorkerOptions(**options))
+    run = asyncio.create_task(worker.run())
+    try:
+        yield worker
+    finally:
+        worker.stop()
+        await run
+
+
+@pytest.mark.core
+@pytest.mark.parametrize("remember_ms", [0, 1, 300_000])
+@pytest.mark.parametrize("method", ["enqueue", "aenqueue"])
+@pytest.mark.parametrize(("own", "workers"), [(1, 20), (None, 1)], ids=["task's limit", "worker's limit"])
+@pytest.mark.parametrize("value", [None, "paid"])
+async def test_a_single_attempt_runs_once_if_it_ends_before_the_resend(
+    valkey_url, jobs, remember_ms, method, own, workers, value
+):
+    await load_scripts(valkey_url)
+    async with FaultProxy(valkey_url) as proxy:
+        charge = emq.App(proxy.url).task(queue=jobs.name, name="charge", attempts=own)(lambda: value)
+        await charge.queue.acall(lambda queue: queue.counts())
+        proxy.mute()
+        queue = jobs.conn.queue(jobs.name, remember_ms=remember_ms)
+        async with working(queue, emq.tasks(charge), max_attempts=workers) as worker:
+            send = charge.aenqueue() if method == "aenqueue" else asyncio.to_thread(charge.enqueue)
+            sending = asyncio.create_task(send)
+            await until(lambda: worker.stats.completed == 1)
+            await asyncio.sleep(0.005)  # longer than the shortest `remember_ms`
+            proxy.heal()
+            handle = await sending
+
+    counts = await jobs.counts()
+    assert (counts.completed, counts.waiting, worker.stats.claimed, handle.duplicate) == (1, 0, 1, False)
+
+
+@pytest.mark.parametrize("remember_ms", [0, 20_000])
+async def test_the_result_expires_on_time_although_the_id_stays_taken(conn, queue, remember_ms):
+    jobs = conn.queue(queue, remember_ms=remember_ms)
+    charge = emq.task(name="charge", attempts=1)(lambda: "paid")
+    handle = await charge.enqueue(jobs)
+    await run_until_empty(jobs, emq.tasks(charge))
+    row = emq.Keyspace(queue).job(handle.id)
+
+    assert await conn.command("HEXISTS", row, "result") == bool(remember_ms)
+    if remember_ms:
+        assert (await handle.status(), await handle.result()) == ("completed", "paid")
+        await conn.command("PEXPIRE", row, await conn.command("PTTL", row) - remember_ms)
+
+    assert await handle.status() == "absent"
+    with pytest.raises(emq.Gone):
+        await handle.result()
+    assert (await charge.using(id=handle.id).enqueue(jobs)).duplicate
+    assert 0 < await conn.command("PTTL", row) <= 60_000
+
+
+async def test_other_jobs_leave_no_marker_if_nothing_is_remembered(conn, queue):
+    async def raw_handler(job): ...
+
+    jobs = conn.queue(queue, remember_ms=0)
+    retried = emq.task(name="retried", attempts=2)(lambda: None)
+    for handler in (raw_handler, emq.tasks(retried)):
+        id, payload = retried.job()
+        await jobs.enqueue(id, payload)
+
+        await run_until_empty(jobs, handler, options=emq.WorkerOptions(max_attempts=1))
+
+        assert await conn.command("EXISTS", emq.Keyspace(queue).job(id)) == 0
+
+
+@pytest.mark.parametrize("attempts", [1, 2])
+async def test_a_single_attempt_is_not_resent_once_its_id_may_be_forgotten(
+    valkey_url, jobs, monkeypatch, attempts
+):
+    monkeypatch.setattr(sender, "RESEND_WITHIN_S", 0)
+    await load_scripts(valkey_url)
+    async with FaultProxy(valkey_url) as proxy:
+        charge = emq.App(proxy.url).task(queue=jobs.name, name="charge", attempts=attempts)(lambda: None)
+        proxy.cut_after_commands(1, match=script("enqueue").sha)
+
+        with pytest.raises(emq.Uncertain) if attempts == 1 else contextlib.nullcontext():
+            await charge.aenqueue()
+
+    assert (await jobs.counts()).pending == 1
