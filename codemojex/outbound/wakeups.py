@@ -144,8 +144,10 @@ class NoticeIntake:
     ) -> None:
         self._wake = wake
         options = emq.WorkerOptions(batch=_BATCH_SIZE, beat_ms=_HEARTBEAT_MS)
+        # A notice that is announced again, for example because it is overdue, must wake its chat again.
+        wakeups = conn.queue(queue, remember_ms=0)
         self._worker = RestartableWorker(
-            partial(emq.Worker, conn.queue(queue), batch=self._wake_chats, options=options)
+            partial(emq.Worker, wakeups, batch=self._wake_chats, options=options)
         )
 
     @property

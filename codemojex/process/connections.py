@@ -32,6 +32,9 @@ if TYPE_CHECKING:
 
     from emq.embedded.server import EmbeddedServer
 
+# How long the queue answers `duplicate` for a scored guess. A burst is resent within seconds, or after a failover.
+_REMEMBER_MS = 60_000
+
 
 @dataclass(frozen=True, slots=True)
 class Connections:
@@ -150,9 +153,7 @@ async def open_queue(url: str) -> AsyncIterator[emq.Connector]:
         BadSettings: the connection failed. The message gives the fix.
     """
     try:
-        # Do not remember the ids of completed jobs. If the database loses a score, the queue must accept that guess's
-        # job again immediately instead of rejecting it as a duplicate.
-        conn = await emq.connect(url, remember_ms=0)
+        conn = await emq.connect(url, remember_ms=_REMEMBER_MS)
     except emq.EmqError as error:
         raise BadSettings(f"REDIS_URL: {error}") from error
     try:

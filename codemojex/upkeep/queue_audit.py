@@ -114,7 +114,7 @@ async def _check_overdue_guesses(
     # Ignore guesses that were scored in the meantime, because they are expected to have no job.
     is_scored_by_id = await _read_scored(store, overdue_ids)
     waiting_ids = [id for id in overdue_ids if is_scored_by_id.get(id) is False]
-    differences.failed[LOST] = [id for id in waiting_ids if states[id] is State.ABSENT]
+    differences.failed[LOST] = [id for id in waiting_ids if states[id] in (State.ABSENT, State.COMPLETED)]
     differences.failed[ORPHANED] = [id for id in waiting_ids if states[id] is State.UNKNOWN]
     ids_without_job = {*differences.failed[LOST], *differences.failed[ORPHANED]}
     differences.unmarked = [id for id in waiting_ids if id in unmarked_ids and id not in ids_without_job]

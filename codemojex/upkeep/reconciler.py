@@ -112,16 +112,22 @@ class Reconciler:
     async def remove_orphans(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
         """Find the orphans among ``jobs``, remove them from the queue and return them.
 
-        An orphaned job has its data stored but is in none of the queue's sets. No worker would claim it, and enqueueing
-        it again would only return `duplicate`.
+        No worker would claim an orphan, and enqueueing it again would only return `duplicate`. Either its data is in
+        none of the queue's sets, or it has completed and a crash of the database has lost its score.
 
         Raises:
-            emq.EmqError: the queue is unavailable.
+            StoreDown, emq.EmqError: a server is unavailable.
         """
         removed_jobs = []
         for queue in self._lanes.queues:
-            states = await queue.admin.states([job.id for job in jobs])
-            orphans = [job for job, state in zip(jobs, states, strict=True) if state is State.UNKNOWN]
+            ids = [job.id for job in jobs]
+            states = dict(zip(ids, await queue.admin.states(ids), strict=True))
+            # Read the scores after the states, because a job may have completed since the caller found its guess.
+            completed_ids = [id for id in ids if states[id] is State.COMPLETED]
+            is_scored = await self._store.read(partial(sweep.scored_by_id, ids=completed_ids))
+            orphans = [
+                job for job in jobs if states[job.id] is State.UNKNOWN or is_scored.get(job.id) is False
+            ]
             await _remove(queue, [job.id for job in orphans])
             removed_jobs += orphans
         return removed_jobs

@@ -12,6 +12,7 @@ from sqlalchemy import select
 import emq
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
+from codemojex.process.connections import open_queue
 from codemojex.scoring.bursts import BurstLimits, Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
@@ -155,10 +156,21 @@ async def test_guesses_that_overflow_the_buffer_are_read_from_the_database(store
         assert bursts.counts.enqueued == 90
 
 
+@pytest.mark.core
+async def test_a_completed_guess_is_a_duplicate_on_the_bots_own_connection(store, server_url, queue):
+    [item] = await admit_guesses(await open_table(store), 1)
+    async with open_queue(server_url) as conn:
+        lanes = GuessLanes(conn, queue)
+        await lanes.enqueue_many([item])
+        await assert_each_guess_scored_once(store, conn, queue, [item.id])
+
+        assert await lanes.enqueue_many([item]) == [emq.DUPLICATE]
+
+
 async def test_guess_enqueued_again_after_completion_is_not_scored_twice(store, server_url, queue):
     table = await open_table(store)
     [item] = await admit_guesses(table, 1)
-    async with await emq.connect(server_url, remember_ms=0) as conn:  # as the game does
+    async with await emq.connect(server_url, remember_ms=0) as conn:  # as after a long outage
         lanes = GuessLanes(conn, queue)
         assert await lanes.enqueue_many([item]) == [emq.ENQUEUED]
         await assert_each_guess_scored_once(store, conn, queue, [item.id])

@@ -186,6 +186,13 @@ async def _orphaned(harness: Harness) -> None:
     await harness.conn.command("HSET", key, *[word for pair in row.items() for word in pair])
 
 
+async def _score_lost(harness: Harness) -> None:
+    """Leave what a crash of the database leaves: the job has completed, but its score was not on disk."""
+    await harness.guess((NEAR, ADA))
+    lanes = emq.Lanes(harness.conn, harness.queue)
+    await lanes.complete_many(await lanes.claim_batch(1))
+
+
 async def _job_without_guess(harness: Harness) -> None:
     job = emq.mint("JOB")
     await emq.Lanes(harness.conn, harness.queue).enqueue(emq.group("PLR", 1), job, b"{}")
@@ -253,6 +260,7 @@ async def _for_forgotten_player(harness: Harness) -> None:
 # For each kind of damage: the function that causes it, and the audit checks that it fails.
 DAMAGE: dict[str, tuple[Callable[[Harness], Awaitable[None]], set[str]]] = {
     "lost": (_lost, {"lost_by_the_queue", "not_scored_in_time"}),
+    "score lost": (_score_lost, {"lost_by_the_queue", "not_scored_in_time"}),
     "never sent": (_never_sent, {"lost_by_the_queue", "not_queued_in_time", "not_scored_in_time"}),
     "unmarked": (_unmarked, {"not_queued_in_time", "not_scored_in_time"}),
     "dead-lettered": (_dead_lettered, {"set_aside_unscored", "not_scored_in_time"}),
@@ -322,6 +330,15 @@ async def test_orphaned_job_is_enqueued_again_by_the_next_sweep(harness: Harness
 
     assert sweeper.counts.requeued == 1
     assert await harness.lanes.waiting(ADA.id) == 1
+
+
+async def test_a_guess_that_is_scored_during_the_sweep_keeps_its_id_taken(harness: Harness) -> None:
+    [id] = await harness.guess((NEAR, ADA))
+    overdue_jobs = [guess_job(id, ADA.id, harness.table.game.id)]
+    await harness.score()
+
+    assert await harness.reconciler.remove_orphans(overdue_jobs) == []
+    assert await harness.lanes.enqueue_many(overdue_jobs) == [emq.DUPLICATE]
 
 
 async def test_reconciler_leaves_healthy_jobs_unchanged(harness: Harness) -> None:
