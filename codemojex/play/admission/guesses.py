@@ -1,11 +1,10 @@
-"""Admit guesses: check each one, store it exactly once, and give it a position in its game's order.
+"""`Guesses.submit` admits a guess: it checks the guess, and stores it exactly once under the id that its job will have.
 
-`game.admission` decides whether a guess counts. A batch takes as many SQL statements as a single guess, and each guess
-is judged as if the earlier ones were already written. Game rows are locked before any row is read or any id is
-generated, so a game's guesses are serialized. ``ordinal`` records that order. Guess ids have the same order only if a
-single process generates them.
+The row is written in the caller's transaction. After the commit, the caller passes the receipt's job to `Bursts`, which
+enqueues it. If the process dies in between, the job is rebuilt from the row.
 
-Permission to play a game is checked by the callers, in `play.actions`.
+`game.admission` decides whether a guess counts, and `play.actions` whether the player may play. The SQL is in
+`guess_queries`.
 """
 
 from __future__ import annotations
@@ -13,10 +12,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import cache
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, Integer, bindparam, exists, func, select, true, update
+from sqlalchemy import Connection
 
 from codemojex.game.admission import (
     AdmissionFacts,
@@ -30,16 +28,101 @@ from codemojex.game.admission import (
 from codemojex.game.calendar import local_day
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import GuessRefused
+from codemojex.play.admission import guess_queries
 from codemojex.play.outbox.outbox import Mint
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView, Limits
-from codemojex.store.engine import TryAgain
 from codemojex.store.locks import lock_games
-from codemojex.store.records import fetch
-from codemojex.store.schema import AnyRow, UtcDateTime, games, guesses, players
-from codemojex.store.statements import in_list, rows_from_json, upsert
+from codemojex.store.schema import AnyRow
 
 __all__ = ["GuessJob", "Guesses", "Limits", "Receipt", "Source", "Submission", "guess_job"]
+
+
+@dataclass(frozen=True, slots=True)
+class Guesses:
+    """Admits guesses within a single transaction, using ``now`` as the current time.
+
+    ``tz`` is the DAILY_TZ time zone, which determines the day that a message belongs to.
+    """
+
+    tx: Connection
+    now: datetime
+    mint: Mint
+    limits: Limits
+    tz: str = "UTC"
+
+    def submit(self, game: GameView, player: Player, symbols: Sequence[str], source: Source) -> Receipt:
+        """Admit ``symbols`` as the player's next guess in ``game``.
+
+        This is idempotent: submitting the same message again returns the original receipt, regardless of what has
+        happened since.
+
+        Raises:
+            WrongLength, Unknown, Repeated: the symbols are not a valid guess on this keyboard.
+            GameOver: the game is closed, or its time is up.
+            DayOver: the daily puzzle is closed, or the message is from another day.
+            AlreadySolved: the player has solved the daily puzzle, even if that guess has not been scored yet.
+            OutOfGuesses: the player has no guesses left.
+            AlreadyTried: the player has made this guess before. The repeated guess still counts against the rate limit.
+            TooFast: the rate limit is exceeded. The rate limiter's state was updated, so commit the transaction.
+            TryAgain: another transaction already stored a guess for this message.
+                Let this exception propagate to `Store.transact`.
+        """
+        guess = "".join(check_guess(symbols, game.keyboard))
+        [result] = self.submit_many([Submission(game.id, player.id, guess, source)])
+        if isinstance(result, GuessRefused):
+            raise result
+        return result
+
+    def submit_many(self, submissions: Sequence[Submission]) -> list[Receipt | GuessRefused]:
+        """Admit guesses from distinct messages in order, using a constant number of SQL statements.
+
+        Each guess is judged as if the earlier ones were already written. The games are locked first, so a game's
+        guesses are serialized. ``ordinal`` records their order; ids have the same order only within one process.
+
+        Returns:
+            For each submission, its receipt or the refusal that `submit` would raise.
+
+        Raises:
+            TryAgain: another transaction admitted one of the messages first.
+        """
+        state = _BatchState(
+            lock_games(self.tx, {each.game_id for each in submissions}, self.now),
+            RateLimit(self.limits.per_second, self.limits.burst),
+        )
+        rows = [_submission_row(place, each) for place, each in enumerate(submissions)]
+        stored_rows = guess_queries.stored_state(self.tx, rows)
+        earlier_guesses = guess_queries.earlier_guesses(
+            self.tx, {id for stored_row in stored_rows for id in (stored_row.first, stored_row.tried) if id}
+        )
+        if daily_rows := [row for row in rows if state.games[row["game_id"]].day is not None]:
+            cracks = guess_queries.cracks(self.tx, daily_rows)
+            state.solvers = {(each.game_id, each.player_id) for each in cracks if each.solved}
+            state.cracks = {(each.game_id, each.symbols) for each in cracks if each.cracks}
+        results: list[Receipt | GuessRefused] = []
+        admitted_rows: list[dict[str, Any]] = []
+        for each, row, stored_row in zip(submissions, rows, stored_rows, strict=True):
+            if stored_row.first is not None:
+                original = earlier_guesses[stored_row.first]
+                results.append(Receipt(original.id, original.number, True, original.game_id, each.player_id))
+                continue
+            facts = state.facts(each, stored_row, earlier_guesses.get(stored_row.tried))
+            decision = judge(facts, Guess(each.source.at, local_day(each.source.at, self.tz)))
+            if decision.bucket != facts.bucket:
+                state.buckets[each.player_id] = decision.bucket
+            if decision.refusal is not None:
+                results.append(decision.refusal)
+                continue
+            ordinal, number = state.add(each, stored_row)
+            id = self.mint("JOB")
+            admitted_rows.append(row | {"id": id, "ordinal": ordinal, "number": number})
+            results.append(Receipt(id, number, False, each.game_id, each.player_id))
+        if self.limits.per_second > 0:
+            guess_queries.save_buckets(self.tx, state.buckets, self.now)
+        guess_queries.insert(self.tx, admitted_rows, self.now)
+        return results
+
+    admit = submit_many  # alias for the method's name in version 0.1.0
 
 
 class GuessJob(NamedTuple):
@@ -115,113 +198,6 @@ class Receipt:
         return guess_job(self.id, self.player_id, self.game_id)
 
 
-@dataclass(frozen=True, slots=True)
-class Guesses:
-    """Admits guesses within a single transaction, using ``now`` as the current time.
-
-    ``tz`` is the DAILY_TZ time zone, which determines the day that a message belongs to.
-    """
-
-    tx: Connection
-    now: datetime
-    mint: Mint
-    limits: Limits
-    tz: str = "UTC"
-
-    def submit(self, game: GameView, player: Player, symbols: Sequence[str], source: Source) -> Receipt:
-        """Admit ``symbols`` as the player's next guess in ``game``.
-
-        This is idempotent: submitting the same message again returns the original receipt, regardless of what has
-        happened since.
-
-        Raises:
-            WrongLength, Unknown, Repeated: the symbols are not a valid guess on this keyboard.
-            GameOver: the game is closed, or its time is up.
-            DayOver: the daily puzzle is closed, or the message is from another day.
-            AlreadySolved: the player has solved the daily puzzle, even if that guess has not been scored yet.
-            OutOfGuesses: the player has no guesses left.
-            AlreadyTried: the player has made this guess before. The repeated guess still counts against the rate limit.
-            TooFast: the rate limit is exceeded. The rate limiter's state was updated, so commit the transaction.
-            TryAgain: another transaction already stored a guess for this message.
-                Let this exception propagate to `Store.transact`.
-        """
-        guess = "".join(check_guess(symbols, game.keyboard))
-        [result] = self.submit_many([Submission(game.id, player.id, guess, source)])
-        if isinstance(result, GuessRefused):
-            raise result
-        return result
-
-    def submit_many(self, submissions: Sequence[Submission]) -> list[Receipt | GuessRefused]:
-        """Admit guesses from distinct messages in order, using a constant number of SQL statements.
-
-        Returns:
-            For each submission, its receipt or the refusal that `submit` would raise.
-
-        Raises:
-            TryAgain: another transaction admitted one of the messages first.
-        """
-        state = _BatchState(
-            lock_games(self.tx, {each.game_id for each in submissions}, self.now),
-            RateLimit(self.limits.per_second, self.limits.burst),
-        )
-        rows = [_submission_row(place, each) for place, each in enumerate(submissions)]
-        stored_rows = fetch(self.tx, _stored_state_query(self.tx.dialect.name), {"submitted": rows})
-        earlier_guesses = self._load_earlier(
-            {id for stored_row in stored_rows for id in (stored_row.first, stored_row.tried) if id}
-        )
-        if daily_rows := [row for row in rows if state.games[row["game_id"]].day is not None]:
-            cracks = self.tx.execute(_cracks_query(self.tx.dialect.name), {"submitted": daily_rows}).all()
-            state.solvers = {(each.game_id, each.player_id) for each in cracks if each.solved}
-            state.cracks = {(each.game_id, each.symbols) for each in cracks if each.cracks}
-        results: list[Receipt | GuessRefused] = []
-        admitted_rows: list[dict[str, Any]] = []
-        for each, row, stored_row in zip(submissions, rows, stored_rows, strict=True):
-            if stored_row.first is not None:
-                original = earlier_guesses[stored_row.first]
-                results.append(Receipt(original.id, original.number, True, original.game_id, each.player_id))
-                continue
-            facts = state.facts(each, stored_row, earlier_guesses.get(stored_row.tried))
-            decision = judge(facts, Guess(each.source.at, local_day(each.source.at, self.tz)))
-            if decision.bucket != facts.bucket:
-                state.buckets[each.player_id] = decision.bucket
-            if decision.refusal is not None:
-                results.append(decision.refusal)
-                continue
-            ordinal, number = state.add(each, stored_row)
-            id = self.mint("JOB")
-            admitted_rows.append(row | {"id": id, "ordinal": ordinal, "number": number})
-            results.append(Receipt(id, number, False, each.game_id, each.player_id))
-        self._save_buckets(state.buckets)
-        self._insert(admitted_rows)
-        return results
-
-    admit = submit_many  # alias for the method's name in version 0.1.0
-
-    def _load_earlier(self, ids: set[str]) -> dict[str, AnyRow]:
-        """Return the earlier guesses that submissions repeat. Usually there are none."""
-        if not ids:
-            return {}
-        return {row.id: row for row in self.tx.execute(_SELECT_EARLIER_GUESSES, {"ids": ids})}
-
-    def _save_buckets(self, buckets: Mapping[int, TokenBucket]) -> None:
-        """Save the players' rate limit state, and mark them as seen."""
-        if self.limits.per_second > 0 and buckets:
-            rows = [
-                {"id": id, "pace_tokens": bucket.tokens, "pace_at": bucket.at, "pace_told": bucket.warned}
-                for id, bucket in sorted(buckets.items())
-            ]
-            self.tx.execute(_update_buckets(self.tx.dialect.name), {"paces": rows, "now": self.now})
-
-    def _insert(self, rows: Sequence[dict[str, Any]]) -> None:
-        if rows:
-            result = self.tx.execute(
-                _insert_guesses(self.tx.dialect.name), {"admitted": rows, "now": self.now}
-            )
-            if result.rowcount < len(rows):
-                # Rows are also skipped if a guess id collides, which can happen when two processes share a node id.
-                raise TryAgain("a message was admitted by another transaction")
-
-
 @dataclass(slots=True)
 class _BatchState:
     """The state of games and players, including the guesses admitted so far in this batch.
@@ -286,91 +262,3 @@ def _submission_row(index: int, submission: Submission) -> dict[str, Any]:
         "in_app": submission.source.in_app,
         "symbols": submission.symbols,
     }
-
-
-# These statements are built once, because on SQLite building one takes longer than running it.
-_LOOKUP_COLUMNS = ("game_id", "player_id", "chat_id", "message_id", "symbols")
-_INSERT_COLUMNS = (*_LOOKUP_COLUMNS, "id", "thread_id", "update_id", "ordinal", "number", "in_app")
-
-
-@cache
-def _stored_state_query(dialect: str) -> Any:
-    """Build the query for the stored state of each submission's message, player and game, in order."""
-    row = rows_from_json(
-        dialect, "submitted", place=Integer(), **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS}
-    )
-    # OFFSET 0 makes SQLite parse the JSON once, instead of once per column reference.
-    submission = select(*row.values()).offset(0).subquery("submitted").c
-    this_game, this_player = (
-        guesses.c.game_id == submission.game_id,
-        guesses.c.player_id == submission.player_id,
-    )
-    same_message_query = select(guesses.c.id).where(
-        guesses.c.chat_id == submission.chat_id, guesses.c.message_id == submission.message_id
-    )
-    # Take the first match: older versions accepted repeated guesses, so there may be several.
-    same_symbols_query = select(guesses.c.id).where(
-        this_game, this_player, guesses.c.symbols == submission.symbols
-    )
-    same_symbols_query = same_symbols_query.order_by(guesses.c.number).limit(1)
-    # Use subqueries instead of joins, because PostgreSQL estimates 100 input rows, and would scan all guesses to join
-    # them.
-    return (
-        select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told)
-        .add_columns(
-            same_message_query.scalar_subquery().label("first"),
-            same_symbols_query.scalar_subquery().label("tried"),
-        )
-        .add_columns(_max_or_zero(guesses.c.ordinal, this_game).label("ordinal"))
-        .add_columns(_max_or_zero(guesses.c.number, this_game, this_player).label("number"))
-        .join_from(players, submission.place.table, players.c.id == submission.player_id)
-        .order_by(submission.place)
-        .with_for_update(of=players, key_share=True)
-    )
-
-
-_SELECT_EARLIER_GUESSES = select(
-    guesses.c.id, guesses.c.game_id, guesses.c.number, guesses.c.points, guesses.c.exact, guesses.c.misplaced
-).where(in_list(guesses.c.id, "ids"))
-
-
-@cache
-def _cracks_query(dialect: str) -> Any:
-    """Build a query that reports whether each submission is correct, and whether its player already cracked the code.
-
-    The query does not return the secret.
-    """
-    row = rows_from_json(dialect, "submitted", **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS})
-    submission = select(*row.values()).offset(0).subquery("submitted").c
-    has_solved = exists().where(
-        guesses.c.game_id == submission.game_id,
-        guesses.c.player_id == submission.player_id,
-        guesses.c.symbols == games.c.secret,
-    )
-    return (
-        select(submission.game_id, submission.player_id, submission.symbols)
-        .add_columns((submission.symbols == games.c.secret).label("cracks"), has_solved.label("solved"))
-        .join(games, games.c.id == submission.game_id)
-    )
-
-
-def _max_or_zero(column: Any, *conditions: Any) -> Any:
-    return select(func.coalesce(func.max(column), 0)).where(*conditions).scalar_subquery()
-
-
-_BUCKET_COLUMNS = ("id", "pace_tokens", "pace_at", "pace_told")
-
-
-@cache
-def _update_buckets(dialect: str) -> Any:
-    row = rows_from_json(dialect, "paces", **{name: players.c[name].type for name in _BUCKET_COLUMNS})
-    return update(players).where(players.c.id == row.pop("id")).values(seen_at=bindparam("now"), **row)
-
-
-@cache
-def _insert_guesses(dialect: str) -> Any:
-    row = rows_from_json(dialect, "admitted", **{name: guesses.c[name].type for name in _INSERT_COLUMNS})
-    row["admitted_at"] = bindparam("now", type_=UtcDateTime)
-    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
-    statement = upsert(dialect, guesses).from_select(list(row), select(*row.values()).where(true()))
-    return statement.on_conflict_do_nothing().execution_options(preserve_rowcount=True)

@@ -1,0 +1,146 @@
+"""The SQL of `Guesses`. Each function takes a whole batch, and runs at most one statement."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from datetime import datetime
+from functools import cache
+from typing import Any
+
+from sqlalchemy import (
+    ColumnElement,
+    Connection,
+    Executable,
+    Integer,
+    bindparam,
+    exists,
+    func,
+    select,
+    true,
+    update,
+)
+
+from codemojex.game.admission import TokenBucket
+from codemojex.store.engine import TryAgain
+from codemojex.store.records import fetch
+from codemojex.store.schema import AnyRow, AnySelect, UtcDateTime, games, guesses, players
+from codemojex.store.statements import in_list, rows_from_json, upsert
+
+Rows = Sequence[Mapping[str, Any]]
+
+
+def stored_state(tx: Connection, submitted: Rows) -> Sequence[AnyRow]:
+    """Lock the players, and return the stored state of each submission's message, player and game, in order."""
+    return fetch(tx, _stored_state_query(tx.dialect.name), {"submitted": submitted})
+
+
+def earlier_guesses(tx: Connection, ids: Collection[str]) -> dict[str, AnyRow]:
+    """Return the earlier guesses that submissions repeat. Usually there are none."""
+    return {row.id: row for row in tx.execute(_SELECT_EARLIER_GUESSES, {"ids": ids})} if ids else {}
+
+
+def cracks(tx: Connection, submitted: Rows) -> Sequence[AnyRow]:
+    """Return whether each submission is correct, and whether its player has cracked the code, but not the secret."""
+    return tx.execute(_cracks_query(tx.dialect.name), {"submitted": submitted}).all()
+
+
+def save_buckets(tx: Connection, buckets: Mapping[int, TokenBucket], now: datetime) -> None:
+    """Save the players' rate limit state, and mark them as seen."""
+    if rows := [
+        {"id": id, "pace_tokens": bucket.tokens, "pace_at": bucket.at, "pace_told": bucket.warned}
+        for id, bucket in sorted(buckets.items())
+    ]:
+        tx.execute(_update_buckets(tx.dialect.name), {"paces": rows, "now": now})
+
+
+def insert(tx: Connection, admitted: Rows, now: datetime) -> None:
+    """Store guesses. Raise `TryAgain` if another transaction has admitted one of their messages."""
+    if admitted:
+        result = tx.execute(_insert_guesses(tx.dialect.name), {"admitted": admitted, "now": now})
+        # Rows are also skipped if a guess id collides, which can happen when two processes share a node id.
+        if result.rowcount < len(admitted):
+            raise TryAgain("a message was admitted by another transaction")
+
+
+# These statements are built once, because on SQLite building one takes longer than running it.
+_LOOKUP_COLUMNS = ("game_id", "player_id", "chat_id", "message_id", "symbols")
+_INSERT_COLUMNS = (*_LOOKUP_COLUMNS, "id", "thread_id", "update_id", "ordinal", "number", "in_app")
+
+
+@cache
+def _stored_state_query(dialect: str) -> AnySelect:
+    row = rows_from_json(
+        dialect, "submitted", place=Integer(), **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS}
+    )
+    # OFFSET 0 makes SQLite parse the JSON once, instead of once per column reference.
+    submission = select(*row.values()).offset(0).subquery("submitted").c
+    this_game, this_player = (
+        guesses.c.game_id == submission.game_id,
+        guesses.c.player_id == submission.player_id,
+    )
+    same_message_query = select(guesses.c.id).where(
+        guesses.c.chat_id == submission.chat_id, guesses.c.message_id == submission.message_id
+    )
+    # Take the first match: older versions accepted repeated guesses, so there may be several.
+    same_symbols_query = select(guesses.c.id).where(
+        this_game, this_player, guesses.c.symbols == submission.symbols
+    )
+    same_symbols_query = same_symbols_query.order_by(guesses.c.number).limit(1)
+    # Use subqueries instead of joins, because PostgreSQL estimates 100 input rows, and would scan all guesses to join
+    # them.
+    return (
+        select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told)
+        .add_columns(
+            same_message_query.scalar_subquery().label("first"),
+            same_symbols_query.scalar_subquery().label("tried"),
+        )
+        .add_columns(_max_or_zero(guesses.c.ordinal, this_game).label("ordinal"))
+        .add_columns(_max_or_zero(guesses.c.number, this_game, this_player).label("number"))
+        .join_from(players, submission.place.table, players.c.id == submission.player_id)
+        .order_by(submission.place)
+        .with_for_update(of=players, key_share=True)
+    )
+
+
+_SELECT_EARLIER_GUESSES = select(
+    guesses.c.id, guesses.c.game_id, guesses.c.number, guesses.c.points, guesses.c.exact, guesses.c.misplaced
+).where(in_list(guesses.c.id, "ids"))
+
+
+@cache
+def _cracks_query(dialect: str) -> AnySelect:
+    row = rows_from_json(dialect, "submitted", **{name: guesses.c[name].type for name in _LOOKUP_COLUMNS})
+    submission = select(*row.values()).offset(0).subquery("submitted").c
+    has_solved = exists().where(
+        guesses.c.game_id == submission.game_id,
+        guesses.c.player_id == submission.player_id,
+        guesses.c.symbols == games.c.secret,
+    )
+    return (
+        select(submission.game_id, submission.player_id, submission.symbols)
+        .add_columns((submission.symbols == games.c.secret).label("cracks"), has_solved.label("solved"))
+        .join(games, games.c.id == submission.game_id)
+    )
+
+
+def _max_or_zero(column: ColumnElement[int], *conditions: ColumnElement[bool]) -> ColumnElement[int]:
+    return select(func.coalesce(func.max(column), 0)).where(*conditions).scalar_subquery()
+
+
+_BUCKET_COLUMNS = ("id", "pace_tokens", "pace_at", "pace_told")
+
+
+@cache
+def _update_buckets(dialect: str) -> Executable:
+    row = rows_from_json(dialect, "paces", **{name: players.c[name].type for name in _BUCKET_COLUMNS})
+    return update(players).where(players.c.id == row.pop("id")).values(seen_at=bindparam("now"), **row)
+
+
+@cache
+def _insert_guesses(dialect: str) -> Executable:
+    row = rows_from_json(dialect, "admitted", **{name: guesses.c[name].type for name in _INSERT_COLUMNS})
+    row["admitted_at"] = bindparam("now", type_=UtcDateTime)
+    # Without a WHERE clause, SQLite parses ON CONFLICT as a join condition.
+    statement = upsert(dialect, guesses).from_select(list(row), select(*row.values()).where(true()))
+    insert_new: Executable = statement.on_conflict_do_nothing()
+    return insert_new.execution_options(preserve_rowcount=True)
