@@ -141,8 +141,12 @@ async def test_playing_the_daily_after_a_message_answers_it(game):
     assert [has_message(each.text, "report-last") for each in reports_of(ada)] == [False] * 4
 
 
-@pytest.mark.parametrize(("zone", "is_silent"), [(None, False), ("Berlin", False), ("Auckland", True)])
+@pytest.mark.parametrize(
+    ("zone", "is_silent"),
+    [(None, False), ("UTC-4:30", True), ("UTC-4", False), ("UTC+9:30", False), ("UTC+10", True)],
+)
 async def test_the_message_is_silent_at_night_if_the_zone_is_known(game, zone, is_silent):
+    """The night is from 22:00 to 08:00, and the test runs at noon in UTC."""
     link, ada, bo = await shared_daily(game, "Bo", guesses=1)
     if zone:
         await ada.says(f"/daily zone {zone}")

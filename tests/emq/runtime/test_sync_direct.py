@@ -126,20 +126,25 @@ async def test_borrowed_sockets_count_against_max_connections(
         await asyncio.to_thread(producer.close)
 
 
+@pytest.mark.parametrize("has_replied", [True, False])
 def test_a_call_after_an_interrupt_does_not_read_the_interrupted_calls_reply(
-    valkey_url: str, queue: str, direct_jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
+    valkey_url: str, queue: str, direct_jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch, has_replied: bool
 ) -> None:
     def interrupt(sock: socket.socket, size: int) -> bytes:
         if threading.current_thread() is not threading.main_thread():
             return super(socket.socket, sock).recv(size)
-        select.select([sock], [], [], 60)  # the server has run the command
+        if has_replied:
+            select.select([sock], [], [], 60)
         raise KeyboardInterrupt
 
     with sync.Producer(valkey_url) as producer:
-        mail, (id,) = warmed_up(producer.queue(queue)), ids(1)
+        mail, (known_id, id) = warmed_up(producer.queue(queue)), ids(2)
+        mail.enqueue(known_id, "")
+        if not has_replied:  # the reply then arrives during the next call
+            mail.call(lambda jobs: jobs.conn.command("CLIENT", "PAUSE", 200, "WRITE"))
         with monkeypatch.context() as patch:
             patch.setattr("socket.socket.recv", interrupt)
             with pytest.raises(KeyboardInterrupt):
                 mail.enqueue(id, "")
 
-        assert mail.enqueue(id, "") is emq.DUPLICATE
+        assert mail.enqueue(known_id, "") is emq.DUPLICATE
