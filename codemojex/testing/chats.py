@@ -10,6 +10,7 @@ from codemojex.local.telegram.world import is_service_message
 from codemojex.testing.facts import StoredGame, StoredGuess
 from codemojex.testing.host import Host
 from codemojex.testing.transcript import Transcript as Transcript
+from codemojex.texts.deep_links import pasted_payload
 
 
 class Chat:
@@ -84,6 +85,18 @@ class Chat:
             raise CannotDo(f"no message in {self.title} links to the Mini App; there are {self.buttons}")
         return app_links[-1]
 
+    @property
+    def shared_link(self) -> str:
+        """The newest link to the bot in a message's text, as sent for ``/invite`` or ``/share``.
+
+        Raises:
+            CannotDo: there is none.
+        """
+        links = [word for text in self.texts for word in text.split() if pasted_payload(word)]
+        if not links:
+            raise CannotDo(f"no message in {self.title} has a link to share; send /invite or /share first")
+        return links[-1]
+
     def saw(self, words: str) -> bool:
         """Return whether any message has contained ``words``, even if it was edited later."""
         return any(_event_contains(event, words) for event in self.events)
@@ -129,26 +142,29 @@ class Chat:
 
     @property
     def played(self) -> StoredGame:
-        """The last game opened in this chat.
+        """The current game, or the one that has just ended. In a private chat, it may be the daily or a room's game.
 
         Raises:
             AssertionError: there was none.
         """
-        assert self.games, f"no game was opened in {self.title}"
-        return self.games[-1]
+        played = self._game.whereabouts.played_by(self.id) or next(reversed(self.games), None)
+        assert played is not None, f"no game was opened in {self.title}"
+        return played
 
     @property
     def secret(self) -> str:
-        """The last game's secret code, as a string of emojis."""
-        return self.played.secret
+        """The code that a guess in this chat must match, or else the last game's, as a string of emojis."""
+        return (self._game.whereabouts.target_of(self.id) or self.played).secret
 
     @property
     def winner(self) -> str | None:
-        """The name of the last game's winner, or None if it is open or has no winner."""
-        return None if self.played.winner_id is None else self._game.name_of(self.played.winner_id)
+        """The name of the winner of `played`, if any. In a player's chat, they win the daily by cracking it."""
+        played = self.played
+        winner_id = self.id if self._game.whereabouts.has_cracked_daily(self.id, played) else played.winner_id
+        return None if winner_id is None else self._game.name_of(winner_id)
 
     async def guessed(self) -> list[StoredGuess]:
-        """Return the last game's guesses in admission order."""
+        """Return all players' guesses in `played`, in admission order."""
         return await self._game.guesses_of(self.played)
 
     # -- internals -------------------------------------------------------------------------------

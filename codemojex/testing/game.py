@@ -23,6 +23,7 @@ from codemojex.testing.miniapps import MiniApps
 from codemojex.testing.participants import Participant
 from codemojex.testing.transcript import Transcript
 from codemojex.testing.waiting import until_none
+from codemojex.testing.whereabouts import Whereabouts
 from codemojex.upkeep.queries import sweep
 from emq.compat.calls import argument_aliases
 
@@ -38,6 +39,7 @@ class Game:
         clock: the shared clock.
         log: the bot's and the worker's log.
         games: all stored games, as read by the most recent call to `rest`.
+        whereabouts: the game that each player is in, as of the same call.
         transcript: all messages and actions so far.
         miniapps: the Mini App's address, and everything that its API has sent.
     """
@@ -45,6 +47,7 @@ class Game:
     def __init__(self, telegram: LocalTelegram, app: App, clock: MovableClock, log: Log) -> None:
         self.telegram, self.app, self.clock, self.log = telegram, app, clock, log
         self.games: list[facts.StoredGame] = []
+        self.whereabouts = Whereabouts(clock, app.settings.daily_tz)
         self.transcript = Transcript()
         self.miniapps = MiniApps(self)
         self._participants: dict[str, Participant] = {}
@@ -276,4 +279,5 @@ class Game:
         if sweep.games_to_settle(tx, self.clock(), self.app.settings.daily_tz):
             return "a game is due to be settled"
         self.games = facts.all_games(tx)
+        self.whereabouts.update(tx, self.games, [each.id for each in self._participants.values()])
         return None

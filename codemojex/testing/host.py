@@ -8,6 +8,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.process.wiring import App
 from codemojex.testing.facts import StoredGame, StoredGuess
 from codemojex.testing.transcript import Transcript
+from codemojex.testing.whereabouts import Whereabouts
 
 
 class Host(Protocol):
@@ -16,6 +17,7 @@ class Host(Protocol):
     telegram: LocalTelegram
     app: App
     games: list[StoredGame]
+    whereabouts: Whereabouts
     transcript: Transcript
 
     async def rest(self) -> None: ...

@@ -93,8 +93,8 @@ class Participant:
         await self._game.rest()
 
     async def starts(self, payload: str = "") -> None:
-        """Follow a deep link to the bot."""
-        await self.says(f"/start {payload}".rstrip())
+        """Follow a deep link to the bot. ``payload`` is the value of its ``start`` parameter, or the whole link."""
+        await self.says(f"/start {pasted_payload(payload) or payload}".rstrip())
 
     async def forwards(self, message: Message, *, hidden: bool = False) -> None:
         """Forward a message from any chat to this one. With ``hidden``, its author's account is hidden."""

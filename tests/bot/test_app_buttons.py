@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from datetime import UTC, datetime
 
 import pytest
@@ -94,7 +93,7 @@ async def test_reminders_and_challenges_open_the_app_with_the_chat_as_second_cho
     challenge = await ada.sends_inline((await ada.asks_inline())[0])
     assert "?startapp=c_" in app_links(challenge)[0]
     await ada.says("/share")
-    await bo.starts(re.search(r"\?start=(\w+)", ada.last)[1])
+    await bo.starts(ada.chat.shared_link)
     assert app_links(bo.chat.messages[0]) == [f"{URL}?start=game_{bo.chat.played.id}"]
 
     await game.pass_time(minutes=61)
@@ -102,9 +101,9 @@ async def test_reminders_and_challenges_open_the_app_with_the_chat_as_second_cho
     await ada.presses(message_text("button-in-chat"))
     assert has_message(ada.last, "card-day")
 
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
     await ada.says("/share")
-    payload = re.search(r"\?start=(\w+)", ada.last)[1]
+    payload = ada.chat.shared_link.partition("start=")[2]
     await bo.starts(payload)
     assert app_links(bo.chat.messages[-2]) == [f"{URL}?start={payload}"]
 

@@ -83,7 +83,7 @@ async def test_tips_appear_in_the_first_private_game_however_the_player_arrived(
         await (await game.group("Fruit", "Ada")).ada.says("/new", SECRET)
         start = "/new"
     ada = await playing(game, start)
-    opening, secret = ada.last, game.games[-1].secret
+    opening, secret = ada.last, ada.chat.secret
 
     await ada.guesses(secret[::-1])
     first = ada.last

@@ -104,7 +104,7 @@ async def test_group_card_paginates_guesses_and_shows_all_of_them_at_the_end(gam
 async def test_friends_in_a_room_see_each_others_progress_at_once(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
-    await bo.says(f"/join {ada.last.split('/join ')[1][:6]}")
+    await bo.starts(ada.chat.shared_link)
     await ada.says("/new pegs")
 
     await bo.guesses(NEAR)
@@ -194,5 +194,5 @@ async def test_a_weekend_daily_says_that_it_is_harder_until_the_first_guess(game
     bo = await game.person("Bo")
     await bo.says("/start daily")
     assert has_message(bo.last, "card-weekend")
-    await bo.guesses(game.games[-1].secret[::-1])
+    await bo.guesses(bo.chat.secret[::-1])
     assert not has_message(bo.last, "card-weekend")

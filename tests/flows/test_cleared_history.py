@@ -47,9 +47,9 @@ async def test_every_typed_guess_of_a_game_costs_exactly_one_new_message(game, p
     ada, bo = await game.person("Ada"), await game.person("Bo")
     if place == "room":
         await ada.says("/invite")
-        await bo.says(f"/join {ada.last.split('/join ')[1][:6]}")
+        await bo.starts(ada.chat.shared_link)
     await ada.says("/daily" if place == "daily" else "/new pegs")
-    played = game.games[-1]
+    played = ada.chat.played
     misses = await wrong_guesses(game, played)
     *guesses, last_guess = [misses[0], played.secret] if wins else misses
 

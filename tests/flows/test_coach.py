@@ -59,7 +59,7 @@ async def test_coach_and_new_game_return_to_the_open_solo_game_after_the_daily(g
     await ada.says("/new hard pegs")
     await ada.guesses(FAR)
     await ada.says("/daily")
-    await ada.guesses(next(each for each in game.games if each.kind == "daily").secret)
+    await ada.guesses(ada.chat.secret)
 
     await ada.says("/coach")
     asked = ada.last
@@ -100,7 +100,7 @@ async def test_coach_refuses_unfinished_daily_and_group_games_unless_enabled_for
     assert has_message(ada.last, "coach-left")
 
     # She finishes both games. Reviews go to private chats, and Bo has never started the bot.
-    daily = next(each for each in game.games if each.kind == "daily")
+    daily = ada.chat.played
     await ada.guesses(daily.secret)
     await ada.says("/coach")
     puzzle = ada.last

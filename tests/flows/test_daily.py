@@ -55,7 +55,7 @@ async def test_the_daily_is_one_level_harder_at_weekends(game):
 
     for _ in range(7):
         ada = await start_daily(game, "Ada")
-        levels.append(game.games[-1].level)
+        levels.append(ada.chat.played.level)
         big.append(f"· {option_name('normal')} ·" in ada.last)
         await game.pass_time(days=1)
 
@@ -65,21 +65,21 @@ async def test_the_daily_is_one_level_harder_at_weekends(game):
 
 async def test_a_win_leaves_the_daily_open_for_other_players(game):
     ada, bo = await start_daily(game, "Ada"), await start_daily(game, "Bo")
-    secret = game.games[0].secret
+    secret = ada.chat.secret
 
     await ada.guesses(secret)
-    still_open = game.games[0].open
-    await bo.guesses(wrong_guess(game.games[0]), secret)
+    still_open = ada.chat.played.open
+    await bo.guesses(wrong_guess(bo.chat.played), secret)
 
     assert still_open
     assert ada.saw(message_text("daily-cracked", n=1))
     assert bo.saw(message_text("daily-cracked", n=2))
-    assert game.games[0].open
+    assert ada.chat.played.open
 
 
 async def test_the_daily_secret_is_hidden_from_players_who_have_not_finished(game):
     ada, bo = await start_daily(game, "Ada"), await start_daily(game, "Bo")
-    played = game.games[0]
+    played = ada.chat.played
 
     await bo.guesses(*wrong_guesses(played, 10))
 
@@ -89,18 +89,18 @@ async def test_the_daily_secret_is_hidden_from_players_who_have_not_finished(gam
 
 async def test_the_daily_closes_ten_minutes_after_midnight_and_shows_unfinished_players_the_code(game):
     ada, bo, cy = [await start_daily(game, name) for name in ("Ada", "Bo", "Cy")]
-    secret = game.games[0].secret
+    secret = ada.chat.secret
     await bo.guesses(secret)
     await ada.guesses(secret)
-    await cy.guesses(wrong_guess(game.games[0]))
+    await cy.guesses(wrong_guess(cy.chat.played))
 
     await game.pass_time(hours=12, minutes=9)
-    still_open = game.games[0].open
+    still_open = ada.chat.played.open
     await game.pass_time(minutes=2)
 
     assert still_open
-    assert not game.games[0].open
-    assert game.name_of(game.games[0].winner_id) == "Bo"
+    assert not ada.chat.played.open
+    assert game.name_of(ada.chat.played.winner_id) == "Bo"
     assert cy.saw(message_text("ended-code", symbols=secret))
     assert sum(secret in text for text in cy.chat.texts) == 1
     assert not saw_message(ada, "ended-daily")
@@ -110,7 +110,7 @@ async def test_the_daily_closes_ten_minutes_after_midnight_and_shows_unfinished_
 async def test_a_guess_sent_before_midnight_counts_during_the_grace_period(game):
     """A guess belongs to the day of its message's timestamp, not to the day on which it arrives."""
     ada = await start_daily(game, "Ada")
-    played = game.games[0]
+    played = ada.chat.played
     await game.pass_time(hours=12, minutes=5)
 
     await ada.guesses(played.secret, at=NOON + timedelta(hours=11, minutes=59))
@@ -121,7 +121,7 @@ async def test_a_guess_sent_before_midnight_counts_during_the_grace_period(game)
 
 async def test_a_guess_that_arrives_after_the_grace_period_is_refused(game):
     ada = await start_daily(game, "Ada")
-    played = game.games[0]
+    played = ada.chat.played
     await game.pass_time(hours=13)
 
     await ada.guesses(played.secret, at=NOON + timedelta(hours=11, minutes=59))
@@ -132,7 +132,7 @@ async def test_a_guess_that_arrives_after_the_grace_period_is_refused(game):
 
 async def test_a_guess_sent_after_midnight_is_refused_for_yesterdays_puzzle(game):
     ada = await start_daily(game, "Ada")
-    played = game.games[0]
+    played = ada.chat.played
     await game.pass_time(hours=12, minutes=1)
 
     await ada.guesses(played.secret)
@@ -143,10 +143,10 @@ async def test_a_guess_sent_after_midnight_is_refused_for_yesterdays_puzzle(game
 
 async def test_a_player_who_finished_yesterday_gets_the_no_game_reply(game):
     ada = await start_daily(game, "Ada")
-    await ada.guesses(game.games[0].secret)
+    await ada.guesses(ada.chat.secret)
     await game.pass_time(hours=12, minutes=1)
 
-    await ada.guesses(game.games[0].secret)
+    await ada.guesses(ada.chat.secret)
 
     assert message_text("refused-no-game") in ada.last
 
@@ -157,7 +157,7 @@ async def test_guesses_still_go_to_the_daily_after_new_is_refused(game):
 
     await ada.says("/new")
     refused = ada.last
-    await ada.guesses(wrong_guess(game.games[1]))
+    await ada.guesses(wrong_guess(ada.chat.played))
 
     assert message_text("refused-game-running-alone") in refused
     own, daily = game.games
@@ -168,7 +168,7 @@ async def test_new_command_pauses_the_daily_and_guesses_go_to_the_new_game(game)
     ada = await start_daily(game, "Ada")
 
     await ada.says("/new")
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
 
     assert ada.saw(message_text("daily-left"))
     assert ada.chat.winner == "Ada"
@@ -178,14 +178,14 @@ async def test_guesses_stay_with_the_daily_when_friends_start_a_room_game(game):
     # Bo shares a room with Ada, and is playing the daily.
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
-    code = ada.last.split("/join ")[1][:6]
-    await bo.says(f"/join {code}", "/daily")
+    await bo.starts(ada.chat.shared_link)
+    await bo.says("/daily")
 
     await ada.says("/new")
     notified = bo.saw(message_text("in-daily"))
-    await bo.guesses(wrong_guess(game.games[0]))
+    await bo.guesses(wrong_guess(bo.chat.played))
     await bo.says("/leave")
-    await bo.guesses(game.games[-1].secret)
+    await bo.guesses(bo.chat.secret)
 
     assert notified
     assert not ada.saw(message_text("in-daily"))
@@ -200,7 +200,7 @@ async def test_consecutive_days_build_a_streak_and_two_missed_days_end_it(game):
     days = []
     for _ in range(3):
         await ada.says("/daily")
-        await ada.guesses(game.games[-1].secret)
+        await ada.guesses(ada.chat.secret)
         await ada.says("/share")
         days.append(ada.last)
         await game.pass_time(days=1)
@@ -208,7 +208,7 @@ async def test_consecutive_days_build_a_streak_and_two_missed_days_end_it(game):
     # Two days pass without a guess.
     await game.pass_time(days=2)
     await ada.says("/daily")
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
     await ada.says("/share")
     shared = ada.last
     await ada.says("/stats")
@@ -221,7 +221,7 @@ async def test_consecutive_days_build_a_streak_and_two_missed_days_end_it(game):
 async def test_a_lost_daily_still_counts_toward_the_streak(game):
     ada = await start_daily(game, "Ada")
 
-    await ada.guesses(*wrong_guesses(game.games[0], 10))
+    await ada.guesses(*wrong_guesses(ada.chat.played, 10))
     await ada.says("/share")
 
     assert "X/10" in ada.last
@@ -230,7 +230,7 @@ async def test_a_lost_daily_still_counts_toward_the_streak(game):
 
 async def test_share_needs_a_finished_daily_and_reveals_no_symbol(game):
     ada = await start_daily(game, "Ada")
-    played = game.games[0]
+    played = ada.chat.played
 
     await ada.guesses(played.secret[1] + played.secret[0] + played.secret[2:])
     await ada.says("/share")
@@ -251,7 +251,7 @@ async def test_daily_in_a_group_replies_with_a_link_that_starts_it(game):
     await group.ada.alone.starts("daily")
 
     assert "?start=daily" in group.last
-    assert game.games[0].kind == "daily"
+    assert group.ada.alone.chat.played.kind == "daily"
     assert group.ada.alone.saw("📅 December 1")
 
 
@@ -260,14 +260,14 @@ async def test_the_daily_cannot_be_given_up(game):
 
     await ada.says("/giveup")
 
-    assert game.games[0].open
+    assert ada.chat.played.open
 
 
 async def test_guesses_return_to_the_solo_game_after_the_daily_is_finished(game):
     ada = await game.person("Ada")
     await ada.says("/new")
     await ada.says("/daily")
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
 
     await ada.says("/daily")
     again = ada.last

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 
 async def test_a_won_daily_is_on_the_leaderboard_of_its_own_day(game):
     ada = await start_daily(game, "Ada")
-    await ada.guesses(game.games[0].secret)
+    await ada.guesses(ada.chat.secret)
 
     await ada.says("/top today")
     assert "Ada · 500 " in ada.last

@@ -19,7 +19,7 @@ async def _stats(game, player):
 @pytest.mark.parametrize("cracks", [True, False])
 async def test_stats_count_a_finished_daily_before_and_after_settlement(game, cracks):
     first, ada = await start_daily(game, "Bo"), await start_daily(game, "Ada")
-    played = game.games[0]
+    played = ada.chat.played
     await first.guesses(played.secret)
     await ada.says("/hint")
     await ada.guesses(*wrong_guesses(played, 9))
@@ -40,7 +40,7 @@ async def test_history_shows_an_open_daily_only_in_private(game):
     group = await game.group("Fruit", "Ada")
     ada = group.ada.alone
     await ada.says("/daily")
-    played = game.games[0]
+    played = ada.chat.played
     await ada.guesses(played.secret)
 
     await ada.says("/stats games")

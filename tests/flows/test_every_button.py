@@ -66,7 +66,7 @@ def challenged(*lines):
 
 async def daily_won(game, name):
     person = await alone("/daily")(game, name)
-    await person.guesses(next(each.secret for each in game.games if each.day))
+    await person.guesses(person.chat.secret)
     return person
 
 

@@ -29,11 +29,11 @@ async def test_friends_play_one_secret_in_their_own_chats(game):
 
     await ada.says("/new")
     await bo.guesses(NEAR)
-    await cy.guesses(game.games[-1].secret)
+    await cy.guesses(cy.chat.secret)
 
-    assert game.games[-1].kind == "link"
+    assert ada.chat.played.kind == "link"
     assert len(game.games) == 1
-    assert game.name_of(game.games[-1].winner_id) == "Cy"
+    assert ada.chat.winner == "Cy"
     assert all(saw_message(player, "new-title") for player in (ada, bo, cy))
     assert ada.saw(message_text("ended-other-won", winner="Cy"))
     assert bo.saw(message_text("ended-other-won", winner="Cy"))
@@ -104,7 +104,7 @@ async def test_room_game_allows_twelve_guesses_per_player_and_fifteen_minutes(ga
     await create_room(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
-    played = game.games[-1]
+    played = ada.chat.played
 
     await bo.guesses(*WRONG[:13])
 
@@ -121,13 +121,13 @@ async def test_a_room_gives_up_by_majority_and_every_member_is_notified(game):
         await player.guesses(FAR)
 
     await ada.says("/giveup")
-    still_open = game.games[-1].open
+    still_open = ada.chat.played.open
     await bo.says("/giveup")
 
     assert still_open
-    assert game.games[-1].closed_reason == "gave_up"
+    assert ada.chat.played.closed_reason == "gave_up"
     assert all(
-        player.saw(message_text("ended-gave-up-together")) and player.saw(game.games[-1].secret)
+        player.saw(message_text("ended-gave-up-together")) and player.saw(ada.chat.secret)
         for player in (ada, bo, cy)
     )
 
@@ -162,7 +162,7 @@ async def test_a_former_member_cannot_use_the_buttons_of_the_rooms_game(game):
     await create_room(game, "Bo")
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
-    played = game.games[-1]
+    played = ada.chat.played
     await bo.says("/leave")
 
     answers = [await bo.forges(f"g:{played.id}:{key}:0") for key in ("0", "submit", "clear")]

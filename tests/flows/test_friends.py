@@ -25,7 +25,7 @@ def todays_daily(game):
 
 async def crack_daily(game, player, guesses):
     await player.says("/daily")
-    daily = todays_daily(game)
+    daily = player.chat.played
     await player.guesses(*wrong_guesses(daily, guesses - 1), daily.secret)
 
 

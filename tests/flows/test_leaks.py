@@ -118,7 +118,7 @@ async def daily_players(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     for player in (ada, bo):
         await player.says("/daily")
-    return ada, bo, game.games[-1]
+    return ada, bo, ada.chat.played
 
 
 @pytest.mark.game(at=TUESDAY_NOON, secret=None, dice=1)

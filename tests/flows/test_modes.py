@@ -62,7 +62,7 @@ async def test_a_repeated_guess_uses_no_attempt_and_restates_its_feedback(game, 
     await ada.guesses(NEAR)
 
     assert ada.last.startswith(expected)
-    assert len(await game.guesses_of(game.games[-1])) == 1
+    assert len(await game.guesses_of(ada.chat.played)) == 1
 
 
 async def test_a_repeated_guess_is_refused_before_the_first_is_scored(game):
@@ -96,9 +96,9 @@ async def test_a_crack_wins_in_every_mode(game, mode):
     ada = await game.person("Ada")
     await ada.says("/invite", f"/new {mode}")
 
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
 
-    assert game.games[-1].winner_id == ada.id
+    assert ada.chat.played.winner_id == ada.id
 
 
 @pytest.mark.parametrize("level", list(Level))

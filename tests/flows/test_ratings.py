@@ -78,7 +78,7 @@ async def test_fewer_guesses_and_harder_levels_earn_more_rating_than_giving_up(g
 async def test_a_slow_first_win_is_unrated_and_only_a_quick_one_leads_to_the_next_level(game):
     ada = await game.person("Ada")
     await ada.says("/daily")
-    await ada.guesses(game.games[0].secret)
+    await ada.guesses(ada.chat.secret)
     await ada.says("/new first pegs")
     code = ada.chat.secret
     await ada.guesses(*(code[n:] + code[:n] for n in (1, 2, 3)), code[::-1], code[1::-1] + code[2:], code)
@@ -97,7 +97,7 @@ async def test_a_slow_first_win_is_unrated_and_only_a_quick_one_leads_to_the_nex
 async def test_a_player_of_the_daily_alone_is_on_the_points_leaderboard_and_can_be_named(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/daily")
-    await ada.guesses(game.games[0].secret)
+    await ada.guesses(ada.chat.secret)
     await game.pass_time(hours=13)
 
     await ada.says("/top all")

@@ -17,13 +17,13 @@ async def room(game, command="/invite"):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says(command)
     [link] = parse_qs(urlsplit(buttons(ada)[0]).query)["url"]
-    await bo.starts(link.partition("start=")[2])
+    await bo.starts(link)
     return ada, bo
 
 
 async def race(game, *players):
     """Everyone guesses once; the last player cracks the code."""
-    code = game.games[-1].secret
+    code = players[0].chat.secret
     for player in players[:-1]:
         await player.guesses(code[::-1])
     await players[-1].guesses(code)
@@ -41,7 +41,7 @@ async def test_start_opens_one_game_however_many_members_press_it(game):
     await race(game, ada, bo)
 
     assert kinds(game) == ["link"]
-    assert game.games[0].winner_id == bo.id
+    assert bo.chat.winner == "Bo"
 
 
 async def test_invite_with_a_player_count_creates_a_room_that_waits_for_that_many_players(game):
@@ -87,7 +87,7 @@ async def test_a_member_plays_solo_between_races_without_leaving(game):
     await bo.says("/new")
     await race(game, bo, ada)
     await ada.says("/new solo")  # resumes the game that the race interrupted
-    await ada.guesses(game.games[-2].secret)
+    await ada.guesses(ada.chat.secret)
     assert kinds(game) == ["link", "private", "private", "link"]
     assert [each.winner_id for each in game.games] == [bo.id, ada.id, ada.id, ada.id]
     assert message_text("room-open") not in "".join(game.transcript.lines)
@@ -108,7 +108,7 @@ async def test_a_room_is_dormant_only_for_members_who_have_not_played_there_rece
     # Once the room has an open game, Bo's guesses go to it too.
     await race(game, bo)
     assert kinds(game) == ["link", "private", "link"]
-    assert game.games[-1].winner_id == bo.id
+    assert (bo.chat.played.kind, bo.chat.winner) == ("link", "Bo")
 
 
 async def test_opening_a_dormant_room_wakes_it_without_interrupting_a_solo_game(game):

@@ -75,10 +75,10 @@ async def test_a_group_uses_the_language_of_the_member_who_added_the_bot(game):
 async def test_each_room_member_gets_messages_in_their_own_language(game):
     ada, ira = await game.person("Ada"), await game.person("Ира", language="ru")
     await ada.says("/invite")
-    await ira.starts(re.search(r"start=(r_\w+)", ada.last)[1])
+    await ira.starts(ada.chat.shared_link)
     await ada.says("/new")
 
-    await ira.guesses(game.games[-1].secret)
+    await ira.guesses(ira.chat.secret)
 
     assert ada.saw(message_text("ended-other-won", winner="Ира"))
     assert ira.saw("Код взломан с первой же попытки!")

@@ -88,7 +88,7 @@ async def test_the_daily_post_appears_on_schedule_lists_finishers_and_later_reve
         await each.presses(message_text("button-daily"))
         assert each.link.endswith("?start=daily")
         await each.alone.starts("daily")
-    secret = game.games[0].secret
+    secret = topic.bo.alone.chat.secret
     await topic.bo.alone.guesses(secret[::-1], secret)
     await game.pass_time(seconds=4)
     board = topic.last

@@ -19,13 +19,13 @@ pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 
 async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
     ada = await start_daily(game, "Ada")
-    secret = game.games[0].secret
+    secret = ada.chat.secret
     await ada.says("/hint")
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
     share = ada.chat.messages[-1].keyboard[0][0]["callback_data"]
     await game.pass_time(days=1)
     await ada.says("/daily")
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
 
     await ada.says(share)
     url = ada.chat.messages[-1].keyboard[0][0]["url"]
@@ -41,7 +41,7 @@ async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
 async def test_a_group_win_is_shared_with_the_guesses_of_the_whole_group(game):
     group = await game.group("Fruit", "Ada", "Bo", "Cy")
     await group.ada.says("/new normal")
-    played = game.games[0]
+    played = group.played
     for guess in [each for each in wrong_guesses(played, 15) if each != played.secret][:14]:
         await group.ada.says(f"/guess {guess}")
     await group.bo.says(f"/guess {played.secret}")
@@ -62,7 +62,7 @@ async def test_a_group_win_is_shared_with_the_guesses_of_the_whole_group(game):
 async def test_a_game_cannot_be_shared_before_it_ends_or_from_another_chat(game):
     group = await game.group("Fruit", "Ada", "Bo")
     await group.ada.says("/new normal")
-    played = game.games[0]
+    played = group.played
     await group.ada.says(f"/guess {wrong_guesses(played, 2)[1]}")
 
     await group.bo.says(f"/share {played.id}")

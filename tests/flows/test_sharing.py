@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from urllib.parse import parse_qs, urlsplit
 
 import pytest
@@ -11,13 +10,6 @@ from codemojex.testing.leaks import LeakScan
 from tests.wording import message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
-
-
-def link_in(text: str) -> str:
-    """Return the /start payload of the link in a message."""
-    found = re.search(r"t\.me/\w+\?start=(\w+)", text)
-    assert found is not None, text
-    return found[1]
 
 
 @pytest.mark.game(secret=None, dice=7)
@@ -33,7 +25,7 @@ async def test_a_challenge_uses_the_same_code_and_both_players_get_the_outcome(g
 
     await ada.says("/share")
     challenge = ada.last
-    await bo.starts(link_in(challenge))
+    await bo.starts(ada.chat.shared_link)
     second = bo.chat.played
     for asked in ("/verify", "/board", "/rules", "/privacy export", "/coach yes"):
         await bo.says(asked)
@@ -58,21 +50,21 @@ async def test_a_challenge_uses_the_same_code_and_both_players_get_the_outcome(g
 async def test_a_challenge_is_refused_for_a_known_code_and_waits_for_an_open_game(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/new")
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
     await ada.says("/share")
-    payload = link_in(ada.last)
+    link = ada.chat.shared_link
 
-    await ada.starts(payload)
+    await ada.starts(link)
     assert message_text("refused-code-known") in ada.last
     await bo.says("/new")
-    await bo.starts(payload)
+    await bo.starts(link)
     assert bo.saw(message_text("challenge-waits"))
     await bo.says("/giveup yes")
     await bo.presses(message_text("challenge-again"))
     assert bo.chat.played.commitment == ada.chat.played.commitment
     await bo.guesses(bo.chat.secret)
     await bo.says("/share")
-    await ada.starts(link_in(bo.last))
+    await ada.starts(bo.chat.shared_link)
     assert message_text("refused-code-known") in ada.last
     await ada.starts("c_NOSUCH")
     assert message_text("refused-no-such-challenge") in ada.last
@@ -81,14 +73,14 @@ async def test_a_challenge_is_refused_for_a_known_code_and_waits_for_an_open_gam
 async def test_the_challenges_of_a_forgotten_player_are_withdrawn(game):
     ada, bo, cy = [await game.person(name) for name in ("Ada", "Bo", "Cy")]
     await ada.says("/new")
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
     await ada.says("/share")
-    payload = link_in(ada.last)
-    await bo.starts(payload)
+    link = ada.chat.shared_link
+    await bo.starts(link)
 
     await ada.says("/privacy forget", "/privacy forget yes")
 
-    await cy.starts(payload)
+    await cy.starts(link)
     assert message_text("refused-no-such-challenge") in cy.last
     await bo.guesses(bo.chat.secret)
     assert not saw_message(bo, "duel-won")
@@ -99,7 +91,7 @@ async def test_a_result_can_be_shared_as_marks_words_or_a_picture(game):
     pytest.importorskip("PIL")
     ada = await game.person("Ada")
     await ada.says("/new")
-    await ada.guesses(NEAR, game.games[-1].secret)
+    await ada.guesses(NEAR, ada.chat.secret)
 
     await ada.says("/share")
     (send, *_), _ = ada.chat.messages[-1].keyboard
@@ -127,11 +119,11 @@ async def test_inline_mode_offers_the_last_game_the_daily_result_and_todays_puzz
     group = await game.group("Fruit", "Ada", "Bo")
     assert [each.id for each in await bo.asks_inline()] == ["puzzle"]
     await ada.says("/new")
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
     await ada.says("/daily")
 
     before = [each.id for each in await group.ada.asks_inline()]
-    puzzle = next(each for each in game.games if each.kind == "daily")
+    puzzle = ada.chat.played
     await ada.guesses(puzzle.secret)
     await game.pass_time(seconds=2)
     offers = {each.id: each for each in await group.ada.asks_inline()}
@@ -139,17 +131,17 @@ async def test_inline_mode_offers_the_last_game_the_daily_result_and_todays_puzz
 
     assert before == ["game", "puzzle"]
     assert list(offers) == ["game", "daily", "puzzle"]
-    symbols = set(puzzle.keyboard + game.games[0].keyboard) - {"🔥"}  # the streak icon
+    symbols = set(puzzle.keyboard + ada.chat.games[0].keyboard) - {"🔥"}  # the streak icon
     assert not any(set(message.text) & symbols for message in sent)
     assert len(group.texts) == 1  # only the greeting: the bot does not answer inline messages
-    await bo.starts(link_in(sent[0].keyboard[0][0]["url"]))
-    assert bo.chat.played.commitment == game.games[0].commitment
+    await bo.starts(sent[0].keyboard[0][0]["url"])
+    assert bo.chat.played.commitment == ada.chat.games[0].commitment
 
 
 async def test_an_old_daily_is_not_shared_as_a_challenge_for_today(game):
     ada = await game.person("Ada")
     await ada.says("/daily")
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
     await ada.says("/share")
     assert message_text("share-daily-compare") in ada.last
 

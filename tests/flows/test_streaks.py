@@ -18,7 +18,7 @@ pytestmark = pytest.mark.game(at=NOON)
 async def win_daily(player):
     """Crack today's puzzle at once."""
     await player.says("/daily")
-    await player.guesses(player._game.games[-1].secret)
+    await player.guesses(player.chat.secret)
 
 
 def spoiler_text(message) -> str:
@@ -60,7 +60,7 @@ async def test_daily_result_shows_the_chart_the_streak_and_the_time_of_the_next_
     for player in [ira, *[await game.person(name) for name in ("Bo", "Cy", "Di")]]:
         await win_daily(player)
     await ada.says("/daily", "/hint")
-    secret = game.games[-1].secret
+    secret = ada.chat.secret
 
     await ada.guesses(secret[1] + secret[0] + secret[2:], secret)
     result = ada.chat.messages[-1]
@@ -83,7 +83,7 @@ async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calenda
     await game.pass_time(days=2)
     await ada.says("/daily")
     await bo.says("/daily")
-    played = game.games[-1]
+    played = ada.chat.played
 
     await bo.guesses(*wrong_guesses(played, 10))
 
@@ -95,7 +95,7 @@ async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calenda
 async def test_player_from_a_daily_link_can_set_a_reminder_with_buttons(game):
     ada = await game.person("Ada")
     await ada.starts("daily")
-    await ada.composes(game.games[0].secret)
+    await ada.composes(ada.chat.secret)
     result, buttons = ada.chat.messages[-1], commands(ada)
     text = result.text
 
@@ -156,7 +156,7 @@ async def test_a_player_is_reminded_once_a_day_after_their_usual_time(game):
     first = reminder_count(ada)
     streak = message_text("reminder-streak", n=2) in ada.last
     await ada.presses(message_text("button-daily"))
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
     await game.pass_time(hours=22)
     await win_daily(ada)
     await game.pass_time(hours=3)

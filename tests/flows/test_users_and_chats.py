@@ -32,11 +32,11 @@ async def test_a_player_who_blocks_the_bot_gets_no_messages_until_they_return(ga
 async def test_a_room_member_who_blocks_the_bot_does_not_delay_the_others(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     await ada.says("/invite")
-    await bo.starts(ada.last.partition("start=")[2].split()[0])
+    await bo.starts(ada.chat.shared_link)
     await ada.says("/new")
     await bo.blocks()
 
-    await ada.guesses(game.games[-1].secret)
+    await ada.guesses(ada.chat.secret)
 
     assert ada.saw(message_text("ended-you-won", n=1))
 

@@ -131,7 +131,7 @@ async def test_a_pasted_daily_link_starts_the_daily(game):
 
     await ada.says("look: https://t.me/codemojex_bot?start=daily")
 
-    assert game.games[-1].kind == "daily"
+    assert ada.chat.played.kind == "daily"
 
 
 @pytest.mark.parametrize(("language", "apple"), [("en", "apple"), ("ru", "яблоко")])

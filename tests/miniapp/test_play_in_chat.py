@@ -40,7 +40,7 @@ async def test_a_link_shows_its_game_even_if_the_player_has_moved_on_to_another(
     # Between races, a link must not start a game for the whole room.
     await playing.other.guess(playing.other.secret)
     await (bo := await game.person("Bo")).starts("play")
-    await bo.guesses(next(each.secret for each in await game.played() if each.day))  # the daily comes first
+    await bo.guesses(bo.chat.secret)  # the daily comes first
     await bo.starts("play")
     assert playing.app.room.code in bo.last
     assert len(await game.played()) == 3

@@ -87,7 +87,7 @@ async def test_a_member_plays_solo_after_a_race_and_takes_part_in_the_next(game,
     session = await api.ok(ada, "GET", "api/session")
     assert (solo["kind"], session["game"]["id"], len(session["room"]["members"])) == ("solo", solo["id"], 2)
     assert (await api.ok(bo, "GET", "api/session"))["game"] is None
-    await ada.guesses((await game.played())[-1].secret[::-1])
+    await ada.guesses(ada.chat.secret[::-1])
     assert len((await start(api, ada))["guesses"]) == 1  # the chat and the default follow the solo game
 
     race = await start(api, bo)
