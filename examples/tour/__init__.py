@@ -1,1 +1,1 @@
-"""A tour of the game's core. `__main__.py` tells the story, and the other modules set the scene."""
+"""A tour of the game's core. `story.py` tells it, and the other modules set the scene."""

@@ -1,20 +1,19 @@
-"""A network that can lose a reply, between the queue's clients and its server. It also reports lease extensions."""
+"""A network that can fail in the middle of a burst, between the queue's clients and its server."""
 
 import asyncio
 import contextlib
-import re
 from collections.abc import AsyncIterator
+from itertools import pairwise
 from typing import Self
 from urllib.parse import urlsplit
 
-from emq.scripts import script
+import hiredis
 
-# In a request, each argument is a line with its length and a line with its value.
-_ID_AND_TOKEN = re.compile(rb"\r\n(JOB\w+)\r\n\$\d+\r\n(\d+)(?=\r\n)")
+from emq.scripts import script
 
 
 class Relay:
-    """Passes bytes both ways.
+    """Passes requests and replies.
 
     Attributes:
         url: where clients connect.
@@ -25,7 +24,8 @@ class Relay:
         self._server_path = urlsplit(server_url).path
         self.url = f"unix://{self._server_path}.relay"
         self.extensions: asyncio.Queue[list[tuple[str, int]]] = asyncio.Queue()
-        self._drops_next_reply = False
+        self._is_armed = False
+        self._stalled_client: asyncio.StreamWriter | None = None
 
     @classmethod
     @contextlib.asynccontextmanager
@@ -35,29 +35,39 @@ class Relay:
         with contextlib.closing(await asyncio.start_unix_server(relay._serve, urlsplit(relay.url).path)):
             yield relay
 
-    def drop_next_reply(self) -> None:
-        """Let the server carry out the next request about jobs, then close the connection instead of replying."""
-        self._drops_next_reply = True
+    def stall_next_burst(self) -> None:
+        """Let the first script call of the next burst through. Its connection then carries nothing more."""
+        self._is_armed = True
+
+    def reset_stalled_connection(self) -> None:
+        """Close the connection that has stalled."""
+        assert self._stalled_client is not None
+        self._stalled_client.close()
 
     async def _serve(self, from_client: asyncio.StreamReader, to_client: asyncio.StreamWriter) -> None:
-        from_server, to_server = await asyncio.open_unix_connection(self._server_path)
-        is_doomed = asyncio.Event()
-
         async def pass_requests() -> None:
-            with contextlib.closing(to_server), contextlib.suppress(ConnectionError):
+            requests = hiredis.Reader()
+            with contextlib.closing(to_server):
                 while data := await from_client.read(2**16):
-                    if script("extend_locks").sha.encode() in data:
-                        self.extensions.put_nowait(
-                            [(id.decode(), int(token)) for id, token in _ID_AND_TOKEN.findall(data)]
-                        )
-                    if self._drops_next_reply and b"JOB" in data:
-                        self._drops_next_reply = False
-                        is_doomed.set()
-                    to_server.write(data)
+                    requests.feed(data)
+                    while to_client is not self._stalled_client and (request := requests.gets()):
+                        self._inspect(request, to_client)
+                        to_server.write(hiredis.pack_command(tuple(request)))
 
         async def pass_replies() -> None:
-            with contextlib.closing(to_client), contextlib.suppress(ConnectionError):
-                while (data := await from_server.read(2**16)) and not is_doomed.is_set():
-                    to_client.write(data)
+            with contextlib.closing(to_client):
+                while data := await from_server.read(2**16):
+                    if to_client is not self._stalled_client:
+                        to_client.write(data)
 
-        await asyncio.gather(pass_requests(), pass_replies())
+        # Python 3.11 would log the cancellation at exit as an error.
+        with contextlib.suppress(OSError, asyncio.CancelledError):
+            from_server, to_server = await asyncio.open_unix_connection(self._server_path)
+            await asyncio.gather(pass_requests(), pass_replies())
+
+    def _inspect(self, request: list[bytes], client: asyncio.StreamWriter) -> None:
+        if self._is_armed and script("lane_enqueue").sha.encode() in request:
+            self._is_armed, self._stalled_client = False, client
+        elif script("extend_locks").sha.encode() in request:
+            pairs = pairwise(request)
+            self.extensions.put_nowait([(id.decode(), int(token)) for id, token in pairs if id[:3] == b"JOB"])

@@ -1,27 +1,44 @@
 """The tour checks what it prints, so it fails if resending, lease extension or fencing is broken."""
 
+import os
+import signal
 import subprocess
 import sys
 from pathlib import Path
 
+import pytest
 
-def test_the_tour_ends_with_every_guess_scored_once():
-    done = subprocess.run(
-        [sys.executable, "-m", "examples.tour"],
+
+def start_tour(folder):
+    return subprocess.Popen(
+        [sys.executable, "-u", "-m", "examples.tour"],
         cwd=Path(__file__).parents[2],
-        capture_output=True,
+        env=os.environ | {"TMPDIR": str(folder), "WORKER_BATCH": "not a number"},
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
         text=True,
-        timeout=200,
-        check=False,
+        process_group=0,
     )
 
-    assert done.returncode == 0, done.stdout + done.stderr
-    for outcome in (
-        "Uncertain",
-        "90 duplicate",
-        "100 jobs are still leased",
-        "fencing token 2",
-        "100 refused",
-        "100 guesses are scored",
-    ):
-        assert outcome in done.stdout
+
+@pytest.mark.timeout(400)
+def test_the_tour_ends_with_every_guess_scored_once(short_folder):
+    with start_tour(short_folder) as tour:
+        output, errors = tour.communicate()
+
+    assert (tour.returncode, errors) == (0, ""), output
+    assert len(output.splitlines()) < 25
+    for outcome in ("🟢0 🔶4", "100 duplicate, 20 enqueued", "100 refused", "221 completed jobs, 221 scores"):
+        assert outcome in output
+
+
+@pytest.mark.parametrize("step", ["1.", "2.", "5."])
+def test_ctrl_c_ends_the_tour_quietly_and_leaves_nothing(short_folder, step):
+    with start_tour(short_folder) as tour:
+        next(line for line in tour.stdout if line.startswith(step))
+        os.killpg(tour.pid, signal.SIGINT)
+        _, errors = tour.communicate()
+
+    assert (tour.returncode, errors, list(short_folder.iterdir())) == (130, "", [])
+    with pytest.raises(ProcessLookupError):
+        os.killpg(tour.pid, 0)
