@@ -232,7 +232,7 @@ def group_number(group: str) -> int:
 
 
 ECHOMQ_NODE = 68
-"""EchoMQ's default node id. emq never leases it or picks it at random."""
+"""EchoMQ's node id on an unnamed Erlang node. emq never leases it or picks it at random."""
 
 NODES = tuple(node for node in range(MAX_NODE + 1) if node != ECHOMQ_NODE)
 

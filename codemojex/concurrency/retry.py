@@ -13,7 +13,7 @@ _MAX_DOUBLINGS = 40
 async def sleep_unless_stopped(stop: asyncio.Event, seconds: float) -> None:
     """Sleep for ``seconds``, or until ``stop`` is set."""
     with contextlib.suppress(TimeoutError):
-        async with asyncio.timeout(seconds):  # `set_auto_start_size` can swallow a cancellation
+        async with asyncio.timeout(seconds):  # `asyncio.wait_for` can swallow a cancellation
             await stop.wait()
 
 

@@ -143,9 +143,10 @@ class Enqueueing(QueueBase):
         ttl_ms: Milliseconds | None = None,
         debounce_ms: Milliseconds | None = None,
     ) -> list[Verdict] | list[KeyVerdict]:
-        """Enqueue jobs in one round trip. This is idempotent, so it is safe to resend a batch.
+        """Enqueue a batch of jobs. This is idempotent, so it is safe to resend a batch.
 
-        The batch is not a transaction: a refused item does not affect the others.
+        Each round trip carries up to 200 small jobs. The batch is not a transaction: a refused item does not affect the
+        others.
 
         Args:
             pairs: any number of (JOB id, payload) pairs.

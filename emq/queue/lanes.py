@@ -173,7 +173,7 @@ class Lanes(QueueBase):
         ttl_ms: Milliseconds | None = None,
         debounce_ms: Milliseconds | None = None,
     ) -> list[Verdict] | list[KeyVerdict]:
-        """Enqueue jobs in their lanes in one round trip. This is idempotent, so it is safe to resend a batch.
+        """Enqueue jobs in their lanes, up to 200 per round trip. This is idempotent, so it is safe to resend a batch.
 
         The batch is not a transaction: a refused item does not affect the others. An existing id is reported as a
         duplicate, and that job stays in its current lane.

@@ -147,7 +147,7 @@ def tap(
 def build_guess(
     tx: Connection, game: GameView, player: Player, version: int | None, now: datetime
 ) -> tuple[tuple[str, ...], DraftView]:
-    """Return the guess made of the draft and the `fixed_slots`. Submit it, then `start_next_version` the draft.
+    """Return the guess made of the draft and the `fixed_slots`. Submit it, then call `start_next_version`.
 
     Raises:
         StaleDraft: that version was already submitted, or the guess is all pins and repeats the last one.
