@@ -107,6 +107,8 @@ def _error_message(error: Exception) -> str | None:
         return f"{error}{_setting_location_suffix(str(error))}"
     if isinstance(error, UnicodeEncodeError):
         return f"A path or setting cannot be encoded as {error.encoding}; use UTF-8 text and a UTF-8 locale."
+    if isinstance(error, PermissionError) and error.filename:
+        return f"{error.strerror} for user {os.geteuid()}: {Path(str(error.filename)).absolute()}"
     if isinstance(error, OSError) and error.errno is not None:
         return f"{error.strerror}: {error.filename}" if error.filename else f"{error.strerror}."
     return None

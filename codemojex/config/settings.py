@@ -419,7 +419,7 @@ class Settings(BaseSettings):
         """Create the data folder if it is missing, with access for this user only.
 
         Raises:
-            BadSettings: it cannot be created.
+            BadSettings: it cannot be created, or it holds the database or the queue and is not writable.
         """
         if "codemojex_home" in self.model_fields_set and not self.home.parent.exists():
             log.warning(
@@ -433,6 +433,11 @@ class Settings(BaseSettings):
             raise BadSettings(
                 f"CODEMOJEX_HOME: cannot create {self.home}: {error.strerror}. Choose a writable folder."
             ) from None
+        if None in (self.database_url, self.redis_url) and not os.access(self.home, os.W_OK | os.X_OK):
+            raise BadSettings(
+                f"CODEMOJEX_HOME: user {os.geteuid()} cannot write to {self.home}. "
+                "Give that user the folder or volume and its contents, or choose a writable one."
+            )
         return self.home
 
     @property
