@@ -9,7 +9,7 @@ from codemojex.config.settings import BadSettings, Settings, misspelt_names, rea
 from codemojex.telemetry.redaction import collect_secrets
 
 ROOT = Path(__file__).parents[2]
-LINE = re.compile(r"^([A-Z_]+)=(.*)$", re.MULTILINE)
+LINE = re.compile(r"^#?([A-Z_]+)=(.*)$", re.MULTILINE)
 
 
 def test_example_file_lists_every_setting_with_its_default():

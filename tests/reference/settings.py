@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from codemojex.config.secret_files import FILE_VARIABLES
 from tests.reference.markdown import ROOT, code, page, table
 
@@ -14,7 +16,7 @@ change. A name that ends in `_FILE` [reads the value from a file](../operating/s
 def render() -> str:
     rows = []
     for block in (ROOT / ".env.example").read_text("utf-8").split("\n\n"):
-        lines = block.splitlines()
+        lines = re.sub(r"(?m)^#(?=\w+=)", "", block).splitlines()  # a default may be commented out
         defaults = dict(line.split("=", 1) for line in lines if not line.startswith("#"))
         if defaults:
             comment = " ".join(line.removeprefix("#") for line in lines if line.startswith("#"))
