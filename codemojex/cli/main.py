@@ -254,7 +254,7 @@ def _options(
         raise BadSettings(f"{file.path} is not a settings file: it must consist of NAME=value lines.")
 
 
-def _run(*, upgrade: bool = False, **roles: bool) -> None:
+def _run(*, upgrade: bool = False, set_up: bool = False, **roles: bool) -> None:
     from codemojex.process.alerts import load_with_alerts
     from codemojex.process.run import Roles, run
 
@@ -263,7 +263,11 @@ def _run(*, upgrade: bool = False, **roles: bool) -> None:
     except CommandError:
         settings = runtime.run(lambda: load_with_alerts(load_settings, Roles(**roles).main))
     upgrade = upgrade and settings.database_url is None  # never auto-upgrade a database that may be shared
-    runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade))
+    if set_up:
+        settings = setup.turn_on_backups(settings)
+    # If the bot ran before, an empty database means lost data, and a new game would rotate the good backups away.
+    create = set_up and not setup.has_backup_catalog(settings)
+    runtime.run(lambda: run(settings, Roles(**roles), upgrade=upgrade, create=create))
 
 
 @app.command()
@@ -299,12 +303,19 @@ def notifier() -> None:
 
 
 @app.command()
-def up() -> None:
+def up(
+    set_up: Annotated[
+        bool,
+        typer.Option(
+            "--setup", help="Turn on daily backups and create a new database's tables, as `init` does."
+        ),
+    ] = False,
+) -> None:
     """Run all roles in one process. Only a bot token is required.
 
     Without DATABASE_URL it creates and migrates its own SQLite database.
     """
-    _run(bot=True, worker=True, notifier=True, upgrade=True)
+    _run(bot=True, worker=True, notifier=True, upgrade=True, set_up=set_up)
 
 
 @app.command()

@@ -1,4 +1,4 @@
-"""The `init` command."""
+"""The `init` command, and the steps that `up --setup` takes in its place."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
+import structlog
 import typer
 from pydantic import SecretStr
 
@@ -22,7 +23,7 @@ from codemojex.cli.common import Json
 from codemojex.cli.output import show_json
 from codemojex.cli.redaction import redact_url
 from codemojex.concurrency import runtime
-from codemojex.config.env_file import EnvFile
+from codemojex.config.env_file import EnvFile, EnvFileError
 from codemojex.config.errors import CommandError
 from codemojex.config.secret_files import FILE_VARIABLES
 from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings, read_settings, settings_file
@@ -30,6 +31,8 @@ from codemojex.config.sources import current_file, find_sources
 
 if TYPE_CHECKING:
     from telegram import Bot
+
+log = structlog.get_logger(__name__)
 
 MAX_TOKEN_LENGTH = 1_024
 
@@ -243,6 +246,30 @@ async def _find_previous_database_url(settings: Settings, saved_values: Mapping[
 def backup_setting(file: EnvFile, settings: Settings) -> dict[str, str]:
     """Return the setting that turns on daily backups, or nothing if BACKUP_DIR is present."""
     return _absent(file, {"BACKUP_DIR": str(settings.home.absolute() / "backups")})
+
+
+def turn_on_backups(settings: Settings) -> Settings:
+    """Save `backup_setting` in the settings file, where commands such as `doctor` find it too, and apply it."""
+    if settings.backup_dir is not None:
+        return settings
+    try:
+        file = _open_settings_file()
+        if values := backup_setting(file, settings):
+            file.update(values)
+            return settings.model_copy(update={"backup_dir": Path(values["BACKUP_DIR"])})
+    except (EnvFileError, BadSettings) as error:
+        log.warning(
+            "daily backups are off; set BACKUP_DIR", event_key="startup.backups_off", error=str(error)
+        )
+    return settings
+
+
+def has_backup_catalog(settings: Settings) -> bool:
+    """Return whether this bot has run with its BACKUP_DIR before."""
+    from codemojex.upkeep.backups.catalog import catalog_file
+
+    folder, bot_id = settings.backup_folder, settings.bot_id
+    return folder is not None and bot_id is not None and os.path.exists(catalog_file(folder, bot_id))
 
 
 def _absent(file: EnvFile, values: Mapping[str, str]) -> dict[str, str]:

@@ -64,6 +64,7 @@ async def run(
     *,
     overrides: Overrides | None = None,
     upgrade: bool = False,
+    create: bool = False,
     started: Callable[[App, Supervisor], None] | None = None,
 ) -> None:
     """Run the parts of ``roles`` until SIGTERM or SIGINT.
@@ -71,6 +72,7 @@ async def run(
     Args:
         overrides: used by local play and tests.
         upgrade: bring the database's schema up to date first.
+        create: do so only if the database has no tables.
         started: called once all connections are open, with the app and the supervisor that can stop it.
 
     Raises:
@@ -81,7 +83,15 @@ async def run(
     overrides = overrides or Overrides()
     alerter = None if overrides.simulated else make_alerter(settings)
     run_once = partial(
-        _run_once, settings, roles, overrides, alerter, stopping, upgrade=upgrade, started=started
+        _run_once,
+        settings,
+        roles,
+        overrides,
+        alerter,
+        stopping,
+        upgrade=upgrade,
+        create=create,
+        started=started,
     )
     if alerter is None:
         await run_once()
@@ -97,6 +107,7 @@ async def _run_once(
     stopping: asyncio.Event,
     *,
     upgrade: bool,
+    create: bool,
     started: Callable[[App, Supervisor], None] | None,
 ) -> None:
     fatal_errors: tuple[type[Exception], ...] = (BadSettings,)
@@ -119,7 +130,7 @@ async def _run_once(
             listener = await stack.enter_async_context(
                 serve_ops_endpoints(settings, settings.ops_address, stopping)
             )
-        if upgrade:
+        if upgrade or (create and await asyncio.to_thread(revision.is_new, settings.store_url)):
             log.info(
                 "schema checked",
                 event_key="startup.schema_checked",
