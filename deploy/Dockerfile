@@ -1,5 +1,7 @@
-# docker build -f deploy/Dockerfile -t codemojex .
-# docker run -e TELEGRAM_TOKEN=… -v codemojex:/data codemojex
+# The image of compose.yaml and kubernetes.yaml in this folder: ../Dockerfile, plus a last line that some hosting
+# platforms reject. A test keeps the two files in step.
+#
+#   docker build -f deploy/Dockerfile -t codemojex .
 FROM python:3.11-trixie AS build
 WORKDIR /source
 # Copy only named paths, so that a .env file never enters the image.
@@ -18,13 +20,16 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends postgresql-client-17 \
     && rm -rf /var/lib/apt/lists/*
 COPY --from=build /opt /opt
+# This user must own any folder that is mounted here.
 RUN install -d -o 10001 -g 10001 -m 700 /data /backups
 USER 10001:10001
 WORKDIR /data
-VOLUME /data
 ENV PATH=/opt/bin:$PATH CODEMOJEX_HOME=/data OPS_LISTEN=0.0.0.0:9100 PYTHONUNBUFFERED=1
-# The webhook and the Mini App, both off by default; health and metrics.
+# The webhook (set WEBHOOK_LISTEN=:8080) and the Mini App (MINIAPP_LISTEN=:8090), both off by default; health and metrics.
 EXPOSE 8080 8090 9100
+# A standby bot fails this check.
 HEALTHCHECK --start-period=60s CMD ["python3", "-c", "import urllib.request; urllib.request.urlopen('http://127.0.0.1:9100/ready', timeout=5)"]
 ENTRYPOINT ["codemojex"]
-CMD ["up"]
+CMD ["up", "--setup"]
+# Keeps /data writable under a read-only root, and keeps its contents when Compose replaces a container without a mount.
+VOLUME /data

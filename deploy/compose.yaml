@@ -1,18 +1,28 @@
-# Several processes on one machine; see docs/operating/deploy.md. Put TELEGRAM_TOKEN, POSTGRES_PASSWORD (letters and
-# digits) and any other settings in deploy/.env. Then, in this folder:
+# A process for each role, with PostgreSQL and Valkey; see docs/operating/deploy.md. Most bots need only ../compose.yaml.
+# Put TELEGRAM_TOKEN, POSTGRES_PASSWORD (letters and digits) and any other settings in deploy/.env. Then, in this folder:
 #
 #   docker compose up -d --build
 #   docker compose up -d --scale worker=4
 #   docker compose run --rm cli doctor
 #   docker compose cp bot:/backups .   # the daily backups
-#   docker compose logs console      # the console's address, with a token if CONSOLE_TOKEN is unset
+#   docker compose logs console        # the console's address, with a token if CONSOLE_TOKEN is unset
+#   docker compose run --rm cli alerts # add the line that it prints to .env, and run `up -d` again
+#
+# To back up, and copy the file to the host:
+#
+#   docker compose run --rm cli backup --replace /backups/game.backup
+#   docker compose run --rm -T --entrypoint cat cli /backups/game.backup > game.backup
+#
+# To upgrade, back up, pull the new source and run `up -d --build`. To restore:
+#
+#   docker compose stop bot worker notifier console
+#   docker compose run --rm cli restore --replace /backups/game.backup
+#   docker compose up -d
 name: codemojex
 
 x-codemojex: &codemojex
   image: codemojex
-  build:
-    context: ..
-    dockerfile: deploy/Dockerfile
+  pull_policy: never
   restart: always
   stop_grace_period: 15s
   read_only: true
@@ -34,6 +44,8 @@ services:
   # Creates or upgrades the schema and exits. Bots and workers start after it.
   migrate:
     <<: *codemojex
+    # Only this service builds the image for `up`, because Docker can refuse parallel builds of one tag.
+    build: &build {context: .., dockerfile: deploy/Dockerfile}
     command: [db, upgrade]
     restart: "no"
     healthcheck:
@@ -45,6 +57,7 @@ services:
   # Runs one command, such as backup or restore. `docker compose up` does not start it.
   cli:
     <<: *codemojex
+    build: *build
     profiles: [cli]
     command: [doctor]
     restart: "no"
@@ -65,8 +78,9 @@ services:
       valkey:
         condition: service_healthy
 
-  # Terminates TLS for the webhook and the Mini App, with an automatic certificate. To enable it, add to .env the
-  # first two lines and either URL, or both:
+  # Terminates TLS for the webhook and the Mini App, with an automatic certificate. To enable it, point a DNS name at
+  # this machine, open ports 80 and 443, leave WEBHOOK_LISTEN unset, and add to .env the first two lines and either URL,
+  # or both:
   #   COMPOSE_PROFILES=proxy
   #   PUBLIC_HOST=bot.example.org
   #   WEBHOOK_URL=https://bot.example.org/telegram

@@ -2,6 +2,8 @@
 #
 #   kubectl apply -f deploy/kubernetes-backup.yaml
 #   kubectl create job --from=cronjob/codemojex-backup backup-now
+#
+# To restore, scale the deployments to 0 and run the job once with `codemojex restore --replace /backups/Mon.backup`.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -7,7 +7,8 @@
 #   kubectl port-forward service/codemojex-console 9280     # http://127.0.0.1:9280/ asks for CONSOLE_TOKEN
 #
 # Pods restart until the job has created the schema. For an upgrade with a migration, scale everything to 0, delete the
-# job, and apply the new version. The other kubernetes-*.yaml files are optional additions.
+# job, and apply the new version. The optional kubernetes-*.yaml files add nightly backups and Ingresses.
+# For alerts, add to the Secret the line that this prints: kubectl exec deployment/codemojex-bot -- codemojex alerts
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -57,8 +57,9 @@ class Command:
             return words[1:]
         if not self.in_script and words[0] in PROGRAM.commands and any(w.startswith("--") for w in words):
             return words  # a short form in the text, such as `doctor --json`
-        if words[:3] == ("docker", "compose", "run") and "cli" in words and "--entrypoint" not in words:
-            return words[words.index("cli") + 1 :]
+        if words[:3] == ("docker", "compose", "run") and "--entrypoint" not in words:
+            service = next(word for word in words[3:] if not word.startswith("-"))
+            return words[words.index(service) + 1 :]
         is_wrapper = words[0] in ("sudo", "env", "ssh", "docker", "kubectl") or _CRON_SCHEDULE.fullmatch(
             words[0]
         )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from pathlib import Path
 
@@ -44,7 +45,7 @@ def is_command(words: list[str]) -> bool:
 
 def test_container_commands_exist():
     called = [each["command"] for each in GAME_SERVICES] + [each["args"] for each in CONTAINERS]
-    called.append(re.findall(r'^CMD \["(\w+)"\]', IMAGE, re.MULTILINE))
+    called.append(json.loads(re.findall(r"^CMD (.+)", IMAGE, re.MULTILINE)[0]))
     assert len(called) == 12
     assert [words for words in called if not is_command(words)] == []
 
