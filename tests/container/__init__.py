@@ -1,0 +1,1 @@
+"""Build the images with buildah, and play in them as the manual describes."""
