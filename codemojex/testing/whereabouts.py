@@ -24,6 +24,7 @@ class Whereabouts:
         self._games: dict[int, StoredGame] = {}
         self._guesses: set[tuple[int, int, str]] = set()
         self._played_ids: dict[int, int] = {}
+        self._plays_apart: dict[int, bool] = {}
         self._targets: dict[int, StoredGame | None] = {}
 
     def played_by(self, player_id: int) -> StoredGame | None:
@@ -40,7 +41,7 @@ class Whereabouts:
 
     def update(self, tx: Connection, games: Sequence[StoredGame], player_ids: Collection[int]) -> None:
         """Follow these players. ``games`` are all stored games, oldest first."""
-        guesses = set(facts.guess_times(tx))
+        by_id, guesses = {game.id: game for game in games}, set(facts.guess_times(tx))
         guessed_in = {(game_id, player_id) for game_id, player_id, _ in guesses - self._guesses}
         for player_id, sender in senders(tx, player_ids).items():
             target, old_target = self._find_target(tx, games, player_id, sender), self.target_of(player_id)
@@ -54,25 +55,26 @@ class Whereabouts:
                 )
             ]
             if target is not None and target.id not in self._games:
-                if not self._is_bystander(player_id, target):
+                # A game that a friend starts does not hide the result of a member who has been playing alone.
+                if (
+                    target.code is None
+                    or target.opened_by == player_id
+                    or not self._plays_apart.get(player_id)
+                ):
                     played_ids.append(target.id)
             elif target is not None and target != old_target:
                 # Ending one game may return the player to another, but the result comes first.
                 played_ids.insert(0, target.id)
             if played_ids:
                 self._played_ids[player_id] = played_ids[-1]
+                self._plays_apart[player_id] = (
+                    sender.is_in_room and by_id[played_ids[-1]].chat_id == player_id
+                )
             self._targets[player_id] = target
-        self._games, self._guesses = {game.id: game for game in games}, guesses
+        self._games, self._guesses = by_id, guesses
 
     def _has_just_ended(self, game: StoredGame) -> bool:
         return not game.open and (game.id not in self._games or self._games[game.id].open)
-
-    def _is_bystander(self, player_id: int, new_game: StoredGame) -> bool:
-        """Return whether a friend started this game, and would hide the result of the player's own."""
-        played = self.played_by(player_id)
-        return (
-            new_game.opened_by != player_id and new_game.code is not None and bool(played and played.chat_id)
-        )
 
     def _find_target(
         self, tx: Connection, games: Sequence[StoredGame], player_id: int, sender: SenderState

@@ -41,9 +41,12 @@ async def test_every_member_is_in_the_rooms_game_until_they_start_another(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")
     with pytest.raises(CannotDo, match="/invite"):
         await bo.starts(ada.chat.shared_link)
+    await bo.says("/new")
+    await bo.guesses(bo.chat.secret)
     await ada.says("/invite")
     await bo.starts(ada.chat.shared_link)
     await ada.says("/new")
+    assert (bo.chat.played, bo.chat.winner) == (ada.chat.played, None)
 
     await bo.guesses(bo.chat.secret)
     assert (ada.chat.played.kind, ada.chat.winner, bo.chat.winner) == ("link", "Bo", "Bo")
