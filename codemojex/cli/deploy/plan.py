@@ -105,7 +105,8 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None, *, rollback: 
     # A running service is assumed to hold its own ports. If it does not, it fails to start, and is rolled back.
     taken_ports = machine.listening_ports() - set(_ports(current).values() if state.is_ready else ())
     caddyfile = Caddyfile.parse(machine.read(CADDYFILE) or "", service)
-    if domain is None and _https_host(current.miniapp_url) == caddyfile.domain:
+    # A rollback does not wait for Caddy.
+    if domain is None and not rollback and _https_host(current.miniapp_url) == caddyfile.domain:
         domain = caddyfile.domain
     if domain:
         new_values |= _miniapp_values(current, domain, caddyfile, taken_ports)

@@ -15,10 +15,11 @@ import emq
 from codemojex.cli import downgrade
 from codemojex.cli.deploy import install
 from codemojex.cli.deploy.build import Build
+from codemojex.cli.deploy.caddy import CADDYFILE
 from codemojex.cli.deploy.machine import CommandFailed
 from codemojex.store import backups, deployment, heartbeats, revision
 from tests.cli.deploy.conftest import Server
-from tests.cli.deploy.test_command import UNIT
+from tests.cli.deploy.test_command import PUBLIC, UNIT
 from tests.commands import run_codemojex
 from tests.compat.frozen import PREVIOUS_VERSION
 from tests.monitoring.makers import heartbeat
@@ -285,6 +286,18 @@ def test_a_rollback_lists_its_losses_asks_and_backs_up(service, monkeypatch):
     assert (service.runs(OLD), LOSS in output.partition("Starting")[0]) == (True, True)
     [backup] = (file for file in service.copies if f"before-{OLD.version}" in file.name)
     assert revision.revision_at(f"sqlite:///{backup}") == NEW.revision
+
+
+@pytest.mark.usefixtures("needs_caddy")
+def test_a_rollback_does_not_depend_on_the_certificate(service, monkeypatch):
+    service.deploy(*PUBLIC)
+    caddyfile = service.server.text(CADDYFILE)
+    monkeypatch.setattr(install, "has_certificate", lambda _: False)
+    monkeypatch.setattr(install, "CERTIFICATE_TIMEOUT_S", 0)
+
+    service.deploy("--yes", "--rollback")
+
+    assert (service.runs(OLD), service.server.text(CADDYFILE)) == (True, caddyfile)
 
 
 def test_a_rollback_that_fails_leaves_the_new_build_and_its_schema(service):

@@ -1,0 +1,57 @@
+"""What `deploy --rollback` relies on: the previous release plays through a migration and its downgrade."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import signal
+
+from codemojex.local.telegram import LocalTelegram
+from codemojex.store import revision
+from tests.compat.rolling import releases
+from tests.compat.rolling.processes import Launcher
+from tests.compat.rolling.releases import OLD
+
+
+async def test_after_a_downgrade_under_its_bot_the_previous_release_backs_up_and_restores(
+    empty_database_url, valkey_url, queue, tmp_path
+):
+    url, file = empty_database_url, str(tmp_path / "game.backup")
+    releases.require(OLD)
+    async with contextlib.AsyncExitStack() as stack:
+        telegram = await stack.enter_async_context(LocalTelegram())
+        launcher = stack.enter_context(contextlib.closing(Launcher(OLD, tmp_path)))
+        await launcher.verify()
+        player = telegram.person("Bo")
+        settings = {
+            "TELEGRAM_TOKEN": telegram.token,
+            "TELEGRAM_API_URL": telegram.url,
+            "CODEMOJEX_HOME": str(tmp_path / "home"),
+            "DATABASE_URL": url,
+            "REDIS_URL": valkey_url,
+            "GUESS_QUEUE": queue,
+            "NOTIFY_QUEUE": f"{queue}.notify",
+        }
+
+        def start(*words):
+            return launcher.start(words, settings, rate_limits=True)
+
+        async def play(guess):
+            await player.send("/giveup yes")
+            await player.send("/new first")
+            last_id = (await player.send(guess)).message_id
+            await player.wait_for(lambda each: each.message_id > last_id and guess in each.text, timeout_s=60)
+
+        await start("db", "upgrade").succeeds()
+        old_revision, bot = revision.revision_at(url), start("up")
+        await play("🍎🍌🍇🍓")
+        await asyncio.to_thread(revision.upgrade, url)
+        await play("🍌🍇🍓🍎")
+        await asyncio.to_thread(revision.downgrade, url, to=old_revision)
+        await play("🍇🍓🍎🍌")
+
+        await start("backup", file).succeeds()
+        bot.send(signal.SIGTERM)
+        await bot.succeeds()
+        await start("restore", "--replace", file).succeeds()
+        await start("audit", "--all").succeeds()
