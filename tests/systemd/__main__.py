@@ -48,7 +48,9 @@ def main() -> None:
     if os.geteuid() or not all(map(shutil.which, ("debootstrap", "systemd-nspawn", "ip"))):
         sys.exit("This needs root, and Debian's packages debootstrap, systemd-container and iproute2.")
     image.prepare()
-    os.execvp(UNSHARE[0], [*UNSHARE, sys.executable, "-m", __spec__.parent, *sys.argv[1:]])  # noqa: S606
+    # Runs take turns, because guests that share a control group delay and stop each other's services.
+    command = ["flock", "/run/lock/codemojex-test-systemd", *UNSHARE, sys.executable, "-m", __spec__.parent]
+    os.execvp(command[0], [*command, *sys.argv[1:]])  # noqa: S606
 
 
 if __name__ == "__main__":

@@ -14,7 +14,8 @@ CACHE = ROOT / "build/systemd"
 
 _SERVER_PACKAGES = ("systemd", "systemd-sysv", "dbus", "libpam-systemd", "sudo", "ca-certificates")
 _MANUAL_PACKAGES = ("git", "make", "python3-venv", "caddy", "rsync")
-_EXTRA_PINS = ("pip>=25", "sentry-sdk", "urllib3")
+# pip evaluates markers for this machine's Python, so it may omit async-timeout, which Debian 12 needs.
+_MORE_PACKAGES = ("pip>=25", "sentry-sdk", "urllib3", "async-timeout")
 
 
 @dataclass(frozen=True)
@@ -43,7 +44,7 @@ class Image:
         download = [sys.executable, "-m", "pip", "download", "--quiet", "--no-deps", "-d", self.wheels]
         download += ["--only-binary=:all:", f"--python-version={self.python_version}"]
         for pins in {previous_pins, (ROOT / "requirements.txt").read_bytes()}:
-            subprocess.run([*download, "-r", "/dev/stdin", *_EXTRA_PINS], input=pins, check=True)
+            subprocess.run([*download, "-r", "/dev/stdin", *_MORE_PACKAGES], input=pins, check=True)
 
     def _download_system(self) -> None:
         print("Downloading Debian (first run only) ...", flush=True)
