@@ -75,7 +75,7 @@ class Machine:
         """Raise `CommandError` unless systemd manages this machine."""
         if not Path("/run/systemd/system").is_dir() or find_program("systemctl") is None:
             raise CommandError(
-                "This machine does not run systemd. Use the Docker Compose example, deploy/compose.yaml in the "
+                "This machine does not run systemd. Use Docker Compose with compose.yaml in the "
                 "source repository, or run `codemojex up` under your own process manager."
             )
 
