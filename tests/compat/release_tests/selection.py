@@ -28,6 +28,7 @@ _RENAMED = {
 # A helper's script recognizes a finished job's marker by counting its fields, and a marker may now have one more.
 _HAS_RESULT, _HAS_HOLDER = (f"redis.call('HEXISTS', key, '{field}')" for field in ("result", "folded_into"))
 _GAME_FIXTURES = {"empty_postgres_url"}  # their plugin needs the release's codemojex
+_PLUGINS = {"emq.testing", "tests.levels"}  # the second one registers the markers
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 _SENTENCE = re.compile(r"\w[,.:;]? +\S*\w|[a-z] $|^ [a-z]")
 _PRIVATE = re.compile(r"_(?!_|(asdict|fields|replace)$)")
@@ -244,7 +245,7 @@ class _Adapter(ast.NodeTransformer):
 
     def visit_Assign(self, node):
         if _defined_by(node) == ["pytest_plugins"]:  # the others need the release's codemojex
-            node.value.elts = [plugin for plugin in node.value.elts if plugin.value.startswith("emq.")]
+            node.value.elts = [plugin for plugin in node.value.elts if plugin.value in _PLUGINS]
         return self.generic_visit(node)
 
     def visit_ImportFrom(self, node):
