@@ -36,7 +36,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="record-") as folder:
         old, new = (
             Release(Path(sys.executable), each.root, Path(folder))
-            for each in (releases.VERSION_0_2, releases.OLD)
+            for each in (releases.VERSION_0_2, releases.VERSION_0_3)
         )
         shutil.copytree(RECORDERS, Path(folder, "recorders"))
         _record(old, new, sqlite_database, FOLDER / "sqlite")

@@ -31,8 +31,9 @@ class Release:
 NEW = Release("new", emq.__version__, ROOT.resolve())
 _UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
 OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
+VERSION_0_3 = Release("0.3.0", "0.3.0", _UNPACKED / "e6a05434")
 VERSION_0_2 = Release("0.2.0", "0.2.0", _UNPACKED / "71dd5f3e")
-"""For the tests of its open Mini App pages, and of the refusal to upgrade while it runs."""
+"""These two are for the tests of their open Mini App pages, and of the refusal to upgrade while 0.2.0 runs."""
 
 
 def has_history(release: Release) -> bool:
@@ -85,7 +86,7 @@ def _missing_pins(release: Release) -> list[str]:
 
 
 if __name__ == "__main__":
-    for earlier in (OLD, VERSION_0_2):
+    for earlier in (OLD, VERSION_0_3, VERSION_0_2):
         if has_history(earlier):
             prepare(earlier)
         elif reason := unavailable(earlier):

@@ -13,11 +13,11 @@ from codemojex.store import revision
 from tests.compat.data.recorders.stage import select
 from tests.compat.rolling import releases
 from tests.compat.rolling.processes import Launcher
-from tests.compat.rolling.releases import NEW, OLD, VERSION_0_2
+from tests.compat.rolling.releases import NEW, VERSION_0_2, VERSION_0_3
 from tests.system.deployment import until
 
 
-@pytest.mark.parametrize("migrated_by", [VERSION_0_2, OLD], ids=lambda release: release.version)
+@pytest.mark.parametrize("migrated_by", [VERSION_0_2, VERSION_0_3], ids=lambda release: release.version)
 async def test_db_upgrade_says_what_to_stop(empty_database_url, valkey_url, queue, tmp_path, migrated_by):
     url = empty_database_url
     async with contextlib.AsyncExitStack() as stack:
