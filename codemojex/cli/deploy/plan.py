@@ -100,10 +100,10 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None, *, rollback: 
         database = plan_database_change(current, switch, schema, deployed_version(old_unit))
         if not rollback:  # these checks belong to the build that a rollback leaves
             bot.require_working_bot(current, will_migrate=database is not None and database.migrates)
-        _require_no_other_process(current, state)
+        _require_no_other_process(current, machine, service)
 
     # A running service is assumed to hold its own ports. If it does not, it fails to start, and is rolled back.
-    taken_ports = machine.listening_ports() - set(_ports(current).values() if state.is_ready else ())
+    taken_ports = machine.listening_ports() - set(_ports(current).values() if state.pid else ())
     caddyfile = Caddyfile.parse(machine.read(CADDYFILE) or "", service)
     # A rollback does not wait for Caddy.
     if domain is None and not rollback and _https_host(current.miniapp_url) == caddyfile.domain:
@@ -187,9 +187,9 @@ def _choose_service_name(machine: Machine, bot_id: int, settings_file: Path) -> 
     raise CommandError(f"{unit_path(name)} exists, and `codemojex deploy` did not write it. Rename it.")
 
 
-def _require_no_other_process(settings: Settings, state: UnitState) -> None:
+def _require_no_other_process(settings: Settings, machine: Machine, service: str) -> None:
     for process in bot.local_bots(settings):
-        if process.pid != state.pid:
+        if process.pid != machine.state_of(service).pid:  # a failing service keeps changing its process
             raise CommandError(
                 f"This bot is already running as process {process.pid}. Stop it first, with Ctrl-C in its terminal. "
                 "Telegram holds new messages until the service starts."

@@ -13,7 +13,7 @@ import pytest
 
 import emq
 from codemojex.cli import downgrade
-from codemojex.cli.deploy import install
+from codemojex.cli.deploy import bot, install
 from codemojex.cli.deploy.build import Build
 from codemojex.cli.deploy.caddy import CADDYFILE
 from codemojex.cli.deploy.machine import CommandFailed
@@ -238,6 +238,23 @@ def test_the_next_run_recovers_from_a_kill_that_left_a_broken_build(service, mon
     assert service.kill_deploy(after="restart")
 
     service.deploy("--yes", *words, code=0 if words else 1)
+
+    assert service.runs(OLD)
+
+
+def test_a_broken_builds_own_port_and_process_do_not_prevent_a_rollback(service, monkeypatch):
+    def restart_by_itself(_):
+        units["codemojex"] = replace(units["codemojex"], pid=3)
+        return [SimpleNamespace(pid=3)]
+
+    units = service.server.machine.units
+    service.server.configure(OPS_LISTEN="127.0.0.1:9100")
+    service.deploy("--yes")
+    units["codemojex"] = replace(units["codemojex"], is_ready=False, pid=2)
+    service.server.machine.ports.add(9100)
+    monkeypatch.setattr(bot, "local_bots", restart_by_itself)
+
+    service.deploy("--yes", "--rollback")
 
     assert service.runs(OLD)
 
