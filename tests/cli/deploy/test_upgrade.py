@@ -18,6 +18,7 @@ from codemojex.cli.deploy.build import Build
 from codemojex.cli.deploy.caddy import CADDYFILE
 from codemojex.cli.deploy.machine import CommandFailed
 from codemojex.store import backups, deployment, heartbeats, revision
+from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION, OLDEST_COMPATIBLE_VERSION
 from tests.cli.deploy.conftest import Server
 from tests.cli.deploy.test_command import PUBLIC, UNIT
 from tests.commands import run_codemojex
@@ -335,6 +336,16 @@ def test_the_database_is_not_downgraded_under_another_machines_new_process(servi
 
     assert "process 7 on host" in service.deploy("--yes", "--rollback", code=1)
     assert service.schema == NEW.revision
+
+
+def test_a_rollback_to_the_oldest_compatible_release_needs_no_separate_downgrade(deploy_old):
+    oldest = replace(OLD, version=OLDEST_COMPATIBLE_VERSION, revision=OLDEST_COMPATIBLE_REVISION)
+    service = deploy_old(build=oldest)
+    service.deploy("--yes")
+
+    service.deploy("--yes", "--rollback")
+
+    assert (service.runs(oldest), service.schema) == (True, oldest.revision)
 
 
 def test_a_rollback_to_a_build_that_cannot_use_the_schema_names_the_downgrade(deploy_old):
