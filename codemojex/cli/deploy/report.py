@@ -49,7 +49,8 @@ def describe_next_steps(plan: Plan) -> Iterator[str]:
     """Yield how to operate and remove the service."""
     yield f"Log:      sudo journalctl -fu {plan.service}"
     if plan.switch.is_rollback:
-        yield "Update:   codemojex deploy --rollback, after a change of settings; without it, deploy upgrades again"
+        yield "Update:   codemojex deploy --rollback, after a change of settings"
+        yield "Upgrade:  codemojex deploy, which returns to the newest build"
         # The `codemojex` beside that interpreter may be a link to a newer build.
         yield f"Commands: {shlex.quote(str(plan.switch.target.python))} -Pm codemojex COMMAND"
     else:
