@@ -71,7 +71,7 @@ class Policies:
         self._job_policy: Callable[[Claim], object] = (
             cast(Any, handler).job_policy if has_job_policy else _nothing
         )
-        self.hooks = Hooks.of(handler)
+        self.hooks: Hooks = Hooks.of(handler)
         self.late: dict[Lease, JobPolicy] = {}
 
     def is_at_most_once(self, limit: int) -> bool:
