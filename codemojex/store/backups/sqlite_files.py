@@ -12,7 +12,7 @@ from pathlib import Path
 from tempfile import mkdtemp
 from typing import NamedTuple
 
-from sqlalchemy import Connection, NullPool, create_engine
+from sqlalchemy import Connection, NullPool, create_engine, exists, select
 
 from codemojex.store.backups import access, checksum, tables
 from codemojex.store.backups.errors import BadBackup, DamagedBackup, InUse, NotEmpty
@@ -116,7 +116,7 @@ def _has_data(database: sqlite3.Connection) -> bool:
         name for name in _table_names(database) if not name.startswith("sqlite_")
     } - tables.BOOKKEEPING_TABLES
     return not names.issubset(metadata.tables) or any(
-        database.execute(f"SELECT 1 FROM {name} LIMIT 1").fetchall()  # noqa: S608
+        database.execute(str(select(exists().select_from(metadata.tables[name])))).fetchall()[0][0]
         for name in names
     )
 
