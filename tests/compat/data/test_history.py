@@ -97,7 +97,7 @@ async def check_work_in_flight_is_finished_once(upgraded, game):
     [guess] = await guesser.chat.guessed()
     assert (guess.id, guess.exact, guess.misplaced) == (own["id"], 0, len(guess.symbols))
     assert sum(guess.symbols in text for text in guesser.chat.texts) == 1
-    assert sum(recipient.chat.played.commitment[:16] in text for text in recipient.chat.texts) == 1
+    assert sum(recipient.chat.games[-1].commitment[:16] in text for text in recipient.chat.texts) == 1
     async with emq.connect(game.app.settings.redis_url) as conn:
         assert (await conn.queue(game.app.settings.guess_queue).counts()).dead == 0
 
