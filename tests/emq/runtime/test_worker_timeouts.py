@@ -243,7 +243,14 @@ async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
         "blocks": fault == "blocks",
     }
     with WorkerProcess(valkey_url, queue, tmp_path / "given", **how) as stuck:
-        await until(lambda: stuck.given == [id])
+        await until(lambda: stuck.given[:1] == [id])
+        if fault == "hangs":
+            # Its event loop still runs, so it could win every retry. Stop it once it has given the job back.
+            await jobs.admin.pause()
+            while (await jobs.counts()).active:
+                await asyncio.sleep(0.01)
+            stuck.pause()
+            await jobs.admin.resume()
 
         async def handle(job: HeldJob) -> None:
             raise emq.Dead(f"attempt {job.attempt}")
