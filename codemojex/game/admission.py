@@ -149,7 +149,7 @@ class Guess:
 
     Attributes:
         at: the message's timestamp, timezone-aware.
-        day: the local date of that timestamp, YYYY-MM-DD.
+        day: the day of the daily that it may count for; see `calendar.day_in_play`.
     """
 
     at: datetime

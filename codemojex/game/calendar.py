@@ -8,6 +8,8 @@ from datetime import UTC, date, datetime, time, timedelta
 from codemojex.game import zones
 
 MIN_MINUTES, MAX_MINUTES = 1, 24 * 60  # the range of a timed game's duration
+GRACE_PERIOD = timedelta(minutes=10)
+"""A daily stays open this long after midnight, for messages that arrive late and for players who have begun it."""
 _ONE_DAY = timedelta(days=1)
 
 
@@ -28,6 +30,17 @@ def day_end(day: str, tz: str) -> datetime:
     """
     midnight = datetime.combine(date.fromisoformat(day) + _ONE_DAY, time(), zones.load(tz))
     return midnight.astimezone(UTC)
+
+
+def daily_closes_at(day: str, tz: str) -> datetime:
+    """Return when the daily for ``day`` stops taking guesses, aware UTC."""
+    return day_end(day, tz) + GRACE_PERIOD
+
+
+def day_in_play(begun_day: str | None, at: datetime, tz: str) -> str:
+    """Return the day of the daily that a move at ``at`` belongs to: ``begun_day`` until it closes, else the date."""
+    today = local_day(at, tz)
+    return begun_day if begun_day and begun_day < today and at < daily_closes_at(begun_day, tz) else today
 
 
 def day_before(day: str) -> str:

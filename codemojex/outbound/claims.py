@@ -192,7 +192,7 @@ class Outbox:
                 chat = chats[chat_id]
                 texts = self._texts_for(chat.language)
                 selections[chat_id] = selection = ChatSelection(
-                    tx, texts, now, self._timeouts, chat, self._app_links
+                    tx, texts, now, self._timeouts, self._tz, chat, self._app_links
                 )
                 due_groups = [group for group in groups if group.priority <= lowest_priority[chat_id]]
                 deferred_priorities[chat_id] = (

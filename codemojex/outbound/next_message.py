@@ -15,6 +15,7 @@ import structlog
 from sqlalchemy import Connection
 
 import emq
+from codemojex.game.calendar import daily_closes_at
 from codemojex.outbound import render_cards
 from codemojex.outbound.app_links import AppLinks
 from codemojex.outbound.group_boards import GroupBoard
@@ -147,6 +148,7 @@ class ChatSelection:
     """Selects one chat's next message within a transaction.
 
     Attributes:
+        tz: DAILY_TZ.
         chat: the recipient and its settings.
         card_request: the card to render next. `render_requested` renders the cards of many chats together.
         message: None when there is nothing to send now.
@@ -159,6 +161,7 @@ class ChatSelection:
     texts: Texts
     now: datetime
     timeouts: Timeouts
+    tz: str
     chat: Addressee = field(default_factory=Addressee)
     app_links: AppLinks | None = None
     card_request: CardRequest | None = None
@@ -314,6 +317,7 @@ class ChatSelection:
         view = view._replace(
             out_of_sight=view.out_of_sight and (view.game.open or is_ending_pending),
             page=render_cards.requested_page(pending),
+            day_closes_at=None if view.day is None else daily_closes_at(view.day, self.tz),
         )
         return render_cards.render(self.tx, card, pending, view, self.texts, self.now)
 

@@ -25,7 +25,7 @@ class NotifierOptions:
         poll_interval_s: the interval between database polls for chats whose wake-up was lost, as in a queue outage.
         grace_s: how long messages in flight may take after `stop`. It exceeds the 8 s for which Telegram may hold one.
         rng: returns a random number from 0 to 1, for backoff jitter.
-        tz: DAILY_TZ, which decides the season of a game that ends because its group moved.
+        tz: DAILY_TZ, which decides when a daily closes, and the season of a game that ends because its group moved.
         app_links: set if cards should link to the Mini App.
         busy_sends: the number of concurrent sends from which replaced cards are deleted later, in batches.
     """

@@ -34,6 +34,7 @@ _MAX_ROWS = 30
 _BAR_CELLS = 5
 _SEPARATOR = " · "
 _MINUTE = timedelta(minutes=1)
+_COUNTDOWN = timedelta(hours=1)  # a daily's board shows the time left from this long before it closes
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,7 +116,7 @@ def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Ht
 
 
 def _header(language: Language, view: CardView, now: datetime) -> Html:
-    """Return the first line: which game, its level, and the guesses and time that remain."""
+    """Return the heading: which game, its level, and the guesses and time that remain."""
     game, say = view.game, language.say
     parts = [_title(language, view)]
     if game.secret is not None:
@@ -131,7 +132,11 @@ def _header(language: Language, view: CardView, now: datetime) -> Html:
         if game.closes_at is not None:
             # Rounded up: a 15-minute game shows 15 until its first minute has passed.
             parts.append(say("card-minutes", max(0, -(-(game.closes_at - now) // _MINUTE))))
-    return Html(_SEPARATOR.join(parts))
+    lines = [_SEPARATOR.join(parts)]
+    if view.playing and view.day_closes_at is not None and view.day_closes_at - now <= _COUNTDOWN:
+        time_left = language.time_left(int(view.day_closes_at.timestamp()), int(now.timestamp()))
+        lines.append(say("card-closes", left=time_left))
+    return rows(*lines)
 
 
 def _title(language: Language, view: CardView) -> Html:

@@ -117,9 +117,7 @@ def _next_puzzle(language: Language, data: payloads.DailyDone) -> Html:
     next_at, now = data["next_at"], data["now"]
     if next_at is None:
         return language.say("daily-next-now")
-    return language.say(
-        "daily-next", left=language.time_left(next_at, now), time=language.time_of_day(next_at)
-    )
+    return language.say("daily-next", left=language.time_left(next_at, now))
 
 
 def describe_streak(language: Language, days: int, best_days: int) -> Html:

@@ -136,7 +136,7 @@ def _next_steps(language: Language, data: payloads.Ending, share_buttons: Sequen
     """Return what the reader can do next, most important first."""
     say, kind = language.say, _room_kind(data)
     if kind is RoomKind.DAILY:
-        return [(say("step-daily"), "/daily"), *(share_buttons if data["you_won"] else [])]
+        return [(say("step-todays-puzzle"), "/daily"), *(share_buttons if data["you_won"] else [])]
     play_again_button = say("step-again"), "/new"
     if kind is RoomKind.LINK:
         return [play_again_button, (say("step-compare"), "/friends"), (say("step-solo"), "/new solo")]

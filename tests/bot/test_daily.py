@@ -97,8 +97,8 @@ async def test_daily_guess_belongs_to_the_day_it_was_sent(harness):
         harness.message(ADA, wrong_guess(secret, 2)),
     )
 
-    # Both arrive after midnight: one was sent before it and is within the grace period, the other was sent after it.
-    harness.now += timedelta(minutes=10)
+    # Both arrive after midnight: one was sent before it, the other when the grace period was over.
+    harness.now += timedelta(minutes=15)
     too_late["message"]["date"] = int(harness.now.timestamp())
     await harness.take(in_time, too_late)
 

@@ -130,10 +130,10 @@ async def test_a_guess_that_arrives_after_the_grace_period_is_refused(game):
     assert await game.guesses_of(played) == []
 
 
-async def test_a_guess_sent_after_midnight_is_refused_for_yesterdays_puzzle(game):
+async def test_a_guess_sent_after_the_grace_period_is_refused_for_yesterdays_puzzle(game):
     ada = await start_daily(game, "Ada")
     played = ada.chat.played
-    await game.pass_time(hours=12, minutes=1)
+    await game.pass_time(hours=12, minutes=10)
 
     await ada.guesses(played.secret)
 

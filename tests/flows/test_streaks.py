@@ -73,7 +73,7 @@ async def test_daily_result_shows_the_chart_the_streak_and_the_time_of_the_next_
     assert "\n⬜⬜✅✅✅⬜⬜" in result.text
     assert "\n⬜✅✅✅⬜⬜⬜" in ira.last
     midnight = int(datetime(2026, 12, 4, tzinfo=UTC).timestamp())
-    assert [each["unix_time"] for each in result.entities if each["type"] == "date_time"] == [midnight] * 2
+    assert [each["unix_time"] for each in result.entities if each["type"] == "date_time"] == [midnight]
 
 
 async def test_a_loss_shows_the_code_to_that_player_and_is_marked_in_the_calendar(game):

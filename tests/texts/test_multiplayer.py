@@ -69,7 +69,7 @@ def test_a_daily_ending_names_the_date_but_not_the_winner() -> None:
     assert "Ada" not in ending_text(**day)
     assert "You were the first to crack it!" in ending_text(**day, you_won=True)
     assert ending_text(**day, winner=None, winner_id=None).startswith(
-        "📅 The daily puzzle for November 29 has ended.\n"
+        "📅 The day is over, so the puzzle for November 29 has ended.\n"
     )
 
 
@@ -111,7 +111,7 @@ def test_the_daily_result_shows_par_the_chart_the_streak_and_the_calendar() -> N
 🗓 Your days, a week per row:
 ⬜✅⬜✅❌🧊✅
 
-⏳ Next puzzle in 7 h 12 min, at 00:00 UTC."""
+⏳ Next puzzle in 7 h 12 min."""
     )
     assert "The code was 🍎🍌🍇🍓🍒🍍" in missed
     assert "not cracked · 10% ← you" in missed

@@ -76,7 +76,7 @@ def review(ctx: Context, game_id: int | None = None) -> QuestionAccepted:
 def _last_game(ctx: Context) -> GameView | None:
     room = ctx.room()
     if room.alone:
-        return coaching.last_played(ctx.tx, ctx.actor.id, ctx.today)
+        return coaching.last_played(ctx.tx, ctx.actor.id, ctx.current_day())
     return games.last_closed_game(ctx.tx, room)
 
 

@@ -32,19 +32,19 @@ class DailyAlreadyFinished:
 
 @action(private_only=True)
 def start(ctx: Context) -> GameView | DailyAlreadyFinished:
-    """Start or resume today's daily: send its card, and route the player's guesses to it.
+    """Start or resume the daily of `Context.daily_day`: send its card, and route the player's guesses to it.
 
     Raises:
         DayOver: the request arrived after its day had ended.
     """
     player, rules = ctx.register(), ctx.rules
     ctx.room()  # results are sent to this chat, so it must be known
-    game = daily.get_or_open(ctx.tx, ctx.at, rules.tz, ctx.now, rules.rng, secrets.token_hex(16), player)
-    if daily.has_finished(ctx.tx, player.id, ctx.today):
-        return DailyAlreadyFinished(
-            daily.done_notice_data(ctx.tx, player.id, ctx.now, rules.tz, ctx.today), game
-        )
-    daily.begin(ctx.tx, player, ctx.today)
+    day = ctx.daily_day()
+    at = ctx.at if day == ctx.today else ctx.at - daily.GRACE_PERIOD
+    game = daily.get_or_open(ctx.tx, at, rules.tz, ctx.now, rules.rng, secrets.token_hex(16), player)
+    if daily.has_finished(ctx.tx, player.id, day):
+        return DailyAlreadyFinished(daily.done_notice_data(ctx.tx, player.id, ctx.now, rules.tz, day), game)
+    daily.begin(ctx.tx, player, day)
     ctx.send_card(game, player.id)
     return game
 

@@ -158,7 +158,7 @@ def leave(ctx: Context) -> LeaveResult:
     player = ctx.find_player()
     if player is None:
         return LeaveResult()
-    if daily.started_day(ctx.tx, player.id) == ctx.today:
+    if daily.started_day(ctx.tx, player.id) == ctx.current_day():
         daily.end(ctx.tx, player.id)
         return LeaveResult(daily=True)
     return LeaveResult(room=leave_room(ctx))
@@ -191,7 +191,8 @@ def _lobby(ctx: Context, room: Room) -> Lobby | Started:
     new_game = _start_if_all_joined(ctx, room, room_members)
     if new_game is not None:
         return new_game
-    daily_player_ids = daily.still_playing(ctx.tx, [member.player_id for member in room_members], ctx.today)
+    member_ids = [member.player_id for member in room_members]
+    daily_player_ids = daily.still_playing(ctx.tx, member_ids, daily.oldest_day(ctx.at, ctx.rules.tz))
     return Lobby(room, room_members, daily_player_ids, is_owner=room_members[0].player_id == ctx.actor.id)
 
 

@@ -70,21 +70,25 @@ class Addition:
 
 
 @action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
-def overview(ctx: Context) -> FriendsView:
-    """Return the player's friends, requests and suggestions. Does not register the player."""
-    tx, player_id = ctx.tx, ctx.actor.id
-    results = comparison.compare(tx, player_id, ctx.today)
+def overview(ctx: Context, day: str | None = None) -> FriendsView:
+    """Return the player's friends, requests and suggestions. Does not register the player.
+
+    Args:
+        day: the daily to compare; by default `Context.current_day`.
+    """
+    tx, player_id, day = ctx.tx, ctx.actor.id, day or ctx.current_day()
+    results = comparison.compare(tx, player_id, day)
     received = friendships.received_requests(tx, player_id)
     sent = friendships.sent_requests(tx, player_id)
     suggestions = [contact for contact in _acquaintances(ctx) if contact not in received][:_MAX_SUGGESTIONS]
     listed_ids = [row.player_id for row in results] + [
         each.player_id for each in (*received, *sent, *suggestions)
     ]
-    has_finished = daily.has_finished(tx, player_id, ctx.today)
+    has_finished = daily.has_finished(tx, player_id, day)
     return FriendsView(
-        day=ctx.today,
+        day=day,
         results=results,
-        distribution=comparison.distribution(tx, ctx.today) if has_finished else None,
+        distribution=comparison.distribution(tx, day) if has_finished else None,
         received=received,
         sent=sent,
         suggestions=suggestions,
@@ -141,7 +145,7 @@ def accept_link(ctx: Context, token: str) -> Addition | None:
     were_friends = sender is not None and friendships.are_friends(ctx.tx, ctx.actor.id, sender.player_id)
     addition = _add(ctx, sender, invited=True)
     if addition is not None and addition.outcome is AddOutcome.FRIENDS and not were_friends:
-        reports.mark_joined(ctx.tx, ctx.actor.id, addition.contact.player_id, ctx.today)
+        reports.mark_joined(ctx.tx, ctx.actor.id, addition.contact.player_id, ctx.current_day())
     return addition
 
 

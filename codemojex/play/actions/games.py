@@ -204,7 +204,9 @@ def _send_cards_to_members(ctx: Context, room: Room, game: GameView, opener: Pla
     player_ids = members.member_chat_ids(ctx.tx, room.id) if room.kind is RoomKind.LINK else [actor_id]
     daily_player_ids: set[int] = set()
     if opener.daily is not None or len(player_ids) > 1:
-        daily_player_ids = daily.still_playing(ctx.tx, player_ids, ctx.today)
+        daily_player_ids = daily.still_playing(ctx.tx, player_ids, daily.oldest_day(ctx.at, ctx.rules.tz))
+        if ctx.current_day() != ctx.today:  # "Resume" would open the new puzzle, so do not offer it
+            daily_player_ids.discard(actor_id)
         daily.end(ctx.tx, actor_id)
     for player_id in player_ids:
         ctx.send_card(game, player_id, fresh=True)

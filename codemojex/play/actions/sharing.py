@@ -70,7 +70,7 @@ def shareable(ctx: Context) -> list[SharedResult]:
         if finished_game is not None and finished_game.alone
         else None
     )
-    return [each for each in (solo_result, _share_daily(ctx, ctx.today)) if each is not None]
+    return [each for each in (solo_result, _share_daily(ctx, ctx.current_day())) if each is not None]
 
 
 def _share_latest(ctx: Context) -> SharedResult | None:

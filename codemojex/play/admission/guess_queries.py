@@ -89,7 +89,7 @@ def _stored_state_query(dialect: str) -> AnySelect:
     # Use subqueries instead of joins, because PostgreSQL estimates 100 input rows, and would scan all guesses to join
     # them.
     return (
-        select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told)
+        select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told, players.c.daily)
         .add_columns(
             same_message_query.scalar_subquery().label("first"),
             same_symbols_query.scalar_subquery().label("tried"),

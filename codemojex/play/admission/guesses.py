@@ -25,7 +25,7 @@ from codemojex.game.admission import (
     TokenBucket,
     judge,
 )
-from codemojex.game.calendar import local_day
+from codemojex.game.calendar import day_in_play
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import GuessRefused
 from codemojex.play.admission import guess_queries
@@ -60,7 +60,8 @@ class Guesses:
         Raises:
             WrongLength, Unknown, Repeated: the symbols are not a valid guess on this keyboard.
             GameOver: the game is closed, or its time is up.
-            DayOver: the daily puzzle is closed, or the message is from another day.
+            DayOver: the daily puzzle is closed, or the message is from another day. A player who had begun the
+                puzzle may still guess in the grace period after midnight.
             AlreadySolved: the player has solved the daily puzzle, even if that guess has not been scored yet.
             OutOfGuesses: the player has no guesses left.
             AlreadyTried: the player has made this guess before. The repeated guess still counts against the rate limit.
@@ -107,7 +108,8 @@ class Guesses:
                 results.append(Receipt(original.id, original.number, True, original.game_id, each.player_id))
                 continue
             facts = state.facts(each, stored_row, earlier_guesses.get(stored_row.tried))
-            decision = judge(facts, Guess(each.source.at, local_day(each.source.at, self.tz)))
+            begun_day = facts.game.day if facts.guesses or stored_row.daily == facts.game.day else None
+            decision = judge(facts, Guess(each.source.at, day_in_play(begun_day, each.source.at, self.tz)))
             if decision.bucket != facts.bucket:
                 state.buckets[each.player_id] = decision.bucket
             if decision.refusal is not None:

@@ -8,7 +8,7 @@ from enum import Enum, auto
 
 from sqlalchemy import Connection, exists, select
 
-from codemojex.game.calendar import local_day
+from codemojex.game.calendar import day_in_play
 from codemojex.game.keyboards import Keyboard
 from codemojex.play.admission.senders import SenderState, senders
 from codemojex.play.daily import daily
@@ -21,7 +21,7 @@ class Destination(Enum):
     """The kinds of room that a guess can be routed to."""
 
     DAILY = auto()
-    """The daily that the player has started. It takes guesses until they finish it."""
+    """The daily that the player has started. It takes guesses until they finish it or it closes."""
     FRIENDS = auto()
     """The friends' room that the player has joined, unless it is dormant."""
     CHAT = auto()
@@ -31,7 +31,7 @@ class Destination(Enum):
 def destinations(sender: SenderState, at: datetime, tz: str, *, private: bool) -> list[Destination]:
     """Return the possible destinations of a guess sent at the given time, in order of precedence."""
     candidates = []
-    if private and sender.daily is not None and sender.daily == local_day(at, tz):
+    if private and sender.daily is not None and sender.daily == day_in_play(sender.daily, at, tz):
         candidates.append(Destination.DAILY)
     if private and sender.is_in_room:
         candidates.append(Destination.FRIENDS)
@@ -55,7 +55,7 @@ def find_room(
     for destination in destinations(sender, at, tz, private=chat.alone):
         room = None
         if destination is Destination.DAILY:
-            room = daily.in_progress(tx, player_id, local_day(at, tz))
+            room = daily.in_progress(tx, player_id, day_in_play(sender.daily, at, tz))
         elif destination is Destination.FRIENDS:
             room = members.active_room(tx, player_id, at)
         if room is not None:

@@ -73,6 +73,17 @@ class Context:
         """The day of the request in DAILY_TZ, as YYYY-MM-DD."""
         return local_day(self.at, self.rules.tz)
 
+    def current_day(self) -> str:
+        """Return `today`, or in the grace period yesterday if the player is still in that daily, finished or not."""
+        return daily.current_day(self.tx, self.actor.id, self.at, self.rules.tz)
+
+    def daily_day(self) -> str:
+        """Return the day of the daily to open: `current_day` if they have guesses in it to follow up, else `today`."""
+        if (day := self.current_day()) == self.today:
+            return day
+        guess_count, has_finished = daily.progress(self.tx, self.actor.id, day)
+        return day if guess_count and not has_finished else self.today
+
     def register(self) -> Player:
         """Return the actor as a player, creating their row if necessary.
 

@@ -1,19 +1,20 @@
 """The daily: one game for all players, opened on first request and closed when its day ends.
 
-A message belongs to the day on which it was sent, in DAILY_TZ, however late it arrives. When one player cracks the
-code, the game continues for the others.
+A message belongs to the day on which it was sent, in DAILY_TZ, however late it arrives. A player who has begun a
+daily may finish it in the `GRACE_PERIOD` after midnight. When one player cracks the code, the game continues for the
+others.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from datetime import date, datetime, timedelta
+from datetime import date, datetime
 from functools import cache
 from typing import Any
 
 from sqlalchemy import Connection, and_, bindparam, func, select, update
 
-from codemojex.game.calendar import day_end, local_day
+from codemojex.game.calendar import GRACE_PERIOD, daily_closes_at, day_in_play, local_day
 from codemojex.game.keyboards import THEMES, Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver
@@ -44,8 +45,6 @@ __all__ = [
     "still_playing",
 ]
 
-# A daily stays open this long after midnight, because a message sent before midnight may arrive late.
-GRACE_PERIOD = timedelta(minutes=10)
 _SATURDAY = 5
 
 
@@ -64,7 +63,7 @@ def get_or_open(
     day = local_day(at, tz)
     room = room_of(tx, day)
     if room is None:
-        if day_end(day, tz) + GRACE_PERIOD <= now:
+        if daily_closes_at(day, tz) <= now:
             raise DayOver(day)
         room = _create_room(tx, day, now)
     game = games_.find_open_game(tx, room)
@@ -112,10 +111,16 @@ def started_day(tx: Connection, player_id: int) -> str | None:
     return tx.execute(_SELECT_STARTED_DAY, {"player": player_id}).scalar_one_or_none()
 
 
-def still_playing(tx: Connection, player_ids: Iterable[int], day: str) -> set[int]:
-    """Return the ids of the given players who have started the daily for ``day`` and not finished it."""
-    result = tx.execute(_SELECT_STARTED_PLAYERS, {"players": sorted(player_ids), "day": day})
-    return {id for id in result.scalars() if not has_finished(tx, id, day)}
+def current_day(tx: Connection, player_id: int, at: datetime, tz: str) -> str:
+    """Return the date of ``at``, or in the grace period the day before if the player is still in that daily."""
+    today = local_day(at, tz)
+    return today if oldest_day(at, tz) == today else day_in_play(started_day(tx, player_id), at, tz)
+
+
+def still_playing(tx: Connection, player_ids: Iterable[int], since: str) -> set[int]:
+    """Return the ids of the given players who are in an unfinished daily of the day ``since`` or a later one."""
+    rows = tx.execute(_SELECT_STARTED_PLAYERS, {"players": sorted(player_ids), "day": since}).all()
+    return {id for id, day in rows if not has_finished(tx, id, day)}
 
 
 def in_progress(tx: Connection, player_id: int, day: str) -> Room | None:
@@ -207,8 +212,8 @@ def _is_finished(progress: AnyRow) -> bool:
 _SELECT_ROOM_BY_DAY = select(*COLUMNS).where(rooms.c.day == bindparam("day"))
 _SET_DAILY = update(players).where(players.c.id == bindparam("player")).values(daily=bindparam("day"))
 _SELECT_STARTED_DAY = select(players.c.daily).where(players.c.id == bindparam("player"))
-_SELECT_STARTED_PLAYERS = select(players.c.id).where(
-    in_list(players.c.id, "players"), players.c.daily == bindparam("day")
+_SELECT_STARTED_PLAYERS = select(players.c.id, players.c.daily).where(
+    in_list(players.c.id, "players"), players.c.daily >= bindparam("day")
 )
 _SELECT_LAST_FINISHED_DAY = (
     select(days.c.day, days.c.finished_at)

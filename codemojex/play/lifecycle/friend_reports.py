@@ -6,13 +6,13 @@ cause a second message. The names and results are read when the message is sent;
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from datetime import datetime
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
 
 from sqlalchemy import Connection, bindparam, select, update
 
 from codemojex.game.calendar import local_date, local_day, minute_of_day
-from codemojex.play.daily import reminders, streaks
+from codemojex.play.daily import daily, reminders, streaks
 from codemojex.play.daily.streaks import Finish
 from codemojex.play.friends.friendships import ARE_FRIENDS
 from codemojex.play.outbox import kinds, outbox, payloads
@@ -26,6 +26,7 @@ MAX_IGNORED_REPORTS = 3
 """Reports stop once a player has ignored this many in a row; see `reports.record_interest`."""
 
 _WAKING_MINUTES = range(8 * 60, 22 * 60)
+_SWEEP_DELAY = timedelta(minutes=5)  # a finish in a daily's last seconds is seen only after it has closed
 
 
 def any_due(tx: Connection) -> bool:
@@ -35,24 +36,31 @@ def any_due(tx: Connection) -> bool:
 
 def report(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
     """Clear up to ``limit`` marks, and write or update today's report for each player whom they concern."""
-    today = local_day(now, tz)
     marks = tx.execute(_LOCK_MARKS, {"limit": limit}).all()
-    recipient_ids = {mark.friend_id for mark in marks if mark.are_friends and mark.unreported_day == today}
-    recipients = tx.execute(_LOCK_PLAYERS, {"players": recipient_ids}).all()
+    oldest_day = daily.oldest_day(now - _SWEEP_DELAY, tz)
+    # The marks are sorted by day, so each recipient gets their latest.
+    day_by_id = {
+        mark.friend_id: mark.unreported_day
+        for mark in marks
+        if mark.are_friends and mark.unreported_day >= oldest_day
+    }
+    recipients = tx.execute(_LOCK_PLAYERS, {"players": day_by_id.keys()}).all()
     # A player who is busy in another transaction keeps their marks for the next batch.
-    busy_ids = recipient_ids - {player.id for player in recipients}
+    busy_ids = day_by_id.keys() - {player.id for player in recipients}
     if done_marks := [mark for mark in marks if mark.friend_id not in busy_ids]:
         tx.execute(_CLEAR_MARK, [{"player": mark.player_id, "other": mark.friend_id} for mark in done_marks])
 
     reported_players, other_players = list[AnyRow](), list[AnyRow]()
     for player in filter(accepts_reports, recipients):
-        has_report = player.reported_at is not None and local_day(player.reported_at, tz) == today
+        has_report = (
+            player.reported_at is not None and local_day(player.reported_at, tz) >= day_by_id[player.id]
+        )
         (reported_players if has_report else other_players).append(player)
     updates = [
         kinds.FRIEND_REPORT.to(
             player.id,
             {
-                "day": today,
+                "day": day_by_id[player.id],
                 "last": player.reports_ignored >= MAX_IGNORED_REPORTS,
                 "updates": player.report_id,
             },
@@ -60,11 +68,18 @@ def report(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> li
         )
         for player in reported_players
     ]
-    return outbox.write_many(tx, mint, now, updates) + _write_reports(tx, other_players, mint, now, tz)
+    return outbox.write_many(tx, mint, now, updates) + _write_reports(
+        tx, other_players, day_by_id, mint, now, tz
+    )
 
 
 def _write_reports(
-    tx: Connection, recipients: Sequence[AnyRow], mint: Mint, now: datetime, tz: str
+    tx: Connection,
+    recipients: Sequence[AnyRow],
+    day_by_id: Mapping[int, str],
+    mint: Mint,
+    now: datetime,
+    tz: str,
 ) -> list[NoticeRef]:
     """Write today's report for each of these locked players, unless they have ignored too many."""
     if not recipients:
@@ -81,7 +96,7 @@ def _write_reports(
         kinds.FRIEND_REPORT.to(
             id,
             payloads.FriendReport(
-                day=local_day(now, tz),
+                day=day_by_id[id],
                 last=count == MAX_IGNORED_REPORTS,
                 silent=id in zones and minute_of_day(now, zones[id]) not in _WAKING_MINUTES,
             ),

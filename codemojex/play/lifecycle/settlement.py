@@ -15,12 +15,11 @@ from datetime import datetime
 
 from sqlalchemy import Connection, select
 
-from codemojex.game.calendar import day_end, local_day
+from codemojex.game.calendar import daily_closes_at, local_day
 from codemojex.game.duels import DuelResult
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.par import easier_level, harder_level
-from codemojex.play.daily.daily import GRACE_PERIOD
 from codemojex.play.lifecycle import closing, daily_ending, duels, ending_notices, progress, schedules
 from codemojex.play.lifecycle.scores import (
     result_notices,
@@ -334,7 +333,7 @@ def _end_reasons(tx: Connection, games: Sequence[AnyRow], now: datetime, tz: str
     reasons = {}
     for game in games:
         if game.kind == RoomKind.DAILY:
-            if day_end(game.day, tz) + GRACE_PERIOD <= now:
+            if daily_closes_at(game.day, tz) <= now:
                 reasons[game.id] = EndReason.DAY_OVER
         elif game.id in cracks:
             reasons[game.id] = EndReason.CRACKED

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from datetime import datetime
 from typing import NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
@@ -64,6 +65,7 @@ class CardView(NamedTuple):
         voted: the player has voted to give up this game in a friends' room.
         challenge: the game was opened from a friend's challenge.
         app_link: a URL that opens the game in the Mini App; None if the app is unavailable.
+        day_closes_at: when a daily stops taking guesses.
     """
 
     game: GameView
@@ -88,6 +90,7 @@ class CardView(NamedTuple):
     voted: bool = False
     challenge: bool = False
     app_link: str | None = None
+    day_closes_at: datetime | None = None
 
     @property
     def shared(self) -> bool:

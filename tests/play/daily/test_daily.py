@@ -27,6 +27,7 @@ from tests.play.makers import ADA, BO, CY, NO_RATE_LIMIT, NONCE, T0, mint, rows
 BERLIN = "Europe/Berlin"
 DAY = "2026-12-01"
 MIDNIGHT = datetime(2026, 12, 2, tzinfo=UTC)
+CLOSING = MIDNIGHT + timedelta(minutes=10)
 
 
 async def _today(store, person=ADA, at=T0, now=None, tz="UTC", seed=1):
@@ -191,11 +192,11 @@ async def test_guesses_are_routed_to_the_daily_only_after_it_is_started(store):
     assert (room.kind, room.id, room.day) == (RoomKind.DAILY, game.room_id, DAY)
 
 
-async def test_guesses_on_the_next_day_are_routed_to_the_private_room(store):
+async def test_guesses_after_the_grace_period_are_routed_to_the_private_room(store):
     await _today(store)
     await _begin(store)
-    assert (await _routed_room(store, at=MIDNIGHT - timedelta(seconds=1))).kind is RoomKind.DAILY
-    assert (await _routed_room(store, at=MIDNIGHT)).kind is RoomKind.PRIVATE
+    assert (await _routed_room(store, at=CLOSING - timedelta(seconds=1))).kind is RoomKind.DAILY
+    assert (await _routed_room(store, at=CLOSING)).kind is RoomKind.PRIVATE
 
 
 async def test_leaving_the_daily_routes_guesses_to_the_private_room(store):
@@ -215,7 +216,7 @@ async def test_daily_takes_precedence_over_a_friends_room(store):
     assert (await _routed_room(store)).id == link.id
     await _begin(store)
     assert (await _routed_room(store)).kind is RoomKind.DAILY
-    assert (await _routed_room(store, at=MIDNIGHT)).id == link.id
+    assert (await _routed_room(store, at=CLOSING)).id == link.id
 
 
 @pytest.mark.parametrize("how", ["cracked", "all used"])

@@ -60,7 +60,7 @@ async def test_message_date_decides_the_day_however_late_it_arrives(store):
     late = await _send(table, midnight - timedelta(seconds=1), now=midnight + timedelta(minutes=9))
 
     assert late.number == 1
-    for sent in (midnight, T0.replace(hour=0) - timedelta(seconds=1)):
+    for sent in (midnight + timedelta(minutes=10), T0.replace(hour=0) - timedelta(seconds=1)):
         with pytest.raises(DayOver) as refusal:
             await _send(table, sent)
         assert refusal.value.day == DAY
@@ -73,9 +73,11 @@ async def test_message_date_decides_the_day_however_late_it_arrives(store):
 async def test_day_is_the_local_date_in_the_configured_zone(store, tz, last):
     table = await puzzle(store)
     last = T0.fromisoformat(last)
+    with pytest.raises(DayOver):  # the grace period is only for a player who has begun
+        await _send(table, last + timedelta(seconds=1), tz)
     assert (await _send(table, last, tz)).number == 1
     with pytest.raises(DayOver):
-        await _send(table, last + timedelta(seconds=1), tz)
+        await _send(table, last + timedelta(minutes=10, seconds=1), tz)
 
 
 async def test_closed_daily_raises_day_over(store):

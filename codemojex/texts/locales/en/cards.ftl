@@ -8,6 +8,7 @@ card-room = 👥 <b>Room { $code }</b> · { $level } level
 card-challenge = ⚔️ <b>Challenge</b> · { $level } level
 card-over = The code was { $symbols }
 card-minutes = ⏳ { $n } min
+card-closes = ⏳ This puzzle closes { $left }.
 card-fingerprint = 🔒 Code fingerprint: { $fingerprint }
 card-weekend = 🌶️ The weekend puzzle is much harder than a weekday one. Take your time!
 card-hint-spot = { $symbol } in spot { $position }

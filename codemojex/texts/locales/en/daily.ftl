@@ -18,7 +18,7 @@ daily-chart-missed = not cracked · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← you
 daily-kept = 🧊 Streak saved! You can skip one day a week.
 daily-calendar = 🗓 Your days, a week per row:
-daily-next = ⏳ Next puzzle { $left }, at { $time }.
+daily-next = ⏳ Next puzzle { $left }.
 daily-next-now = 📅 A new puzzle is ready: /daily
 daily-streak =
     { $n ->

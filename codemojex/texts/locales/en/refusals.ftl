@@ -38,7 +38,7 @@ refused-too-slow =
        *[other] Not so fast! The limit is one guess every { $n } seconds. That one didn't count, so send it again.
     }
 refused-already-solved = You've already cracked today's puzzle. Come back tomorrow for a new one!
-refused-day-over = The puzzle for { $day } has ended. Play today's with /daily.
+refused-day-over = The day is over, so the puzzle for { $day } has ended. Play today's with /daily.
 refused-stale-draft = That guess was already sent. Use the buttons on the latest board.
 
 ## Access

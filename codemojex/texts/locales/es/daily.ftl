@@ -17,7 +17,7 @@ daily-chart-missed = sin descifrar · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← tú
 daily-kept = 🧊 ¡Racha a salvo! Puedes saltarte un día por semana.
 daily-calendar = 🗓 Tus días, una semana por fila:
-daily-next = ⏳ Próximo reto { $left }, a las { $time }.
+daily-next = ⏳ Próximo reto { $left }.
 daily-next-now = 📅 Ya hay un reto nuevo: /daily
 daily-streak =
     { $n ->

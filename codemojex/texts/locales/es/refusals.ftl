@@ -38,7 +38,7 @@ refused-too-slow =
        *[other] ¡Más despacio! El límite es de un intento cada { $n } segundos. Ese no contó, así que envíalo otra vez.
     }
 refused-already-solved = Ya descifraste el reto de hoy. ¡Mañana habrá otro!
-refused-day-over = El reto del { $day } ya terminó. Juega el de hoy con /daily.
+refused-day-over = Se acabó el día, y con él el reto del { $day }. Juega el de hoy con /daily.
 refused-stale-draft = Ese intento ya se envió. Usa los botones del último tablero.
 
 ## Acceso

@@ -8,6 +8,7 @@ card-room = 👥 <b>Sala { $code }</b> · Nível { $level }
 card-challenge = ⚔️ <b>Desafio</b> · Nível { $level }
 card-over = O código era { $symbols }
 card-minutes = ⏳ { $n } min
+card-closes = ⏳ Este enigma fecha { $left }.
 card-fingerprint = 🔒 Impressão digital do código: { $fingerprint }
 card-weekend = 🌶️ No fim de semana, o enigma é bem mais difícil. Vá com calma!
 card-hint-spot = { $symbol } na posição { $position }

@@ -18,7 +18,7 @@ daily-chart-missed = não decifraram · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← você
 daily-kept = 🧊 Sequência salva! Você pode pular um dia por semana.
 daily-calendar = 🗓 Seus dias, uma semana por linha:
-daily-next = ⏳ Próximo enigma { $left }, às { $time }.
+daily-next = ⏳ Próximo enigma { $left }.
 daily-next-now = 📅 Já tem enigma novo: /daily
 daily-streak =
     { $n ->

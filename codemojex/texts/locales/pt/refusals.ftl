@@ -38,7 +38,7 @@ refused-too-slow =
        *[other] Calma! O limite é de um palpite a cada { $n } segundos. Esse não contou, então mande de novo.
     }
 refused-already-solved = Você já decifrou o enigma de hoje. Amanhã tem outro!
-refused-day-over = O enigma de { $day } já acabou. Jogue o de hoje com /daily.
+refused-day-over = O dia acabou, e o enigma de { $day } também. Jogue o de hoje com /daily.
 refused-stale-draft = Esse palpite já foi enviado. Use os botões do tabuleiro mais recente.
 
 ## Access

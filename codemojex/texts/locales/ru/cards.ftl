@@ -8,6 +8,7 @@ card-room = 👥 <b>Комната { $code }</b> · { $level }
 card-challenge = ⚔️ <b>Вызов</b> · { $level }
 card-over = Код: { $symbols }
 card-minutes = ⏳ { $n } мин
+card-closes = ⏳ Эта загадка закроется { $left }.
 card-fingerprint = 🔒 Отпечаток кода: { $fingerprint }
 card-weekend = 🌶️ В выходные загадка намного сложнее, чем в будни. Не спеши!
 card-hint-spot = { $symbol } на месте { $position }

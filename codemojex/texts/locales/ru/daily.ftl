@@ -24,7 +24,7 @@ daily-chart-missed = не разгадали · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← ты
 daily-kept = 🧊 Серия сохранена! Один день в неделю можно пропустить.
 daily-calendar = 🗓 Твои дни, по неделе в строке:
-daily-next = ⏳ Следующая загадка { $left }, в { $time }.
+daily-next = ⏳ Следующая загадка { $left }.
 daily-next-now = 📅 Новая загадка уже ждёт: /daily
 daily-streak =
     { $n ->
