@@ -21,9 +21,8 @@ from codemojex.game.candidates import (
     build_table,
     filter_by_answer,
 )
+from codemojex.game.consistency import VisibleResult, find_contradiction
 from codemojex.game.keyboards import Keyboard
-from codemojex.game.modes import Feedback
-from codemojex.game.scoring import score
 
 MAX_CLUES: Final = 1_000
 """The most results that are checked."""
@@ -75,7 +74,7 @@ def choose_position(
     return min((n for n in range(1, keyboard.places + 1) if n not in revealed_positions), key=preference)
 
 
-def should_offer_hint(results: Sequence[tuple[Sequence[str], Feedback]]) -> bool:
+def should_offer_hint(results: Sequence[VisibleResult]) -> bool:
     """Return whether the last guess is the third that the player's earlier results had ruled out.
 
     This is true after at most one guess of a game, so the offer is made once.
@@ -85,20 +84,10 @@ def should_offer_hint(results: Sequence[tuple[Sequence[str], Feedback]]) -> bool
     """
     ruled_out_count = 0
     for index, (guess, _) in enumerate(results):
-        ruled_out_count += not all(_fits(guess, *earlier) for earlier in results[:index])
+        ruled_out_count += find_contradiction(guess, results[:index]) is not None
         if ruled_out_count == _CONTRADICTIONS_BEFORE_OFFER:
             return index == len(results) - 1
     return False
-
-
-def _fits(code: Sequence[str], guess: Sequence[str], seen: Feedback) -> bool:
-    """Return whether ``code`` would have given the visible parts of a guess's result."""
-    result = score(code, guess)
-    return (
-        seen.exact in (None, result.exact)
-        and seen.misplaced in (None, result.misplaced)
-        and seen.points in (None, result.total)
-    )
 
 
 def _possible_codes(

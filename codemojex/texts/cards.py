@@ -23,7 +23,7 @@ from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.marks import describe_marks, format_counts
 from codemojex.texts.markup import Html, collapsed_quote, fits_in_message, looks_blank, short_name
 from codemojex.texts.results import render_points_bar
-from codemojex.texts.tutorial import tip
+from codemojex.texts.tutorial import CONTRADICTION_MARK, tip
 
 PAGE_SIZE = 12
 """The number of guesses on a group's card. The card shows more if that is needed to include all new results."""
@@ -85,7 +85,10 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     header = [_header(language, view, now)]
     if view.shows_menu:
         header.append(_fingerprint(language, game))
-    guesses = [render_guess_line(language, guess, game) for guess in view.guesses[-MAX_FEED_LINES:]]
+    guesses = [render_guess_line(language, guess, game) for guess in view.guesses]
+    if (check := view.draft_check) is not None and check.contradiction is not None:
+        guesses[check.contradiction.row] = Html(f"{guesses[check.contradiction.row]} {CONTRADICTION_MARK}")
+    del guesses[:-MAX_FEED_LINES]
     middle_lines = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
     advice = tip(language, view)
     draft = _tip_and_draft(language, view, advice)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from codemojex.game.consistency import DraftCheck
 from codemojex.game.keyboards import Keyboard, Level
 from codemojex.game.pins import no_pins
 from codemojex.play.outbox import payloads
@@ -15,6 +16,7 @@ from codemojex.texts.buttons import menu
 from codemojex.texts.language import TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, to_plain_text
 from codemojex.texts.symbols import Pins
+from codemojex.texts.tutorial import describe_check
 
 
 class GameTexts(TextsMixin):
@@ -46,10 +48,16 @@ class GameTexts(TextsMixin):
         valid_symbols = [symbol for symbol in draft if symbol in keyboard.chars]
         return symbols.composer_line(self._language, valid_symbols, pins or no_pins(keyboard.places))
 
-    def toast(self, draft: Sequence[str], pins: Pins, *, copied: bool = False) -> str:
+    def toast(
+        self, draft: Sequence[str], pins: Pins, check: DraftCheck | None = None, *, copied: bool = False
+    ) -> str:
         """Return the draft as a plain-text toast. If it was ``copied`` from a guess, say how to edit it."""
         slots = symbols.render_slots(draft, pins)
-        return to_plain_text(self._say("composer-copied", slots=slots)) if copied else slots
+        if copied:
+            return to_plain_text(self._say("composer-copied", slots=slots))
+        if check is None:
+            return slots
+        return f"{slots}\n{to_plain_text(describe_check(self._language, check, by_number=False))}"
 
     def guess_accepted(self, guess: Sequence[str]) -> str:
         """Return the toast that confirms a guess submitted with buttons."""

@@ -1,26 +1,38 @@
-"""The one-line tips on a board: those of a first game, and the offer of a hint."""
+"""The one-line tips on a board: those of a first game, the offer of a hint, and the check of a draft."""
 
 from __future__ import annotations
 
+from codemojex.game.consistency import DraftCheck
 from codemojex.game.hints import should_offer_hint
-from codemojex.game.modes import MARKS, Feedback
+from codemojex.game.modes import MARKS
 from codemojex.game.tutorial import ScoredGuess, choose_advice
 from codemojex.play.views.cards import CardView
 from codemojex.texts.language import Language
+from codemojex.texts.marks import format_counts
 from codemojex.texts.markup import Html
+
+CONTRADICTION_MARK = "🔎"
+"""Marks both the row that a draft contradicts and the line that says why."""
+
+
+def describe_check(language: Language, check: DraftCheck, *, by_number: bool = True) -> Html:
+    """Say that a draft fits, or which guess it contradicts. A group's guesses have no numbers, so are spelled out."""
+    if check.contradiction is None:
+        return language.say("check-fits")
+    row, guess, (points, exact, misplaced) = check.contradiction
+    key = "check-contradicts" if by_number else "check-contradicts-symbols"
+    result = str(points) if exact is None else format_counts(exact, misplaced)
+    return Html(f"{CONTRADICTION_MARK} {language.say(key, row + 1, symbols=''.join(guess), result=result)}")
 
 
 def tip(language: Language, view: CardView) -> Html | None:
-    """Suggest the next move to a player who is new or stuck, or return None if there is nothing to suggest."""
+    """Comment on a complete draft, or suggest the next move to a player who is new or stuck; otherwise return None."""
     game = view.game
     if not view.playing:
         return None
-    if not view.hints and should_offer_hint(
-        [
-            (guess.symbols, Feedback(points=guess.total, exact=guess.exact, misplaced=guess.misplaced))
-            for guess in view.guesses
-        ]
-    ):
+    if (check := view.draft_check) is not None:
+        return describe_check(language, check)
+    if not view.hints and should_offer_hint(view.results):
         return language.say("guide-stuck")
     if not view.learning:
         return None

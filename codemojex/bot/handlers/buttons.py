@@ -28,7 +28,7 @@ def handle_tap(turn: Turn) -> None:
         turn.toast(turn.texts.guess_accepted(submission.symbols))
     else:
         draft = keyboard.edit_draft(turn.ctx, tap.game_id, _draft_key(tap), tap.version)
-        turn.toast(turn.texts.toast(draft.symbols, draft.pins, copied=tap.key is Key.LAST))
+        turn.toast(turn.texts.toast(draft.symbols, draft.pins, draft.check, copied=tap.key is Key.LAST))
 
 
 def _draft_key(tap: Tap) -> DraftKey:

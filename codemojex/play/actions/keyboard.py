@@ -7,25 +7,32 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from codemojex.game.consistency import DraftCheck, check_draft
 from codemojex.game.pins import Slots
 from codemojex.play.actions.action import action
 from codemojex.play.actions.guesses import SubmittedGuess, admit
 from codemojex.play.admission.guesses import Source
-from codemojex.play.aids import drafts
+from codemojex.play.aids import drafts, hints
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.priority import Priority
+from codemojex.play.people import preferences
 
 MAX_PAGE_NUMBER = 1_000_000
 
 
 @dataclass(frozen=True, slots=True)
 class ComposedDraft:
-    """A draft: the symbols chosen so far, which fill the positions that no pin or hint has taken."""
+    """A draft: the symbols chosen so far, which fill the positions that no pin or hint has taken.
+
+    Attributes:
+        check: the check of a complete draft in a group, whose shared board cannot show it.
+    """
 
     symbols: tuple[str, ...]
     pins: Slots
+    check: DraftCheck | None = None
 
 
 @action(cost=(RateLimitKind.TAP,))
@@ -35,7 +42,13 @@ def edit_draft(ctx: Context, game_id: int, key: drafts.Key, version: int | None)
     player = ctx.player_in(game)
     draft = drafts.tap(ctx.tx, game, player, key, version, ctx.now)
     ctx.redraw(game, Priority.DRAFT)
-    return ComposedDraft(draft.symbols, drafts.fixed_slots(ctx.tx, game, player.id))
+    slots = drafts.fixed_slots(ctx.tx, game, player.id)
+    guess = None if ctx.actor.private else drafts.complete_draft(draft.symbols, slots)
+    if guess is None or preferences.chosen(ctx.tx, player.id).get("check") == "off":
+        return ComposedDraft(draft.symbols, slots)
+    return ComposedDraft(
+        draft.symbols, slots, check_draft(guess, hints.visible_results(ctx.tx, game, player.id))
+    )
 
 
 @action(cost=(RateLimitKind.TAP,))

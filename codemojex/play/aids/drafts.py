@@ -168,6 +168,13 @@ def build_guess(
     return guess, draft
 
 
+def complete_draft(symbols: Sequence[str], slots: Slots) -> list[str] | None:
+    """Return the guess that a draft makes with the `fixed_slots`; None if it has a gap or repeats a symbol."""
+    chosen_symbols = iter(symbols)
+    row = [slot or next(chosen_symbols, GAP) for slot in slots]
+    return row if len(set(row) - {GAP}) == len(slots) and next(chosen_symbols, None) is None else None
+
+
 def place_hint(tx: Connection, game: GameView, player_id: int, hint: Hint, earlier_slots: Slots) -> None:
     """Remove the pins that a new hint contradicts, and keep the draft's other symbols in their positions.
 

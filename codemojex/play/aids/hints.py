@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from random import Random
@@ -10,7 +11,9 @@ from typing import Any, Final
 from sqlalchemy import ColumnElement, Connection, Label, bindparam, exists, func, insert, select, update
 
 from codemojex.game.candidates import Pegs, Total
+from codemojex.game.consistency import VisibleResult
 from codemojex.game.hints import MAX_CLUES, Clue, RevealedSymbol, choose_position
+from codemojex.game.modes import feedback
 from codemojex.game.refusals import AlreadySolved, GameOver, NoHintsLeft, OutOfGuesses
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView
@@ -92,6 +95,14 @@ def revealed_symbols(tx: Connection, game_id: int, player_id: int) -> list[Revea
     return [RevealedSymbol(*row) for row in tx.execute(_SELECT_HINTS, {"game": game_id, "player": player_id})]
 
 
+def visible_results(tx: Connection, game: GameView, player_id: int) -> list[VisibleResult]:
+    """Return the results that a player can see, oldest first: their own, or everyone's in a group."""
+    return [
+        (row.symbols, feedback(game.mode, row.points, row.exact, row.misplaced))
+        for row in sorted(_visible_guesses(tx, game, player_id), key=lambda row: row.ordinal)
+    ]
+
+
 def hint_columns(game_id: ColumnElement[int], player_id: ColumnElement[int]) -> list[Label[Any]]:
     """Return the columns that add a player's hints to a query. Read them with `hints_in_row`."""
     own_hints = hints.c.game_id == game_id, hints.c.player_id == player_id
@@ -135,21 +146,24 @@ def _count_guesses(tx: Connection, game_id: int, player_id: int) -> int:
 
 
 def _visible_clues(tx: Connection, game: GameView, player_id: int) -> list[Clue]:
-    """Return the results that a player can see: their own, or everyone's in a group, as far as the mode shows them."""
+    """Return the `visible_results` in the form that the search for codes takes."""
     answer_type = game.mode.spec.coach
     if answer_type is None:
         return []
-    query = select(guesses.c.symbols, guesses.c.points, guesses.c.exact, guesses.c.misplaced).where(
+    return [
+        Clue(row.symbols, Pegs(row.exact, row.misplaced) if answer_type is Pegs else Total(row.points))
+        for row in _visible_guesses(tx, game, player_id)
+    ]
+
+
+def _visible_guesses(tx: Connection, game: GameView, player_id: int) -> Sequence[AnyRow]:
+    query = select(*guesses.c["ordinal", "symbols", "points", "exact", "misplaced"]).where(
         guesses.c.game_id == game.id, guesses.c.points.is_not(None), ~guesses.c.late, is_published()
     )
     room_kind = tx.execute(select(rooms.c.kind).where(rooms.c.id == game.room_id)).scalar_one()
     if room_kind not in (RoomKind.GROUP, RoomKind.TOPIC):
         query = query.where(guesses.c.player_id == player_id)
-    query = query.limit(MAX_CLUES)
-    return [
-        Clue(row.symbols, Pegs(row.exact, row.misplaced) if answer_type is Pegs else Total(row.points))
-        for row in tx.execute(query)
-    ]
+    return tx.execute(query.limit(MAX_CLUES)).all()
 
 
 def _read_symbol_at(tx: Connection, game_id: int, position: int) -> str:

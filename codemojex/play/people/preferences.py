@@ -97,6 +97,7 @@ PERSONAL_SETTINGS = _by_name(
     Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode", in_app=False),
     Setting("name", {"shown": True, "hidden": False}, "hidden", column="named"),
     Setting("reader", _identity_mapping(["off", "on"]), "off", in_app=False),
+    Setting("check", _identity_mapping(["on", "off"]), "on"),
     Setting("friends", _identity_mapping(["on", "off"]), "on"),
     Setting("news", _identity_mapping(["on", "off"]), "on"),
 )
@@ -141,6 +142,11 @@ def chosen(tx: Connection, chat_id: int, thread_id: int = 0) -> dict[str, str]:
     """Return the chosen values that apply in a chat or topic; empty for an unknown chat."""
     row = tx.execute(_settings_query(_settings_table(chat_id)), {"id": chat_id}).one_or_none()
     return {} if row is None else chosen_values(row, settings_of(chat_id), thread_id)
+
+
+def checks_drafts(settings: str | None) -> bool:
+    """Return whether a player with this ``settings`` JSON wants their drafts checked; see `game.consistency`."""
+    return settings is None or json.loads(settings).get("check") != "off"
 
 
 class _HasSettings(Protocol):

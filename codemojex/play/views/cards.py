@@ -8,14 +8,17 @@ from typing import NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
 
+from codemojex.game.consistency import DraftCheck, VisibleResult, check_draft
 from codemojex.game.hints import RevealedSymbol
+from codemojex.game.modes import Feedback
 from codemojex.game.pins import Slots, no_pins, with_hints
-from codemojex.play.aids.drafts import load_pins
+from codemojex.play.aids.drafts import complete_draft, load_pins
 from codemojex.play.aids.hints import hint_columns, hints_in_row
 from codemojex.play.lifecycle import votes
 from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox.cards import Card
 from codemojex.play.outbox.once import NO_TIPS_SUBJECT
+from codemojex.play.people.preferences import checks_drafts
 from codemojex.play.rooms.games import COLUMNS, GameView, as_view
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import BoardRow, FeedLine, boards, guesses_by_card
@@ -29,6 +32,7 @@ from codemojex.store.schema import (
     guesses,
     notices,
     pins,
+    players,
     rooms,
     told_once,
     updates,
@@ -64,6 +68,7 @@ class CardView(NamedTuple):
         hints: the hints that the player has taken.
         voted: the player has voted to give up this game in a friends' room.
         challenge: the game was opened from a friend's challenge.
+        checks_draft: the player has not turned off the check of their draft.
         app_link: a URL that opens the game in the Mini App; None if the app is unavailable.
         day_closes_at: when a daily stops taking guesses.
     """
@@ -89,6 +94,7 @@ class CardView(NamedTuple):
     hints: Sequence[RevealedSymbol] = ()
     voted: bool = False
     challenge: bool = False
+    checks_draft: bool = True
     app_link: str | None = None
     day_closes_at: datetime | None = None
 
@@ -101,6 +107,17 @@ class CardView(NamedTuple):
     def fixed_slots(self) -> Slots:
         """The positions of the draft that pins and hints fill."""
         return with_hints(tuple(self.pins) or no_pins(self.game.places), self.hints)
+
+    @property
+    def results(self) -> list[VisibleResult]:
+        """The guesses, each with the result that the card shows."""
+        return [(line.symbols, Feedback(line.total, line.exact, line.misplaced)) for line in self.guesses]
+
+    @property
+    def draft_check(self) -> DraftCheck | None:
+        """The check of a complete draft against `results`, if there is one to show."""
+        draft = complete_draft(self.draft, self.fixed_slots) if self.playing and self.checks_draft else None
+        return None if draft is None else check_draft(draft, self.results)
 
     @property
     def shows_menu(self) -> bool:
@@ -148,6 +165,7 @@ def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, C
             hints=hints_in_row(row),
             voted=row.voted,
             challenge=row.challenge,
+            checks_draft=checks_drafts(row.settings),
         )
     return views
 
@@ -189,6 +207,7 @@ def _card_query() -> AnySelect:
             _count_later_messages(notices, is_standalone).label("sent"),
         )
         .add_columns(and_(rooms.c.kind == RoomKind.LINK, votes.has_voted(game, player)).label("voted"))
+        .add_columns(select(players.c.settings).where(players.c.id == player).label("settings"))
         .select_from(cards)
         .join(games, games.c.id == game)
         .join(rooms, rooms.c.id == games.c.room_id)

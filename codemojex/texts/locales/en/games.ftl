@@ -47,6 +47,9 @@ composer = Your guess: { $slots }
 composer-copied = { $slots } Tap a highlighted emoji to take it out.
 composer-pins = 📌 { $places }
 composer-pin = { $symbol } in spot { $position }
+check-fits = 👌 This fits every result so far.
+check-contradicts = If this were the code, guess { $n } would have scored { $result }.
+check-contradicts-symbols = If this were the code, { $symbols } would have scored { $result }.
 pins = 📌 Pinned: { $slots }
 pins-rest =
     { $n ->

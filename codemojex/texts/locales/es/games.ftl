@@ -41,6 +41,9 @@ composer = Tu intento: { $slots }
 composer-copied = { $slots } Toca un emoji resaltado para quitarlo.
 composer-pins = 📌 { $places }
 composer-pin = { $symbol } en el lugar { $position }
+check-fits = 👌 Encaja con todos los resultados hasta ahora.
+check-contradicts = Si este fuera el código, el intento { $n } habría dado { $result }.
+check-contradicts-symbols = Si este fuera el código, { $symbols } habría dado { $result }.
 pins = 📌 Fijados: { $slots }
 pins-rest =
     { $n ->

@@ -41,6 +41,9 @@ composer = Seu palpite: { $slots }
 composer-copied = { $slots } Toque em um emoji destacado para tirar do palpite.
 composer-pins = 📌 { $places }
 composer-pin = { $symbol } na posição { $position }
+check-fits = 👌 Combina com todos os resultados até agora.
+check-contradicts = Se este fosse o código, o palpite { $n } teria dado { $result }.
+check-contradicts-symbols = Se este fosse o código, { $symbols } teria dado { $result }.
 pins = 📌 Fixados: { $slots }
 pins-rest =
     { $n ->

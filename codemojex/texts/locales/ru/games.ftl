@@ -42,6 +42,9 @@ composer = Твоя попытка: { $slots }
 composer-copied = { $slots } Нажми на выделенное эмодзи, чтобы убрать его.
 composer-pins = 📌 { $places }
 composer-pin = { $symbol } на месте { $position }
+check-fits = 👌 Это сходится со всеми результатами.
+check-contradicts = Будь это код, попытка { $n } дала бы { $result }.
+check-contradicts-symbols = Будь это код, попытка { $symbols } дала бы { $result }.
 pins = 📌 Закреплено: { $slots }
 pins-rest =
     { $n ->
