@@ -43,6 +43,7 @@ def render_ending(language: Language, data: payloads.Ending) -> Html:
         *([" ".join(own_result)] if own_result else []),
         *([language.say("ended-streak", streak)] if streak else []),
         *([language.say("ended-next")] if data.get("next") else []),
+        *([language.say("daily-next-now")] if _room_kind(data) is RoomKind.DAILY else []),
     )
 
 
@@ -136,7 +137,7 @@ def _next_steps(language: Language, data: payloads.Ending, share_buttons: Sequen
     """Return what the reader can do next, most important first."""
     say, kind = language.say, _room_kind(data)
     if kind is RoomKind.DAILY:
-        return [(say("step-todays-puzzle"), "/daily"), *(share_buttons if data["you_won"] else [])]
+        return [(say("step-daily"), "/daily"), *(share_buttons if data["you_won"] else [])]
     play_again_button = say("step-again"), "/new"
     if kind is RoomKind.LINK:
         return [play_again_button, (say("step-compare"), "/friends"), (say("step-solo"), "/new solo")]

@@ -12,7 +12,7 @@ from codemojex.texts.steps import PLAY_COMMAND
 from tests.flows.test_daily import start_daily, wrong_guesses
 from tests.flows.test_friend_reports import reports_of
 from tests.flows.test_friends import accept, crack_daily, link_of
-from tests.wording import has_message, message_text, saw_message
+from tests.wording import has_message, saw_message
 
 TUESDAY, WEDNESDAY = "2026-12-01", "2026-12-02"
 pytestmark = pytest.mark.game(at=datetime(2026, 11, 30, 12, tzinfo=UTC), secret=None, usual="")
@@ -84,7 +84,7 @@ async def test_at_00_11_the_chat_says_why_it_ended_and_offers_the_new_puzzle(gam
 
     await wait_until(game, WEDNESDAY, "00:11")
     assert has_message(ada.last, "ended-daily", day="December 1")
-    assert ada.chat.messages[-1].callback_data(message_text("step-todays-puzzle"))
+    assert has_message(ada.last, "daily-next-now")
     await ada.guesses(played.secret)
     assert has_message(ada.last, "refused-day-over", day="December 1")
     await ada.presses("/daily")

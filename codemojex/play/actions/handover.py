@@ -24,7 +24,10 @@ class Destination(Enum):
 
 @action(private_only=True)
 def destination(ctx: Context, game_id: int | None) -> Destination:
-    """Return the way to the given game if the player can continue it, or else to what an ordinary launch opens."""
+    """Return the way to the given game if the player can continue it, or else to what an ordinary launch opens.
+
+    The exception is a finished daily: the app shows its result, but Play starts a game.
+    """
     session, kind = views.session(ctx), _open_game_kind(ctx, game_id)
     if kind is GameKind.DAILY:
         return Destination.DAILY
@@ -32,7 +35,7 @@ def destination(ctx: Context, game_id: int | None) -> Destination:
         return Destination.SOLO
     if kind is GameKind.ROOM and session.room is not None and session.room.game_id == game_id:
         return Destination.RACE
-    if session.opens_daily:
+    if session.opens_daily and session.daily is not views.DailyState.FINISHED:
         return Destination.DAILY
     if session.game is not None:
         return Destination.CURRENT_GAME
