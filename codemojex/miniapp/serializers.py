@@ -45,7 +45,7 @@ def game(snapshot: GameSnapshot, language: Language) -> Json:
         "limit": view.guess_limit,
         "fingerprint": fingerprint(view.commitment),
         "day": snapshot.day,
-        "closes_at": view.closes_at,
+        "closes_at": snapshot.closes_at,
         "playing": snapshot.playing,
         "guesses": [
             {

@@ -55,7 +55,7 @@ async def test_the_main_button_leads_to_the_daily_as_the_second_game_and_again_t
 
 
 @pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="", miniapp=True)
-async def test_play_and_the_app_open_an_unfinished_game_and_otherwise_the_unplayed_daily(game):
+async def test_play_and_the_app_open_a_game_with_a_guess_today_and_otherwise_the_daily(game):
     ada = await game.person("Ada")
     app = await ada.open_app()
 
@@ -69,9 +69,7 @@ async def test_play_and_the_app_open_an_unfinished_game_and_otherwise_the_unplay
     assert await opens_daily()
 
     await ada.says("/new hard")
-    assert not await opens_daily()
-    await game.pass_time(days=1)
-    assert await opens_daily()  # a game that was never touched is not unfinished
+    assert await opens_daily()  # a game without a guess does not come first
     await ada.guesses(*wrong_guesses(ada.chat.played, 1))
     assert not await opens_daily()
     await ada.says(PLAY)
@@ -79,7 +77,7 @@ async def test_play_and_the_app_open_an_unfinished_game_and_otherwise_the_unplay
 
     await ada.says("/giveup yes", PLAY)
     await ada.guesses(todays_daily(game).secret)
-    assert not await opens_daily()
+    assert await opens_daily()  # the app shows the result, but Play starts a game
     await ada.says(PLAY)
     assert (ada.chat.played.level, ada.chat.played.open) == ("hard", True)
 

@@ -72,7 +72,8 @@ async def test_the_daily_ranks_app_and_chat_players_together_and_keeps_a_streak(
     result = app.board.ending.daily
     assert (result["streak"], result["players"], result["rank"]) == (1, 2, 2)
     await app.reload()
-    assert app.session["daily"] == {"day": "2026-12-01", "state": "finished", "opens_first": False}
+    daily = {"day": "2026-12-01", "state": "finished", "opens_first": True, "streak": 1}
+    assert app.session["daily"] == daily | {"expired_game_id": None}
 
     await game.pass_time(days=1)
     await app.daily()

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime
+
 import pytest
 
 from codemojex.game.keyboards import THEMES
@@ -9,6 +11,8 @@ from codemojex.texts import deep_links
 from tests.miniapp.scenes import scene
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
+
+NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 
 
 async def start(api, player, path="api/games", **body):
@@ -109,3 +113,80 @@ async def test_a_member_who_chooses_solo_during_a_race_can_return_to_it(game, ap
     await api.ok(ada, *way_back)
     await ada.guesses(secret)
     assert (playing.app.board.ending.won, len(playing.app.board.guesses)) == (True, 2)
+
+
+@pytest.mark.slow
+@pytest.mark.game(at=NOON, secret=None, dice=7, usual="")
+async def test_the_daily_opens_first_unless_another_game_had_a_guess_today(game, api):
+    ada = await game.person("Ada")
+    app = await ada.open_app()
+
+    async def opens_daily():
+        return (await api.ok(ada, "GET", "api/session"))["daily"]["opens_first"]
+
+    assert not await opens_daily()  # a newcomer plays the first level
+    await app.new_game()
+    await app.guess(app.secret[::-1])
+    assert not await opens_daily()
+
+    await game.pass_time(days=1)
+    assert await opens_daily()
+    await app.guess(app.secret[1:] + app.secret[0])
+    assert not await opens_daily()
+    await app.guess(app.secret)
+    assert await opens_daily()
+
+    await app.daily()
+    await app.guess(app.secret)
+    assert await opens_daily()  # its result, not a new game
+    await app.new_game()
+    assert await opens_daily()
+
+
+@pytest.mark.slow
+@pytest.mark.game(at=NOON, secret=None, dice=7, usual="")
+async def test_a_race_opens_first_before_its_first_guess(game, api):
+    playing = await scene(game, "room")
+    await playing.app.guess(playing.app.secret)
+
+    await playing.other.start_room_game()
+
+    session = await api.ok(playing.ada, "GET", "api/session")
+    assert (session["game"]["kind"], session["daily"]["opens_first"]) == ("room", False)
+
+
+@pytest.mark.slow
+@pytest.mark.game(at=NOON, secret=None, dice=7, usual="")
+async def test_the_session_has_the_streak_for_as_long_as_it_can_be_extended(game, api):
+    ada = await game.person("Ada")
+    app = await ada.open_app()
+    await app.daily()
+    await app.guess(app.secret)
+    await app.close()
+
+    streaks = []
+    for _ in range(4):
+        streaks.append((await api.ok(ada, "GET", "api/session"))["daily"]["streak"])
+        await game.pass_time(days=1)
+
+    assert streaks == [1, 1, 1, 0]
+
+
+@pytest.mark.slow
+@pytest.mark.game(at=datetime(2026, 12, 1, 23, 58, tzinfo=UTC), secret=None, dice=7, usual="")
+async def test_an_unfinished_daily_comes_first_until_it_closes_and_is_then_reported_for_a_while(game, api):
+    ada = await game.person("Ada")
+    board = await start(api, ada, "api/daily")
+    await ada.guesses((await game.played())[0].secret[::-1])
+    assert board["closes_at"] == "2026-12-02T00:10:00Z"
+
+    async def daily_after(minutes):
+        await game.pass_time(minutes=minutes)
+        daily = (await api.ok(ada, "GET", "api/session"))["daily"]
+        assert daily["opens_first"]
+        is_playing = (await api.ok(ada, "GET", f"api/games/{board['id']}"))["game"]["playing"]
+        return daily["day"], daily["state"], daily["expired_game_id"], is_playing
+
+    assert await daily_after(7) == ("2026-12-01", "playing", None, True)
+    assert await daily_after(6) == ("2026-12-02", "new", board["id"], False)
+    assert await daily_after(50) == ("2026-12-02", "new", None, False)

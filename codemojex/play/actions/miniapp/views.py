@@ -6,10 +6,10 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from enum import StrEnum
 
-from codemojex.game.calendar import local_day
+from codemojex.game.calendar import daily_closes_at, local_day
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
 from codemojex.game.refusals import DayOver, GameRefused
@@ -43,6 +43,7 @@ from codemojex.play.views.miniapp.versions import Version
 from codemojex.play.views.stats import LevelStats
 
 _MAX_RIVALS = 5
+_EXPIRY_NOTICE_PERIOD = timedelta(minutes=50)
 
 _read_action = action(cost=(RateLimitKind.TAP,), keeps_cache=True, read_only=True)
 
@@ -64,8 +65,8 @@ class AppSession:
         language: the one chosen in /settings, otherwise Telegram's.
         learning: this is the player's first game in their private chat, and they have not turned tips off.
         game: in a group, its latest game; otherwise the open game that guesses in the chat would go to.
-        day: today in DAILY_TZ, as YYYY-MM-DD.
-        opens_daily: Play, and a launch without a payload, open today's daily instead of ``game``.
+        day: the day of the daily to open; see `Context.daily_day`.
+        opens_daily: a launch without a payload opens the daily, even a finished one, instead of ``game``.
         level, mode, theme: the defaults for a new game in the actor's chat.
         is_reachable_again: the launch data allows messages, but the player is stored as unreachable.
     """
@@ -73,11 +74,14 @@ class AppSession:
     registered_at: datetime | None
     language: str
     learning: bool
+    checks_drafts: bool
     game: GameSnapshot | None
     room: RoomSnapshot | None
     day: str
     daily: DailyState
     opens_daily: bool
+    streak: int
+    expired_daily_id: int | None
     level: Level
     mode: Mode
     theme: str
@@ -119,17 +123,20 @@ def session(ctx: Context) -> AppSession:
     options = options_for(tx, room, actor.id, chosen_settings.get("mode"), ctx.rules.defaults)
     player = players.known_player(tx, actor.id)
     game_snapshot = None if current_game is None else snapshot(ctx, current_game.id)
-    daily_state = _daily_state(ctx, sender)
+    day = ctx.daily_day()
     return AppSession(
         registered_at=None if player is None else player.created_at,
         language=chosen_settings.get("language")
         or language_for(None if actor.person is None else actor.person.language),
         learning=card_views.is_learning(tx, actor.id, None if current_game is None else current_game.id),
+        checks_drafts=chosen_settings.get("check") != "off",
         game=game_snapshot,
         room=room_views.snapshots(tx, [actor.id]).get(actor.id) if sender.is_in_room else None,
-        day=ctx.today,
-        daily=daily_state,
-        opens_daily=_opens_daily(ctx, daily_state, game_snapshot),
+        day=day,
+        daily=_daily_state(ctx, sender, day),
+        opens_daily=_opens_daily(ctx, game_snapshot),
+        streak=streaks.load_streak(tx, actor.id, day).days,
+        expired_daily_id=_expired_daily_id(ctx, sender),
         level=options.level,
         mode=options.mode,
         theme=options.theme,
@@ -201,23 +208,35 @@ def _current_game(ctx: Context, room: Room, sender: SenderState) -> GameView | N
     return games.find_open_game(ctx.tx, room)
 
 
-def _opens_daily(ctx: Context, state: DailyState, current_game: GameSnapshot | None) -> bool:
-    """Return whether a player who is past their first game has nothing to finish before today's daily."""
-    if not ctx.actor.private or state is DailyState.FINISHED:
+def _opens_daily(ctx: Context, current_game: GameSnapshot | None) -> bool:
+    """Return whether the player is past their first game, and is not in the middle of another one today."""
+    if not ctx.actor.private:
         return False
-    if current_game is not None and not _was_left_untouched(ctx, current_game):
-        return False
-    return state is DailyState.PLAYING or card_views.has_played(ctx.tx, ctx.actor.id)
+    if current_game is not None:
+        if current_game.kind is GameKind.DAILY:
+            return True
+        guessed_at = game_views.last_guess_time(ctx.tx, current_game.game.id)
+        if current_game.kind is GameKind.ROOM or (
+            guessed_at and local_day(guessed_at, ctx.rules.tz) == ctx.today
+        ):
+            return False
+    return card_views.has_played(ctx.tx, ctx.actor.id)
 
 
-def _was_left_untouched(ctx: Context, game: GameSnapshot) -> bool:
-    """Return whether a solo game from an earlier day has no moves. Merely opening the app can start such a game."""
-    is_from_today = local_day(game.game.opened_at, ctx.rules.tz) == ctx.today
-    return game.kind is GameKind.SOLO and not (game.guesses or game.hints or is_from_today)
-
-
-def _daily_state(ctx: Context, sender: SenderState) -> DailyState:
-    guess_count, has_finished = daily.progress(ctx.tx, ctx.actor.id, ctx.today)
+def _daily_state(ctx: Context, sender: SenderState, day: str) -> DailyState:
+    guess_count, has_finished = daily.progress(ctx.tx, ctx.actor.id, day)
     if has_finished:
         return DailyState.FINISHED
-    return DailyState.PLAYING if guess_count or sender.daily == ctx.today else DailyState.NEW
+    return DailyState.PLAYING if guess_count or sender.daily == day else DailyState.NEW
+
+
+def _expired_daily_id(ctx: Context, sender: SenderState) -> int | None:
+    """Return the id of the daily that has just closed while the player was in the middle of it, if any."""
+    day, tz = sender.daily, ctx.rules.tz
+    if day is None or not timedelta(0) <= ctx.at - daily_closes_at(day, tz) < _EXPIRY_NOTICE_PERIOD:
+        return None
+    guess_count, has_finished = daily.progress(ctx.tx, ctx.actor.id, day)
+    if not guess_count or has_finished or (room := daily.room_of(ctx.tx, day)) is None:
+        return None
+    expired_game = games.find_open_game(ctx.tx, room) or games.last_closed_game(ctx.tx, room)
+    return None if expired_game is None else expired_game.id

@@ -7,9 +7,9 @@ from datetime import datetime
 from functools import cache
 from typing import Any
 
-from sqlalchemy import BigInteger, Connection, case, select
+from sqlalchemy import BigInteger, Connection, bindparam, case, select
 
-from codemojex.game.calendar import local_day
+from codemojex.game.calendar import daily_closes_at
 from codemojex.game.modes import feedback
 from codemojex.play.aids.hints import MAX_HINTS, hint_columns, hints_in_row
 from codemojex.play.aids.notes import as_notes
@@ -39,7 +39,6 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
     shared_games = shared.SharedGames.read(tx, [seat for seat in seats if seat.shared])
     opponents = rivals.read(tx, seats)
     endings_by_seat = endings.read(tx, seats, guesses_by_seat, opponents, now, tz)
-    today = local_day(now, tz)
 
     def snapshot(seat: Seat) -> GameSnapshot:
         game, own_guesses, aid, ending = (
@@ -50,11 +49,13 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
         )
         opponent = opponents.get(game.id)
         hints = hints_in_row(aid)
-        within_time_limit = game.takes_guesses(now) and seat.day in (None, today)
+        closes_at = game.closes_at if seat.day is None else daily_closes_at(seat.day, tz)
+        within_time_limit = game.open and (closes_at is None or now < closes_at)
         return GameSnapshot(
             game=game,
             kind=seat.kind,
             day=seat.day,
+            closes_at=closes_at,
             playing=within_time_limit and game.is_playing(len(own_guesses), finished=ending is not None),
             guesses=tuple(own_guesses),
             feed=shared_games.feed(seat),
@@ -69,6 +70,11 @@ def snapshots(tx: Connection, seats: Sequence[Seat], now: datetime, tz: str) -> 
         )
 
     return [snapshot(seat) for seat in seats]
+
+
+def last_guess_time(tx: Connection, game_id: int) -> datetime | None:
+    """Return when a game's latest guess was admitted, if it has one."""
+    return tx.execute(_SELECT_LAST_GUESS_TIME, {"game": game_id}).scalar_one_or_none()
 
 
 def _own_guesses(tx: Connection, seats: Sequence[Seat]) -> dict[tuple[int, int], list[OwnGuess]]:
@@ -94,6 +100,12 @@ _SELECT_OWN_GUESSES = (
     .add_columns(guesses.c.late)
     .where(pair_in_list_by_index(guesses.c.game_id, guesses.c.player_id, "seats"))
     .order_by(guesses.c.number)
+)
+_SELECT_LAST_GUESS_TIME = (
+    select(guesses.c.admitted_at)
+    .where(guesses.c.game_id == bindparam("game"))
+    .order_by(guesses.c.ordinal.desc())
+    .limit(1)
 )
 
 

@@ -151,6 +151,7 @@ class GameSnapshot:
 
     Attributes:
         day: the day of a daily, as YYYY-MM-DD.
+        closes_at: when a game's clock runs out, or a daily's grace period ends.
         playing: the player can still guess.
         feed: the latest guesses of a group's game, oldest first.
         players: the leading players of a shared game, and the player if they take part.
@@ -161,6 +162,7 @@ class GameSnapshot:
     game: GameView
     kind: GameKind
     day: str | None
+    closes_at: datetime | None
     playing: bool
     guesses: tuple[OwnGuess, ...]
     feed: tuple[FeedGuess, ...]
