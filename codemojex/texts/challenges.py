@@ -9,6 +9,7 @@ from codemojex.game.duels import DuelResult, DuelScore, Outcome, outcome
 from codemojex.play.friends.rivalries import Rivalry
 from codemojex.play.outbox import payloads
 from codemojex.play.rooms.challenges import Challenge
+from codemojex.texts import scores
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
@@ -110,8 +111,7 @@ class ChallengeTexts(TextsMixin):
     def _duel_result(self, result: DuelResult) -> Html:
         if not result.cracked:
             return self._say("duel-missed")
-        guesses = self._say("duel-cracked", result.guesses)
-        return self._say("duel-hinted", result.hints, guesses=guesses) if result.hints else guesses
+        return scores.in_words(self._language, result.guesses, result.hints)
 
     def _duel_score(self, name: Html, score: DuelScore) -> Html:
         line = self._say("duel-score", won=score.won, lost=score.lost, name=name)

@@ -10,10 +10,10 @@ from codemojex.play.daily.daily import level_of
 from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
 from codemojex.play.friends.news import News, news_of
 from codemojex.play.outbox import payloads
-from codemojex.texts import friends
+from codemojex.texts import friends, scores
 from codemojex.texts.buttons import menu
 from codemojex.texts.daily_chart import render_chart
-from codemojex.texts.endings import par_lines, with_hints
+from codemojex.texts.endings import par_lines
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
@@ -58,7 +58,10 @@ class DailyTexts(TextsMixin):
         friends_button = self._say("friends-button"), "/friends"
         play_button = self._say("button-play-on"), "/new"
         if news.invitation is not None:
-            return menu([friends.accept_button(self._language, news.invitation)], [share_button, *offers])
+            key = "friends-button-result" if data.get("cracked") else "friends-button-add"
+            return menu(
+                [friends.accept_button(self._language, news.invitation, key)], [share_button, *offers]
+            )
         if offers:
             return menu([share_button, *offers], [friends_button if news.requests else play_button])
         return menu([share_button], [friends_button, play_button])
@@ -109,7 +112,7 @@ def render_result(language: Language, data: payloads.DailyDone) -> Html:
 def _headline(language: Language, guesses: int | None, hints: int) -> Html:
     if guesses is None:
         return language.say("daily-missed")
-    return with_hints(language, language.say("daily-cracked", guesses), hints)
+    return scores.win_headline(language, "daily-cracked", guesses, hints)
 
 
 def _next_puzzle(language: Language, data: payloads.DailyDone) -> Html:

@@ -14,7 +14,7 @@ from codemojex.play.outbox import payloads
 from codemojex.play.results.periods import GROUP_ROOM_KINDS
 from codemojex.play.rooms.games import NEXT, EndReason
 from codemojex.play.rooms.rooms import RoomKind
-from codemojex.texts import marks, options
+from codemojex.texts import marks, options, scores
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, rows
 from codemojex.texts.markup import Html
@@ -65,11 +65,6 @@ def par_lines(language: Language, level: Level, mode: Mode, guesses_used: int | 
     return [language.say("ended-par-beaten" if guesses_used < par else "ended-par-matched", par)]
 
 
-def with_hints(language: Language, result: str, hints: int) -> Html:
-    """Append the number of hints to a result, if any were used."""
-    return Html(f"{result} {language.say('share-hints', hints)}" if hints else result)
-
-
 def _room_kind(data: payloads.Ending) -> RoomKind:
     return RoomKind(data.get("room", RoomKind.PRIVATE))
 
@@ -103,7 +98,7 @@ def _headline(language: Language, data: payloads.Ending) -> Html:
         return _daily_headline(language, data)
     if data["you_won"]:
         key = "ended-you-cracked" if data.get("lost_duel") else "ended-you-won"
-        return with_hints(language, language.say(key, data["guesses"]), data.get("hints", 0))
+        return scores.win_headline(language, key, data["guesses"], data.get("hints", 0))
     if reason == "cracked":
         return language.say("ended-other-won", winner=_winner_name(language, data))
     key = f"ended-{reason.replace('_', '-')}"

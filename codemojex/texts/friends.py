@@ -12,6 +12,7 @@ from codemojex.play.friends.friendships import MAX_FRIENDS, AddOutcome, Contact
 from codemojex.play.friends.links import Invitation
 from codemojex.play.friends.news import News, news_of
 from codemojex.play.outbox import payloads, reports
+from codemojex.texts import scores
 from codemojex.texts.app_buttons import open_app_rows
 from codemojex.texts.buttons import Menu, arrange_in_rows, menu, share_url
 from codemojex.texts.cards import name_for_list
@@ -50,10 +51,13 @@ class FriendTexts(TextsMixin):
         markup["inline_keyboard"] += open_app_rows(self._language, app_url, daily_payload(token))
         return self._say("friend-offer", name=_name(self._language, sender)), markup
 
-    def friend_added(self, addition: Addition) -> Html:
-        """Report the result of agreeing to compare with a player."""
+    def friend_added(self, addition: Addition, results: Sequence[FriendResult] = ()) -> Html:
+        """Report the result of agreeing to compare with a player, and which of the two won in ``results``."""
         name = _name(self._language, addition.contact)
-        return self._say(_ADDITION_KEYS[addition.outcome], name=name, limit=MAX_FRIENDS)
+        return rows(
+            *_verdict(self._language, results, addition.contact.player_id),
+            self._say(_ADDITION_KEYS[addition.outcome], name=name, limit=MAX_FRIENDS),
+        )
 
     def friend_unavailable(self) -> Html:
         """Say that the link or button that offered to compare no longer works."""
@@ -113,9 +117,11 @@ class FriendTexts(TextsMixin):
         return menu([(self._say("friends-button-rival"), f"/friends rival {game_id}")])
 
 
-def accept_button(language: Language, invitation: Invitation) -> tuple[str, str]:
-    """Return the button that accepts a link's offer to compare."""
-    return _add_button(language, invitation.sender, f"/friends accept {invitation.token}")
+def accept_button(
+    language: Language, invitation: Invitation, key: str = "friends-button-add"
+) -> tuple[str, str]:
+    """Return the button that accepts a link's offer to compare, labelled with the message ``key``."""
+    return language.say(key, name=_name(language, invitation.sender)), f"/friends accept {invitation.token}"
 
 
 def _add_button(language: Language, contact: Contact, command: str) -> tuple[str, str]:
@@ -171,7 +177,9 @@ def render_report(language: Language, data: payloads.FriendReport) -> Html:
         lines = [say("report-joined", name=name)]
     else:
         key = "report-joined-and-finished" if news.joined_ids else "report-finished"
-        lines = [say(key, name=name, outcome=_outcome(language, friend, reader))]
+        headline = say(key, name=name, outcome=_outcome(language, friend, reader))
+        is_their_turn = reader.progress is Progress.NOT_STARTED
+        lines = [Html(f"{headline} {say('report-your-turn')}") if is_their_turn else headline]
     if news.joined_ids and other_friends:
         lines.append(say("report-more-joined", len(other_friends)))
     has_started = any(row.progress is not Progress.NOT_STARTED for row in news.results if not row.is_viewer)
@@ -196,15 +204,29 @@ def _reader(news: News) -> FriendResult:
 
 
 def _outcome(language: Language, friend: FriendResult, reader: FriendResult) -> Html:
-    """Describe a friend's result, beside the reader's if both have cracked the code. A hint counts as a guess."""
-    theirs, yours = friend.guesses + friend.hints, reader.guesses + reader.hints
+    """Describe a friend's result, beside the reader's if both have cracked the code."""
     if friend.progress is not Progress.CRACKED:
         return language.say("report-missed")
     if reader.progress is not Progress.CRACKED:
         return language.say("report-cracked", result=_guess_count(language, friend))
-    if theirs == yours:
+    theirs, yours = _score(language, friend), _score(language, reader)
+    if friend.cost == reader.cost:
         return language.say("report-tied", theirs=theirs)
-    return language.say("report-beat-you" if theirs < yours else "report-lost", theirs=theirs, yours=yours)
+    return language.say(
+        "report-beat-you" if friend.cost < reader.cost else "report-lost", theirs=theirs, yours=yours
+    )
+
+
+def _verdict(language: Language, results: Sequence[FriendResult], friend_id: int) -> list[Html]:
+    """Say how the reader did against a new friend, once both have finished."""
+    pair = {row.is_viewer: row for row in results if row.is_viewer or row.player_id == friend_id}
+    if len(pair) < 2 or not all(row.progress.is_finished for row in pair.values()):
+        return []
+    reader, friend, name = pair[True], pair[False], _name(language, pair[False])
+    if friend.progress is reader.progress is Progress.CRACKED and reader.cost < friend.cost:
+        yours, theirs = _score(language, reader), _score(language, friend)
+        return [language.say("friend-you-won", name=name, yours=yours, theirs=theirs)]
+    return [language.say("report-finished", name=name, outcome=_outcome(language, friend, reader))]
 
 
 def _result_row(language: Language, row: FriendResult) -> Html:
@@ -216,16 +238,18 @@ def _result_row(language: Language, row: FriendResult) -> Html:
 
 def _short_result(language: Language, row: FriendResult) -> str:
     if row.progress is Progress.CRACKED:
-        hints = f"+{row.hints}💡" if row.hints else ""  # each counts as a guess
-        return f"{row.guesses}{hints}{f' {_CROWN}' if row.is_leading else ''}"
+        return f"{_score(language, row)}{f' {_CROWN}' if row.is_leading else ''}"
     return (
         _PROGRESS_ICONS[row.progress] if row.progress is Progress.MISSED else language.say("friend-playing")
     )
 
 
 def _guess_count(language: Language, row: FriendResult) -> Html:
-    guesses = language.say("friend-guesses", row.guesses)
-    return Html(f"{guesses} {language.say('share-hints', row.hints)}") if row.hints else guesses
+    return scores.in_words(language, row.guesses, row.hints)
+
+
+def _score(language: Language, row: FriendResult) -> Html:
+    return scores.with_hints(language, row.guesses, row.hints)
 
 
 def _week_lines(language: Language, results: Sequence[FriendResult]) -> list[Html]:

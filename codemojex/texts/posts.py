@@ -5,10 +5,9 @@ from __future__ import annotations
 from datetime import date
 
 from codemojex.play.views.posts import Entrant, PostView
-from codemojex.texts import daily
+from codemojex.texts import daily, scores
 from codemojex.texts.buttons import menu
 from codemojex.texts.cards import CardMessage, name_for_list
-from codemojex.texts.endings import with_hints
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
@@ -22,7 +21,7 @@ class PostTexts(TextsMixin):
         """Render the post as one message, with a button to play while the puzzle is open."""
         say, game, day = self._language.say, view.game, date.fromisoformat(view.day)
         finishers = [entrant for entrant in view.entrants if entrant.guesses is not None]
-        lines = [_row(self._language, entrant, game.guess_limit) for entrant in finishers[:_MAX_NAMES]]
+        lines = [_row(self._language, entrant) for entrant in finishers[:_MAX_NAMES]]
         if len(finishers) > _MAX_NAMES:
             lines.append(say("board-more", len(finishers) - _MAX_NAMES))
         if game.secret is not None:
@@ -43,7 +42,8 @@ class PostTexts(TextsMixin):
         return CardMessage(text, menu([(say("button-daily"), "/daily")]))
 
 
-def _row(language: Language, entrant: Entrant, limit: int) -> Html:
+def _row(language: Language, entrant: Entrant) -> Html:
     name = name_for_list(language, entrant.name, entrant.player_id)
-    result = f"🎉 {name} · {entrant.guesses}/{limit}" if entrant.guesses else f"🏁 {name} · X/{limit}"
-    return with_hints(language, result, entrant.hints)
+    if not entrant.guesses:
+        return Html(f"🏁 {name} · {language.say('friend-missed')}")
+    return Html(f"🎉 {name} · {scores.in_words(language, entrant.guesses, entrant.hints)}")

@@ -7,10 +7,9 @@ from typing import Any
 
 from codemojex.game.modes import Mode
 from codemojex.play.views.scorecards import Scorecard
-from codemojex.texts import marks, options
+from codemojex.texts import marks, options, scores
 from codemojex.texts.buttons import menu, share_url
 from codemojex.texts.daily import DailyTexts, puzzle_number
-from codemojex.texts.endings import with_hints
 from codemojex.texts.language import join_paragraphs, rows
 from codemojex.texts.markup import Html, to_plain_text
 
@@ -50,10 +49,14 @@ class SharingTexts(DailyTexts):
         if not words:
             body += ["…"] if card.used > len(card.rows) else []
             body += [marks.format_grid_row(*row, card.places) for row in card.rows]
-        if card.day:
-            invitation = "share-daily-past" if card.is_past else "share-daily-compare"
+        if card.is_past:
+            invitation = "share-daily-past"
+        elif card.day:
+            invitation = "share-daily-compare" if card.cracked else "share-daily-lost"
+        elif challenge:
+            invitation = "share-challenge" if card.cracked else "share-challenge-lost"
         else:
-            invitation = "share-challenge" if challenge else "share-play"
+            invitation = "share-play"
         return join_paragraphs(rows(self._title(card), *body), self._say(invitation))
 
     def share_menu(
@@ -130,14 +133,14 @@ class SharingTexts(DailyTexts):
         score = (
             f"{card.used if card.cracked else 'X'}/{card.limit}" if card.limit else self._say("share-group")
         )
-        parts.append(with_hints(self._language, score, card.hints))
+        parts.append(scores.with_hints(self._language, score, card.hints))
         if card.streak:
             parts.append(self._say("share-streak", card.streak))
         return Html(" · ".join(parts))
 
     def _outcome(self, card: Scorecard) -> Html:
-        if card.limit is not None:
-            return self._say("share-cracked", card.used) if card.cracked else self._say("share-missed")
         if not card.cracked:
-            return self._say("share-group-missed")
+            return self._say("share-group-missed" if card.limit is None else "share-missed")
+        if card.limit is not None:
+            return scores.win_headline(self._language, "share-cracked", card.used, card.hints)
         return self._say("share-group-first" if card.first else "share-group-cracked", card.used)

@@ -259,7 +259,7 @@ class Sweeper:
         report = partial(
             friend_reports.report, mint=mint, now=now, tz=self._intervals.tz, limit=MAX_PENDING_BULK
         )
-        await self._fill_outbox(friend_reports.any_due, report)
+        await self._fill_outbox(partial(friend_reports.any_due, now=now), report)
 
     async def _broadcast(self, now: datetime) -> None:
         """Queue the next messages of the running broadcast. It waits for a daily's closing messages, which expire."""

@@ -33,7 +33,7 @@ async def test_the_sender_gets_one_message_that_later_news_edits(game):
     message_count = len(ada.chat.messages)
 
     await accept(bo, link, "Ada")
-    await game.sweep()
+    await game.pass_time(minutes=10)
     assert ada.last == message_text("report-joined", name="Bo")
     await crack_daily(game, bo, 4)
     await game.sweep()
@@ -76,17 +76,17 @@ async def test_a_friend_who_finishes_later_on_another_day_is_reported(
 async def test_one_tap_turns_the_messages_off_and_the_setting_turns_them_on(game):
     link, ada, bo, cy, di = await shared_daily(game, "Bo", "Cy", "Di", guesses=1)
     await accept(bo, link, "Ada")
-    await game.sweep()
+    await game.pass_time(minutes=10)
 
     await ada.presses(STOP)
     await game.pass_time(days=1)
     await accept(cy, link, "Ada")
-    await game.sweep()
+    await game.pass_time(minutes=10)
     assert len(reports_of(ada)) == 1
 
     await ada.says("/settings friends on")
     await accept(di, link, "Ada")
-    await game.sweep()
+    await game.pass_time(minutes=10)
     assert len(reports_of(ada)) == 2
 
 
@@ -116,13 +116,13 @@ async def test_messages_stop_after_three_are_ignored_until_the_player_shows_inte
 
     for friend in friends[:4]:
         await accept(friend, link, "Ada")
-        await game.sweep()
+        await game.pass_time(minutes=10)
         await game.pass_time(days=1)
     assert [has_message(each.text, "report-last") for each in reports_of(ada)] == [False, False, True]
 
     await ada.says(answer)
     await accept(friends[4], link, "Ada")
-    await game.sweep()
+    await game.pass_time(minutes=10)
     assert ada.last == message_text("report-joined", name="Flo")
 
 
@@ -132,7 +132,7 @@ async def test_playing_the_daily_after_a_message_answers_it(game):
 
     for friend in friends:
         await accept(friend, link, "Ada")
-        await game.sweep()
+        await game.pass_time(minutes=10)
         assert ada.chat.messages[-1].callback_data("/daily")
         await game.pass_time(minutes=1)
         await crack_daily(game, ada, 1)
@@ -152,7 +152,7 @@ async def test_the_message_is_silent_at_night_if_the_zone_is_known(game, zone, i
         await ada.says(f"/daily zone {zone}")
 
     await accept(bo, link, "Ada")
-    await game.sweep()
+    await game.pass_time(minutes=10)
 
     [request] = [
         each for each in game.telegram.requests if each.chat_id == ada.id and "Bo" in str(each.params)

@@ -112,7 +112,7 @@ async def test_the_result_repeats_an_unanswered_offer_on_the_same_day_only(game)
         await player.starts(link)
         await player.guesses(todays_daily(game).secret)
 
-    await bo.presses(add_button("Ada"), on=bo.chat.messages[-1])
+    await bo.presses("/friends accept", on=bo.chat.messages[-1])
     await bo.says("/daily")
     assert await friend_names(game, bo) == ["Ada"]
     assert not has_message(bo.last, "friend-offer")
@@ -214,7 +214,7 @@ async def test_a_request_to_a_room_member_reveals_no_result_and_can_be_declined(
     await bo.says("/friends")
     await bo.presses(add_button("Ada"))
     assert has_message(bo.last, "friends-sent", names="Ada")
-    assert not has_message(bo.last, "friend-guesses", n=4)
+    assert not has_message(bo.last, "score-guesses", n=4)
 
     await ada.says("/daily")
     assert has_message(ada.last, "friends-received", n=1, names="Bo")
@@ -257,7 +257,7 @@ async def test_the_reminder_carries_todays_news_or_else_yesterdays(game):
     await ada.says("/daily zone UTC", "/daily remind 18:00")
     await crack_daily(game, bo, 5)
     await game.sweep()
-    message_count, result = len(ada.chat.messages), message_text("friend-guesses", n=5)
+    message_count, result = len(ada.chat.messages), message_text("score-guesses", n=5)
 
     await game.pass_time(hours=6, minutes=1)
     assert has_message(ada.last, "reminder-friend-cracked", name="Bo", result=result)

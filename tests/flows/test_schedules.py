@@ -101,7 +101,7 @@ async def test_the_daily_post_appears_on_schedule_lists_finishers_and_later_reve
     assert len(topic.messages) == before + 2
     assert has_message(posted, "daily-title")
     assert posts == [board]
-    assert "🎉 Bo · 2/10" in board
+    assert "🎉 Bo · 2 guesses" in board
     assert message_text("post-playing", n=1) in board
     assert not any(symbol in board for symbol in secret)
 
@@ -111,7 +111,7 @@ async def test_the_daily_post_appears_on_schedule_lists_finishers_and_later_reve
     await game.pass_time(hours=12)
 
     assert message_text("post-over", day="December 1", symbols=secret) in over
-    assert "🎉 Bo · 2/10" in over
+    assert "🎉 Bo · 2 guesses" in over
     assert message_text("post-yesterday", symbols=secret, cracked=1, n=1) in topic.last
     assert not forum.saw("December 1")
 

@@ -31,8 +31,8 @@ async def test_the_share_button_of_a_daily_shares_that_day_with_its_hints(game):
     url = ada.chat.messages[-1].keyboard[0][0]["url"]
 
     title = message_text("share-daily-title", number=335)
-    hints, streak = message_text("share-hints", n=1), message_text("share-streak", n=1)
-    result = f"{title} · 2/10 {hints} · {streak}\n🟢🟢🟢🔶🔶\n🟢🟢🟢🟢🟢\n"
+    streak = message_text("share-streak", n=1)
+    result = f"{title} · 2/10 + 1 hint · {streak}\n🟢🟢🟢🔶🔶\n🟢🟢🟢🟢🟢\n"
     assert ada.last.startswith(result)
     assert result in unquote(url)
     assert "+" not in url

@@ -42,8 +42,8 @@ async def test_a_challenge_uses_the_same_code_and_both_players_get_the_outcome(g
     assert "Ada позади" in bo.last
     assert ada.last.splitlines()[:3] == [
         message_text("duel-lost", name="Bo"),
-        message_text("duel-you", result=message_text("duel-cracked", n=2)),
-        message_text("duel-other", name="Bo", result=message_text("duel-cracked", n=1)),
+        message_text("duel-you", result=message_text("score-guesses", n=2)),
+        message_text("duel-other", name="Bo", result=message_text("score-guesses", n=1)),
     ]
 
 

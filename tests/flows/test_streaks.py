@@ -67,8 +67,7 @@ async def test_daily_result_shows_the_chart_the_streak_and_the_time_of_the_next_
     await ada.says("/coach")
 
     assert ada.saw(message_text("coach-after-each"))
-    cracked, hints = message_text("daily-cracked", n=2), message_text("share-hints", n=1)
-    assert result.text.startswith(f"{cracked} {hints}\n")
+    assert result.text.startswith(message_text("daily-cracked-hinted", result="2 guesses + 1 hint"))
     assert message_text("daily-chart", n=5) in result.text
     assert "\n⬜⬜✅✅✅⬜⬜" in result.text
     assert "\n⬜✅✅✅⬜⬜⬜" in ira.last

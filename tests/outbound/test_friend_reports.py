@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from datetime import timedelta
 
 import pytest
 
@@ -21,6 +22,7 @@ from tests.play.makers import T0
 from tests.play.test_friends_crowd import app_actor
 
 FIRST_VISITOR_ID = 1_000_000
+LATER = T0 + timedelta(minutes=10)  # when a new friend without a result is reported
 
 
 class Crash(Exception):
@@ -51,7 +53,7 @@ class SharedLink:
 
     async def sweep(self, *, crashes=False):
         def report(tx):
-            refs = friend_reports.report(tx, emq.mint, T0, "UTC", MAX_PENDING_BULK)
+            refs = friend_reports.report(tx, emq.mint, LATER, "UTC", MAX_PENDING_BULK)
             if crashes:
                 raise Crash
             return refs
@@ -89,7 +91,7 @@ async def test_the_sender_gets_exactly_one_message_across_a_crash(harness, link,
 
     assert len(await link.messages(*refs)) == 1
     assert len(refs) <= 6  # a full list causes no more edits
-    assert not await harness.store.read(friend_reports.any_due)
+    assert not await harness.store.read(lambda tx: friend_reports.any_due(tx, LATER))
     assert len(await harness.store.read(lambda tx: friendships.friends_of(tx, link.ada.id))) == min(
         crowd, MAX_FRIENDS
     )

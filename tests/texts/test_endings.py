@@ -72,9 +72,9 @@ def test_a_win_is_compared_with_par_and_a_hint_counts_as_a_guess(over_par: int, 
 
     lines = ending_text(**_EASY, guesses=par + over_par, hints=hints).splitlines()
 
-    hint_note = f" {message_text('share-hints', n=hints)}" if hints else ""
+    hint_note = ["", " + 1 hint", " + 2 hints"][hints]
     assert lines[:2] == [
-        message_text("ended-you-won", n=par + over_par) + hint_note,
+        f"🏆 You cracked it in {par + over_par} guesses{hint_note}!",
         message_text(key, n=par),
     ]
 

@@ -70,6 +70,7 @@ COMPUTED_KEYS = {
     *NAME_KEYS_BY_SYMBOL.values(),
     *(f"help-tab-{tab}" for tab in HelpTab),
     *(f"step-{step}" for steps in (*NEXT_STEP_COMMANDS.values(), ("new", "daily", "help")) for step in steps),
+    *(f"{key}-hinted" for key in ("daily-cracked", "ended-you-won", "ended-you-cracked", "share-cracked")),
     *(f"guide-{lesson}" for lesson in Lesson),
     *(f"refused-not-coached-{where}" for where in ("daily", "link", "group")),
     *(

@@ -56,6 +56,6 @@ def offer_comparison(turn: Turn, token: str) -> None:
 
 
 def _show_addition(turn: Turn, addition: Addition | None) -> None:
-    texts = turn.texts
-    headline = texts.friend_unavailable() if addition is None else texts.friend_added(addition)
-    turn.show(*texts.friends_menu(friends.overview(turn.ctx), headline))
+    texts, view = turn.texts, friends.overview(turn.ctx)
+    headline = texts.friend_unavailable() if addition is None else texts.friend_added(addition, view.results)
+    turn.show(*texts.friends_menu(view, headline))

@@ -40,6 +40,11 @@ class FriendResult:
     is_leading: bool
     days_won: int
 
+    @property
+    def cost(self) -> int:
+        """The number that decides who wins: a hint counts as a guess."""
+        return self.guesses + self.hints
+
 
 def compare(tx: Connection, player_id: int, day: str) -> list[FriendResult]:
     """Return the rows of a player and their friends for ``day``, best first. The list is empty without friends."""
@@ -82,7 +87,7 @@ def distribution(tx: Connection, day: str) -> dict[int, int]:
 
 
 def _display_order(row: FriendResult) -> tuple[int, int]:
-    return list(Progress).index(row.progress), row.guesses + row.hints
+    return list(Progress).index(row.progress), row.cost
 
 
 def _load_week(

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 
-from sqlalchemy import Connection, bindparam, select, update
+from sqlalchemy import ColumnElement, Connection, bindparam, select, update
 
 from codemojex.game.calendar import local_date, local_day, minute_of_day
 from codemojex.play.daily import daily, reminders, streaks
@@ -19,30 +19,35 @@ from codemojex.play.outbox import kinds, outbox, payloads
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.outbox.reports import IS_PAIR, accepts_reports
-from codemojex.store.schema import AnyRow, friendships, players
+from codemojex.store.schema import AnyRow, days, friendships, players
 from codemojex.store.statements import in_list
 
 MAX_IGNORED_REPORTS = 3
 """Reports stop once a player has ignored this many in a row; see `reports.record_interest`."""
 
 _WAKING_MINUTES = range(8 * 60, 22 * 60)
+# Only the day's first report notifies, so news of a new friend waits this long for their result.
+_WAIT_FOR_RESULT = timedelta(minutes=10)
 _SWEEP_DELAY = timedelta(minutes=5)  # a finish in a daily's last seconds is seen only after it has closed
 
 
-def any_due(tx: Connection) -> bool:
+def any_due(tx: Connection, now: datetime) -> bool:
     """Return whether there is news to report, and the outbox has room for more bulk messages."""
-    return tx.execute(_ANY_MARK).first() is not None and outbox.bulk_capacity(tx) > 0
+    return (
+        tx.execute(_ANY_MARK, {"joined_by": now - _WAIT_FOR_RESULT}).first() is not None
+        and outbox.bulk_capacity(tx) > 0
+    )
 
 
 def report(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
     """Clear up to ``limit`` marks, and write or update today's report for each player whom they concern."""
-    marks = tx.execute(_LOCK_MARKS, {"limit": limit}).all()
+    marks = tx.execute(_LOCK_MARKS, {"joined_by": now - _WAIT_FOR_RESULT, "limit": limit}).all()
     oldest_day = daily.oldest_day(now - _SWEEP_DELAY, tz)
     # The marks are sorted by day, so each recipient gets their latest.
     day_by_id = {
         mark.friend_id: mark.unreported_day
         for mark in marks
-        if mark.are_friends and mark.unreported_day >= oldest_day
+        if mark.is_news and mark.unreported_day >= oldest_day
     }
     recipients = tx.execute(_LOCK_PLAYERS, {"players": day_by_id.keys()}).all()
     # A player who is busy in another transaction keeps their marks for the next batch.
@@ -125,14 +130,28 @@ def _count_ignored(player: AnyRow, finishes: Sequence[Finish], tz: str) -> int:
     return 0 if has_answered else int(player.reports_ignored)
 
 
+def _finish_time(player_id: ColumnElement[int]) -> ColumnElement[datetime]:
+    """Return SQL for when a player finished the daily of a mark; null if they have not."""
+    is_that_finish = days.c.player_id == player_id, days.c.day == friendships.c.unreported_day
+    return select(days.c.finished_at).where(*is_that_finish).scalar_subquery()
+
+
 _MARKS = (
     select(friendships.c.player_id, friendships.c.friend_id, friendships.c.unreported_day)
     .where(friendships.c.unreported_day.is_not(None))
+    .where(
+        (friendships.c.decided_at <= bindparam("joined_by"))
+        | _finish_time(friendships.c.player_id).is_not(None)
+    )
     .order_by(friendships.c.unreported_day)
 )
 _ANY_MARK = _MARKS.limit(1)
+# A friend who has finished since the mark was made has already seen this result below their own.
+_IS_SEEN = friendships.c.joined_day.is_distinct_from(friendships.c.unreported_day) & (
+    _finish_time(friendships.c.friend_id) > _finish_time(friendships.c.player_id)
+).is_(True)
 _LOCK_MARKS = (
-    _MARKS.add_columns(ARE_FRIENDS.label("are_friends"))
+    _MARKS.add_columns((ARE_FRIENDS & ~_IS_SEEN).label("is_news"))
     .limit(bindparam("limit"))
     .with_for_update(of=friendships, key_share=True, skip_locked=True)
 )

@@ -1,4 +1,4 @@
-"""Record the news that a player is told about: a friend has accepted their link, or has finished the daily after them.
+"""Record the news that a player is told about: a friend has accepted their link, or has finished the daily.
 
 Either event only marks the friend's own row of `friendships`, so a crowd never waits for one player's row. The sweep
 turns the marks into messages, called reports; see `lifecycle.friend_reports`.
@@ -12,7 +12,7 @@ from sqlalchemy import Connection, bindparam, select, update
 
 from codemojex.play.people.preferences import PERSONAL_SETTINGS, chosen_values
 from codemojex.store.predicates import any_row
-from codemojex.store.schema import AnyRow, days, friendships, players
+from codemojex.store.schema import AnyRow, days, friendships, games, guesses, players, reminders, rooms
 from codemojex.store.statements import in_list
 
 SETTING = "friends"
@@ -25,7 +25,10 @@ def mark_joined(tx: Connection, player_id: int, sender_id: int, day: str) -> Non
 
 
 def mark_finished(tx: Connection, player_ids: Collection[int], day: str) -> None:
-    """Record that these players have finished a daily, for their friends who had already finished it."""
+    """Record that these players have finished a daily, for their friends who had already finished it.
+
+    A win also calls the friends who have not made a guess, unless they have a reminder, which names the leader anyway.
+    """
     tx.execute(_MARK_FINISHED, {"players": player_ids, "day": day})
 
 
@@ -55,13 +58,31 @@ IS_PAIR = (friendships.c.player_id == bindparam("player")) & (friendships.c.frie
 _MARK_JOINED = (
     update(friendships).where(IS_PAIR).values(joined_day=bindparam("day"), unreported_day=bindparam("day"))
 )
+_IS_THAT_DAY = days.c.day == bindparam("day")
+_DAILY_ID = (
+    select(games.c.id).join(rooms, rooms.c.id == games.c.room_id).where(rooms.c.day == bindparam("day"))
+)
+_IS_FRIENDS_TURN = (
+    any_row(days.c.day, days.c.player_id == friendships.c.player_id, _IS_THAT_DAY, days.c.guesses > 0)
+    & ~any_row(
+        guesses.c.number,
+        guesses.c.game_id == _DAILY_ID.scalar_subquery(),
+        guesses.c.player_id == friendships.c.friend_id,
+    )
+    & ~any_row(
+        reminders.c.player_id,
+        reminders.c.player_id == friendships.c.friend_id,
+        reminders.c.due_at.is_not(None),
+    )
+)
 # A report about a friend who joined today is updated even if its reader has not finished.
 _MARK_FINISHED = (
     update(friendships)
     .where(in_list(friendships.c.player_id, "players"), friendships.c.agreed)
     .where(
         (friendships.c.joined_day == bindparam("day"))
-        | any_row(days.c.day, days.c.player_id == friendships.c.friend_id, days.c.day == bindparam("day"))
+        | any_row(days.c.day, days.c.player_id == friendships.c.friend_id, _IS_THAT_DAY)
+        | _IS_FRIENDS_TURN
     )
     .values(unreported_day=bindparam("day"))
 )

@@ -11,12 +11,13 @@ duel-lost = ⚔️ <b>{ $name } wins this round.</b>
 duel-drawn = ⚔️ <b>You tied with { $name }!</b>
 duel-you = You: { $result }
 duel-other = { $name }: { $result }
-duel-cracked =
+# Every score in the game is written with these two messages.
+score-guesses =
     { $n ->
         [one] { $n } guess
        *[other] { $n } guesses
     }
-duel-hinted =
+score-hints =
     { $n ->
         [one] { $guesses } + { $n } hint
        *[other] { $guesses } + { $n } hints

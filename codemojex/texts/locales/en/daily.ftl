@@ -8,6 +8,7 @@ daily-cracked =
         [1] 🏆 <b>Cracked on the first guess!</b>
        *[other] 🏆 <b>Cracked in { $n } guesses!</b>
     }
+daily-cracked-hinted = 🏆 <b>Cracked in { $result }!</b>
 daily-missed = 🏁 <b>Out of guesses.</b> Better luck tomorrow!
 daily-code = The code was <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 You're the first to finish today!

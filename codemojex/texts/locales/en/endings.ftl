@@ -5,12 +5,14 @@ ended-you-won =
         [1] 🏆 <b>You cracked it on your first guess!</b> Incredible!
        *[other] 🏆 <b>You cracked it in { $n } guesses!</b>
     }
+ended-you-won-hinted = 🏆 <b>You cracked it in { $result }!</b>
 # The reader cracked the code of a challenge, but their rival did better.
 ended-you-cracked =
     { $n ->
         [one] ✅ <b>You cracked it in { $n } guess.</b>
        *[other] ✅ <b>You cracked it in { $n } guesses.</b>
     }
+ended-you-cracked-hinted = ✅ <b>You cracked it in { $result }.</b>
 ended-other-won = 🏆 <b>{ $winner } cracked the code!</b>
 ended-gave-up = 🏳️ <b>You gave up.</b> Better luck next time!
 ended-gave-up-together = 🏳️ <b>You all gave up.</b> Better luck next time!

@@ -4,11 +4,6 @@ friends-button = 👥 Friends
 friends-title = 👥 <b>Today's puzzle with friends</b>
 friends-none = No friends here yet. Send them your link, and see who cracks each day's code in the fewest guesses.
 friend-you = <b>You</b>
-friend-guesses =
-    { $n ->
-        [one] { $n } guess
-       *[other] { $n } guesses
-    }
 friend-missed = not cracked
 friend-playing = still playing
 friend-not-started = not played yet
@@ -26,7 +21,7 @@ friends-today = 👥 Today: { $results }
 friends-today-alone = 👥 You're the first of your friends to play today.
 friends-tip = 💌 Share your result. Anyone who opens it can compare with you every day.
 
-## In a reminder. $result is friend-guesses, followed by any hints.
+## In a reminder. $result is a score, such as "5 guesses + 1 hint".
 
 reminder-friend-cracked = 👥 { $name } cracked today's code: { $result }. Can you do better?
 reminder-friends-more =
@@ -47,6 +42,7 @@ report-lost = lost to you { $theirs } to { $yours }
 report-tied = tied with you at { $theirs }
 report-cracked = cracked today's code in { $result }
 report-missed = couldn't crack today's code
+report-your-turn = Your turn!
 report-more-joined =
     { $n ->
         [1] One more friend joined today.
@@ -61,6 +57,7 @@ friend-offer =
     👋 <b>{ $name }</b> invited you to today's puzzle.
     Want to compare each day? You'll see each other's name and number of guesses, never the guesses themselves.
 friend-added = 🤝 You're now comparing with <b>{ $name }</b>!
+friend-you-won = 🏆 <b>You beat { $name } { $yours } to { $theirs }!</b>
 friend-requested = 📨 You'll see each other's results as soon as <b>{ $name }</b> agrees too.
 friend-own-list-full = You've reached the limit of { $limit } friends. Remove one to make room for { $name }.
 friend-other-list-full = { $name } has reached the limit of { $limit } friends. You can still invite your own!
@@ -74,6 +71,7 @@ friend-link =
     Anyone who opens it can compare daily results with you, up to { $limit } friends. They see your name and number of guesses, never the guesses themselves.
 friend-link-replaced = 🔄 Your earlier links no longer add friends. The friends you have are still here.
 friends-button-add = 🤝 Compare with { $name }
+friends-button-result = 🤝 See if you beat { $name }
 friends-button-rival = 🤝 Compare dailies
 friends-button-invite = ➕ Invite
 friends-button-edit = ✖️ Remove…

@@ -8,7 +8,7 @@ share-words = 📝 Words
 share-not-yet = Nothing to share yet. Try today's puzzle: /daily
 refused-nothing-to-share = I can only share games you've finished. Send /share for your latest result.
 
-## The first line of a result: Codemojex #335 · 4/10 (1 hint) · 🔥 3 days
+## The first line of a result: Codemojex #335 · 4/10 + 1 hint · 🔥 3 days
 
 share-daily-title = Codemojex #{ $number }
 share-group = group game
@@ -16,11 +16,6 @@ share-streak =
     { $n ->
         [1] 🔥 1 day
        *[other] 🔥 { $n } days
-    }
-share-hints =
-    { $n ->
-        [1] (1 hint)
-       *[other] ({ $n } hints)
     }
 
 ## The result in words.
@@ -30,6 +25,7 @@ share-cracked =
         [1] I cracked it on the first guess!
        *[other] I cracked it in { $n } guesses!
     }
+share-cracked-hinted = I cracked it in { $result }!
 share-missed = This one beat me!
 share-group-first = I cracked it for our group on guess #{ $n }!
 share-group-cracked = Our group cracked it on guess #{ $n }!
@@ -38,8 +34,10 @@ share-group-missed = This one beat our whole group!
 ## The line above the link.
 
 share-challenge = ⚔️ Try the same code. Can you beat me?
+share-challenge-lost = ⚔️ Try the same code. Can you crack it?
 share-play = Can you crack an emoji code?
 share-daily-compare = 📅 Can you beat me? Play today's emoji code and let's compare.
+share-daily-lost = 📅 Today's emoji code beat me. Can you crack it?
 share-daily-past = 📅 There's a new emoji code every day. Play and let's compare.
 share-daily = 📅 Can you crack today's emoji code?
 

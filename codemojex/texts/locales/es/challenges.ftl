@@ -11,12 +11,12 @@ duel-lost = ⚔️ <b>Esta vez gana { $name }.</b>
 duel-drawn = ⚔️ <b>¡Empataste con { $name }!</b>
 duel-you = Tú: { $result }
 duel-other = { $name }: { $result }
-duel-cracked =
+score-guesses =
     { $n ->
         [one] { $n } intento
        *[other] { $n } intentos
     }
-duel-hinted =
+score-hints =
     { $n ->
         [one] { $guesses } + { $n } pista
        *[other] { $guesses } + { $n } pistas

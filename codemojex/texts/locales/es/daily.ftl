@@ -8,6 +8,7 @@ daily-cracked =
         [1] 🏆 <b>¡Descifrado a la primera!</b>
        *[other] 🏆 <b>¡Descifrado en { $n } intentos!</b>
     }
+daily-cracked-hinted = 🏆 <b>¡Descifrado en { $result }!</b>
 daily-missed = 🏁 <b>Se acabaron los intentos.</b> ¡Mañana habrá más suerte!
 daily-code = El código era <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 ¡Hoy terminaste antes que nadie!

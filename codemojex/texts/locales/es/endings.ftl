@@ -5,11 +5,13 @@ ended-you-won =
         [1] 🏆 <b>¡Lo descifraste a la primera!</b> ¡Increíble!
        *[other] 🏆 <b>¡Lo descifraste en { $n } intentos!</b>
     }
+ended-you-won-hinted = 🏆 <b>¡Lo descifraste en { $result }!</b>
 ended-you-cracked =
     { $n ->
         [one] ✅ <b>Lo descifraste en { $n } intento.</b>
        *[other] ✅ <b>Lo descifraste en { $n } intentos.</b>
     }
+ended-you-cracked-hinted = ✅ <b>Lo descifraste en { $result }.</b>
 ended-other-won = 🏆 <b>¡{ $winner } descifró el código!</b>
 ended-gave-up = 🏳️ <b>Te rendiste.</b> ¡Suerte en la próxima!
 ended-gave-up-together = 🏳️ <b>Todo el mundo se rindió.</b> ¡Suerte en la próxima!

@@ -4,11 +4,6 @@ friends-button = 👥 Amigos
 friends-title = 👥 <b>El reto de hoy entre amigos</b>
 friends-none = Tus amigos aún no están aquí. Envíales tu enlace y descubre quién descifra el código de cada día en menos intentos.
 friend-you = <b>Tú</b>
-friend-guesses =
-    { $n ->
-        [one] { $n } intento
-       *[other] { $n } intentos
-    }
 friend-missed = sin descifrar
 friend-playing = jugando
 friend-not-started = sin empezar
@@ -26,7 +21,7 @@ friends-today = 👥 Hoy: { $results }
 friends-today-alone = 👥 Hoy te adelantaste a todos tus amigos.
 friends-tip = 💌 Comparte tu resultado. Quien lo abra podrá compararse contigo cada día.
 
-## En un recordatorio. $result es friend-guesses, seguido de las pistas usadas.
+## En un recordatorio. $result es score-guesses, seguido de las pistas usadas.
 
 reminder-friend-cracked = 👥 { $name } descifró el código de hoy en { $result }. ¿Puedes mejorarlo?
 reminder-friends-more =
@@ -47,6 +42,7 @@ report-lost = quedó detrás de ti: { $theirs } contra { $yours }
 report-tied = empató contigo a { $theirs }
 report-cracked = descifró el código de hoy en { $result }
 report-missed = no pudo descifrar el código de hoy
+report-your-turn = ¡Te toca!
 report-more-joined =
     { $n ->
         [1] Hoy se unió una persona más.
@@ -61,6 +57,7 @@ friend-offer =
     👋 <b>{ $name }</b> te invita al reto de hoy.
     ¿Quieres comparar resultados cada día? Cada cual verá el nombre de la otra persona y cuántos intentos usó, pero nunca cuáles.
 friend-added = 🤝 ¡Ya comparas resultados con <b>{ $name }</b>!
+friend-you-won = 🏆 <b>¡Le ganaste a { $name }: { $yours } contra { $theirs }!</b>
 friend-requested = 📨 Podrás comparar resultados en cuanto <b>{ $name }</b> también acepte.
 friend-own-list-full = Llegaste al límite de { $limit } amigos. Quita a alguien para añadir a { $name }.
 friend-other-list-full = { $name } llegó al límite de { $limit } amigos. ¡Pero puedes invitar a los tuyos!
@@ -74,6 +71,7 @@ friend-link =
     Quien lo abra podrá comparar contigo sus resultados del reto diario (hasta { $limit } amigos). Verá tu nombre y cuántos intentos usaste, pero nunca cuáles.
 friend-link-replaced = 🔄 Tus enlaces anteriores ya no añaden amigos. Los amigos que tenías siguen aquí.
 friends-button-add = 🤝 Comparar con { $name }
+friends-button-result = 🤝 Mira si le ganaste a { $name }
 friends-button-rival = 🤝 Comparar retos
 friends-button-invite = ➕ Invitar
 friends-button-edit = ✖️ Quitar…

@@ -17,11 +17,6 @@ share-streak =
         [one] 🔥 { $n } día
        *[other] 🔥 { $n } días
     }
-share-hints =
-    { $n ->
-        [one] ({ $n } pista)
-       *[other] ({ $n } pistas)
-    }
 
 ## El resultado en palabras.
 
@@ -30,6 +25,7 @@ share-cracked =
         [1] ¡Lo descifré a la primera!
        *[other] ¡Lo descifré en { $n } intentos!
     }
+share-cracked-hinted = ¡Lo descifré en { $result }!
 share-missed = ¡Este pudo conmigo!
 share-group-first = ¡Lo descifré para el grupo en el intento { $n }!
 share-group-cracked = ¡Nuestro grupo lo descifró en el intento { $n }!
@@ -38,8 +34,10 @@ share-group-missed = ¡Este pudo con todo el grupo!
 ## La línea que va sobre el enlace.
 
 share-challenge = ⚔️ Prueba con el mismo código. ¿Puedes ganarme?
+share-challenge-lost = ⚔️ Prueba con el mismo código. ¿Lo descifras tú?
 share-play = ¿Puedes descifrar un código de emojis?
 share-daily-compare = 📅 ¿Puedes ganarme? Descifra el código de emojis de hoy y comparemos.
+share-daily-lost = 📅 El código de emojis de hoy pudo conmigo. ¿Lo descifras tú?
 share-daily-past = 📅 Cada día hay un código de emojis nuevo. Juega y comparemos.
 share-daily = 📅 ¿Puedes descifrar el código de emojis de hoy?
 

@@ -11,12 +11,12 @@ duel-lost = ⚔️ <b>{ $name } levou essa.</b>
 duel-drawn = ⚔️ <b>Você empatou com { $name }!</b>
 duel-you = Você: { $result }
 duel-other = { $name }: { $result }
-duel-cracked =
+score-guesses =
     { $n ->
         [1] { $n } palpite
        *[other] { $n } palpites
     }
-duel-hinted =
+score-hints =
     { $n ->
         [1] { $guesses } + { $n } dica
        *[other] { $guesses } + { $n } dicas

@@ -8,6 +8,7 @@ daily-cracked =
         [1] 🏆 <b>Decifrou de primeira!</b>
        *[other] 🏆 <b>Decifrou em { $n } palpites!</b>
     }
+daily-cracked-hinted = 🏆 <b>Decifrou em { $result }!</b>
 daily-missed = 🏁 <b>Acabaram os palpites.</b> Amanhã tem mais!
 daily-code = O código era <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 Você foi a primeira pessoa a terminar hoje!

@@ -5,12 +5,14 @@ ended-you-won =
         [1] 🏆 <b>Você decifrou de primeira!</b> Incrível!
        *[other] 🏆 <b>Você decifrou em { $n } palpites!</b>
     }
+ended-you-won-hinted = 🏆 <b>Você decifrou em { $result }!</b>
 # The reader cracked the code of a challenge, but their rival did better.
 ended-you-cracked =
     { $n ->
         [1] ✅ <b>Você decifrou em { $n } palpite.</b>
        *[other] ✅ <b>Você decifrou em { $n } palpites.</b>
     }
+ended-you-cracked-hinted = ✅ <b>Você decifrou em { $result }.</b>
 ended-other-won = 🏆 <b>{ $winner } decifrou o código!</b>
 ended-gave-up = 🏳️ <b>Você desistiu.</b> Fica para a próxima!
 ended-gave-up-together = 🏳️ <b>Vocês desistiram.</b> Fica para a próxima!

@@ -4,11 +4,6 @@ friends-button = 👥 Amigos
 friends-title = 👥 <b>O enigma de hoje entre amigos</b>
 friends-none = Ninguém por aqui ainda. Mande seu link para os amigos e veja quem decifra o código de cada dia com menos palpites.
 friend-you = <b>Você</b>
-friend-guesses =
-    { $n ->
-        [1] { $n } palpite
-       *[other] { $n } palpites
-    }
 friend-missed = não decifrou
 friend-playing = ainda jogando
 friend-not-started = ainda não jogou
@@ -26,7 +21,7 @@ friends-today = 👥 Hoje: { $results }
 friends-today-alone = 👥 Hoje você jogou antes de todos os seus amigos.
 friends-tip = 💌 Compartilhe seu resultado. Quem abrir pode comparar com você todo dia.
 
-## In a reminder. $result is friend-guesses, followed by any hints.
+## In a reminder. $result is score-guesses, followed by any hints.
 
 reminder-friend-cracked = 👥 { $name } decifrou o código de hoje: { $result }. Você faz melhor?
 reminder-friends-more =
@@ -47,6 +42,7 @@ report-lost = ficou atrás de você: { $theirs } contra { $yours }
 report-tied = empatou com você em { $theirs }
 report-cracked = decifrou o código de hoje com { $result }
 report-missed = não conseguiu decifrar o código de hoje
+report-your-turn = Agora é com você!
 report-more-joined =
     { $n ->
         [1] Mais uma pessoa entrou hoje.
@@ -61,6 +57,7 @@ friend-offer =
     👋 <b>{ $name }</b> chamou você para o enigma de hoje.
     Quer comparar resultados todo dia? Vocês veem só o nome e o número de palpites, nunca os palpites em si.
 friend-added = 🤝 Agora você compara resultados com <b>{ $name }</b>!
+friend-you-won = 🏆 <b>Você venceu { $name }: { $yours } contra { $theirs }!</b>
 friend-requested = 📨 Vocês vão poder comparar resultados assim que <b>{ $name }</b> aceitar.
 friend-own-list-full = Você chegou ao limite de { $limit } amigos. Remova alguém para dar lugar a { $name }.
 friend-other-list-full = { $name } chegou ao limite de { $limit } amigos. Mas você pode convidar os seus!
@@ -74,6 +71,7 @@ friend-link =
     Quem abrir pode comparar com você os resultados do enigma do dia (até { $limit } amigos). A pessoa vê seu nome e o número de palpites, nunca os palpites em si.
 friend-link-replaced = 🔄 Seus links antigos não adicionam mais amigos. Quem já estava na sua lista continua nela.
 friends-button-add = 🤝 Comparar com { $name }
+friends-button-result = 🤝 Veja se você venceu { $name }
 friends-button-rival = 🤝 Comparar enigmas
 friends-button-invite = ➕ Convidar
 friends-button-edit = ✖️ Remover…

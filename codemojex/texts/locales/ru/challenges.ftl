@@ -11,13 +11,13 @@ duel-lost = ⚔️ <b>В этом раунде побеждает { $name }.</b>
 duel-drawn = ⚔️ <b>Ничья! Ты и { $name } на равных.</b>
 duel-you = Ты: { $result }
 duel-other = { $name }: { $result }
-duel-cracked =
+score-guesses =
     { $n ->
         [one] { $n } попытка
         [few] { $n } попытки
        *[many] { $n } попыток
     }
-duel-hinted =
+score-hints =
     { $n ->
         [one] { $guesses } + { $n } подсказка
         [few] { $guesses } + { $n } подсказки

@@ -10,6 +10,7 @@ daily-cracked =
         [few] 🏆 <b>Код разгадан за { $n } попытки!</b>
        *[many] 🏆 <b>Код разгадан за { $n } попыток!</b>
     }
+daily-cracked-hinted = 🏆 <b>Код разгадан: { $result }!</b>
 daily-missed = 🏁 <b>Попытки закончились.</b> Завтра повезёт!
 daily-code = Был загадан код <tg-spoiler>{ $symbols }</tg-spoiler>
 daily-first = 🥇 Твой результат сегодня самый первый!

@@ -8,12 +8,14 @@ ended-you-won =
         [few] 🏆 <b>Победа! Код разгадан за { $n } попытки!</b>
        *[many] 🏆 <b>Победа! Код разгадан за { $n } попыток!</b>
     }
+ended-you-won-hinted = 🏆 <b>Победа! Код разгадан: { $result }!</b>
 ended-you-cracked =
     { $n ->
         [one] ✅ <b>Код разгадан за { $n } попытку.</b>
         [few] ✅ <b>Код разгадан за { $n } попытки.</b>
        *[many] ✅ <b>Код разгадан за { $n } попыток.</b>
     }
+ended-you-cracked-hinted = ✅ <b>Код разгадан: { $result }.</b>
 ended-other-won = 🏆 <b>Код разгадан! Побеждает { $winner }.</b>
 ended-gave-up = 🏳️ <b>Сдаёмся.</b> В следующий раз получится!
 ended-gave-up-together = 🏳️ <b>Вы сдались.</b> В следующий раз получится!

@@ -4,15 +4,9 @@ friends-button = 👥 Друзья
 friends-title = 👥 <b>Загадка дня с друзьями</b>
 friends-none = Друзей здесь пока нет. Отправь им свою ссылку и узнай, кто разгадывает код дня быстрее всех.
 friend-you = <b>Ты</b>
-friend-guesses =
-    { $n ->
-        [one] { $n } попытка
-        [few] { $n } попытки
-       *[many] { $n } попыток
-    }
-friend-missed = не разгадано
-friend-playing = ещё играет
-friend-not-started = ещё не начато
+friend-missed = код не разгадан
+friend-playing = в игре
+friend-not-started = пока нет попыток
 friends-week = 🏅 Побед за неделю: { $results }
 friends-received =
     { $n ->
@@ -41,14 +35,15 @@ reminder-you-won = 👑 Вчера победа была за тобой. Пов
 
 ## The day's one message about friends. $outcome is one of the five phrases that follow report-finished.
 
-report-joined = 🤝 <b>{ $name }</b> теперь играет с тобой!
-report-joined-and-finished = 🤝 <b>{ $name }</b> теперь с тобой и { $outcome }.
+report-joined = 🤝 <b>{ $name }</b> принимает твоё приглашение!
+report-joined-and-finished = 🤝 <b>{ $name }</b> принимает твоё приглашение и { $outcome }.
 report-finished = 📅 <b>{ $name }</b> { $outcome }.
-report-beat-you = обходит тебя: { $theirs } против { $yours }
+report-beat-you = выигрывает у тебя: { $theirs } против { $yours }
 report-lost = уступает тебе: { $theirs } против { $yours }
-report-tied = идёт с тобой вровень: у вас по { $theirs }
+report-tied = играет с тобой вничью: у вас по { $theirs }
 report-cracked = разгадывает код дня: { $result }
-report-missed = сегодня остаётся без разгадки
+report-missed = заканчивает игру, так и не разгадав код
+report-your-turn = Твой ход!
 report-more-joined =
     { $n ->
         [one] Сегодня по твоей ссылке пришёл ещё { $n } друг.
@@ -64,6 +59,7 @@ friend-offer =
     👋 <b>{ $name }</b> зовёт тебя разгадать загадку дня.
     Хочешь каждый день сравнивать результаты? Вы увидите имена и число попыток друг друга, но не сами попытки.
 friend-added = 🤝 Теперь ты и <b>{ $name }</b> сравниваете результаты!
+friend-you-won = 🏆 <b>Победа! Ты: { $yours }, { $name }: { $theirs }.</b>
 friend-requested = 📨 Вы увидите результаты друг друга, когда <b>{ $name }</b> тоже согласится.
 friend-own-list-full = Друзей может быть не больше { $limit }. Удали кого-нибудь, и { $name } попадёт в список.
 friend-other-list-full = { $name } больше не может добавлять друзей: их уже { $limit }. Зато ты можешь позвать своих!
@@ -77,6 +73,7 @@ friend-link =
     Любой, кто её откроет, сможет сравнивать с тобой результаты загадки дня. Друзей может быть до { $limit }. Они видят твоё имя и число попыток, но не сами попытки.
 friend-link-replaced = 🔄 Прежние ссылки больше не добавляют друзей. Те, кто уже в списке, остались.
 friends-button-add = 🤝 Сравнивать: { $name }
+friends-button-result = 🤝 Кто лучше: ты или { $name }?
 friends-button-rival = 🤝 Сравнивать загадки дня
 friends-button-invite = ➕ Позвать
 friends-button-edit = ✖️ Удалить…

@@ -1,0 +1,120 @@
+"""What brings players back after the first day: friends, a steady reminder, streaks and a group's daily post."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+import pytest
+
+from tests.flows.test_daily import wrong_guesses
+from tests.flows.test_friend_reports import reports_of, shared_daily
+from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily, friends_of_ada
+from tests.wording import has_message, message_text, saw_message
+
+pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")
+
+
+async def friends_on_their_second_day(game, *names):
+    players = await friends_of_ada(game, *names)
+    game.clock.forward(timedelta(days=1))
+    await game.sweep()
+    return players
+
+
+async def lose_daily(player):
+    await player.says("/daily")
+    await player.guesses(*wrong_guesses(player.chat.played, 10))
+
+
+def labels(message) -> list[list[str]]:
+    return [[button["text"] for button in row] for row in message.raw["reply_markup"]["inline_keyboard"]]
+
+
+@pytest.mark.core
+async def test_both_hear_who_won_when_a_link_is_accepted_after_playing(game):
+    link, ada, bo = await shared_daily(game, "Bo", guesses=7)
+    await bo.starts(link)
+    await bo.guesses(*wrong_guesses(bo.chat.played, 4), bo.chat.secret)
+
+    assert labels(bo.chat.messages[-1])[0] == [message_text("friends-button-result", name="Ada")]
+    await bo.presses(message_text("friends-button-result", name="Ada"))
+    await game.sweep()
+
+    assert has_message(bo.last, "friend-you-won", name="Ada", yours=5, theirs=7)
+    assert has_message(ada.last, "report-beat-you", theirs=5, yours=7)
+
+
+async def test_the_notification_waits_until_a_new_friend_has_finished(game):
+    link, ada, bo = await shared_daily(game, "Bo")
+    await accept(bo, link, "Ada")
+    await game.pass_time(minutes=9)
+    assert reports_of(ada) == []
+
+    await crack_daily(game, bo, 4)
+    await game.sweep()
+
+    assert has_message(ada.last, "report-beat-you", theirs=4, yours=6)
+    assert not saw_message(ada, "report-joined")
+
+
+async def test_a_friend_who_has_not_played_is_told_that_it_is_their_turn(game):
+    ada, bo, reminded, playing, opted_out = await friends_on_their_second_day(game, "Bo", "Cy", "Di", "Ed")
+    await reminded.says("/daily remind 20:00")
+    await playing.says("/daily")
+    await playing.guesses(*wrong_guesses(playing.chat.played, 1))
+    await opted_out.says("/settings friends off")
+
+    await crack_daily(game, ada, 5)
+    await game.sweep()
+
+    assert bo.last.startswith("📅 Ada cracked today's code in 5 guesses. Your turn!")
+    assert labels(bo.chat.messages[-1])[0] == [message_text("button-daily")]
+    assert reports_of(reminded) == reports_of(playing) == reports_of(opted_out) == []
+
+
+async def test_a_lost_daily_calls_nobody(game):
+    ada, bo = await friends_on_their_second_day(game, "Bo")
+
+    await lose_daily(ada)
+    await game.sweep()
+
+    assert reports_of(bo) == []
+
+
+async def test_a_friend_who_never_plays_is_called_three_times(game):
+    ada, bo = await friends_on_their_second_day(game, "Bo")
+
+    for _ in range(5):
+        await crack_daily(game, ada, 1)
+        await game.sweep()
+        await game.pass_time(days=1)
+
+    assert [has_message(each.text, "report-last") for each in reports_of(bo)] == [False, False, True]
+
+
+async def test_a_score_with_a_hint_has_one_form_everywhere(game):
+    ada, bo = await friends_on_their_second_day(game, "Bo")
+    await ada.says("/daily", "/hint")
+    await crack_daily(game, ada, 3)
+    assert "Cracked in 3 guesses + 1 hint!" in ada.last
+
+    await crack_daily(game, bo, 2)
+    await game.sweep()
+    assert "You 2 👑 · Ada 3 + 1 hint" in bo.last
+    assert "Bo beat you 2 to 3 + 1 hint." in ada.last
+    await ada.says("/friends")
+    assert "You · 3 guesses + 1 hint" in ada.last
+    await ada.says("/share")
+    assert "3/10 + 1 hint" in ada.last
+
+
+async def test_a_lost_game_is_not_shared_as_a_score_to_beat(game):
+    ada = await game.person("Ada")
+    await lose_daily(ada)
+    await ada.says("/share")
+    assert has_message(ada.last, "share-daily-lost")
+
+    await ada.says("/new")
+    await ada.guesses(*wrong_guesses(ada.chat.played, 10))
+    await ada.says("/share")
+    assert has_message(ada.last, "share-challenge-lost")
