@@ -118,3 +118,34 @@ async def test_a_lost_game_is_not_shared_as_a_score_to_beat(game):
     await ada.guesses(*wrong_guesses(ada.chat.played, 10))
     await ada.says("/share")
     assert has_message(ada.last, "share-challenge-lost")
+
+
+@pytest.mark.parametrize("delay_minutes", [5, 35, 100])
+async def test_the_usual_reminder_keeps_its_time_for_a_player_who_answers_it(game, delay_minutes):
+    ada = await game.person("Ada")
+    await crack_daily(game, ada, 1)
+    await ada.presses("/daily remind usual")
+
+    for day in range(1, 10):
+        due_at = TUESDAY_NOON + timedelta(days=day, hours=1)
+        await game.pass_time(seconds=(due_at - game.clock()).total_seconds() + 1)
+        assert has_message(ada.last, "reminder"), f"day {day}"
+        await game.pass_time(minutes=delay_minutes)
+        await crack_daily(game, ada, 1)
+
+    await ada.says("/daily remind")
+    assert has_message(ada.last, "remind-usual", time="13:00 UTC")
+
+
+async def test_the_usual_reminder_follows_a_new_habit(game):
+    ada = await game.person("Ada")
+    await crack_daily(game, ada, 1)
+    await ada.presses("/daily remind usual")
+    await game.pass_time(hours=7)
+
+    for _ in range(3):
+        await game.pass_time(days=1)
+        await crack_daily(game, ada, 1)
+
+    await ada.says("/daily remind")
+    assert has_message(ada.last, "remind-usual", time="20:00 UTC")

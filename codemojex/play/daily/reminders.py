@@ -43,6 +43,7 @@ _DAWN_MINUTE = 4 * 60  # a puzzle finished before this time belongs to the playe
 _DEFAULT_MINUTE = 19 * 60  # the usual time of a player who has never finished a puzzle
 _LATEST_MINUTE = _MINUTES_PER_DAY - 60
 _STEP_MINUTES = 30
+_PROMPTED_MINUTES = 120  # a puzzle finished this soon after the reminder is taken to be an answer to it
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,16 +66,24 @@ class Reminder:
 
 @dataclass(frozen=True, slots=True)
 class _Settings:
-    """The settings in a row of `reminders`. Earlier releases stored no zone, only an offset from DAILY_TZ."""
+    """The settings in a row of `reminders`. Earlier releases stored no zone, only an offset from DAILY_TZ.
+
+    Attributes:
+        usual_at: when the next reminder is due, if it follows the player's usual time.
+    """
 
     minute: int | None = None
     offset_minutes: int | None = None
     zone: str | None = None
     enabled: bool = False
+    usual_at: datetime | None = None
 
     @classmethod
     def of(cls, row: AnyRow | None) -> _Settings:
-        return cls() if row is None else cls(row.minute, row.ahead, row.zone, row.due_at is not None)
+        if row is None:
+            return cls()
+        usual_at = row.due_at if row.minute is None else None
+        return cls(row.minute, row.ahead, row.zone, row.due_at is not None, usual_at)
 
     @property
     def local_minute(self) -> int | None:
@@ -90,7 +99,7 @@ class _Settings:
     def schedule(self, finishes: Iterable[Finish], tz: str) -> tuple[int, str]:
         """Return the reminder's minute of the day, and the zone of that minute."""
         if self.minute is None:
-            return usual_minute(finishes, tz), tz
+            return usual_minute(finishes, tz, self.usual_at), tz
         if self.zone is None:
             return self.minute, tz
         return (self.minute + (self.offset_minutes or 0)) % _MINUTES_PER_DAY, self.zone
@@ -146,17 +155,26 @@ def set_zone(tx: Connection, player_id: int, zone: str, now: datetime, tz: str) 
         if old_settings.local_minute is None
         else (old_settings.local_minute - offset_minutes) % _MINUTES_PER_DAY
     )
-    due_at = (
-        _next_due_at(tx, player_id, _Settings(minute, offset_minutes, zone), now, tz)
-        if old_settings.enabled
-        else None
-    )
+    settings = replace(old_settings, minute=minute, offset_minutes=offset_minutes, zone=zone)
+    due_at = _next_due_at(tx, player_id, settings, now, tz) if settings.enabled else None
     _save(tx, player_id, zone=zone, ahead=offset_minutes, minute=minute, due_at=due_at)
 
 
-def usual_minute(finishes: Iterable[Finish], tz: str) -> int:
-    """Return a time 30 to 60 minutes after the player usually finishes, as minutes past midnight in ``tz``."""
+def usual_minute(finishes: Iterable[Finish], tz: str, reminder_at: datetime | None = None) -> int:
+    """Return a time 30 to 60 minutes after the player usually finishes, as minutes past midnight in ``tz``.
+
+    A finish that the reminder at ``reminder_at`` prompted counts toward keeping that time. Otherwise each answer would
+    push the reminder later.
+    """
     minutes = [minute_of_day(finish.at, tz) for finish in finishes][-7:]
+    if reminder_at is not None:
+        current = minute_of_day(reminder_at, tz)
+        minutes = [
+            current - 2 * _STEP_MINUTES
+            if (minute - current) % _MINUTES_PER_DAY <= _PROMPTED_MINUTES
+            else minute
+            for minute in minutes
+        ]
     return (
         min((median_high(minutes) // _STEP_MINUTES + 2) * _STEP_MINUTES, _LATEST_MINUTE)
         if minutes
