@@ -92,6 +92,8 @@ def render_result(language: Language, data: payloads.DailyDone) -> Html:
         heading_lines += par_lines(
             language, level_of(data["day"]), Mode.PEGS, guess_count + data.get("hints", 0)
         )
+    if data["streak"] and data["streak"] % 7 == 0:
+        streak_lines.append(language.say("daily-weeks", data["streak"] // 7))
     if data["kept"]:
         streak_lines.append(language.say("daily-kept"))
     calendar = data["days"] if "days" in data else data["calendar"]

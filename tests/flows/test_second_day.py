@@ -6,9 +6,11 @@ from datetime import timedelta
 
 import pytest
 
+from codemojex.game.keyboards import Level
+from codemojex.texts.steps import PLAY_COMMAND
 from tests.flows.test_daily import wrong_guesses
 from tests.flows.test_friend_reports import reports_of, shared_daily
-from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily, friends_of_ada
+from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily, friends_of_ada, payload_in
 from tests.wording import has_message, message_text, saw_message
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")
@@ -149,3 +151,56 @@ async def test_the_usual_reminder_follows_a_new_habit(game):
 
     await ada.says("/daily remind")
     assert has_message(ada.last, "remind-usual", time="20:00 UTC")
+
+
+async def test_a_full_week_and_a_saved_streak_are_marked(game):
+    ada = await game.person("Ada")
+    marks = []
+
+    for gap_days in (1, 1, 2, 1, 1, 1, 1, 1):
+        await crack_daily(game, ada, 1)
+        marks.append((has_message(ada.last, "daily-weeks"), has_message(ada.last, "daily-kept")))
+        await game.pass_time(days=gap_days)
+
+    assert [day for day, (is_week, _) in enumerate(marks, 1) if is_week] == [7]
+    assert [day for day, (_, is_saved) in enumerate(marks, 1) if is_saved] == [4]
+
+
+@pytest.mark.parametrize(("last_level", "level"), [(None, "easy"), ("first", "easy"), ("hard", "hard")])
+@pytest.mark.parametrize("button", ["New game", "Play"])
+async def test_another_game_after_the_daily_follows_the_players_level(game, button, last_level, level):
+    ada = await game.person("Ada")
+    if last_level:
+        await ada.says(f"/new {last_level}")
+        await ada.guesses(ada.chat.secret)
+    await game.pass_time(minutes=1)
+    await crack_daily(game, ada, 1)
+
+    await (ada.presses("/new") if button == "New game" else ada.says(PLAY_COMMAND))
+
+    assert (ada.chat.played.day, ada.chat.played.level) == (None, level)
+
+
+async def test_play_again_keeps_a_first_level_that_was_chosen_after_the_daily(game):
+    ada = await game.person("Ada")
+    await crack_daily(game, ada, 1)
+    await game.pass_time(minutes=1)
+    await ada.says("/new")
+    await ada.guesses(ada.chat.secret)
+
+    await ada.presses(message_text("step-again"))
+
+    assert [each.level for each in ada.chat.games] == [Level.FIRST] * 2
+
+
+@pytest.mark.game(miniapp=True)
+async def test_a_challenge_replaces_an_untouched_game_that_the_app_started(game):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    await ada.says("/new")
+    await ada.guesses(ada.chat.secret)
+    await ada.says("/share")
+    await (await bo.open_app()).new_game("first")
+
+    await bo.says(f"/start {payload_in(ada.last)}")
+
+    assert bo.chat.played.commitment == ada.chat.played.commitment

@@ -60,16 +60,20 @@ def new(turn: Turn) -> None:
             turn.texts.levels(options), _chooser_buttons(turn.texts, options, shows_modes=bool(words))
         )
         return
-    _start(turn, requested_options, _running_game_policy(turn), solo=is_solo)
+    _start(
+        turn, requested_options, _running_game_policy(turn), solo=is_solo, by_button=turn.pressed is not None
+    )
 
 
 def play_solo(turn: Turn) -> None:
     """Show the player's solo game, starting one if none is open."""
-    _start(turn, RequestedOptions(), IfRunning.RESUME, solo=True)
+    _start(turn, RequestedOptions(), IfRunning.RESUME, solo=True, by_button=True)
 
 
-def _start(turn: Turn, requested_options: RequestedOptions, if_running: IfRunning, *, solo: bool) -> None:
-    match games.start(turn.ctx, requested_options, if_running, solo=solo):
+def _start(
+    turn: Turn, requested_options: RequestedOptions, if_running: IfRunning, *, solo: bool, by_button: bool
+) -> None:
+    match games.start(turn.ctx, requested_options, if_running, solo=solo, by_button=by_button):
         case Queued(options):
             turn.show(turn.texts.next_level_queued(options.level))
         case Resumed(left_daily=True):

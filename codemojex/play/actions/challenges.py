@@ -7,12 +7,13 @@ from dataclasses import dataclass
 from codemojex.game.refusals import GameRunning, NoSuchChallenge
 from codemojex.play.actions.action import action
 from codemojex.play.actions.friend_rooms import leave_room
-from codemojex.play.actions.games import open_game
+from codemojex.play.actions.games import discard_unplayed, open_game
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
 from codemojex.play.daily import daily
 from codemojex.play.friends import rivalries
 from codemojex.play.friends.rivalries import Rivalry
+from codemojex.play.outbox import cards
 from codemojex.play.people import players
 from codemojex.play.rooms import challenges, games, members
 from codemojex.play.rooms.challenges import Challenge
@@ -77,6 +78,9 @@ def accept(ctx: Context, code: str) -> ChallengeAccepted | StillPlaying:
         running_game = games.find_open_game(ctx.tx, ctx.room())
         if running_game is None:
             raise
+        # Opening the Mini App can start a game, which a player in the chat has never seen.
+        if not cards.was_sent(ctx.tx, running_game.id, ctx.actor.id) and discard_unplayed(ctx, ctx.room()):
+            return _accept(ctx, code)
         return _resume(ctx, running_game, is_same_game=False)
 
 

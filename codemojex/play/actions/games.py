@@ -8,7 +8,7 @@ from datetime import datetime
 from enum import Flag, auto
 from functools import partial
 
-from codemojex.game.keyboards import is_valid_secret
+from codemojex.game.keyboards import Level, is_valid_secret
 from codemojex.game.refusals import NoGame, OnlyAdminsStartGames
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
@@ -81,11 +81,13 @@ def start(
     if_running: IfRunning = IfRunning.REFUSE,
     *,
     solo: bool = False,
+    by_button: bool = False,
 ) -> Started | Resumed | Queued:
     """Open a game in the group or, in a private chat, in the player's active friends' room or else as a solo game.
 
     Args:
         solo: in a private chat, first pause the player's friends' room. They stay a member.
+        by_button: the player pressed Play, which does not send them back to the first level after a daily.
 
     Raises:
         OnlyAdminsStartGames: the group lets only admins start games.
@@ -111,6 +113,9 @@ def start(
         _send_card_again(ctx, room, game)
         return Resumed(game, left_daily)
     options = resolve_options(ctx.tx, requested_options, room, player, ctx.rules.defaults)
+    is_level_chosen = requested_options.level or ctx.rules.defaults.level
+    if by_button and not is_level_chosen and options.level is Level.FIRST and _played_daily_last(ctx, room):
+        options = replace(options, level=Level.EASY)
     if IfRunning.QUEUE in if_running and room.group_id is not None:
         if games.plan_next(ctx.tx, room, options):
             return Queued(options)
@@ -238,6 +243,14 @@ def _room_for_new_game(ctx: Context) -> tuple[Room, Membership | None]:
 def _played_solo_since(ctx: Context, room: Room, since: datetime) -> bool:
     last_game = games.last_closed_game(ctx.tx, room)
     return last_game is not None and last_game.opened_at > since
+
+
+def _played_daily_last(ctx: Context, room: Room) -> bool:
+    """Return whether the room is the actor's own, and they have finished a daily since its last game."""
+    if not room.alone:
+        return False
+    last_game = games.last_closed_game(ctx.tx, room)
+    return daily.last_finished(ctx.tx, ctx.actor.id, last_game and last_game.closed_at) is not None
 
 
 def _give_up(ctx: Context, room: Room, player: Player) -> None:

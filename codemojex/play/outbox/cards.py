@@ -139,6 +139,12 @@ def reserve(tx: Connection, game_id: int, player_id: int) -> None:
     _get_or_create_composer(tx, game_id, player_id, 0)
 
 
+def was_sent(tx: Connection, game_id: int, player_id: int) -> bool:
+    """Return whether a player's card for a game is in their chat, and not merely reserved."""
+    own_cards = find(tx, (cards.c.game_id == game_id) & (cards.c.chat_id == player_id))
+    return any(card.message_id is not None for card in own_cards)
+
+
 def refresh_composer(
     tx: Connection,
     mint: Mint,

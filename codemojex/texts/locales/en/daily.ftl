@@ -18,6 +18,11 @@ daily-chart-range = { $least }–{ $n } guesses · { $percent }%
 daily-chart-missed = not cracked · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← you
 daily-kept = 🧊 Streak saved! You can skip one day a week.
+daily-weeks =
+    { $n ->
+        [1] 🎉 That's a full week!
+       *[other] 🎉 That's { $n } full weeks!
+    }
 daily-calendar = 🗓 Your days, a week per row:
 daily-next = ⏳ Next puzzle { $left }.
 daily-next-now = 📅 A new puzzle is ready: /daily

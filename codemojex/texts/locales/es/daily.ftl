@@ -17,6 +17,11 @@ daily-chart-range = { $least }–{ $n } intentos · { $percent }%
 daily-chart-missed = sin descifrar · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← tú
 daily-kept = 🧊 ¡Racha a salvo! Puedes saltarte un día por semana.
+daily-weeks =
+    { $n ->
+        [1] 🎉 ¡Una semana completa!
+       *[other] 🎉 ¡{ $n } semanas completas!
+    }
 daily-calendar = 🗓 Tus días, una semana por fila:
 daily-next = ⏳ Próximo reto { $left }.
 daily-next-now = 📅 Ya hay un reto nuevo: /daily

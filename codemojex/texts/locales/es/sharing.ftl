@@ -8,7 +8,7 @@ share-words = 📝 Texto
 share-not-yet = Aún no hay nada que compartir. Prueba el reto de hoy: /daily
 refused-nothing-to-share = Solo puedo compartir partidas que hayas terminado. Envía /share para ver tu último resultado.
 
-## La primera línea de un resultado: Codemojex #335 · 4/10 (1 pista) · 🔥 3 días
+## La primera línea de un resultado: Codemojex #335 · 4/10 + 1 pista · 🔥 3 días
 
 share-daily-title = Codemojex #{ $number }
 share-group = partida en grupo

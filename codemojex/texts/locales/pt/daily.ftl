@@ -18,6 +18,11 @@ daily-chart-range = { $least }–{ $n } palpites · { $percent }%
 daily-chart-missed = não decifraram · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← você
 daily-kept = 🧊 Sequência salva! Você pode pular um dia por semana.
+daily-weeks =
+    { $n ->
+        [1] 🎉 Uma semana inteira!
+       *[other] 🎉 { $n } semanas inteiras!
+    }
 daily-calendar = 🗓 Seus dias, uma semana por linha:
 daily-next = ⏳ Próximo enigma { $left }.
 daily-next-now = 📅 Já tem enigma novo: /daily

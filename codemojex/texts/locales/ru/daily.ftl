@@ -24,6 +24,13 @@ daily-chart-range =
 daily-chart-missed = не разгадали · { $percent }%
 daily-chart-you = <b>{ $label }</b> ← ты
 daily-kept = 🧊 Серия сохранена! Один день в неделю можно пропустить.
+daily-weeks =
+    { $n ->
+        [1] 🎉 Целая неделя!
+        [one] 🎉 Уже { $n } неделя!
+        [few] 🎉 Уже { $n } недели!
+       *[many] 🎉 Уже { $n } недель!
+    }
 daily-calendar = 🗓 Твои дни, по неделе в строке:
 daily-next = ⏳ Следующая загадка { $left }.
 daily-next-now = 📅 Новая загадка уже ждёт: /daily
