@@ -14,6 +14,7 @@ from telegram import (
     BotCommandScopeAllChatAdministrators,
     BotCommandScopeAllGroupChats,
     BotCommandScopeAllPrivateChats,
+    BotCommandScopeDefault,
 )
 from telegram.error import InvalidToken, TelegramError
 
@@ -31,6 +32,7 @@ log = structlog.get_logger(__name__)
 
 # Telegram shows a menu of these scopes instead of the game's. An earlier program with the same token may have set one.
 _OVERRIDING_SCOPES = (BotCommandScopeAllPrivateChats(), BotCommandScopeAllChatAdministrators())
+_OWN_SCOPES = (BotCommandScopeDefault(), BotCommandScopeAllGroupChats())
 
 
 async def publish_profile(bot: Bot, store: Store, *, polls: bool, app_url: str | None = None) -> None:
@@ -73,10 +75,13 @@ async def _publish_menus(bot: Bot, code: str) -> None:
     language, texts = None if code == DEFAULT else code, texts_in(code)
     table = command_table()
     default_commands, group_commands = texts.commands(table.menu()), texts.commands(table.menu(group=True))
+    overriding_menus = [(scope, language) for scope in _OVERRIDING_SCOPES]
+    if language is None:  # a menu with this language's own code would hide the fallback
+        overriding_menus += [(scope, code) for scope in (*_OWN_SCOPES, *_OVERRIDING_SCOPES)]
     await asyncio.gather(
         _best_effort(_publish_commands(bot, default_commands, None, language)),
         _best_effort(_publish_commands(bot, group_commands, BotCommandScopeAllGroupChats(), language)),
-        *(_best_effort(_delete_commands(bot, scope, language)) for scope in _OVERRIDING_SCOPES),
+        *(_best_effort(_delete_commands(bot, *menu)) for menu in overriding_menus),
     )
 
 

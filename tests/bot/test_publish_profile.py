@@ -61,6 +61,16 @@ async def test_menus_of_the_tokens_earlier_program_do_not_hide_the_games(telegra
     assert await bot.get_my_commands(admins, language) == ()
 
 
+@pytest.mark.parametrize("scope", [None, BotCommandScopeAllPrivateChats(), BotCommandScopeAllGroupChats()])
+async def test_an_earlier_programs_english_menu_does_not_hide_the_games(telegram, bot, store, scope):
+    await bot.set_my_commands([("weather", "Today's forecast")], scope, "en")
+
+    await publish_profile(bot, store, polls=True)
+
+    assert telegram.person("P", language_code="en").commands == commands("en")
+    assert await bot.get_my_commands(scope, "en") == ()
+
+
 async def test_descriptions_and_the_group_menu_are_published_in_each_language(telegram, bot, store):
     await publish_profile(bot, store, polls=True)
 
