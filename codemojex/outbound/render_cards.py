@@ -113,9 +113,10 @@ def requested_page(pending: Sequence[Notice]) -> int:
 def _render_post(
     tx: Connection, card: Card, pending: Sequence[Notice], view: CardView, texts: Texts, now: datetime
 ) -> Outgoing | None:
-    """Return the message that updates a group's daily post. It never moves, and is not resent once its day is over."""
+    """Return the message that updates a group's daily post. It moves only on request, and not once its day is over."""
     if card.message_id is None and not view.game.open:
         return None
+    should_repost = view.game.open and any(map(card_queries.asks_to_repost, pending))
     rendered_post = texts.post(post_view(tx, card, view.game, view.day or ""))
     return Outgoing(
         chat_id=card.chat_id,
@@ -126,6 +127,7 @@ def _render_post(
         text=rendered_post.text,
         markup=rendered_post.keys,
         card_id=card.id,
-        edits=card.message_id,
+        edits=None if should_repost else card.message_id,
+        replaces=card.message_id if should_repost else None,
         topic_only=True,
     )

@@ -281,8 +281,6 @@ def _group_card(language: Language, view: CardView, now: datetime, sees_all: boo
         header.append(Html(f"{say('new-title', places=game.places)} {say('live-each', game.guess_limit)}"))
     if game.open:  # always show the legend, because a new player may join at any time
         header.append(_legend(language, game))
-    if not game.open or not view.guesses:
-        header.append(_fingerprint(language, game))
     if view.vote is not None:
         header.append(Html(f"🏳️ {say('vote', view.vote.votes, needed=view.vote.needed)} {say('vote-how')}"))
     guesses = rows(*(_line_with_name(language, guess, game) for guess in view.guesses[-MAX_FEED_LINES:]))

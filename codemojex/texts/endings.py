@@ -160,12 +160,14 @@ def _suggested_level_buttons(language: Language, data: payloads.Ending) -> list[
 
 
 def _group_level_buttons(language: Language, data: payloads.Ending) -> list[Button]:
-    """Return the button for the level above after a win and below after a loss, or else for the only neighbour."""
+    """Return the button for the level above after a win, and otherwise for the level below, if there is one."""
     levels = list(Level)
     if data.get("level") not in levels:
         return []
     index = levels.index(Level(data["level"]))
-    goes_up = index == 0 or (data["reason"] == EndReason.CRACKED and index < len(levels) - 1)
+    goes_up = data["reason"] == EndReason.CRACKED and index < len(levels) - 1
+    if not goes_up and index == 0:
+        return []
     key, level = ("step-level-up", levels[index + 1]) if goes_up else ("step-level-down", levels[index - 1])
     label, command = _level_button(language, key, level)
     # The next round may start before the button is pressed.

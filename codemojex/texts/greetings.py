@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
+from datetime import datetime
 from enum import StrEnum
 from typing import Any
 
-from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES
+from codemojex.game.calendar import MAX_MINUTES, MIN_MINUTES, format_clock, minute_of_day
 from codemojex.game.keyboards import DEFAULT_THEME, THEMES, Keyboard
 from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.rooms.games import GameView
 from codemojex.texts import marks, options, symbols
-from codemojex.texts.buttons import menu
+from codemojex.texts.buttons import arrange_in_rows, menu
 from codemojex.texts.commands import describe_commands
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, collapsed_quote, looks_blank, sanitize, to_plain_text
@@ -56,12 +57,21 @@ class GreetingTexts(TextsMixin):
         return rows(greeting, self._say("start"))
 
     def step_buttons(self, *names: str) -> dict[str, Any]:
-        """Return one row of buttons that suggest these next steps; see `step_button`."""
-        return menu([self._step_button(name) for name in names])
+        """Return buttons that suggest these next steps, in as many rows as their labels need; see `step_button`."""
+        return menu(*arrange_in_rows([self._step_button(name) for name in names]))
 
     def start_buttons(self) -> dict[str, Any]:
         """Return the greeting's buttons."""
         return menu([self._step_button("play")], [self._step_button("help")])
+
+    def group_buttons(self, now: datetime, tz: str) -> dict[str, Any]:
+        """Return the buttons of a group's greeting. The daily post is offered at this hour, when the group is awake."""
+        hour = format_clock(minute_of_day(now, tz) // 60 * 60)
+        return menu(
+            [self._step_button("new"), self._step_button("settings")],
+            [(self._say("greet-daily"), f"/settings daily {hour}")],
+            [self._step_button("help")],
+        )
 
     def _step_button(self, name: str) -> tuple[str, str]:
         return step_button(self._language, name)

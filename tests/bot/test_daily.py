@@ -145,8 +145,8 @@ async def test_the_daily_cannot_be_given_up(harness):
     assert message_text("refused-daily-not-given-up") in await harness.last_reply(ADA)
 
 
-async def test_daily_in_a_group_links_to_the_private_chat(harness):
-    await harness.group(ADA, "/daily")
+async def test_a_reminder_asked_for_in_a_group_links_to_the_private_chat(harness):
+    await harness.group(ADA, "/daily remind 20:00")
     assert "https://t.me/codemojex_bot?start=daily" in await harness.last_reply(FRUIT)
     assert await harness.games() == []
 

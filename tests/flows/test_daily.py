@@ -244,15 +244,15 @@ async def test_share_needs_a_finished_daily_and_reveals_no_symbol(game):
     assert not set(ada.last) & set(played.keyboard)
 
 
-async def test_daily_in_a_group_replies_with_a_link_that_starts_it(game):
+async def test_daily_in_a_group_posts_a_button_that_starts_it(game):
     group = await game.group("Fruit", "Ada")
 
     await group.ada.says("/daily")
-    await group.ada.alone.starts("daily")
+    await group.ada.presses("/daily")
+    await group.ada.alone.starts(group.ada.link)
 
-    assert "?start=daily" in group.last
     assert group.ada.alone.chat.played.kind == "daily"
-    assert group.ada.alone.saw("📅 December 1")
+    assert group.ada.alone.saw("📅 Daily puzzle, December 1")
 
 
 async def test_the_daily_cannot_be_given_up(game):

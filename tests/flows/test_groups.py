@@ -34,6 +34,7 @@ async def test_the_bot_greets_a_group_and_explains_how_to_guess(game):
     assert group.buttons == [
         message_text("step-new"),
         message_text("step-settings"),
+        message_text("greet-daily"),
         message_text("step-help"),
     ]
 

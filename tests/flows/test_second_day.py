@@ -193,6 +193,58 @@ async def test_play_again_keeps_a_first_level_that_was_chosen_after_the_daily(ga
     assert [each.level for each in ada.chat.games] == [Level.FIRST] * 2
 
 
+async def test_daily_in_a_group_posts_todays_puzzle_and_its_results(game):
+    group = await game.group("Fruit", "Ada", "Bo")
+
+    await group.ada.says("/daily")
+    await group.bo.presses(message_text("button-daily"))
+    await group.bo.alone.starts(group.bo.link)
+    await group.bo.alone.guesses(group.bo.alone.chat.secret)
+    await game.pass_time(minutes=1)
+    assert "🎉 Bo · 1 guess" in group.last
+
+    await group.ada.says("Nice!", "/daily")
+    await game.pass_time(minutes=1)
+    assert group.messages[-1].message_id > group.ada.said.message_id
+    assert ["Bo" in text for text in group.texts if has_message(text, "daily-title")] == [True]
+    await game.pass_time(days=1)
+    assert has_message(group.last, "post-over")
+
+
+async def test_the_greeting_offers_the_daily_post_to_an_admin_in_one_tap(game):
+    group = await game.group("Fruit", "Ada", "Bo", admins=["Ada"])
+    offer = message_text("greet-daily")
+    assert labels(group.messages[-1])[1:] == [[offer], [message_text("step-help")]]
+
+    assert has_message(await group.bo.presses(offer), "refused-admins-only")
+    await group.ada.presses(offer)
+
+    for _ in range(2):
+        await game.pass_time(days=1)
+        assert has_message(group.last, "daily-title")
+    assert saw_message(group, "post-over")
+
+
+async def test_a_group_finds_the_seal_with_verify_and_not_on_its_board(game):
+    group = await game.group("Fruit", "Ada")
+
+    await group.ada.says("/new", "/verify")
+
+    assert not saw_message(group, "card-fingerprint")
+    assert group.played.commitment in group.last
+
+
+async def test_a_group_that_runs_out_of_time_is_not_offered_a_harder_level(game):
+    group = await game.group("Fruit", "Ada")
+    await group.ada.says("/new")
+    await group.ada.guesses(*wrong_guesses(group.played, 1))
+
+    await game.pass_time(minutes=16)
+
+    assert has_message(group.last, "ended-clock")
+    assert not any("⬆️" in label for row in labels(group.messages[-1]) for label in row)
+
+
 @pytest.mark.game(miniapp=True)
 async def test_a_challenge_replaces_an_untouched_game_that_the_app_started(game):
     ada, bo = await game.person("Ada"), await game.person("Bo")

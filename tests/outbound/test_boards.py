@@ -123,7 +123,7 @@ async def test_final_board_update_removes_its_buttons(harness: Harness) -> None:
     assert (await match.card()).message_id == board.message_id
 
 
-async def test_unsent_board_is_sent_after_the_game_ends_to_show_its_fingerprint(harness: Harness) -> None:
+async def test_unsent_board_is_sent_after_the_game_ends_without_buttons(harness: Harness) -> None:
     ada = await harness.person()
     group, match = await group_match(harness, [ada])
     await match.refresh()
@@ -135,9 +135,9 @@ async def test_unsent_board_is_sent_after_the_game_ends_to_show_its_fingerprint(
 
     ending, board = match.requests(SEND)
     assert language("en").say("ended-gave-up-together") in ending
-    assert match.table.game.commitment[:16] in board
-    fingerprint = match.table.game.commitment[:16]
-    assert [message.keyboard for message in group.messages if fingerprint in message.text] == [[]]
+    state = language("en").say("card-ended")
+    assert state in board
+    assert [message.keyboard for message in group.messages if state in message.text] == [[]]
 
 
 async def test_deleted_board_is_not_sent_again_after_the_game_ends(harness: Harness) -> None:

@@ -110,4 +110,4 @@ def test_non_interactive_play_shows_the_current_game_and_its_time_limit(short_fo
     assert "\n🐶🐱🐸🦊🐼🐷 " in run.stdout  # the letters of the game just opened
     assert " · ⏳ 90 min\n" in run.stdout
     assert english("verify-kept") in run.stdout
-    assert "fingerprint of your current game" in run.stdout
+    assert "seal of your current game" in run.stdout

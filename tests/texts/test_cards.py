@@ -91,15 +91,12 @@ def test_a_group_card_mentions_the_guess_command_only_in_privacy_mode(code: str)
 
 @pytest.mark.parametrize("code", LANGUAGES)
 @pytest.mark.parametrize("player_id", [5, None])
-def test_only_a_groups_card_shows_the_fingerprint_of_a_finished_game(
-    code: str, player_id: int | None
-) -> None:
-    """A group's card has no More menu to hold it."""
+def test_a_finished_card_shows_neither_the_code_nor_its_fingerprint(code: str, player_id: int | None) -> None:
     card = makers.card(makers.game(closed=True), player_id=player_id)
     rendered = texts_in(code).card(card, makers.NOON)
     text = visible_text(rendered.text)
     assert "".join(makers.SECRET) not in text  # the ending message shows it
-    assert (f" {makers.COMMITMENT[:16]}" in text) == (player_id is None)
+    assert makers.COMMITMENT[:16] not in text
     assert rendered.keys is None
 
 

@@ -96,7 +96,7 @@ def test_the_daily_result_shows_par_the_chart_the_streak_and_the_calendar() -> N
         cracked
         == """\
 🏆 Cracked in 2 guesses!
-⛳ Par is 8, and you beat it!
+⛳ The target is 8, and you beat it!
 
 💌 Share your result. Anyone who opens it can compare with you every day.
 
@@ -154,7 +154,7 @@ def test_a_calendar_has_five_weeks() -> None:
 def test_a_daily_card_shows_the_date_and_how_to_leave() -> None:
     text = visible_text(TEXTS.card(makers.card(makers.game(Mode.PEGS), day="2026-11-27"), makers.NOON).text)
 
-    assert text.startswith("📅 November 27 · hard")
+    assert text.startswith("📅 Daily puzzle, November 27 · hard")
     assert "/leave" in text
     assert "🎯 Your guess: ⬜" in text
 

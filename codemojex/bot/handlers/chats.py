@@ -32,7 +32,7 @@ def handle_membership(turn: Turn) -> None:
             texts = texts_in(language)
             turn.reply(
                 texts.greet_group(turn.bot.username, sees_all_messages),
-                texts.step_buttons("new", "settings", "help"),
+                texts.group_buttons(turn.ctx.now, turn.ctx.rules.tz),
             )
 
 

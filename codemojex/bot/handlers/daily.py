@@ -11,24 +11,26 @@ from codemojex.texts import times, zones
 from codemojex.texts.deep_links import daily_link
 
 
-def _link_to_private(turn: Turn) -> None:
-    """Answer ``/daily`` in a group with a link to the private chat, where the daily puzzle is played.
+def _answer_in_group(turn: Turn) -> None:
+    """Answer ``/daily`` with the group's daily post, whose button lists the player and leads to the private chat.
 
-    A player who pressed the button on the group's daily post is also added to that post's list of players.
+    Reminders are private, and a channel's comments cannot hold a post, so those get only a link.
     """
     link = daily_link(turn.bot)
-    if turn.pressed is None:
-        turn.reply(turn.texts.daily_in_group(link))
-    else:
+    if turn.pressed is not None:
         daily.enter_post(turn.ctx, turn.pressed.message_id)
         turn.toast(link=link)
+    elif turn.args or turn.ctx.actor.post_id:
+        turn.reply(turn.texts.daily_in_group(link))
+    else:
+        daily.post(turn.ctx)
 
 
 @command(
     "daily",
     menu=Menu.EVERYWHERE,
     order=20,
-    in_groups=_link_to_private,
+    in_groups=_answer_in_group,
     players_only=True,
     registers=True,
     completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},

@@ -40,7 +40,7 @@ def _greet_group(turn: Turn) -> None:
         sees_all_messages = bool(turn.bot.bot.can_read_all_group_messages) or chats.bot_sees_all(turn.ctx)
         turn.reply(
             turn.texts.greet_group(turn.bot.username, sees_all_messages),
-            turn.texts.step_buttons("new", "settings", "help"),
+            turn.texts.group_buttons(turn.ctx.now, turn.ctx.rules.tz),
         )
     elif turn.args[0].startswith(ALERTS_PREFIX):
         chats.accept_alerts(turn.ctx, turn.args[0])

@@ -50,6 +50,15 @@ def start(ctx: Context) -> GameView | DailyAlreadyFinished:
 
 
 @action()
+def post(ctx: Context) -> None:
+    """Post today's daily in the actor's group or topic, or move the post down if it is already there."""
+    player, rules = ctx.register(), ctx.rules
+    ctx.announce(
+        *posts.publish(ctx.tx, ctx.room(), player, ctx.now, rules.mint, rules.rng, rules.tz, requested=True)
+    )
+
+
+@action()
 def enter_post(ctx: Context, message_id: int) -> None:
     """List the player on the group's daily post. Does nothing if the message is not such a post."""
     player = ctx.register()

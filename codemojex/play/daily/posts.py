@@ -1,4 +1,4 @@
-"""A group's daily post: sent at the hour its admins chose, and updated with the players who have finished.
+"""A group's daily post: sent on request or at the hour its admins chose, and updated as players finish.
 
 The post lists only players who pressed its button that day. Listing everyone who ever played in the group would reveal
 their private activity. A unique row limits a group to one post per day and topic, even if the hour changes.
@@ -29,13 +29,22 @@ from codemojex.store.statements import in_list, pair_in_list, upsert
 
 
 def publish(
-    tx: Connection, room: Room, opener: Player, now: datetime, mint: Mint, rng: RandomSource, tz: str
+    tx: Connection,
+    room: Room,
+    opener: Player,
+    now: datetime,
+    mint: Mint,
+    rng: RandomSource,
+    tz: str,
+    *,
+    requested: bool = False,
 ) -> list[NoticeRef]:
     """Post today's daily in a group or topic, unless it is already posted there.
 
     Args:
         opener: opens the daily if no player has requested it yet.
         tz: DAILY_TZ.
+        requested: a member asked for the post, so an existing one moves to the end of the chat.
     """
     if room.chat_id is None:
         return []
@@ -44,9 +53,10 @@ def publish(
     except DayOver:  # DAILY_TZ was changed today
         return []
     post = cards.get_or_create_post(tx, game.id, room.chat_id, room.thread_id)
-    if post.message_id is not None:
-        return []
-    notice = cards.refresh(tx, mint, now, post.id, Priority.BULK)
+    if requested:
+        notice = cards.repost(tx, mint, now, post.id)
+    else:
+        notice = cards.refresh(tx, mint, now, post.id, Priority.BULK) if post.message_id is None else None
     return [] if notice is None else [notice]
 
 

@@ -3,13 +3,13 @@
 card-title = 🔐 <b>{ $level } level</b>
 card-cracked = cracked!
 card-ended = game over
-card-day = 📅 <b>{ $day }</b> · { $level }
+card-day = 📅 <b>Daily puzzle</b>, { $day } · { $level }
 card-room = 👥 <b>Room { $code }</b> · { $level } level
 card-challenge = ⚔️ <b>Challenge</b> · { $level } level
 card-over = The code was { $symbols }
 card-minutes = ⏳ { $n } min
 card-closes = ⏳ This puzzle closes { $left }.
-card-fingerprint = 🔒 Code fingerprint: { $fingerprint }
+card-fingerprint = 🔒 Code seal: { $fingerprint }
 card-weekend = 🌶️ The weekend puzzle is much harder than a weekday one. Take your time!
 card-hint-spot = { $symbol } in spot { $position }
 card-hint-symbol = { $symbol } in the code

@@ -64,11 +64,11 @@ coach-only = This was the only possible code.
 coach-hit = You picked the right one out of { NUMBER($n) } possible codes!
 coach-ruled-out =
     { $n ->
-        [1] { $symbols } was already ruled out.
-       *[other] { $symbols } were already ruled out.
+        [1] You already knew that { $symbols } wasn't in the code.
+       *[other] You already knew that { $symbols } weren't in the code.
     }
 coach-and = { $others } and { $last }
-coach-not-there = { $symbol } was already ruled out for spot { $place }.
+coach-not-there = You already knew that { $symbol } wasn't in spot { $place }.
 coach-against = It didn't fit the result of guess { $number }.
 coach-against-hint = The guess didn't fit the hint about { $symbol }.
 coach-fitted = It fit everything you knew.

@@ -27,14 +27,14 @@ ended-best = Your best: { $best }/{ $most }.
 ended-best-pegs = Your best: 🟢{ $exact } 🔶{ $misplaced }.
 ended-rank = You finished { $rank }.
 ended-code = 🔓 The code: { $symbols }
-# Par, as in golf: the number of guesses that a good game takes.
+# The target: the number of guesses that a good game takes.
 ended-par =
     { $n ->
-        [one] ⛳ Par for this level is { $n } guess.
-       *[other] ⛳ Par for this level is { $n } guesses.
+        [one] ⛳ The target for this level is { $n } guess.
+       *[other] ⛳ The target for this level is { $n } guesses.
     }
-ended-par-matched = ⛳ Par is { $n }, and you matched it!
-ended-par-beaten = ⛳ Par is { $n }, and you beat it!
+ended-par-matched = ⛳ The target is { $n }, and you matched it!
+ended-par-beaten = ⛳ The target is { $n }, and you beat it!
 ended-streak =
     { $n ->
         [one] 🔥 Daily streak: { $n } day
@@ -47,4 +47,4 @@ step-level-down = ⬇️ { $level } level
 step-level-up = ⬆️ { $level } level
 step-coach = 🧠 Review
 step-solo = 👤 Play solo
-step-compare = 👥 Compare dailies
+step-compare = 👥 Compare every day

@@ -89,9 +89,9 @@ guide-swap = 👉 Right emojis! Keep { $keep } in place and rearrange the other 
 guide-rest = 👉 Only { $found } of these are in the code, so it must also include { $symbols }.
 guide-in = 👉 Your results show that { $symbols } is in the code. Keep using it.
 guide-out = 👉 Your results show that { $symbols } isn't in the code. Leave it out.
-guide-keep = 👉 Try keeping { $keep } in place and swapping out { $replace }.
-guide-move = 👉 Try moving { $move } of them and swapping out { $replace }.
-guide-mix = 👉 Try keeping { $keep } in place, moving { $move } and swapping out { $replace }.
+guide-keep = 👉 Try keeping { $keep } in place and replacing { $replace }.
+guide-move = 👉 Try moving { $move } of them and replacing { $replace }.
+guide-mix = 👉 Try keeping { $keep } in place, moving { $move } and replacing { $replace }.
 guide-skipped = 👍 Tips are off.
 guide-skip = Turn off tips
 # Shown once in any game, after several guesses that earlier results had ruled out.

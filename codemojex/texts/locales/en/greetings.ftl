@@ -34,6 +34,7 @@ step-levels = 🪜 Choose a level
 greet = 👋 <b>Hi, everyone!</b> I pick a secret code of emojis, and the first to crack it wins.
 greet-sees-all = Tap Play, then guess with the buttons or just send emojis.
 greet-privacy = Tap Play, then guess with the buttons or with /guess. Make me an admin, and you can just send emojis.
+greet-daily = 📅 Post the puzzle every day
 
 ## Help pages
 
@@ -148,7 +149,7 @@ command-stats = See your stats and rating
 command-top = See the leaderboard
     .synonyms = ranking, rank, leaders, scores, best
 command-verify = Check that the code never changed
-    .synonyms = proof, fingerprint
+    .synonyms = proof, seal, fingerprint
 command-rules = See the rules and emoji names
     .synonyms = names, emojis
 command-settings = Change settings

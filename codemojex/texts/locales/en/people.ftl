@@ -90,8 +90,8 @@ ranked-yes = Yes, show my name
 ranked-no = No, stay anonymous
 
 rules-rating =
-    <b>Par and rating</b>
-    Par is the number of guesses that a good game takes on a level.
+    <b>Target and rating</b>
+    The target is the number of guesses that a good game takes on a level.
     Your rating goes up when you crack codes in fewer guesses. It appears in /stats and /top after { $games } rated games.
     Solo games and rooms are rated. The first level, the daily puzzle, challenges, group games and blind games aren't.
     If you ask the coach mid-game, your rating can go down but not up. Giving up a solo game counts as a loss.

@@ -3,13 +3,13 @@
 card-title = 🔐 <b>Nivel { $level }</b>
 card-cracked = ¡descifrado!
 card-ended = fin de la partida
-card-day = 📅 <b>{ $day }</b> · { $level }
+card-day = 📅 <b>Reto diario</b>, { $day } · { $level }
 card-room = 👥 <b>Sala { $code }</b> · nivel { $level }
 card-challenge = ⚔️ <b>Duelo</b> · nivel { $level }
 card-over = El código era { $symbols }
 card-minutes = ⏳ { $n } min
 card-closes = ⏳ Este reto se cierra { $left }.
-card-fingerprint = 🔒 Huella del código: { $fingerprint }
+card-fingerprint = 🔒 Sello del código: { $fingerprint }
 card-weekend = 🌶️ El reto del fin de semana es mucho más difícil que los demás. ¡Ve con calma!
 card-hint-spot = { $symbol } en el lugar { $position }
 card-hint-symbol = { $symbol } está en el código

@@ -28,11 +28,11 @@ ended-rank = Quedaste en el { $rank }.
 ended-code = 🔓 El código: { $symbols }
 ended-par =
     { $n ->
-        [one] ⛳ El par de este nivel es de { $n } intento.
-       *[other] ⛳ El par de este nivel es de { $n } intentos.
+        [one] ⛳ El objetivo de este nivel es de { $n } intento.
+       *[other] ⛳ El objetivo de este nivel es de { $n } intentos.
     }
-ended-par-matched = ⛳ El par es de { $n } intentos, ¡y lo igualaste!
-ended-par-beaten = ⛳ El par es de { $n } intentos, ¡y lo mejoraste!
+ended-par-matched = ⛳ El objetivo es de { $n } intentos, ¡y lo igualaste!
+ended-par-beaten = ⛳ El objetivo es de { $n } intentos, ¡y lo mejoraste!
 ended-streak =
     { $n ->
         [one] 🔥 Racha diaria: { $n } día
@@ -45,4 +45,4 @@ step-level-down = ⬇️ Nivel { $level }
 step-level-up = ⬆️ Nivel { $level }
 step-coach = 🧠 Ver análisis
 step-solo = 👤 Jugar a solas
-step-compare = 👥 Comparar retos
+step-compare = 👥 Comparar cada día

@@ -4,7 +4,7 @@
 ###
 ### It uses neutral Spanish with "tú", and avoids "vosotros", "ustedes" and gendered forms for a player.
 ### Glossary: code = código, crack = descifrar, game = partida, guess = intento, spot = lugar, rank = puesto,
-### hint = pista, tip = consejo, par = par, streak = racha, daily puzzle = reto diario, leaderboard = clasificación,
+### hint = pista, tip = consejo, target = objetivo, streak = racha, daily puzzle = reto diario, leaderboard = clasificación,
 ### rating = rating, room = sala, challenge = duelo, rematch = revancha, friends = amigos, coach = entrenador,
 ### review = análisis, board = tablero, pin and lock = fijar.
 
@@ -42,6 +42,7 @@ step-levels = 🪜 Elegir nivel
 greet = 👋 <b>¡Hola a todo el grupo!</b> Yo elijo un código secreto de emojis, y gana quien lo descifre primero.
 greet-sees-all = Toca Jugar y luego usa los botones o envía los emojis directamente.
 greet-privacy = Toca Jugar y luego usa los botones o /guess. Si me haces admin, bastará con enviar los emojis.
+greet-daily = 📅 Publicar el reto cada día
 
 ## Páginas de ayuda
 
@@ -156,7 +157,7 @@ command-stats = Ver tus estadísticas y tu rating
 command-top = Ver la clasificación
     .synonyms = clasificación, posiciones, tabla, mejores
 command-verify = Comprobar que el código no cambió
-    .synonyms = verificar, comprobar, huella
+    .synonyms = verificar, comprobar, sello, huella
 command-rules = Ver las reglas y los nombres de los emojis
     .synonyms = reglas, nombres
 command-settings = Cambiar los ajustes

@@ -90,8 +90,8 @@ ranked-yes = Sí, mostrarlo
 ranked-no = No, de incógnito
 
 rules-rating =
-    <b>Par y rating</b>
-    El par es el número de intentos de una buena partida en cada nivel.
+    <b>Objetivo y rating</b>
+    El objetivo es el número de intentos de una buena partida en cada nivel.
     Tu rating sube cuando descifras códigos en menos intentos. Aparece en /stats y /top después de { $games } partidas puntuables.
     Son puntuables las partidas individuales y las de sala. No lo son el nivel inicial, el reto diario, los duelos ni las partidas en grupo o a ciegas.
     Si pides un consejo al entrenador durante la partida, tu rating puede bajar, pero no subir. Rendirse en una partida individual cuenta como derrota.

@@ -3,13 +3,13 @@
 card-title = 🔐 <b>Nível { $level }</b>
 card-cracked = decifrado!
 card-ended = fim de jogo
-card-day = 📅 <b>{ $day }</b> · { $level }
+card-day = 📅 <b>Enigma do dia</b>, { $day } · { $level }
 card-room = 👥 <b>Sala { $code }</b> · Nível { $level }
 card-challenge = ⚔️ <b>Desafio</b> · Nível { $level }
 card-over = O código era { $symbols }
 card-minutes = ⏳ { $n } min
 card-closes = ⏳ Este enigma fecha { $left }.
-card-fingerprint = 🔒 Impressão digital do código: { $fingerprint }
+card-fingerprint = 🔒 Lacre do código: { $fingerprint }
 card-weekend = 🌶️ No fim de semana, o enigma é bem mais difícil. Vá com calma!
 card-hint-spot = { $symbol } na posição { $position }
 card-hint-symbol = { $symbol } está no código

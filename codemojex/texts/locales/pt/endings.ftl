@@ -27,7 +27,7 @@ ended-best = Seu melhor resultado: { $best }/{ $most }.
 ended-best-pegs = Seu melhor resultado: 🟢{ $exact } 🔶{ $misplaced }.
 ended-rank = Você ficou em { $rank }.
 ended-code = 🔓 O código: { $symbols }
-# Par ("meta", because "par" means "even" or "pair"): the number of guesses that a good game takes.
+# The target: the number of guesses that a good game takes.
 ended-par =
     { $n ->
         [1] ⛳ A meta deste nível é { $n } palpite.
@@ -47,4 +47,4 @@ step-level-down = ⬇️ Nível { $level }
 step-level-up = ⬆️ Nível { $level }
 step-coach = 🧠 Ver análise
 step-solo = 👤 Jogar solo
-step-compare = 👥 Comparar enigmas
+step-compare = 👥 Comparar todo dia

@@ -3,7 +3,7 @@
 ### Brazilian Portuguese. This is a machine translation that no native speaker has reviewed.
 ###
 ### Glossary: code = código, crack = decifrar, guess = palpite, spot = posição, game = partida, board = tabuleiro,
-### hint = dica, coach = treinador, coach's tip = conselho, review = análise, pin and lock = fixar, par = meta,
+### hint = dica, coach = treinador, coach's tip = conselho, review = análise, pin and lock = fixar, target = meta,
 ### streak = sequência, daily puzzle = enigma do dia, leaderboard = ranking, rating = rating, room = sala,
 ### challenge = desafio, rematch = revanche, friend = amigo.
 ### Singular forms use [1], because [one] includes 0 and Brazilians say "0 palpites".
@@ -42,6 +42,7 @@ step-levels = 🪜 Escolher nível
 greet = 👋 <b>Oi, pessoal!</b> Eu escolho um código secreto de emojis, e vence quem decifrar primeiro.
 greet-sees-all = Toquem em Jogar e deem palpites pelos botões ou mandando emojis.
 greet-privacy = Toquem em Jogar e deem palpites pelos botões ou com /guess. Se eu virar admin, é só mandar os emojis.
+greet-daily = 📅 Publicar o enigma todo dia
 
 ## Help pages
 

@@ -3,13 +3,13 @@
 card-title = 🔐 <b>Уровень «{ $level }»</b>
 card-cracked = код разгадан!
 card-ended = игра окончена
-card-day = 📅 <b>{ $day }</b> · { $level }
+card-day = 📅 <b>Загадка дня</b>, { $day } · { $level }
 card-room = 👥 <b>Комната { $code }</b> · { $level }
 card-challenge = ⚔️ <b>Вызов</b> · { $level }
 card-over = Код: { $symbols }
 card-minutes = ⏳ { $n } мин
 card-closes = ⏳ Эта загадка закроется { $left }.
-card-fingerprint = 🔒 Отпечаток кода: { $fingerprint }
+card-fingerprint = 🔒 Печать кода: { $fingerprint }
 card-weekend = 🌶️ В выходные загадка намного сложнее, чем в будни. Не спеши!
 card-hint-spot = { $symbol } на месте { $position }
 card-hint-symbol = { $symbol } есть в коде

@@ -32,12 +32,12 @@ ended-rank = У тебя { $rank }.
 ended-code = 🔓 Код: { $symbols }
 ended-par =
     { $n ->
-        [one] ⛳ Норма на этом уровне: { $n } попытка.
-        [few] ⛳ Норма на этом уровне: { $n } попытки.
-       *[many] ⛳ Норма на этом уровне: { $n } попыток.
+        [one] ⛳ Цель на этом уровне: { $n } попытка.
+        [few] ⛳ Цель на этом уровне: { $n } попытки.
+       *[many] ⛳ Цель на этом уровне: { $n } попыток.
     }
-ended-par-matched = ⛳ Норма: { $n }. У тебя ровно столько!
-ended-par-beaten = ⛳ Норма: { $n }. У тебя лучше!
+ended-par-matched = ⛳ Цель: { $n }. У тебя ровно столько!
+ended-par-beaten = ⛳ Цель: { $n }. У тебя лучше!
 ended-streak =
     { $n ->
         [one] 🔥 Серия в загадке дня: { $n } день
@@ -51,4 +51,4 @@ step-level-down = ⬇️ { $level }
 step-level-up = ⬆️ { $level }
 step-coach = 🧠 Разбор игры
 step-solo = 👤 Одиночная игра
-step-compare = 👥 Сравнить загадки дня
+step-compare = 👥 Сравнивать каждый день
