@@ -75,7 +75,9 @@ async def _publish_menus(bot: Bot, code: str) -> None:
     language, texts = None if code == DEFAULT else code, texts_in(code)
     table = command_table()
     default_commands, group_commands = texts.commands(table.menu()), texts.commands(table.menu(group=True))
-    overriding_menus = [(scope, language) for scope in _OVERRIDING_SCOPES]
+    overriding_menus: list[tuple[BotCommandScope, str | None]] = [
+        (scope, language) for scope in _OVERRIDING_SCOPES
+    ]
     if language is None:  # a menu with this language's own code would hide the fallback
         overriding_menus += [(scope, code) for scope in (*_OWN_SCOPES, *_OVERRIDING_SCOPES)]
     await asyncio.gather(

@@ -250,7 +250,8 @@ def _played_daily_last(ctx: Context, room: Room) -> bool:
     if not room.alone:
         return False
     last_game = games.last_closed_game(ctx.tx, room)
-    return daily.last_finished(ctx.tx, ctx.actor.id, last_game and last_game.closed_at) is not None
+    since = None if last_game is None else last_game.closed_at
+    return daily.last_finished(ctx.tx, ctx.actor.id, since) is not None
 
 
 def _give_up(ctx: Context, room: Room, player: Player) -> None:
