@@ -1,4 +1,4 @@
-"""Measure game balance: simulate three players of different skill on the puzzles of every level.
+"""Measure game balance: simulate players of different skill on the puzzles of every level.
 
 python -m bench.balance     # takes minutes; writes docs/contributing/balance.md and codemojex/game/difficulty.py
 """
@@ -8,7 +8,7 @@ from __future__ import annotations
 import random
 import subprocess
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from itertools import permutations
 from math import perm
 from pathlib import Path
@@ -23,8 +23,9 @@ from codemojex.game.candidates import (
     build_table,
     filter_by_answer,
 )
+from codemojex.game.consistency import find_contradiction
 from codemojex.game.keyboards import Level
-from codemojex.game.modes import MODES, Mode
+from codemojex.game.modes import MODES, Feedback, Mode
 from codemojex.game.scoring import distances, points
 
 MAX_GUESSES = 16  # more than any level allows
@@ -54,13 +55,20 @@ class Player:
 
     Attributes:
         memory: the number of recent answers remembered. None means all, as for a player who takes notes.
+        repair_memory: if set, they use the board's check. When it marks a row, they replace their draft once, with a
+            code that fits that row and this many recent answers.
     """
 
     name: str
     memory: int | None
+    repair_memory: int | None = None
 
 
 PLAYERS = CARELESS, CAREFUL, PERFECT = Player("last 2", 2), Player("last 3", 3), Player("all", None)
+HELPED_PLAYERS = (
+    Player("Fits the marked row and the last two", 2, repair_memory=2),
+    Player("Fits the marked row and the last one", 2, repair_memory=1),
+)
 
 
 class CodePool:
@@ -118,12 +126,26 @@ def play(player: Player, pool: CodePool, limit: int = MAX_GUESSES) -> int | None
                 guess = candidates.sample(1, rng)[0]
             else:
                 guess = pool.draw([*history.items()][-player.memory :], secret)
+        if player.repair_memory is not None:
+            guess = _repair(guess, history, player.repair_memory, pool, secret)
         if guess == secret:
             return number
         history[guess] = puzzle.answer(secret, guess)
         if player.memory is None:
             candidates = candidates.after(guess, history[guess])
     return None
+
+
+def _repair(draft: Code, history: Mapping[Code, Answer], memory: int, pool: CodePool, secret: Code) -> Code:
+    """Return the draft if the game's own check marks no row, and otherwise an untried code that fits that row too."""
+    turns = [*history.items()]
+    results = [(guess, Feedback(**asdict(answer))) for guess, answer in turns]
+    contradiction = find_contradiction(draft, results)  # type: ignore[arg-type]  # the symbols are only compared
+    if contradiction is None:
+        return draft
+    while (repaired := pool.draw([turns[contradiction.row], *turns[-memory:]], secret)) in history:
+        pass
+    return repaired
 
 
 def count_wins_by_guess(player: Player, pool: CodePool, games: int, limit: int = MAX_GUESSES) -> list[int]:
@@ -145,11 +167,11 @@ class PuzzleResults:
         return sum(self.wins[player.name][:guesses]) / self.games
 
 
-def measure(puzzle: Puzzle, games: int) -> PuzzleResults:
+def measure(puzzle: Puzzle, games: int, players: Sequence[Player] = PLAYERS) -> PuzzleResults:
     """Simulate ``games`` games for each player."""
     pool = CodePool(puzzle)
     return PuzzleResults(
-        puzzle, games, {player.name: count_wins_by_guess(player, pool, games) for player in PLAYERS}
+        puzzle, games, {player.name: count_wins_by_guess(player, pool, games) for player in players}
     )
 
 
@@ -167,17 +189,23 @@ remembers three answers is the *careful player*, the baseline for ratings. The l
 guesses that this player needs.
 
 `python -m bench.balance` simulates 150 to 4,000 games per level, and generates both this page and the table that
-ratings and par use. Par is the careful player's mean number of guesses in a win, rounded up. The `first` level and the
-daily have a par but are unrated.
+ratings and targets use. A level's target is the careful player's mean number of guesses in a win, rounded up.
 
 {tables}
 
-## Targets
+## The daily with the board's check
+
+A player who remembers two answers repairs a marked draft once, without hints. Ratings and targets assume no check.
+
+{helped_table}
+
+## Tested bounds
 
 A test checks that:
 
 - players who remember two answers win at least 85% of `first` games;
 - careful players win 80 to 92% of `easy` games, the level of the daily puzzle on weekdays;
+- with the check, players who remember two answers win most of them;
 - each level is clearly harder than the one before.
 """
 _MODULE_TEMPLATE = '''"""Puzzle difficulty: the guesses that simulated players needed.
@@ -224,6 +252,21 @@ def _table(mode: Mode, results_by_puzzle: Mapping[Puzzle, PuzzleResults]) -> Ite
     yield ""
 
 
+def _helped_table(results_by_puzzle: Mapping[Puzzle, PuzzleResults]) -> Iterator[str]:
+    """Simulate the players who use the board's check on the daily's levels, and yield the lines of their table."""
+    puzzles = {level: Puzzle(level.places, level.size) for level in (Level.EASY, Level.NORMAL)}
+    yield "| Repair | Weekday | Weekend |"
+    yield "|---|---:|---:|"
+    rates = [results_by_puzzle[puzzle].win_rate(CARELESS, level.guesses) for level, puzzle in puzzles.items()]
+    yield "| None | {:.0%} | {:.0%} |".format(*rates)
+    for player in HELPED_PLAYERS:
+        rates = [
+            measure(puzzle, _GAMES_BY_KEYBOARD_SIZE[level.size], [player]).win_rate(player, level.guesses)
+            for level, puzzle in puzzles.items()
+        ]
+        yield "| {} | {:.0%} | {:.0%} |".format(player.name, *rates)
+
+
 def _row(results: PuzzleResults) -> str:
     """Return a puzzle's line of the `GUESS_DISTRIBUTIONS` table in the generated difficulty.py."""
     puzzle = results.puzzle
@@ -244,7 +287,8 @@ def main() -> None:
             print(_row(results_by_puzzle[puzzle]), flush=True)
     tables = "\n".join(line for mode in ANSWER_TYPES for line in _table(mode, results_by_puzzle)).rstrip()
     (_ROOT / "docs/contributing/balance.md").write_text(
-        _PAGE_TEMPLATE.format(tables=tables), encoding="utf-8"
+        _PAGE_TEMPLATE.format(tables=tables, helped_table="\n".join(_helped_table(results_by_puzzle))),
+        encoding="utf-8",
     )
     rows = "\n".join(map(_row, results_by_puzzle.values()))
     module = _ROOT / "codemojex/game/difficulty.py"

@@ -1,4 +1,4 @@
-"""The levels meet the targets in docs/contributing/balance.md, played by seeded simulated players."""
+"""The levels meet the bounds in docs/contributing/balance.md, played by seeded simulated players."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from itertools import pairwise
 
 import pytest
 
-from bench.balance import CAREFUL, CARELESS, CodePool, Puzzle, count_wins_by_guess
+from bench.balance import CAREFUL, CARELESS, HELPED_PLAYERS, CodePool, Puzzle, count_wins_by_guess
 from codemojex.game.difficulty import GUESS_DISTRIBUTIONS, SAMPLE_SIZE
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
@@ -26,6 +26,11 @@ def test_careless_players_win_most_first_level_games():
 
 def test_careful_players_win_80_to_92_percent_of_easy_games():
     assert 0.8 <= win_rate(CAREFUL, Level.EASY, 300) <= 0.92
+
+
+@pytest.mark.parametrize("player", HELPED_PLAYERS, ids=lambda player: player.name)
+def test_the_boards_check_lets_careless_players_win_most_easy_games(player):
+    assert win_rate(player, Level.EASY, 300) > 0.5 > win_rate(CARELESS, Level.EASY, 300)
 
 
 @pytest.mark.parametrize(("mode", "margin"), [(Mode.PEGS, 0.08), (Mode.CLASSIC, 0.02)])
