@@ -11,7 +11,7 @@ from codemojex.testing.miniapp import ApiError
 from codemojex.texts.steps import PLAY_COMMAND
 from tests.flows.test_daily import start_daily, wrong_guesses
 from tests.flows.test_friend_reports import reports_of
-from tests.flows.test_friends import accept, crack_daily, link_of
+from tests.flows.test_friends import accept, crack_daily, friends_of_ada, link_of
 from tests.wording import has_message, saw_message
 
 TUESDAY, WEDNESDAY = "2026-12-01", "2026-12-02"
@@ -58,6 +58,17 @@ async def test_a_daily_finished_at_00_05_counts_for_the_day_it_began(game, how):
     await crack_daily(game, bo, 1)
     assert has_message(bo.last, "daily-streak", n=3)
     assert (await game.audit()).holds
+
+
+async def test_a_win_after_midnight_does_not_call_a_friend_to_a_puzzle_that_they_cannot_enter(game):
+    ada, bo = await friends_of_ada(game, "Bo")
+    played = await begin_at_23_58(game, bo)
+    await wait_until(game, WEDNESDAY, "00:05")
+
+    await bo.guesses(played.secret)
+    await game.sweep()
+
+    assert reports_of(ada) == []
 
 
 @pytest.mark.parametrize("command", ["/daily", "/board", PLAY_COMMAND])

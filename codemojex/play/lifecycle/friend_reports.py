@@ -42,12 +42,12 @@ def any_due(tx: Connection, now: datetime) -> bool:
 def report(tx: Connection, mint: Mint, now: datetime, tz: str, limit: int) -> list[NoticeRef]:
     """Clear up to ``limit`` marks, and write or update today's report for each player whom they concern."""
     marks = tx.execute(_LOCK_MARKS, {"joined_by": now - _WAIT_FOR_RESULT, "limit": limit}).all()
-    oldest_day = daily.oldest_day(now - _SWEEP_DELAY, tz)
+    today, oldest_day = local_day(now, tz), daily.oldest_day(now - _SWEEP_DELAY, tz)
     # The marks are sorted by day, so each recipient gets their latest.
     day_by_id = {
         mark.friend_id: mark.unreported_day
         for mark in marks
-        if mark.is_news and mark.unreported_day >= oldest_day
+        if mark.is_news and mark.unreported_day >= (today if mark.is_call else oldest_day)
     }
     recipients = tx.execute(_LOCK_PLAYERS, {"players": day_by_id.keys()}).all()
     # A player who is busy in another transaction keeps their marks for the next batch.
@@ -146,12 +146,15 @@ _MARKS = (
     .order_by(friendships.c.unreported_day)
 )
 _ANY_MARK = _MARKS.limit(1)
+_IS_RESULT = friendships.c.joined_day.is_distinct_from(friendships.c.unreported_day)
+# A call to play is of no use after midnight, when only those who have begun the puzzle can finish it.
+_IS_CALL = _IS_RESULT & _finish_time(friendships.c.friend_id).is_(None)
 # A friend who has finished since the mark was made has already seen this result below their own.
-_IS_SEEN = friendships.c.joined_day.is_distinct_from(friendships.c.unreported_day) & (
-    _finish_time(friendships.c.friend_id) > _finish_time(friendships.c.player_id)
-).is_(True)
+_IS_SEEN = _IS_RESULT & (_finish_time(friendships.c.friend_id) > _finish_time(friendships.c.player_id)).is_(
+    True
+)
 _LOCK_MARKS = (
-    _MARKS.add_columns((ARE_FRIENDS & ~_IS_SEEN).label("is_news"))
+    _MARKS.add_columns((ARE_FRIENDS & ~_IS_SEEN).label("is_news"), _IS_CALL.label("is_call"))
     .limit(bindparam("limit"))
     .with_for_update(of=friendships, key_share=True, skip_locked=True)
 )
