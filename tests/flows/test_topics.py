@@ -72,4 +72,4 @@ async def test_private_chat_topics_share_one_game_and_get_replies_in_the_same_to
     assert [has_message(text, "hint") for text in in_one] == [True]
     card, ending = (text for text in in_other if not has_message(text, "hint") and len(text) > 6)
     assert "🍌🍎🍇🍓🍒🍍 ▰▰▰▰▱ 560" in card
-    assert has_message(ending, "ended-you-won")
+    assert has_message(ending, "ended-you-won-hinted")

@@ -89,13 +89,13 @@ async def test_the_app_lists_and_changes_the_settings_of_the_chats_table(game, a
     assert [(each["name"], each["value"], each["on"]) for each in options] == [
         ("language", "auto", None),
         ("name", "hidden", "shown"),
-        ("check", "on", "on"),
         ("friends", "off", "on"),
         ("news", "off", "on"),
+        ("check", "on", "on"),
     ]
     assert {"value": "ru", "label": "Русский"} in options[0]["choices"]
     await ada.says("/settings")
-    assert f"{options[3]['title']}: off" in ada.chat.buttons
+    assert f"{options[2]['title']}: off" in ada.chat.buttons
     for values in ({"news": "on", "friends": "maybe"}, {"news": "on", "level": "hard"}, {"news": 1}):
         assert (await api.request(ada, "PUT", "api/settings", {"values": values})).error == (
             400,

@@ -97,11 +97,11 @@ PERSONAL_SETTINGS = _by_name(
     Setting("mode", _identity_mapping(Mode), DEFAULT_MODE, column="mode", in_app=False),
     Setting("name", {"shown": True, "hidden": False}, "hidden", column="named"),
     Setting("reader", _identity_mapping(["off", "on"]), "off", in_app=False),
-    Setting("check", _identity_mapping(["on", "off"]), "on"),
     Setting("friends", _identity_mapping(["on", "off"]), "on"),
     Setting("news", _identity_mapping(["on", "off"]), "on"),
+    Setting("check", _identity_mapping(["on", "off"]), "on"),
 )
-"""The settings of a player."""
+"""The settings of a player. Add a new one at the end, because the Mini App's API lists them in this order."""
 
 GROUP_CHAT_SETTINGS = _by_name(
     Setting("level", _identity_mapping(Level), Level.FIRST, per_topic=True),

@@ -32,6 +32,8 @@ _FOLDED_LINES = re.compile(
     r"|^🌍 (Both|All [34]) players so far:(\n▰.*)+",
     re.MULTILINE,
 )
+# Since 0.5.0, a daily's result gives only the time left until the next puzzle.
+_NEXT_PUZZLE_TIME = re.compile(r"(?<=Next puzzle in )(.*), at \d\d:\d\d UTC")
 
 
 def migrated(release: str, tables: Tables) -> Tables:
@@ -84,7 +86,19 @@ def without_hidden_scores(text: str) -> str:
 
 def without_folded_lines(text: str) -> str:
     """Remove from a release's private chat the lines that are now shown elsewhere, or only to a larger crowd."""
-    return _FOLDED_LINES.sub("", text)
+    return _FOLDED_LINES.sub("", _NEXT_PUZZLE_TIME.sub(r"\1", text))
+
+
+def api_leaves(leaves: set[tuple[str, object]]) -> set[tuple[str, object]]:
+    """Return the (path, value) pairs of a release's API response that the current response must repeat."""
+    # Since 0.5.0, the app opens on the daily more often, a daily has a closing time, and the settings end with `check`.
+    leaves = leaves - {(".daily.opens_first", False)}
+    if (".game.kind", "daily") in leaves:
+        leaves = leaves - {(".game.closes_at", None)}
+    # Bo answered his reminder at 00:36. Earlier releases therefore moved it; it now keeps its stored time.
+    if {(".reminder.usual", True), (".reminder.time", "01:30")} <= leaves:
+        leaves = leaves - {(".reminder.time", "01:30")} | {(".reminder.time", "00:30")}
+    return {(path, value + 1 if path == "len(.options)" else value) for path, value in leaves}
 
 
 def with_challenges(release: str, reply: str, tables: Tables, player_id: int) -> str:

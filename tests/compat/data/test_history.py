@@ -172,7 +172,7 @@ async def check_mini_app_responses(upgraded, game):
 
     for index, (request, response) in enumerate(zip(requests, responses, strict=True)):
         expected = common(leaves_of(restart["responses"][index]) for restart in upgraded.restarts)
-        assert expected - leaves_of(response) == set(), f"{request} returned {response}"
+        assert changes.api_leaves(expected) - leaves_of(response) == set(), f"{request} returned {response}"
 
 
 async def check_repeated_app_guess_is_a_duplicate(upgraded, game):

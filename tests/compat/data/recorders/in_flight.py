@@ -55,6 +55,7 @@ class InFlight(Stage):
             await self.finish_a_duel(hal)
             await self.race_in_a_room(kim, lev, mia, noa)
             await self.finish_the_tenth_game(pia)
+            mock.patch.object(friend_reports, "_WAIT_FOR_RESULT", timedelta(0)).start()
             await mia.says(f"/friends accept {self.friend_token}")
             await self.ask_for_help(tom)
             await self.ask_for_privacy(rex, sam)
