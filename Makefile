@@ -107,7 +107,7 @@ soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
 	@$(BIN)/python -m tests.faults --minutes $(or $(MINUTES),10)
 
 soak-workers: $(VENV)/tests ## Run emq workers on random jobs, with crashes and restarts, for MINUTES=10 from SEED=1.
-	@$(BIN)/python -m tests.faults.workers --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1)
+	@$(BIN)/python -m tests.faults.workers --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1) $(ARGS)
 
 style: $(VENV)/tests
 	@$(BIN)/ruff check .

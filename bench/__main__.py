@@ -12,6 +12,7 @@ from pathlib import Path
 
 from bench import game, page, records
 from bench.baseline import measuring
+from bench.distant import measuring as distant
 from bench.everyday import measuring as everyday
 from bench.everyday.roster import CONTENDERS
 from bench.peers import comparing
@@ -20,7 +21,17 @@ from bench.records import ROOT, Raw, Record
 from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
-DEFAULT_SECTIONS = ("baseline", "load", "scenarios", "miniapp", "profile", "release", "queues", "everyday")
+DEFAULT_SECTIONS = (
+    "baseline",
+    "load",
+    "scenarios",
+    "miniapp",
+    "profile",
+    "release",
+    "queues",
+    "everyday",
+    "distant",
+)
 LONG_SECTIONS = ("soak", "groups")
 
 _PAGE_SECTIONS = frozenset(DEFAULT_SECTIONS) - {"release"}
@@ -102,6 +113,9 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
             lambda: comparing.compare(comparison, "make bench", run_folder / _PEERS_REPORT, is_appendix=True)
         ),
         "everyday": lambda: runtime.run(lambda: everyday.compare(_everyday_plan(options))),
+        "distant": lambda: runtime.run(
+            lambda: distant.compare(distant.SMOKE if options.smoke else distant.Plan())
+        ),
         "soak": lambda: game.soak(plan),
         "groups": lambda: game.groups(plan),
     }[name]

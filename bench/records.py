@@ -18,11 +18,13 @@ _PRODUCT_PATHS = ("codemojex", "emq", "lua", "native", "alembic", "requirements.
 _MEASURED_PATHS = (
     *_PRODUCT_PATHS,
     "bench/baseline",
+    "bench/distant",
     "bench/everyday",
     "bench/peers",
     "bench/floor.py",
     "bench/profile.py",
     "bench/rig.py",
+    "tests/relay.py",
 )
 
 Raw = dict[str, Any]

@@ -5,31 +5,27 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import os
-import signal
-import subprocess
 import tempfile
-import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from bench import databases, floor
-from bench.baseline.usage import Usage, process_tree
+from bench.baseline.usage import Usage
 from bench.everyday.roster import CONTENDERS, DATABASE_BACKEND, Contender
+from bench.everyday.worker import DRIVERS, Worker
 from bench.peers import installing
-from bench.peers.driver import Driver, DriverError, environment, last_line
+from bench.peers.driver import Driver, DriverError
 from bench.peers.installing import NotInstalled, Program
 from bench.peers.measuring import PAYLOAD
 from bench.records import ROOT, Raw
 from bench.rig import server_name, tcp_server
 from tests.servers import Kind
 
-DRIVERS = Path(__file__).with_name("drivers")
 SCRIPT_FLOOR, LIST_FLOOR = "Floor: emq's scripts", "Floor: `LPUSH` and `BLPOP`"
 
 _MIN_JOBS = 100
 _FLOOR_CALLS_PER_S = 10_000
-_DRAIN_TIMEOUT_S = 60
 _SETTLE_S = 0.2  # lets a worker finish acknowledging its backlog before it counts as idle
 
 
@@ -56,16 +52,12 @@ class Runner:
     """Measures one contender, with a producer that lasts for all runs and a new worker for each.
 
     Attributes:
-        starts: the file in which the worker's tasks log their start times.
-        log: the file that receives the worker's output.
         backlog: the number of jobs in a drain.
     """
 
     url: str
     producer: Driver
-    worker: Program
-    starts: Path
-    log: Path
+    worker: Worker
     backlog: int = _MIN_JOBS
 
     async def calibrate(self, plan: Plan) -> None:
@@ -74,18 +66,16 @@ class Runner:
         enqueue_rate = await self._enqueue_rate(_MIN_JOBS)
         self.backlog = max(_MIN_JOBS, round(enqueue_rate * plan.seconds / 5))
         await self._fill()
-        with self._running_worker() as worker:
-            drain_rate = await self._drain_rate(worker)
-        self.backlog = max(_MIN_JOBS, round(min(drain_rate, 2 * enqueue_rate) * plan.seconds))
+        async with self.worker.draining(self.backlog) as (drain_rate, _):
+            self.backlog = max(_MIN_JOBS, round(min(drain_rate, 2 * enqueue_rate) * plan.seconds))
 
     async def run(self, plan: Plan) -> Raw:
         """Drain a backlog, send single jobs to the idle worker, and then enqueue without a worker."""
         fill_rate = self.backlog / await self._fill()
-        with self._running_worker() as worker:
-            drain_rate = await self._drain_rate(worker)
+        async with self.worker.draining(self.backlog) as (drain_rate, pid):
             await asyncio.sleep(_SETTLE_S)
             pickup_s = await self.producer.seconds("pickup", plan.pickups)
-            mib = Usage.of(worker.pid).mib
+            mib = Usage.of(pid).mib
         return {
             "backlog": self.backlog,
             "enqueue": round(await self._enqueue_rate(max(_MIN_JOBS, round(fill_rate * plan.seconds)))),
@@ -95,40 +85,11 @@ class Runner:
         }
 
     async def _fill(self) -> float:
-        _empty(self.url)
+        empty_server(self.url)
         return await self.producer.seconds("fill", self.backlog)
 
     async def _enqueue_rate(self, jobs: int) -> float:
         return jobs / await self.producer.seconds("enqueue", jobs)
-
-    @contextlib.contextmanager
-    def _running_worker(self) -> Iterator[subprocess.Popen[bytes]]:
-        self.starts.write_text("")
-        env = environment(self.worker) | {"BENCH_BACKLOG": str(self.backlog)}
-        with (
-            self.log.open("wb") as log,
-            subprocess.Popen(
-                self.worker.words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=env, cwd=DRIVERS
-            ) as worker,
-        ):
-            try:
-                yield worker
-            finally:
-                for pid in process_tree(worker.pid) if worker.returncode is None else ():
-                    with contextlib.suppress(ProcessLookupError):
-                        os.kill(pid, signal.SIGKILL)
-
-    async def _drain_rate(self, worker: subprocess.Popen[bytes]) -> float:
-        deadline = time.monotonic() + _DRAIN_TIMEOUT_S
-        while len(starts := self.starts.read_text().split()) < 2:
-            if worker.poll() is not None:
-                raise DriverError(f"the worker exited: {last_line(self.log)}")
-            if time.monotonic() > deadline:
-                raise DriverError(f"the worker did not run {self.backlog} jobs in {_DRAIN_TIMEOUT_S} s")
-            await asyncio.sleep(0.05)
-        if len(starts) > 2:
-            raise DriverError("the worker ran more jobs than were enqueued")
-        return (self.backlog - 1) / (float(starts[1]) - float(starts[0]))
 
 
 async def compare(plan: Plan) -> Raw:
@@ -195,14 +156,14 @@ def make_runner(contender: Contender, python: str, url: str, database: str, fold
         }
     producer = Driver(Program((python, "-m", "producer"), env), url, logs.with_suffix(".producer.log"))
     worker = Program((python, "-m", *contender.worker.split()), env)
-    return Runner(url, producer, worker, starts, logs.with_suffix(".worker.log"))
+    return Runner(url, producer, Worker(worker, starts, logs.with_suffix(".worker.log")))
 
 
 def _floors(url: str, plan: Plan) -> dict[str, Raw]:
     results = {}
     for name, calls in ((SCRIPT_FLOOR, floor.script_calls), (LIST_FLOOR, floor.list_calls)):
         jobs = max(_MIN_JOBS, round(_FLOOR_CALLS_PER_S * plan.seconds))
-        _empty(url)
+        empty_server(url)
         sends, receive = calls(url, "bench", jobs, PAYLOAD)
         pickup_s = floor.pickup_s(url, sends[: plan.pickups], receive)
         rate = floor.round_trip_rate(url, sends[plan.pickups :])
@@ -210,6 +171,7 @@ def _floors(url: str, plan: Plan) -> dict[str, Raw]:
     return results
 
 
-def _empty(url: str) -> None:
+def empty_server(url: str) -> None:
+    """Delete every key."""
     with floor.BareConnection(url) as server:
         server.command("FLUSHALL", "SYNC")

@@ -31,14 +31,14 @@ class Contender:
 
 
 APP = Contender(
-    "emq", "emq.App", "emq-dependencies", "app_emq", "emq work app_emq:app", "defaults", "runs again"
+    "emq", "emq.App", "emq-dependencies", "app_emq", "emq work app_emq:app default", "defaults", "runs again"
 )
 DJANGO = Contender(
     "emq-django",
     "emq's Django backend",
     "emq-django-dependencies",
     "app_django",
-    "django emq_worker --log-level warning",
+    "django emq_worker default --log-level warning",
     "`--log-level warning`",
     "fails, or runs again with `attempts`",
     "emq.django.EmqBackend",
@@ -47,7 +47,7 @@ DJANGO_WITH_LOG = replace(
     DJANGO,
     key="emq-django-log",
     name="emq's Django backend with its log",
-    worker="django emq_worker",
+    worker="django emq_worker default",
     settings="defaults: two log lines per task",
 )
 DATABASE_BACKEND = Contender(
@@ -79,7 +79,7 @@ CONTENDERS = (
         "dramatiq",
         "dramatiq",
         "app_dramatiq",
-        "dramatiq app_dramatiq --processes 1 --threads 8",
+        "dramatiq app_dramatiq --queues default --processes 1 --threads 8",
         "8 threads",
         "runs again",
     ),

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from statistics import median
-
 from bench.everyday.measuring import LIST_FLOOR, SCRIPT_FLOOR
 from bench.everyday.roster import APP, CONTENDERS, DJANGO, DJANGO_WITH_LOG, Contender
-from bench.page.markdown import blocks, format_rate, table
+from bench.page.markdown import blocks, format_rate, medians, table
 from bench.page.summary import Standing
 from bench.peers.installing import version
 from bench.records import Raw
@@ -17,13 +15,12 @@ _PEERS = [contender for contender in CONTENDERS if contender not in (APP, DJANGO
 
 
 def standings(data: Raw) -> list[Standing]:
-    """Compare `emq.App` with all peers, and the Django backend with all peers and with the other backends."""
-    results = _medians(data)
+    """Compare `emq.App` with all peers, and the Django backend with the other backends."""
+    results = medians(data["runs"])
     peers = {peer.name: results[peer.name] for peer in _PEERS if peer.name in results}
     backends = {peer.name: peers[peer.name] for peer in _PEERS if peer.backend and peer.name in peers}
     rows = (
         (APP, "`emq.App`", "all", peers),
-        (DJANGO, "Django backend", "all", peers),
         (DJANGO, "Django backend", "Django backends", backends),
     )
     return [
@@ -35,7 +32,7 @@ def standings(data: Raw) -> list[Standing]:
 
 def section(data: Raw) -> str:
     """Render this section from the "everyday" benchmark's results."""
-    results = _medians(data)
+    results = medians(data["runs"])
     measured = sorted(
         (contender for contender in CONTENDERS if contender.name in results),
         key=lambda contender: (bool(contender.backend), -results[contender.name]["drain"]),
@@ -70,13 +67,6 @@ def section(data: Raw) -> str:
         "With SQLite, emq's backend would run one task at a time, as the other two backends always do.",
         *(f"**{name} is missing:** {reason}" for name, reason in data["absent"].items()),
     )
-
-
-def _medians(data: Raw) -> dict[str, dict[str, float]]:
-    return {
-        name: {measure: median(run[measure] for run in runs) for measure in runs[0]}
-        for name, runs in data["runs"].items()
-    }
 
 
 def _label(contender: Contender) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from statistics import median
 
 from bench.records import Raw
 
@@ -16,6 +17,14 @@ def table(columns: Sequence[str], rows: Iterable[Sequence[str]], labels: int = 1
     """Return a table whose first ``labels`` columns are text and whose other columns are right-aligned numbers."""
     rule = ["---"] * labels + ["---:"] * (len(columns) - labels)
     return "\n".join(f"| {' | '.join(row)} |" for row in (columns, rule, *rows))
+
+
+def medians(runs: Raw) -> dict[str, dict[str, float]]:
+    """Return the median of each measure, for each contender's list of runs."""
+    return {
+        name: {measure: median(run[measure] for run in own_runs) for measure in own_runs[0]}
+        for name, own_runs in runs.items()
+    }
 
 
 def format_rate(rate: float) -> str:

@@ -15,6 +15,7 @@ LINK = "[summary](#summary)"
 _MEASURES = {
     "enqueue": ("Enqueue rate", max),
     "drain": ("Drain rate", max),
+    "busy": ("Busy tasks", max),
     "pickup_ms": ("Idle pickup time", min),
     "mib": ("Worker memory", min),
 }

@@ -44,5 +44,5 @@ def test_the_summary_compares_with_the_best_peer_of_each_column_and_marks_losses
 
     text = page.render_part({"everyday": Record("abc1234", "a laptop", smoke=False, took_s=1, data=data)})
 
-    assert "| **0.75× huey** | 3.00× dramatiq | **2.00× huey** | 0.80× dramatiq |" in text
+    assert "| **0.75× huey** | 3.00× dramatiq |  | **2.00× huey** | 0.80× dramatiq |" in text
     assert "needs 3.13" in text

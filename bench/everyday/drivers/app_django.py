@@ -8,9 +8,9 @@ from django.core.management import call_command
 
 django.setup()
 
-from project.tasks import noop  # noqa: E402  # a task needs the settings
+from project.tasks import busy, noop  # noqa: E402  # a task needs the settings
 
-enqueue = noop.enqueue
+enqueue, enqueue_busy = noop.enqueue, busy.enqueue
 
 
 def delete_jobs() -> None:

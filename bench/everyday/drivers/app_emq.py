@@ -1,8 +1,8 @@
-"""The everyday benchmark's task for emq."""
+"""The everyday benchmark's tasks for emq."""
 
 from __future__ import annotations
 
-from probe import count_job
+from probe import be_busy, count_job
 
 import emq
 
@@ -14,4 +14,14 @@ def noop(payload: str) -> None:
     count_job()
 
 
-enqueue = noop.enqueue
+@app.task(queue="later")
+def follow_up(payload: str) -> None:
+    pass
+
+
+@app.task
+def busy(payload: str) -> None:
+    be_busy(follow_up.enqueue, payload)
+
+
+enqueue, enqueue_busy = noop.enqueue, busy.enqueue

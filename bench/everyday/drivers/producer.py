@@ -31,6 +31,13 @@ def fill(jobs: int) -> float:
     return enqueue(jobs)
 
 
+def fill_busy(jobs: int) -> float:
+    started_at = time.perf_counter()
+    for _ in range(jobs):
+        app.enqueue_busy(PAYLOAD)
+    return time.perf_counter() - started_at
+
+
 def pickup(jobs: int) -> float:
     """Return the median time from calling `enqueue` until an idle worker starts the task."""
     starts, latencies = Path(STARTS), []
@@ -49,4 +56,4 @@ def pickup(jobs: int) -> float:
 
 
 if __name__ == "__main__":
-    serve_blocking(enqueue, fill, pickup)
+    serve_blocking(enqueue, fill, fill_busy, pickup)

@@ -249,3 +249,21 @@ def make_certificate(folder: Path) -> tuple[Path, Path]:
         check=True, capture_output=True,
     )  # fmt: skip
     return certificate, key
+
+
+@contextlib.contextmanager
+def tls_server(*options: str) -> Iterator[tuple[ServerProcess, str, str]]:
+    """Run a Redis 7 without persistence. Yield it with its URL for plain TCP, and its URL for TLS."""
+    port, tls_port = free_ports(2)
+    with tempfile.TemporaryDirectory(prefix="emq-") as folder:
+        certificate, key = make_certificate(Path(folder))
+        server = ServerProcess(
+            Kind.REDIS7, Path(folder, "s"), "--port", str(port), "--bind", "127.0.0.1", "--appendonly", "no",
+            "--tls-port", str(tls_port), "--tls-auth-clients", "no",
+            "--tls-cert-file", str(certificate), "--tls-key-file", str(key), *options,
+        ).start()  # fmt: skip
+        trust = f"ssl_cert_reqs=required&ssl_ca_certs={certificate}"
+        try:
+            yield server, f"redis://127.0.0.1:{port}/0", f"rediss://127.0.0.1:{tls_port}/0?{trust}"
+        finally:
+            server.stop()

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import contextlib
 import itertools
 import random
 import shutil
@@ -19,6 +20,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from tests.faults.workers.rounds import Report, Round, play
+from tests.relay import distant
 from tests.servers import Kind, ServerProcess, binary_of
 
 SHOWN = 10
@@ -38,7 +40,7 @@ FAULTS = (
 """The totals that show that a fault has happened. A run of several rounds fails if it lacks one."""
 
 
-def play_round(seed: int) -> Report:
+def play_round(seed: int, round_trip_ms: float) -> Report:
     rng = random.Random(seed)
     plan = Round(seed, restarts=10, attempts=rng.randint(1, 3), concurrency=rng.choice([2, 4, 8, 16]))
     plan = replace(plan, rerun_interrupted=rng.random() < 0.3)
@@ -46,7 +48,10 @@ def play_round(seed: int) -> Report:
     folder = Path(tempfile.mkdtemp(prefix="emq-"))
     server = ServerProcess(kind, folder / "server").start()
     try:
-        report = asyncio.run(play(plan, server.url, folder, soak=server))
+        with (
+            distant(server.url, round_trip_ms) if round_trip_ms else contextlib.nullcontext(server.url) as url
+        ):
+            report = asyncio.run(play(plan, url, folder, soak=server))
     finally:
         server.stop()
     found = report.violations
@@ -62,10 +67,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.faults.workers", description=__doc__)
     parser.add_argument("--minutes", type=float, default=2, help="start rounds for this long")
     parser.add_argument("--seed", type=int, default=1, help="the seed of the first round")
+    parser.add_argument(
+        "--round-trip", type=float, default=0, metavar="MS", help="reach the server through a relay"
+    )
     arguments = parser.parse_args()
     began, totals = time.monotonic(), Counter[str]()
     for seed in itertools.count(arguments.seed):
-        report = play_round(seed)
+        report = play_round(seed, arguments.round_trip)
         totals.update(report.totals, rounds=1, violations=len(report.violations))
         if time.monotonic() - began >= arguments.minutes * 60:
             break

@@ -11,7 +11,7 @@ _PACKAGE = _BACKEND.rpartition(".")[0]
 
 SECRET_KEY = "unused"  # noqa: S105
 INSTALLED_APPS = [_PACKAGE, "project"]
-TASKS = {"default": {"BACKEND": _BACKEND}}
+TASKS = {"default": {"BACKEND": _BACKEND, "QUEUES": ["default", "later"]}}
 
 if _PACKAGE == "django_tasks_rq":
     INSTALLED_APPS += ["django.contrib.auth", "django.contrib.contenttypes", "django_rq"]

@@ -1,0 +1,1 @@
+"""Benchmarks with the queue server a few milliseconds away, behind TLS."""
