@@ -32,6 +32,7 @@ from .clock import now as monotonic
 from .compat.calls import argument_aliases
 from .digits import read_number, short_repr
 from .errors import EmqError, MalformedArgument, MalformedId, NodeLapsed
+from .forks import after_fork, notice_fork
 
 EPOCH_MS = 1_704_067_200_000
 """2024-01-01T00:00:00Z in unix milliseconds."""
@@ -268,8 +269,9 @@ class Minter:
     """
 
     def __init__(self, node: int | None = None, clock: Callable[[], int] = unix_ms) -> None:
+        notice_fork()
         self._clock = clock
-        self._last_counter = -1
+        self._last_counter = self._pid_checked_at = -1
         self._expires_at = math.inf
         self._lock = threading.RLock()
         self._node = secrets.choice(NODES) if node is None else _require_valid_node(node)
@@ -297,6 +299,7 @@ class Minter:
         `emq.clock.now` reaches ``until`` (in seconds), minting raises ``NodeLapsed``.
         """
         _require_valid_node(node)
+        notice_fork()
         with self._lock:
             self.chosen = True
             self._switch_node(node)
@@ -372,6 +375,11 @@ class Minter:
         no call between the read of ``_last_counter`` here and the write in the caller.
         """
         now = self._clock() << 12
+        if (
+            now != self._pid_checked_at
+        ):  # the check takes as long as minting, and a fork takes over a millisecond
+            notice_fork()
+            self._pid_checked_at = now
         counter = now - self._counter_offset
         if counter >= self._exclusive_until:
             if not self.chosen:
@@ -426,6 +434,7 @@ _process_lock = threading.RLock()
 def process_minter() -> Minter:
     """Return the minter that :func:`mint` uses. Its node id is ``EMQ_NODE``, or one that `emq.connect` leases."""
     global _process_minter
+    notice_fork()
     if _process_minter is None:
         with _process_lock:
             if _process_minter is None:
@@ -461,12 +470,9 @@ def set_node(node: int, until: float = math.inf) -> None:
     process_minter().set_node(node, until)
 
 
-def _after_fork() -> None:
+@after_fork
+def _change_nodes() -> None:
     global _process_lock
     _process_lock = threading.RLock()
     for minter in list(_minters):
         minter._forked()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)

@@ -17,6 +17,7 @@ import threading
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
+from .background import start_task
 from .compat.nodes import NodeLease, lease_node
 from .connection.resp import Reply, Word
 from .errors import EmqError, NoNode, ServerRefused, reason_of
@@ -150,7 +151,7 @@ class NodeKeeper:
                     await self._lease([number], TTL_MS)
 
     def _start_renewal(self) -> None:
-        self._renewal = asyncio.ensure_future(self.keep())
+        self._renewal = start_task(self.keep())
 
     async def _renew(self) -> None:
         leased_at, shuffled_nodes = unix_ms(), random.sample(NODES, len(NODES))

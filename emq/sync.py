@@ -20,6 +20,7 @@ from .connection.loop_thread import CLOSED_MESSAGE, LoopThread
 from .connection.urls import parse_url
 from .durations import Duration, Milliseconds, as_seconds
 from .errors import Closed
+from .forks import after_fork, notice_fork
 from .queue import flows, jobs, lanes, repeats
 from .queue.jobs import Enqueues, send_until_landed
 from .queue.views import State
@@ -68,7 +69,7 @@ class Producer:
         self.close()
 
     def __del__(self) -> None:
-        if self._thread is not None:
+        if self._thread is not None and self._thread.pid == os.getpid():
             self._thread.leave()
 
     def queue(self, name: str) -> Queue:
@@ -79,6 +80,7 @@ class Producer:
 
     def close(self) -> None:
         """Close the connection permanently. Closing again has no effect."""
+        notice_fork()
         with self._lock:
             self._closed = True
         self._disconnect()
@@ -93,6 +95,9 @@ class Producer:
         Raises:
             Closed: the producer is closed.
         """
+        notice_fork()
+        if (thread := self._thread) is not None:
+            return thread
         with self._lock:
             if self._closed:
                 raise Closed(CLOSED_MESSAGE)
@@ -101,6 +106,7 @@ class Producer:
 
     def _disconnect(self) -> None:
         """Close the current connection, so that the next call opens a new one."""
+        notice_fork()
         with self._lock:
             thread, self._thread = self._thread, None
         if thread is not None:
@@ -266,10 +272,7 @@ def _disconnect_all() -> None:
         producer._disconnect()
 
 
-def _after_fork() -> None:
+@after_fork
+def _forget_threads() -> None:
     for producer in list(_producers):
         producer._forked()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)

@@ -14,6 +14,7 @@ import secrets
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from ..background import start_task
 from ..clock import now
 from ..durations import Duration, as_seconds
 from ..errors import Closed, EmqError, MalformedArgument, NoNode
@@ -92,7 +93,7 @@ class NodeLease:
     def keep(self) -> None:
         """Renew the lease in the background until it is released."""
         if not self._managed_by_connector and self._renewal_task is None:
-            self._renewal_task = asyncio.create_task(self._renew(), name="emq-node")
+            self._renewal_task = start_task(self._renew(), name="emq-node")
 
     async def release(self) -> None:
         """Release the node id.

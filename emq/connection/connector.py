@@ -7,10 +7,10 @@ and threads.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import functools
 import logging
 import math
+import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, ParamSpec
@@ -26,20 +26,22 @@ from .delivery import Delivery, Frames, LazySequence
 from .eviction import warn_if_eviction_enabled
 from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls, scan
+from .pool import CLOSED_MESSAGE, Pool
 from .resp import Call, Reply, ServerError, Word, checked, pack, pack_items, pack_script
 from .subscription import Subscription, subscribe
 from .urls import parse_url
 
 if TYPE_CHECKING:
-    import socket
-
     from ..queue.jobs import Queue
     from .server import Server
+    from .stream import Stream
     from .topology import Topology
 
 P = ParamSpec("P")
 
 _BLOCK_MARGIN_S = 5.0
+
+_match_blocking_command = re.compile(rb"\*\d+\r\n\$\d+\r\n(B[LRZ]|XREAD|WAIT)", re.IGNORECASE).match
 
 log: logging.Logger = logging.getLogger("emq.connection")
 
@@ -181,7 +183,7 @@ class Connector:
         topology: finds the server for each slot.
         executors: chooses between scripts and native commands.
         timeout_s: a request fails if no data arrives for this many seconds.
-        limit: the maximum number of concurrent requests. Further requests wait.
+        limit: the maximum number of connections in use; see `Pool`.
         remember_ms: as for :func:`connect`.
     """
 
@@ -201,7 +203,7 @@ class Connector:
         self._timeout_s = timeout_s
         self._migration_timeout_s = parse_url(url).migration_timeout_s
         self._loop = asyncio.get_running_loop()
-        self._connection_slots = asyncio.Semaphore(limit)
+        self._pool = Pool(limit)
         self._node: NodeKeeper | None = None
         self._closed = False
 
@@ -278,7 +280,8 @@ class Connector:
             NotSent, Uncertain: the connection failed.
         """
         frames = [pack(words) for words in commands]
-        return await self._delivery(frames, _first_key_slot(commands), None).run()
+        share = not any(map(_match_blocking_command, frames))
+        return await self._delivery(frames, _first_key_slot(commands), None, share=share).run()
 
     async def look_for_native(self) -> bool:
         """Check now, rather than at the first lease extension, whether native commands will be used.
@@ -468,6 +471,7 @@ class Connector:
         """Close all connections. Calls in flight fail, and later calls raise :class:`Closed`."""
         self._check_loop()
         self._closed = True
+        self._pool.close()
         node, self._node = self._node, None
         try:
             if node is not None:
@@ -491,37 +495,37 @@ class Connector:
         ).run()
         return checked(reply)
 
-    async def _lend_socket(self, key: str) -> tuple[Server, socket.socket] | None:
+    async def _lend_stream(self, key: str) -> tuple[Server, Stream] | None:
         """Give up an idle connection to the server of ``key``. It counts against the limit until `_end_loan`."""
         server = await self._topology.server(slot(key))
-        if self._connection_slots.locked() or (sock := await server.detach_idle()) is None:
+        if not await self._pool.reserve():
             return None
-        await self._connection_slots.acquire()
-        return server, sock
+        if (stream := await server.detach_idle()) is None:
+            self._end_loan()
+            return None
+        return server, stream
 
     def _end_loan(self) -> None:
-        self._connection_slots.release()
+        self._pool.release()
 
     def _delivery(
-        self, frames: Frames, slot: int, script: Script | None, migration_timeout_s: float = math.inf
+        self,
+        frames: Frames,
+        slot: int,
+        script: Script | None,
+        migration_timeout_s: float = math.inf,
+        share: bool = True,
     ) -> Delivery:
         if not frames:
             raise EmptyPipeline("there is nothing to send")
         self._check_usable()
         load = _load_command(script) if script else None
         wait_s = min(migration_timeout_s, self._migration_timeout_s, longest_wait_s.get())
-        return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._connection_slot)
-
-    @contextlib.asynccontextmanager
-    async def _connection_slot(self) -> AsyncIterator[None]:
-        """Reserve one of the ``max_connections`` connections for the duration of an exchange."""
-        async with self._connection_slots:
-            self._check_usable()  # the connector may have been closed during the wait
-            yield
+        return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._pool, share)
 
     def _check_usable(self) -> None:
         if self._closed:
-            raise Closed("this connector is closed; open another with emq.connect")
+            raise Closed(CLOSED_MESSAGE)
         self._check_loop()
 
     def _check_loop(self) -> None:

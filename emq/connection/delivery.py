@@ -15,8 +15,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Generic, TypeAlias, TypeVar, overload
 
 from ..errors import NotSent, Uncertain, Unreachable
+from .pool import Loan, Pool
 from .resp import Reply, ServerError, pack
-from .wire import ConnectionBroken, Wire
+from .wire import ConnectionBroken
 
 if TYPE_CHECKING:
     from .server import Server
@@ -114,7 +115,8 @@ class Delivery:
         load_command: the packed SCRIPT LOAD that fixes NOSCRIPT, if the commands are scripts.
         timeout_s: a request fails if no data arrives for this many seconds.
         migration_timeout_s: seconds to wait for a migrating slot; after that, TRYAGAIN is the reply.
-        gate: returns a context manager that is entered for each exchange, but not for the pauses between exchanges.
+        pool: lends a connection for each exchange, but not for the pauses between them. By default there is no limit.
+        share: whether other requests may use the connection meanwhile. The commands must not block.
 
     Attributes:
         server: the server of the current or last exchange.
@@ -128,7 +130,8 @@ class Delivery:
         load_command: bytes | None,
         timeout_s: float,
         migration_timeout_s: float = _UNAVAILABLE_WAIT_S,
-        gate: Callable[[], contextlib.AbstractAsyncContextManager[None]] = contextlib.nullcontext,
+        pool: Pool | None = None,
+        share: bool = False,
     ) -> None:
         self._topology = topology
         self._slot = slot
@@ -136,7 +139,8 @@ class Delivery:
         self._load_command = load_command
         self._timeout_s = timeout_s
         self._migration_timeout_s = migration_timeout_s
-        self._gate = gate
+        self._pool = pool or Pool(1)
+        self._share = share
         self._replies: list[Reply] = [None] * len(frames)
         self._started_at = time.monotonic()
         self._was_sent = False
@@ -157,8 +161,7 @@ class Delivery:
                 pause_s = min(pause_s + _PAUSE_STEP_S, _MAX_PAUSE_S)
                 await asyncio.sleep(pause_s if attempt.cause in _UNAVAILABLE_CODES else _PAUSE_STEP_S)
             try:
-                async with self._gate():
-                    attempts.extend(await self._send(attempt))
+                attempts.extend(await self._send(attempt))
             except NotSent as error:
                 if not self._was_sent:
                     raise
@@ -166,18 +169,21 @@ class Delivery:
         return self._replies
 
     async def _send(self, attempt: _Attempt) -> list[_Attempt]:
-        server, wire = await self._take_connection(attempt.server or await self._topology.server(self._slot))
-        self.server, self._was_sent = server, True
+        loan = await self._borrow(attempt)
+        server = self.server = loan.server
+        self._was_sent = True
         try:
             parts, reply_count = self._pack_attempt(attempt)
-            replies = await wire.exchange(parts, reply_count, self._timeout_s, max_unanswered(self._frames))
+            replies = await loan.wire.exchange(
+                parts, reply_count, self._timeout_s, max_unanswered(self._frames)
+            )
         except ConnectionBroken as error:
             self._store_replies(attempt, error.replies)
             # Close the idle connections too: whatever broke this one, such as a firewall timeout, may have broken them.
             await server.close_idle()
             raise self._uncertain_error(error) from error
         finally:
-            await server.give_back(wire)
+            await self._pool.give_back(loan)
         to_resend = self._store_replies(attempt, replies)
         if self._saw_readonly:
             # The server replied READONLY, so it is no longer the primary. Refresh the topology, because behind
@@ -190,16 +196,17 @@ class Delivery:
             await self._next_attempt(attempt, server, error, indexes) for error, indexes in to_resend.items()
         ]
 
-    async def _take_connection(self, server: Server) -> tuple[Server, Wire]:
+    async def _borrow(self, attempt: _Attempt) -> Loan:
+        server = attempt.server or await self._topology.server(self._slot)
+        share = self._share and attempt.cause != "ASK"  # ASKING applies to the connection's next command
         try:
-            return server, await server.take()
+            return await self._pool.borrow(server, share=share)
         except Unreachable:
             if not self._topology.clustered:
                 raise
         # A cluster may have promoted another node; nothing was sent yet, so it is safe to try again.
         await self._topology.refresh()
-        server = await self._topology.server(self._slot)
-        return server, await server.take()
+        return await self._pool.borrow(await self._topology.server(self._slot), share=share)
 
     def _pack_attempt(self, attempt: _Attempt) -> tuple[Iterable[bytes], int]:
         if not attempt.cause:

@@ -1,7 +1,9 @@
 """Lets a blocking enqueue use a socket in its caller's thread, which is faster than waking the producer's event loop.
 
 The loop opens every connection and handles every error reply. After it has sent a command, it lends the connection to
-the threads that enqueue. TLS connections cannot be lent, because their state belongs to the loop.
+the threads that enqueue. A thread that finds no such line free goes through the loop, and shares its connection.
+
+A signal handler may raise at any point in the calling thread, so only the loop adds and removes connections.
 """
 
 from __future__ import annotations
@@ -9,14 +11,15 @@ from __future__ import annotations
 import contextlib
 import select
 import socket
-from _thread import RLock
+import threading
 from collections import defaultdict
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
 import hiredis
 
 from ..errors import Closed, Uncertain
+from ..interrupts import reraise_if_interrupt
 from ..keys import slot
 from ..scripts import Script
 from .connector import Connector
@@ -28,40 +31,69 @@ if TYPE_CHECKING:
     from ..queue.jobs import Queue
     from .loop_thread import LoopThread
     from .server import Server
+    from .stream import Stream
 
 MAX_FRAME_BYTES = 1 << 16
 """A larger command goes through the loop, whose timeout restarts whenever data moves."""
 
 INTERRUPTED_MESSAGE = "the producer was closed before the reply arrived; retry with a new producer"
 
+_CLOSE_WAIT_S = 1.0
+
+_is_worker = False
+
+
+@contextlib.contextmanager
+def one_line_per_producer() -> Iterator[None]:
+    """Keep a worker's many threads from using up a small server's connections. This applies to the whole process."""
+    global _is_worker
+    previous, _is_worker = _is_worker, True
+    try:
+        yield
+    finally:
+        _is_worker = previous
+
 
 class _Line:
-    """A socket that a server's pool has lent. One thread uses it at a time."""
+    """A connection that a server's pool has lent.
 
-    def __init__(self, server: Server, sock: socket.socket, timeout_s: float) -> None:
-        self.server, self.socket = server, sock
+    Attributes:
+        lock: held by the thread that uses it.
+        is_clean: whether it can be used. This is false during an exchange, and so after an interrupted one.
+    """
+
+    def __init__(self, server: Server, stream: Stream, timeout_s: float) -> None:
+        self.server, self.stream = server, stream
+        self.lock = threading.Lock()
+        self.is_clean = True
         self._lost_before = server.lost
         self._reader = reader()
         self._poller = select.poll()
-        self._poller.register(sock, select.POLLIN)
-        sock.settimeout(timeout_s)
+        self._poller.register(stream.socket, select.POLLIN)
+        stream.socket.settimeout(timeout_s)
 
-    @property
-    def is_stale(self) -> bool:
-        """Whether the server has hung up or sent something unasked, or another connection to it has been lost."""
-        return self.server.lost != self._lost_before or self._reader.has_data() or bool(self._poller.poll(0))
+    def check(self) -> bool:
+        """Return whether it is clean. It is not if the server has hung up, or another connection to it was lost."""
+        if self.is_clean and (
+            self.server.lost != self._lost_before or self._reader.has_data() or self._poller.poll(0)
+        ):
+            self.is_clean = False
+        return self.is_clean
 
     def exchange(self, frame: bytes) -> Reply:
         """Send one command and return its reply. Raise ``OSError`` or ``hiredis.ProtocolError`` if that fails."""
-        self.socket.sendall(frame)
+        self.is_clean = False
+        self.stream.send(frame)
         while (reply := self._reader.gets()) is INCOMPLETE or isinstance(reply, hiredis.PushNotification):
             if reply is INCOMPLETE:
-                self._reader.feed(self.socket.recv(4_096) or _raise_hangup())
+                self._reader.feed(self.stream.receive())
+        # After an error such as MOVED or READONLY, another server is needed.
+        self.is_clean = not has_error(reply)
         return reply
 
-
-def _raise_hangup() -> bytes:
-    raise ConnectionResetError("the server closed the connection")
+    def close(self) -> None:
+        self.is_clean = False
+        self.stream.socket.close()
 
 
 class DirectConnector:
@@ -79,78 +111,76 @@ class DirectConnector:
         self._thread = thread
         self._timeout_s = endpoint.socket_timeout_s
         self._is_clustered = endpoint.kind is Kind.CLUSTER
-        can_borrow = hasattr(select, "poll") and not endpoint.tls
-        self._max_lines = endpoint.max_connections // 2 if can_borrow else 0
-        self._lines: set[_Line] = set()
-        self._idle_by_slot: defaultdict[int, list[_Line]] = defaultdict(list)
-        self._lock = RLock()
+        self._max_lines = endpoint.max_connections // 2 if hasattr(select, "poll") else 0
+        # More lines pay only if the server is near, which one with TLS rarely is.
+        self._lines_per_slot = 1 if endpoint.tls or _is_worker else self._max_lines
+        self._lines_by_slot: defaultdict[int, list[_Line]] = defaultdict(list)
         self._closed = False
 
     async def flush_frames(self, script: Script, key: str, frames: Frames) -> list[Reply]:
         """See `Connector.flush_frames`. The script must be idempotent, because an error reply makes it run again."""
-        idle = self._idle_by_slot[slot(key) if self._is_clustered else 0]
-        if len(frames) == 1 and len(frame := frames[0]) <= MAX_FRAME_BYTES and (line := self._take(idle)):
-            reply = self._exchange(line, frame)
-            if not has_error(reply):
-                self._give_back(line, idle)
-                return [reply]
-            self._discard(line)
-        return self._thread.run(self._send_and_borrow(script, key, frames, idle))
+        if len(frames) != 1 or len(frame := frames[0]) > MAX_FRAME_BYTES:
+            return self._thread.run(self._conn.flush_frames(script, key, frames))
+        lines = self._lines_by_slot[slot(key) if self._is_clustered else 0]
+        for line in lines:
+            # Only `with` releases a lock whenever an interruption comes. It rarely has to wait.
+            if line.lock.locked():
+                continue
+            try:
+                with line.lock:
+                    if not line.check():
+                        continue
+                    reply = line.exchange(frame)
+                    if line.is_clean:
+                        return [reply]
+                    break
+            except (OSError, hiredis.ProtocolError) as error:
+                reraise_if_interrupt(error)
+                raise self._give_up(line, lines, error) from error
+        return self._thread.run(self._send_and_borrow(script, key, frames, lines))
 
     def close(self) -> None:
-        """Close the idle lines, and interrupt the calls that use the others."""
-        with self._lock:
-            self._closed = True
-            for idle in list(self._idle_by_slot.values()):
-                while line := self._take(idle):
-                    self._discard(line)
-            for line in self._lines:
-                with contextlib.suppress(OSError):
-                    line.socket.shutdown(socket.SHUT_RDWR)
+        """Close the lines, and interrupt the calls that use them."""
+        self._closed = True
+        for line in self._all_lines():
+            with contextlib.suppress(OSError):
+                line.stream.socket.shutdown(socket.SHUT_RDWR)
+            # Its holder may be in a signal handler that waits for this method.
+            is_free = line.lock.acquire(timeout=_CLOSE_WAIT_S)
+            line.close()
+            if is_free:
+                line.lock.release()
+
+    def _give_up(self, line: _Line, lines: list[_Line], error: Exception) -> Uncertain:
+        async def close_connections() -> None:
+            self._remove_broken(lines)
+            # Whatever broke this connection, such as a firewall timeout, may have broken the others.
+            await line.server.close_idle()
+
+        with contextlib.suppress(Closed, Uncertain):
+            self._thread.run(close_connections())
+        reason = f"no reply within {self._timeout_s:g} s" if isinstance(error, TimeoutError) else error
+        cause = f"the connection failed after the command was sent: {reason}"
+        return Uncertain(INTERRUPTED_MESSAGE if self._closed else cause, replies=[None])
 
     async def _send_and_borrow(
-        self, script: Script, key: str, frames: Frames, idle: list[_Line]
+        self, script: Script, key: str, frames: Frames, lines: list[_Line]
     ) -> list[Reply]:
+        self._remove_broken(lines)
         replies = await self._conn.flush_frames(script, key, frames)
-        can_use_line = not idle and len(self._lines) < self._max_lines and not has_error(replies)
-        if can_use_line and (loan := await self._conn._lend_socket(key)):
-            line = _Line(*loan, self._timeout_s)
-            self._lines.add(line)
-            self._give_back(line, idle)
+        has_room = len(lines) < self._lines_per_slot and len(self._all_lines()) < self._max_lines
+        if has_room and not has_error(replies) and (loan := await self._conn._lend_stream(key)):
+            lines.append(_Line(*loan, self._timeout_s))
         return replies
 
-    def _take(self, idle: list[_Line]) -> _Line | None:
-        try:
-            while (line := idle.pop()).is_stale:
-                self._discard(line)
-        except IndexError:
-            return None
-        return line
+    def _all_lines(self) -> list[_Line]:
+        return [line for lines in list(self._lines_by_slot.values()) for line in lines]
 
-    def _exchange(self, line: _Line, frame: bytes) -> Reply:
-        try:
-            return line.exchange(frame)
-        except (OSError, hiredis.ProtocolError) as error:
-            self._discard(line)
-            # Whatever broke this connection, such as a firewall timeout, may have broken the others.
-            with contextlib.suppress(Closed, Uncertain):
-                self._thread.run(line.server.close_idle())
-            reason = f"no reply within {self._timeout_s:g} s" if isinstance(error, TimeoutError) else error
-            cause = f"the connection failed after the command was sent: {reason}"
-            raise Uncertain(INTERRUPTED_MESSAGE if self._closed else cause, replies=[None]) from error
-        except BaseException:  # after a Ctrl-C, the next call must not read this reply
-            self._discard(line)
-            raise
-
-    def _give_back(self, line: _Line, idle: list[_Line]) -> None:
-        with self._lock:
-            if self._closed:
-                self._discard(line)
-            else:
-                idle.append(line)
-
-    def _discard(self, line: _Line) -> None:
-        with self._lock:
-            self._lines.discard(line)
-            line.socket.close()
-        self._thread.call_soon(self._conn._end_loan)
+    def _remove_broken(self, lines: list[_Line]) -> None:
+        for line in [line for line in lines if not line.is_clean]:
+            if line.lock.acquire(blocking=False):
+                if not line.is_clean:
+                    line.close()
+                    lines.remove(line)
+                    self._conn._end_loan()
+                line.lock.release()

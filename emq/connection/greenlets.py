@@ -51,7 +51,17 @@ def destroy_hub() -> None:
 
 def new_signal() -> Signal:
     """Return a signal whose ``wait`` blocks only the calling greenlet or thread."""
-    return _HubSignal() if is_patched() else threading.Event()
+    return _HubSignal() if is_patched() else _ThreadSignal()
+
+
+class _ThreadSignal:
+    """A signal made of one lock. A Ctrl-C can leave a `threading.Event` locked, and setting it would then hang."""
+
+    def __init__(self) -> None:
+        lock = threading.Lock()
+        lock.acquire()
+        self.set: Callable[[], None] = lock.release
+        self.wait: Callable[[], object] = lock.acquire
 
 
 class _HubSignal:

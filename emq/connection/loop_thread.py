@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import atexit
-import concurrent.futures.thread  # noqa: F401 - name resolution needs it, and it cannot be imported at exit
+import concurrent.futures
 import contextlib
 import os
 import socket
 import threading
 from _thread import RLock  # gevent does not patch this lock, so code that holds it must not yield or block
-from collections.abc import Callable, Coroutine, Iterator
-from typing import Any, TypeVar
+from collections import deque
+from collections.abc import Callable, Coroutine
+from typing import Any, Generic, TypeVar
 
 from ..clock import unfrozen
 from ..errors import Closed, EmqError, Uncertain
+from ..forks import after_fork, notice_fork
 from . import greenlets
 from .connector import Connector
 from .direct import INTERRUPTED_MESSAGE, DirectConnector
@@ -30,27 +32,74 @@ _running_threads: set[LoopThread] = set()
 
 
 class _Loop(asyncio.SelectorEventLoop):
-    """An event loop that can resolve host names without a thread pool."""
+    """An event loop that resolves host names without a thread pool.
+
+    Python joins a pool's threads at exit, which never ends under gevent, or in a child that uWSGI has forked.
+    """
 
     async def getaddrinfo(self, host: Any, port: Any, **hints: Any) -> Any:
-        if greenlets.is_patched():  # the pool's threads would be greenlets that the main thread joins at exit
-            return greenlets.get_original("socket", "getaddrinfo")(host, port, **hints)
-        try:
-            return await super().getaddrinfo(host, port, **hints)
-        except RuntimeError:  # the interpreter is exiting, and pools accept no more work
-            return socket.getaddrinfo(host, port, **hints)
+        look_up, found = greenlets.get_original("socket", "getaddrinfo"), concurrent.futures.Future[Any]()
+
+        def resolve() -> None:
+            if found.set_running_or_notify_cancel():
+                try:
+                    found.set_result(look_up(host, port, **hints))
+                except Exception as error:
+                    found.set_exception(error)
+
+        if not greenlets.is_patched():
+            with contextlib.suppress(RuntimeError):  # the interpreter is exiting, and starts no more threads
+                threading.Thread(target=resolve, name="emq-resolver", daemon=True).start()
+                return await asyncio.wrap_future(found)
+        return look_up(host, port, **hints)
+
+
+class _Call(Generic[T]):
+    """A coroutine that another thread waits for. `start` and `cancel` run on the loop."""
+
+    def __init__(self, work: Coroutine[Any, Any, T], on_done: Callable[[], object]) -> None:
+        self._work = work
+        self._on_done = on_done
+        self._task: asyncio.Task[T] | None = None
+        self._error: BaseException | None = None
+        self._value: T
+
+    def start(self) -> None:
+        self._task = asyncio.create_task(self._work)
+        self._task.add_done_callback(self._finish)
+
+    def cancel(self) -> None:
+        if self._task is None:
+            self._work.close()
+        else:
+            self._task.cancel()
+
+    def result(self) -> T:
+        if self._error is not None:
+            raise self._error
+        return self._value
+
+    def _finish(self, task: asyncio.Task[T]) -> None:
+        # Free the task in this thread. That runs a weak reference's callback, which would swallow the caller's Ctrl-C.
+        self._task = None
+        self._error = Uncertain(INTERRUPTED_MESSAGE) if task.cancelled() else task.exception()
+        if self._error is None:
+            self._value = task.result()
+        self._on_done()
 
 
 class LoopThread:
     """Runs coroutines for other threads, and opens a connector on first use."""
 
     def __init__(self, connect: Callable[[], Coroutine[Any, Any, Connector]]) -> None:
+        self.pid: int = os.getpid()
         self._connect = connect
-        self._connect_lock = asyncio.Lock()
+        self._connecting: asyncio.Task[Connector] | None = None
         self._conn: Connector | None = None
         self._direct: DirectConnector | None = None
         self._lock = RLock()
         self._closing = False
+        self._callbacks: deque[Callable[[], object]] = deque()
         self._close_requested = asyncio.Event()
         self._close_waiters: list[greenlets.Signal] | None = []  # None once the thread has ended
         self._loop: asyncio.AbstractEventLoop
@@ -63,12 +112,20 @@ class LoopThread:
             raise errors[0]
 
     async def conn(self) -> Connector:
-        """Return the connector, opening it if necessary."""
-        async with self._connect_lock:
-            if self._conn is None:
-                self._conn = await self._connect()
-                self._direct = DirectConnector(self._conn, self)
+        """Return the connector, opening it if necessary. Concurrent callers share one attempt, and its error."""
+        if self._conn is not None:
             return self._conn
+        if self._connecting is None or self._connecting.done():
+            self._connecting = asyncio.create_task(self._open())
+            self._connecting.add_done_callback(
+                lambda task: task.cancelled() or task.exception()
+            )  # if no caller is left
+        return await asyncio.shield(self._connecting)
+
+    async def _open(self) -> Connector:
+        self._conn = await self._connect()
+        self._direct = DirectConnector(self._conn, self)
+        return self._conn
 
     @property
     def direct(self) -> DirectConnector | None:
@@ -88,9 +145,14 @@ class LoopThread:
                 "a blocking call inside queue.call() would wait for itself; await its async form instead"
             )
         done_signal = greenlets.new_signal()
-        with self._running(work, done_signal.set) as result:
+        call = _Call(work, done_signal.set)
+        try:
+            self._start(call)
             done_signal.wait()
-        return result()
+        except BaseException:
+            self.call_soon(call.cancel)
+            raise
+        return call.result()
 
     async def arun(self, work: Coroutine[Any, Any, T]) -> T:
         """Like :meth:`run`, for a caller on another event loop."""
@@ -100,34 +162,19 @@ class LoopThread:
             with contextlib.suppress(RuntimeError):  # the caller's loop is closed
                 loop.call_soon_threadsafe(done.set)
 
-        with self._running(work, wake_caller) as result:
-            await done.wait()
-        return result()
-
-    @contextlib.contextmanager
-    def _running(
-        self, work: Coroutine[Any, Any, T], on_done: Callable[[], object]
-    ) -> Iterator[Callable[[], T]]:
-        """Start ``work``, and yield a function that returns its result. An exception in the block cancels it."""
-        tasks: list[asyncio.Task[T]] = []
-
-        def start() -> None:
-            tasks.append(self._loop.create_task(work))
-            tasks[0].add_done_callback(lambda _: on_done())
-
-        def result() -> T:
-            if tasks[0].cancelled():
-                raise Uncertain(INTERRUPTED_MESSAGE)
-            return tasks[0].result()
-
-        if not self.call_soon(start):
-            work.close()
-            raise Closed(CLOSED_MESSAGE)
+        call = _Call(work, wake_caller)
         try:
-            yield result
+            self._start(call)
+            await done.wait()
         except BaseException:
-            self.call_soon(lambda: tasks[0].cancel())
+            self.call_soon(call.cancel)
             raise
+        return call.result()
+
+    def _start(self, call: _Call[Any]) -> None:
+        if not self.call_soon(call.start):
+            call.cancel()
+            raise Closed(CLOSED_MESSAGE)
 
     def leave(self) -> None:
         """Start closing without waiting. The garbage collector may call this on any thread, including the loop's
@@ -153,14 +200,27 @@ class LoopThread:
         """Schedule a callback and return true. Once closing has begun, schedule nothing and return false."""
         with self._lock:
             if not self._closing:
-                self._loop.call_soon_threadsafe(callback)
+                # The loop's own `call_soon_threadsafe` would swallow a TimeoutError that a signal handler raises.
+                self._callbacks.append(callback)
+                with contextlib.suppress(BlockingIOError):  # the loop has other bytes to read
+                    self._waker.send(b"\0")
             return not self._closing
 
+    def _run_callbacks(self, wakeups: socket.socket) -> None:
+        wakeups.recv(4_096)
+        while self._callbacks:
+            self._callbacks.popleft()()
+
     def _main(self, startup_lock: threading.Lock, errors: list[Exception]) -> None:
+        sockets = contextlib.ExitStack()
         try:
+            self._waker, wakeups = map(sockets.enter_context, socket.socketpair())
+            self._waker.setblocking(False)
             self._loop, self._ident = _Loop(), _get_ident()
+            self._loop.add_reader(wakeups, self._run_callbacks, wakeups)
             _running_threads.add(self)
         except Exception as error:  # no file descriptors are left, for example
+            sockets.close()
             errors.append(error)
             return
         finally:
@@ -170,6 +230,8 @@ class LoopThread:
                 self._loop.run_until_complete(self._serve())
         finally:
             self._loop.close()
+            with self._lock:
+                sockets.close()
             self._ident = 0  # another thread may get the same id
             greenlets.destroy_hub()
             _running_threads.discard(self)
@@ -193,6 +255,7 @@ class LoopThread:
 @atexit.register
 def _close_all() -> None:
     """Close every loop thread and wait for it. A thread still inside a gevent hub can crash the exiting interpreter."""
+    notice_fork()
     for thread in list(_running_threads):
         thread.close()
 
@@ -200,11 +263,8 @@ def _close_all() -> None:
 _inherited_threads: list[LoopThread] = []
 
 
-def _after_fork() -> None:
+@after_fork
+def _forget_threads() -> None:
     # The threads do not exist in the child, and their sockets are shared with the parent, so they must not be freed.
     _inherited_threads.extend(_running_threads)
     _running_threads.clear()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)

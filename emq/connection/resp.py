@@ -22,7 +22,9 @@ Call: TypeAlias = (
 """One call's keys, arguments and optional per-item argument columns, in the form that :func:`pack_items` takes."""
 
 # hiredis's type stub wrongly declares a one-element tuple.
-_pack: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
+_pack_command: Callable[[tuple[Word, ...]], bytes] = cast(Any, hiredis.pack_command)
+
+_TEXT = frozenset({str, bytes})
 
 # The fakeredis server puts ERR in front of a script's errors. ERR is removed if one of these prefixes follows it.
 _SCRIPT_ERROR_PREFIXES = ("EMQ", "WRONGTYPE ")
@@ -68,12 +70,19 @@ def reader() -> Any:
 
 def pack(words: Sequence[Word]) -> bytes:
     """Encode one command."""
-    return _pack(tuple(words))
+    return _pack_command(tuple(_as_text(words)))
 
 
 def pack_script(sha: str, keys: Sequence[str], args: Iterable[Word]) -> bytes:
     """Encode one EVALSHA command."""
-    return _pack(("EVALSHA", sha, len(keys), *keys, *args))
+    return _pack_command(("EVALSHA", sha, f"{len(keys)}", *keys, *_as_text(args)))
+
+
+def _as_text(words: Iterable[Word]) -> list[Word]:
+    """Convert the numbers. hiredis can do that too, but crashes if a signal handler raises meanwhile."""
+    return [
+        repr(word) if type(word) not in _TEXT and isinstance(word, int | float) else word for word in words
+    ]
 
 
 def pack_items(
@@ -90,7 +99,7 @@ def pack_items(
     """
     count, width = len(columns[0]) if columns else 0, 2 * len(columns)
     if count < 2:
-        return _pack((*command, len(keys), *keys, *leading_args, *(column[0] for column in columns)))
+        return pack((*command, len(keys), *keys, *leading_args, *(column[0] for column in columns)))
     is_text = all(isinstance(column[0], str) for column in columns)
     length_format, line_break = ("$%d", "\r\n") if is_text else (b"$%d", b"\r\n")
     words: list[Any] = [line_break[:0]] * (count * width + 1)  # the extra element adds the final line break

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import socket
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -23,8 +23,13 @@ from redis.backoff import NoBackoff
 from ..errors import HandshakeRefused, NotSent, Unreachable
 from .handshake import check_version
 from .redis_py import Parser, connection_options
+from .stream import Stream, remember_tls_buffers
 from .urls import Endpoint, Kind
 from .wire import ConnectionBroken, Wire
+
+KEPT_IDLE = 2
+SURPLUS_IDLE_S = 5.0
+"""When there are more than `KEPT_IDLE` idle connections, those that have been unused for this long are closed."""
 
 _POLL_INTERVAL_S = 0.005
 
@@ -46,7 +51,7 @@ class Server:
         self._pool = pool
         self._timeout_s = timeout_s
         self._connections: set[AbstractConnection] = set()
-        self._idle: list[Wire] = []
+        self._idle: list[tuple[Wire, float]] = []  # each with the time when it was given back
         self._closed = False
         self.address = address
         self.lost: int = 0
@@ -77,7 +82,7 @@ class Server:
 
     async def _take_idle(self) -> Wire | None:
         while self._idle:
-            wire = self._idle.pop()
+            wire, _ = self._idle.pop()
             if not wire.dead:
                 return wire
             self.lost += 1
@@ -102,14 +107,16 @@ class Server:
             self.lost += 1
             await self._drop(wire.connection)
         else:
-            self._idle.append(wire)
+            self._idle.append((wire, now := time.monotonic()))
+            while len(self._idle) > KEPT_IDLE and now - self._idle[0][1] > SURPLUS_IDLE_S:
+                await self._drop(self._idle.pop(0)[0].connection)
 
-    async def detach_idle(self) -> socket.socket | None:
-        """Remove an idle connection from the pool, and return its socket. The connection must not use TLS."""
+    async def detach_idle(self) -> Stream | None:
+        """Remove an idle connection from the pool, and return it for use without an event loop."""
         if (wire := await self._take_idle()) is None:
             return None
         try:
-            return wire.duplicate_socket()
+            return wire.detach()
         except OSError:  # no file descriptors are left
             return None
         finally:
@@ -119,7 +126,7 @@ class Server:
         """Close the idle connections, because this address may no longer be the primary."""
         self.lost += 1
         while self._idle:
-            await self._drop(self._idle.pop().connection)
+            await self._drop(self._idle.pop()[0].connection)
 
     async def close(self) -> None:
         """Close all connections, including those in use."""
@@ -135,6 +142,8 @@ class Server:
         task = asyncio.current_task()
         cancel_count = task.cancelling() if task else 0
         try:
+            if isinstance(connection, SSLConnection):
+                remember_tls_buffers(connection.ssl_context.get())
             await self._pool.ensure_connection(connection)
         except (redis_errors.RedisError, OSError, ValueError) as error:
             raise self._connect_error(error) from error

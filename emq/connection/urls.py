@@ -16,8 +16,7 @@ Query options: ``db``, ``protocol`` (2 or 3), ``socket_timeout``, ``socket_conne
 from __future__ import annotations
 
 import asyncio
-import contextlib
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any
@@ -31,10 +30,6 @@ SOCKET_TIMEOUT_S = 5.0
 CONNECT_TIMEOUT_S = 3.0
 MIGRATION_TIMEOUT_S = 60.0
 MAX_CONNECTIONS = 32
-WORKER_MAX_CONNECTIONS = 2
-"""Enough for a claim and a settlement at once. A worker sends everything in batches, and small plans allow only 20."""
-
-_default_max_connections = MAX_CONNECTIONS
 
 _SCHEMES_HINT = (
     "redis://, rediss://, unix://, redis+cluster://, rediss+cluster://, redis+sentinel:// or rediss+sentinel://, "
@@ -143,17 +138,6 @@ _SCHEMES: dict[str, tuple[Kind, bool]] = {
 
 # Accept valkey as an alias of redis in each scheme.
 _SCHEMES |= {name.replace("redis", "valkey", 1): kind for name, kind in _SCHEMES.items() if name != "unix"}
-
-
-@contextlib.contextmanager
-def small_pools() -> Iterator[None]:
-    """Lower the default of ``max_connections`` for the connectors that this process opens in the block."""
-    global _default_max_connections
-    previous, _default_max_connections = _default_max_connections, WORKER_MAX_CONNECTIONS
-    try:
-        yield
-    finally:
-        _default_max_connections = previous
 
 
 def parse_url(url: str) -> Endpoint:
@@ -268,10 +252,7 @@ def _build_endpoint(
     }
     if sentinel and kind is not Kind.SENTINEL:
         raise MalformedUrl(f"{display_url} has sentinel_ options, which require redis+sentinel://")
-    # A cluster's nodes share the limit. With a small one, a node that hangs would delay the requests to the others.
-    limit = options.pop(
-        "max_connections", MAX_CONNECTIONS if kind is Kind.CLUSTER else _default_max_connections
-    )
+    limit = options.pop("max_connections", MAX_CONNECTIONS)
     migration_timeout_s = options.pop("migration_timeout", MIGRATION_TIMEOUT_S)
     options.setdefault("protocol", 3)
     options.setdefault("socket_timeout", SOCKET_TIMEOUT_S)

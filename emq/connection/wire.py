@@ -1,4 +1,4 @@
-"""Runs one request-reply exchange at a time on a connection, tracking the bytes sent and the replies received.
+"""Runs request-reply exchanges on a connection, tracking the bytes sent and the replies received.
 
 redis-py opens the connection (TCP, TLS, unix, AUTH, HELLO, SELECT). Its transport then feeds a :class:`Wire`, which
 lets emq distinguish "not sent" from "uncertain" when the connection breaks.
@@ -8,21 +8,24 @@ from __future__ import annotations
 
 import asyncio
 import select
-import socket
+from collections import deque
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any
 
 import hiredis
 
 from .resp import INCOMPLETE, Reply, reader
+from .stream import Stream, open_stream
 
 if TYPE_CHECKING:
     from redis.asyncio.connection import AbstractConnection
 
 
-_MAX_WRITE_BYTES = (
-    1 << 20
-)  # bytes per write; the transport copies whatever the kernel does not accept at once
+STALLED_AFTER_S = 0.5
+"""A connection that has been silent for this long may be dead, so new requests do not share it."""
+
+_MERGED_BYTES = 1 << 14  # one TLS record
+_MAX_WRITE_BYTES = 1 << 20  # the transport copies whatever the kernel does not accept at once
 _HANGUP_EVENTS = (
     getattr(select, "POLLRDHUP", 0) | getattr(select, "POLLHUP", 0) | getattr(select, "POLLERR", 0)
 )
@@ -36,11 +39,42 @@ class ConnectionBroken(Exception):
         self.replies = replies
 
 
+class _Exchange:
+    """The commands of one request, and the replies to them so far.
+
+    Attributes:
+        next_part: a part that has been encoded, but not yet written.
+        expected: how many replies the parts that were written ask for.
+        ends_at: the position of their end in the connection's outgoing bytes.
+    """
+
+    __slots__ = (
+        "done",
+        "ends_at",
+        "expected",
+        "max_unanswered",
+        "next_part",
+        "parts",
+        "replies",
+        "reply_count",
+    )
+
+    def __init__(
+        self, parts: Iterable[bytes], reply_count: int, max_unanswered: int | None, done: asyncio.Future[None]
+    ) -> None:
+        self.parts: Iterator[bytes] = iter(parts)
+        self.reply_count, self.max_unanswered, self.done = reply_count, max_unanswered, done
+        self.next_part: bytes | None = None
+        self.expected = self.ends_at = 0
+        self.replies: list[Reply] = []
+
+
 class Wire(asyncio.Protocol):
     """Sends commands and reads replies on a connection that redis-py has opened.
 
-    A cancellation, a timeout or an invalid reply closes the wire permanently. Otherwise the next command would read
-    the reply to the previous one.
+    Exchanges may overlap, because a server replies in the order of the commands. A timeout or an invalid reply closes
+    the wire and fails them all. After a cancellation, the wire closes once the other exchanges have ended: the
+    caller may have given up because the connection is dead.
     """
 
     def __init__(self, connection: AbstractConnection) -> None:
@@ -51,18 +85,16 @@ class Wire(asyncio.Protocol):
         self._transport: Any = writer.transport
         self._stream_protocol = self._transport.get_protocol()
         self._reader = reader()
-        self._replies: list[Reply] = []
-        self._expected_replies = 0
-        self._replies_future: asyncio.Future[list[Reply]] | None = None
+        self._exchanges: set[_Exchange] = set()
+        self._writers: deque[_Exchange] = deque()  # the exchanges that may have more to write
+        self._held_back: list[_Exchange] = []  # those that must first receive a reply
+        self._recipients: deque[_Exchange] = deque()  # one entry for each outstanding reply
         self._timer: asyncio.TimerHandle | None = None
         self._last_activity_at = 0.0
         self._unwritten_bytes = memoryview(b"")
-        self._parts: Iterator[bytes] = iter(())
-        self._max_unanswered: int | None = None
-        self._parts_started = 0
         self._bytes_written = self._bytes_sent = 0
-        self._write_paused = False
-        self._is_lost = False
+        self._write_paused = self._is_write_scheduled = False
+        self._is_lost = self._is_retiring = False
         self._hangup_poller = _create_hangup_poller(self._transport)
         self._transport.set_protocol(self)
 
@@ -73,6 +105,13 @@ class Wire(asyncio.Protocol):
             return True
         return self._hangup_poller is not None and bool(self._hangup_poller.poll(0))
 
+    @property
+    def has_room(self) -> bool:
+        """Whether another exchange could start at once: the connection is responsive, and no upload is in progress."""
+        if self._is_lost or self._is_retiring or self._write_paused or self._transport.is_closing():
+            return False
+        return not self._exchanges or self._loop.time() - self._last_activity_at < STALLED_AFTER_S
+
     async def exchange(
         self, parts: Iterable[bytes], reply_count: int, timeout: float, max_unanswered: int | None = None
     ) -> list[Reply]:
@@ -82,40 +121,73 @@ class Wire(asyncio.Protocol):
         the first.
 
         Args:
-            max_unanswered: the maximum number of parts awaiting a reply. If it is set, each part must be one command.
+            max_unanswered: the maximum number of parts awaiting a reply. If it is set, each part must be one command,
+                and other exchanges may write between them.
 
         Raises:
             ConnectionBroken: the connection failed or timed out; the wire is closed.
         """
-        self._replies, self._expected_replies, self._last_activity_at = [], reply_count, self._loop.time()
-        self._replies_future = future = self._loop.create_future()
-        self._parts, self._max_unanswered, self._parts_started = iter(parts), max_unanswered, 0
+        exchange = _Exchange(parts, reply_count, max_unanswered, self._loop.create_future())
         try:
-            # Do not wait for the write to finish, because replies must be read in the meantime.
-            self._write()
-            self._bytes_sent = self._bytes_accepted()
-            self._timer = self._loop.call_later(timeout / 4, self._check_timeout, timeout)
-            replies: list[Reply] = await future
-            if self._unwritten_bytes or next(self._parts, None) is not None:
-                raise ConnectionBroken("the server sent more replies than expected", replies)
-            return replies
+            self._start(exchange, timeout)
+            await exchange.done
+            if self._bytes_written < exchange.ends_at or next(exchange.parts, None) is not None:
+                raise ConnectionBroken("the server sent more replies than expected", exchange.replies)
+            return exchange.replies
+        except asyncio.CancelledError:
+            self._is_retiring = True
+            if (
+                max_unanswered or not exchange.expected
+            ):  # otherwise its remaining replies are already counted on
+                exchange.parts, exchange.next_part = iter(()), None
+            raise
         except BaseException:
-            self.abort()
+            exchange.done.cancel()
+            self._fail("another request on the connection failed")
             raise
         finally:
-            self._replies_future, self._replies = None, []
-            if self._timer is not None:
-                self._timer.cancel()
+            self._exchanges.discard(exchange)
+            if not self._exchanges:
+                if self._timer is not None:
+                    self._timer.cancel()
+                if self._is_retiring:
+                    self.abort()
 
-    def duplicate_socket(self) -> socket.socket:
-        """Return a socket that keeps the connection open after this wire is closed."""
-        duplicate: socket.socket = self._transport.get_extra_info("socket").dup()
-        return duplicate
+    def _start(self, exchange: _Exchange, timeout: float) -> None:
+        self._writers.append(exchange)
+        self._exchanges.add(exchange)
+        if len(self._exchanges) == 1:
+            self._write()  # this does not wait, because replies must be read in the meantime
+            self._bytes_sent, self._last_activity_at = self._bytes_accepted(), self._loop.time()
+            self._timer = self._loop.call_later(timeout / 4, self._check_timeout, timeout)
+        elif not self._is_write_scheduled:
+            self._is_write_scheduled = True
+            self._loop.call_soon(self._write_joined)
+
+    def _write_joined(self) -> None:
+        """Write the exchanges that joined in one iteration of the loop."""
+        self._is_write_scheduled, accepted_before = False, self._bytes_accepted()
+        self._write(_MERGED_BYTES)
+        # The kernel accepts a small write even if the server is frozen, so that is no progress.
+        self._bytes_sent += self._bytes_accepted() - accepted_before
+
+    def detach(self) -> Stream:
+        """Close the wire, and return its connection for use without an event loop.
+
+        Raises:
+            OSError: no file descriptors are left.
+        """
+        stream = open_stream(
+            self._transport.get_extra_info("socket").dup(), self._transport.get_extra_info("ssl_object")
+        )
+        self.abort()  # a graceful close would end the TLS session
+        return stream
 
     def abort(self) -> None:
         """Close the connection immediately, discarding unsent data."""
         self._is_lost = True
-        self._unwritten_bytes, self._parts = memoryview(b""), iter(())
+        self._unwritten_bytes = memoryview(b"")
+        self._writers.clear()
         self._transport.abort()
 
     def pause_writing(self) -> None:
@@ -130,25 +202,29 @@ class Wire(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         """Collect replies; called by the transport."""
         self._last_activity_at = self._loop.time()
-        gets, collect = self._reader.gets, self._replies.append
+        gets, recipients, answered = self._reader.gets, self._recipients, []
         try:
             self._reader.feed(data)
             while (reply := gets()) is not INCOMPLETE:
-                if not isinstance(reply, hiredis.PushNotification):
-                    collect(reply)
+                if isinstance(reply, hiredis.PushNotification):
+                    continue
+                if not recipients:
+                    self._fail("the server sent more replies than there were commands")
+                    return
+                exchange = recipients.popleft()
+                exchange.replies.append(reply)
+                if len(exchange.replies) == exchange.reply_count:
+                    answered.append(exchange.done)
         except hiredis.ProtocolError as error:
             self._fail(f"the server sent something that is not RESP ({error})")
             return
-        if self._unwritten_bytes and self._max_unanswered is not None:
+        for done in answered:
+            if not done.done():
+                done.set_result(None)
+        if self._held_back:
+            self._writers += self._held_back
+            self._held_back.clear()
             self._write()
-        if self._replies_future is None:
-            if self._replies:
-                self.abort()  # an unsolicited reply must not reach the next exchange
-        elif len(self._replies) == self._expected_replies:
-            if not self._replies_future.done():
-                self._replies_future.set_result(self._replies)
-        elif len(self._replies) > self._expected_replies:
-            self._fail("the server sent more replies than there were commands")
 
     def eof_received(self) -> None:
         """Called by the transport when the server closes its side."""
@@ -160,25 +236,40 @@ class Wire(asyncio.Protocol):
         self._stream_protocol.connection_lost(exc)
         self._fail(f"the connection was lost ({exc or 'closed'})")
 
-    def _write(self) -> None:
+    def _write(self, merged_bytes: int = 0) -> None:
+        """Write what the transport accepts. Parts are merged into one write until it has ``merged_bytes``."""
         while not self._write_paused and not self._is_lost:
             if not self._unwritten_bytes:
-                part = next(self._parts, None)
-                if part is None:
+                if (part := self._take_part()) is None:
                     return
+                while len(part) < merged_bytes and (more := self._take_part()):
+                    part += more
                 self._unwritten_bytes = memoryview(part)
-                self._parts_started += 1
-            if (
-                self._max_unanswered is not None
-                and self._parts_started > len(self._replies) + self._max_unanswered
-            ):
-                return  # hold back this part until another reply arrives
             chunk, self._unwritten_bytes = (
                 self._unwritten_bytes[:_MAX_WRITE_BYTES],
                 self._unwritten_bytes[_MAX_WRITE_BYTES:],
             )
             self._bytes_written += len(chunk)
             self._transport.write(chunk)
+
+    def _take_part(self) -> bytes | None:
+        """Return the next part that may be written, and record who receives its replies."""
+        while self._writers:
+            exchange = self._writers[0]
+            limit, part = exchange.max_unanswered, exchange.next_part or next(exchange.parts, None)
+            if part is None:
+                self._writers.popleft()
+            elif limit and exchange.expected - len(exchange.replies) >= limit:
+                exchange.next_part = part
+                self._held_back.append(self._writers.popleft())
+            else:
+                # Without a limit, it stays first until it has written everything, so its replies are adjacent.
+                count = 1 if limit else exchange.reply_count - exchange.expected
+                self._recipients += [exchange] * count
+                exchange.expected += count
+                exchange.next_part, exchange.ends_at = None, self._bytes_written + len(part)
+                return part
+        return None
 
     def _bytes_accepted(self) -> int:
         """Return the number of bytes that the kernel has accepted so far."""
@@ -198,8 +289,9 @@ class Wire(asyncio.Protocol):
             )
 
     def _fail(self, reason: str) -> None:
-        if self._replies_future is not None and not self._replies_future.done():
-            self._replies_future.set_exception(ConnectionBroken(reason, self._replies))
+        for exchange in self._exchanges:
+            if not exchange.done.done():
+                exchange.done.set_exception(ConnectionBroken(reason, exchange.replies))
         if not self._is_lost:
             self.abort()
 

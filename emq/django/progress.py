@@ -7,6 +7,7 @@ import contextlib
 from contextvars import ContextVar
 from types import TracebackType
 
+from ..background import start_task
 from ..errors import EmqError
 from ..limits import NOTE_BYTES
 from ..worker.job import HeldJob
@@ -73,7 +74,7 @@ class ProgressReporter:
 
     def _start_sender(self) -> None:
         if not self._closed and (self._sender is None or self._sender.done()):
-            self._sender = self._loop.create_task(self._send())
+            self._sender = start_task(self._send())
 
     async def _send(self) -> None:
         while self._has_unsent:

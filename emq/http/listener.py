@@ -17,6 +17,7 @@ from collections.abc import Callable
 from http import HTTPStatus
 from itertools import islice
 
+from ..background import start_task
 from .budget import Budget, Refusal
 from .connection import Connection, Connections, connection_limit_error
 
@@ -143,7 +144,7 @@ class Listener:
     def _admit(self, client: socket.socket) -> None:
         connection = Connection(self._parser(), self.connections)
         self.connections.open.add(connection)
-        task = self._loop.create_task(self._open(connection, client))
+        task = start_task(self._open(connection, client))
         self._opening_tasks.add(task)
         task.add_done_callback(self._opening_tasks.discard)
 

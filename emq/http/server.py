@@ -10,6 +10,7 @@ from http import HTTPStatus
 from typing import cast
 from urllib.parse import SplitResult, urlsplit
 
+from ..background import start_task
 from ..errors import MalformedArgument
 from .budget import HEAD_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal, closing_response, response_head
 from .connection import Connection
@@ -138,7 +139,7 @@ class _Server:
         )
 
     def _on_connected(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        task = asyncio.create_task(self._serve(reader, writer))
+        task = start_task(self._serve(reader, writer))
         self.tasks.add(task)
         task.add_done_callback(self.tasks.discard)
 

@@ -13,6 +13,7 @@ import sys
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
+from ..background import start_task
 from ..connection.connector import Connector
 from ..connection.migration import migration_wait
 from ..connection.resp import Reply, ServerError, Word, checked
@@ -164,7 +165,7 @@ class Outbox:
                 by_queue.setdefault(signal.queue, []).append((raw, signal))
         await self._remove([], malformed_entries)
         for queue, entries in by_queue.items():
-            self._send_tasks[queue] = asyncio.create_task(self._send(queue, entries))
+            self._send_tasks[queue] = start_task(self._send(queue, entries))
         if by_queue:
             await asyncio.wait([self._send_tasks[queue] for queue in by_queue], timeout=self._max_wait_s)
         return len(malformed_entries)

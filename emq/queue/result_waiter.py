@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 
+from ..background import start_task
 from ..connection.connector import Connector
 from ..errors import Cancelled, Died, Gone
 from ..keys import Keyspace
@@ -68,7 +69,7 @@ class ResultWaiter:
         self._wakeups_by_job.setdefault(id, set()).add(wakeup)
         if self._listener is None:
             self._listening = asyncio.Event()
-            self._listener = asyncio.create_task(self._listen(self._listening))
+            self._listener = start_task(self._listen(self._listening))
         try:
             yield wakeup
         finally:

@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Awaitable, Callable
 from typing import TypeAlias
 
+from ..background import start_task
 from ..errors import EmqError, Gone, reason_of
 from .lease import Lease
 
@@ -42,7 +43,7 @@ class NoteWriter:
             await asyncio.sleep(0)  # let the writer run, even if the handler awaits nothing else
             return
         backlog = deque([write], maxlen=MAX_BACKLOG)
-        task = asyncio.create_task(self._drain(lease, backlog), name="emq-notes")
+        task = start_task(self._drain(lease, backlog), name="emq-notes")
         self._writers[lease] = backlog, task
         await asyncio.wait([task], timeout=MAX_WAIT_S if self._is_server_healthy else 0)
         if not task.done():

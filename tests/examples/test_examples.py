@@ -6,8 +6,10 @@ import contextlib
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
+import sysconfig
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from importlib.util import find_spec
@@ -16,7 +18,9 @@ from pathlib import Path
 import httpx
 import pytest
 
+from tests.emq.core.topologies import free_ports
 from tests.emq.runtime.processes import eventually
+from tests.requirements import require_program
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+")
@@ -180,3 +184,59 @@ def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shop: Shell)
 
     printed = shop.run("manage.py", "emq_worker", "--until-empty")
     assert sorted(line for line in printed if line.startswith("To: ")) == addresses
+
+
+EAGER_APP = """
+import os
+from flask_app import send, web
+
+send.enqueue("at import"), send.enqueue("again")
+web.post("/pid")(lambda: {"pid": os.getpid(), "duplicate": send.enqueue("Ada").duplicate})
+"""
+
+
+@pytest.mark.parametrize("server", ["gunicorn", "uwsgi"])
+def test_flask_that_enqueues_at_import_works_in_every_forked_process(shell: Shell, server: str) -> None:
+    (shell.folder / "eager.py").write_text(EAGER_APP)
+    (port,) = free_ports(1)
+    if server == "gunicorn":
+        words = [
+            sys.executable,
+            "-m",
+            "gunicorn",
+            "eager:web",
+            "--preload",
+            "-w4",
+            f"--bind=127.0.0.1:{port}",
+        ]
+    else:  # Debian's uWSGI embeds the system's Python, which must be able to import this environment's packages
+        words = [
+            require_program("uwsgi_python3"),
+            "--master",
+            "--processes=4",
+            "--module=eager:web",
+            "--die-on-term",
+        ]
+        words += [f"--http-socket=127.0.0.1:{port}", "--need-app", "--worker-reload-mercy=600"]
+        shell.env["PYTHONPATH"] = os.pathsep.join(
+            [str(EXAMPLES), str(EXAMPLES.parent), sysconfig.get_path("purelib")]
+        )
+    client = httpx.Client(base_url=f"http://127.0.0.1:{port}", timeout=60, trust_env=False)
+    replies = []
+
+    def all_have_replied() -> bool:
+        assert process.poll() is None
+        with contextlib.suppress(httpx.ConnectError), ThreadPoolExecutor(8) as threads:
+            replies.extend(threads.map(lambda _: client.post("/pid").json(), range(40)))
+        return len({reply["pid"] for reply in replies}) == 4
+
+    with client, subprocess.Popen(words, cwd=shell.folder, env=shell.env, start_new_session=True) as process:
+        try:
+            eventually(all_have_replied)
+            process.terminate()
+            assert process.wait(60) == 0
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
+
+    assert not any(reply["duplicate"] for reply in replies)

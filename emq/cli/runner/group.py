@@ -8,6 +8,7 @@ from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
 from typing import Any, TypeAlias
 
+from ...background import start_task
 from ...errors import EmqError
 from ...queue.jobs import Queue
 from ...queue.metrics import Metric, of_queue, of_worker
@@ -87,7 +88,7 @@ class WorkerGroup:
         return sum(counts["claimed"] for counts in self.totals.values())
 
     async def _for_each_queue(self, work: Callable[[Queue], Coroutine[Any, Any, None]]) -> None:
-        tasks = [asyncio.create_task(work(queue)) for queue in self._queues]
+        tasks = [start_task(work(queue)) for queue in self._queues]
         done, running = await asyncio.wait(tasks, return_when=asyncio.FIRST_EXCEPTION)
         if running:
             self.stop()

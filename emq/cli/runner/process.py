@@ -10,8 +10,10 @@ from collections.abc import AsyncIterator, Callable
 from dataclasses import replace
 from typing import Any, cast
 
+from ...background import start_task
 from ...connection.connector import connect
-from ...connection.urls import parse_url, small_pools
+from ...connection.direct import one_line_per_producer
+from ...connection.urls import parse_url
 from ...errors import EmqError
 from ...queue.jobs import Queue
 from ...results import described
@@ -30,7 +32,7 @@ from .watchdog import Watchdog
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
-@small_pools()
+@one_line_per_producer()
 def run_process(config: Config, report: Callable[..., object] = lambda **_: None) -> Totals | None:
     """Serve the queues in this process. Return the job counts, or ``None`` if it was stopped during startup.
 
@@ -131,7 +133,7 @@ async def _serve(
             report(ready=True)
             queues, server = ", ".join(config.queues), parse_url(config.url).display_url
             log.info("working on %s at %s", queues, server, extra={"event_key": "emq.work.started"})
-            retiring = asyncio.create_task(retirement.run(ports.aclose))
+            retiring = start_task(retirement.run(ports.aclose))
             try:
                 with watchdog.watching(group.stuck, on_stuck):
                     await group.run(until_empty=config.until_empty)

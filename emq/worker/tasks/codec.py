@@ -14,6 +14,7 @@ from types import NoneType, UnionType
 from typing import Any, Union, get_args, get_origin
 
 from ...errors import MalformedArgument
+from ...interrupts import reraise_if_interrupt
 from .conversions import check_conversion
 from .standard_types import JSON_TYPES, DecodedSequence, Reader, UnsupportedType, reader, to_json
 
@@ -101,7 +102,8 @@ class Codec:
             try:
                 if _equal(value, decoded_value):
                     return text
-            except Exception:  # a custom __eq__ failed, or the value is too deep to compare
+            except Exception as error:  # a custom __eq__ failed, or the value is too deep to compare
+                reraise_if_interrupt(error)
                 if self._on_change is None:
                     raise
             if self._on_change is not None:
@@ -112,6 +114,7 @@ class Codec:
         except TypeError as error:
             raise TypeError(f"{self._subject}: {error}") from error
         except Exception as error:  # includes errors from validators and from too deep nesting
+            reraise_if_interrupt(error)
             raise MalformedArgument(f"{self._subject}: {error}") from error
         raise MalformedArgument(
             f"{self._subject} would arrive as {_short_repr(decoded_value)}, "

@@ -17,6 +17,8 @@ from pathlib import Path, PurePath
 from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
 from uuid import UUID
 
+from ...interrupts import reraise_if_interrupt
+
 JSON_TYPES = (str, int, float, bool, type(None), list, dict)
 
 KEYS = None
@@ -70,6 +72,7 @@ class Parameters:
                 # This runs for every argument of every job, so skip `Reader.__call__` unless the type is wrong.
                 values[name] = read(value) if type(value) in json_types else readers[name](value)
             except Exception as error:
+                reraise_if_interrupt(error)
                 raise ValueError(f"{name!r}: {error}") from error
         if len(values) < len(readers) and (missing := self.required - values.keys()):
             raise ValueError(f"{min(missing)!r} is missing")

@@ -105,8 +105,7 @@ class RecordingTransport:
         self.wire, self.under, self.ahead = wire, wire._transport, list[int]()
 
     def write(self, data: bytes) -> None:
-        sent = len(self.ahead) + 1
-        self.ahead.append(sent - len(self.wire._replies))
+        self.ahead.append(len(self.wire._recipients))
         self.under.write(data)
 
     def __getattr__(self, name: str) -> object:

@@ -8,6 +8,7 @@ import pytest
 
 import emq
 from emq.backoff import fixed
+from emq.connection.wire import STALLED_AFTER_S
 from emq.errors import LeaseLost
 from emq.queue.admin import Admin
 from emq.testing import LocalRecords, held_job
@@ -146,6 +147,7 @@ async def test_a_silent_server_does_not_stall_a_job_and_gets_the_newest_lines_in
         monkeypatch.setattr("emq.worker.notes.MAX_WAIT_S", 0.01)
         await job.log("0")
         monkeypatch.setattr("emq.worker.notes.MAX_WAIT_S", 3_600)  # no later call may wait at all
+        await asyncio.sleep(STALLED_AFTER_S)  # the next job's line then takes a new connection
         async with asyncio.timeout(60):
             for number in range(1, 10):
                 await job.log(str(number))

@@ -142,8 +142,8 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
     held: list[int] = []
     write = Wire._write
 
-    def watched(self: Wire) -> None:
-        write(self)
+    def watched(self: Wire, *args: int) -> None:
+        write(self, *args)
         held.append(self._transport.get_write_buffer_size())
 
     monkeypatch.setattr(Wire, "_write", watched)
@@ -186,7 +186,7 @@ async def test_call_waiting_for_a_connection_raises_not_sent_after_close(
     while b" cmd=blpop " not in await conn.command("CLIENT", "LIST"):
         await asyncio.sleep(0.01)
     late = asyncio.create_task(emq.Jobs(closing, queue).enqueue_many(pairs(1)))
-    await until(lambda: bool(closing._connection_slots._waiters))
+    await until(lambda: closing._pool.waiting > 0)
 
     await closing.close()
     await asyncio.wait([slow, late])

@@ -161,14 +161,18 @@ async def test_close_makes_a_call_in_flight_raise_uncertain(proxy: FaultProxy, q
 
 
 FORKING = """
-import os, sys, emq, emq.sync
-url, queue = sys.argv[1:]
+import ctypes, os, sys, time, emq, emq.sync
+url, queue, how = sys.argv[1:]
+fork = os.fork if how == "with hooks" else ctypes.PyDLL(None).fork
 mail = emq.sync.Producer(url).queue(queue)
 print(mail.enqueue(emq.mint("JOB"), "of the parent"), flush=True)
 children = []
 for _ in range(3):
-    if not (child := os.fork()):
-        one, two = mail.enqueue_many([(emq.mint("JOB"), "of a child")] * 2)
+    node = emq.parse(emq.mint("JOB")).node
+    time.sleep(0.01)  # so that the loop's thread does not wait for the interpreter's lock at the fork
+    if not (child := fork()):
+        assert emq.parse(id := emq.mint("JOB")).node != node
+        one, two = mail.enqueue_many([(id, "of a child")] * 2)
         sys.stdout.write(f"{one} {two}\\n")  # one write, so that lines do not interleave
         sys.exit()
     children.append(child)
@@ -178,11 +182,23 @@ print(mail.enqueue(emq.mint("JOB"), "of the parent again"))
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("how", ["with hooks", "as uWSGI does"])
 async def test_producer_works_in_parent_and_children_after_a_fork(
-    valkey_url: str, jobs: emq.Jobs, queue: str
+    valkey_url: str, jobs: emq.Jobs, queue: str, how: str
 ) -> None:
     run = subprocess.run(
-        [sys.executable, "-W", "error", "-W", "ignore::DeprecationWarning", "-c", FORKING, valkey_url, queue],
+        [
+            sys.executable,
+            "-W",
+            "error",
+            "-W",
+            "ignore::DeprecationWarning",
+            "-c",
+            FORKING,
+            valkey_url,
+            queue,
+            how,
+        ],
         capture_output=True,
         text=True,
         timeout=100,

@@ -1,0 +1,135 @@
+"""Lends a connector's connections to its requests. Concurrent requests share one, so none waits for another's reply."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING
+
+from ..errors import Closed, EmqError
+
+if TYPE_CHECKING:
+    from .server import Server
+    from .wire import Wire
+
+CLOSED_MESSAGE = "this connector is closed; open another with emq.connect"
+
+
+class Loan:
+    """A connection to ``server``, from the time that the first request asks for it until the last gives it back.
+
+    Attributes:
+        wire: the connection, once it is open.
+        error: why it could not be opened. The requests that waited for it fail together, rather than try in turn.
+    """
+
+    __slots__ = ("error", "is_open", "requests", "server", "settled", "wire")
+
+    wire: Wire
+
+    def __init__(self, server: Server) -> None:
+        self.server: Server = server
+        self.requests: int = 1
+        self.is_open: bool = False
+        self.error: EmqError | None = None
+        self.settled: asyncio.Event = asyncio.Event()
+
+
+class Pool:
+    """Keeps the number of connections in use within a limit, across all servers.
+
+    A request takes another connection only if it cannot share, or if the shared one is congested; see `Wire.has_room`.
+    At the limit, such requests wait in order.
+
+    Attributes:
+        waiting: how many loans wait for the limit.
+    """
+
+    def __init__(self, limit: int) -> None:
+        self._permits = asyncio.Semaphore(limit)
+        self._shared: dict[Server, Loan] = {}
+        self._closed = False
+        self.waiting: int = 0
+
+    async def borrow(self, server: Server, *, share: bool) -> Loan:
+        """Return a loan with an open connection.
+
+        Raises:
+            NotSent: no connection could be opened, or the pool was closed during the wait.
+            VersionMismatch: the server's queues use another protocol version.
+        """
+        while share and (loan := self._shared.get(server)):
+            if not loan.is_open:
+                if await self._join_when_open(loan):
+                    return loan
+            # A connection that always had new requests would never be free for those that wait.
+            elif loan.wire.has_room and not self.waiting:
+                loan.requests += 1
+                return loan
+            else:
+                break
+        loan = Loan(server)
+        if share:
+            self._shared[server] = loan
+        try:
+            loan.wire, loan.is_open = await self._take(server), True
+        except BaseException as error:
+            loan.error = error if isinstance(error, EmqError) else None
+            self._withdraw(loan)
+            raise
+        finally:
+            loan.settled.set()
+        return loan
+
+    async def give_back(self, loan: Loan) -> None:
+        """End one request's use of a loan."""
+        loan.requests -= 1
+        if not loan.requests and loan.is_open:
+            self._withdraw(loan)
+            try:
+                await loan.server.give_back(loan.wire)
+            finally:
+                self._permits.release()
+
+    async def reserve(self) -> bool:
+        """Count a connection that is used outside the pool, until `release`. Return false if the limit is reached."""
+        return not self._permits.locked() and await self._permits.acquire()
+
+    def release(self) -> None:
+        """Undo `reserve`."""
+        self._permits.release()
+
+    def close(self) -> None:
+        """Make the requests that wait for the limit fail when their turn comes."""
+        self._closed = True
+
+    async def _take(self, server: Server) -> Wire:
+        self.waiting += 1
+        try:
+            await self._permits.acquire()
+        finally:
+            self.waiting -= 1
+        try:
+            if self._closed:
+                raise Closed(CLOSED_MESSAGE)
+            return await server.take()
+        except BaseException:
+            self._permits.release()
+            raise
+
+    async def _join_when_open(self, loan: Loan) -> bool:
+        """Wait for another request's connection. Return false if that request was cancelled, or has broken it."""
+        has_joined = False
+        loan.requests += 1
+        try:
+            await loan.settled.wait()
+            if loan.error is not None:
+                raise loan.error
+            has_joined = loan.is_open and loan.wire.has_room
+        finally:
+            if not has_joined:
+                await self.give_back(loan)
+        return has_joined
+
+    def _withdraw(self, loan: Loan) -> None:
+        if self._shared.get(loan.server) is loan:
+            del self._shared[loan.server]

@@ -1,0 +1,136 @@
+"""Producers and workers with a server that is distant, uses TLS, allows few connections, or is frozen."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+import subprocess
+import sys
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+
+import emq
+from emq import sync
+from emq.connection.loop_thread import LoopThread
+from tests.emq.control.work_command import work_command
+from tests.emq.core.makers import ids
+from tests.emq.core.topologies import tls_server
+from tests.proxy import FaultProxy
+from tests.relay import distant
+from tests.requirements import require_program
+from tests.servers import ServerProcess
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def hosted() -> Iterator[tuple[ServerProcess, str, str]]:
+    require_program("openssl")
+    with tls_server("--maxclients", "20") as server_and_urls:
+        yield server_and_urls
+
+
+def test_enqueues_over_tls_do_not_wake_the_event_loop(hosted, monkeypatch: pytest.MonkeyPatch) -> None:
+    _, _, url = hosted
+    with sync.Producer(url) as producer:
+        mail, (first, second, third) = producer.queue("mail"), ids(3)
+        mail.enqueue(first, ""), mail.enqueue(second, "")
+
+        with monkeypatch.context() as patch:
+            patch.delattr(LoopThread, "run")
+            verdicts = [mail.enqueue(third, b"x" * 60_000), mail.enqueue(third, "")]
+
+        assert verdicts == [emq.ENQUEUED, emq.DUPLICATE]
+        assert [claim.payload for claim in mail.call(lambda jobs: jobs.claim_batch(3))][2] == b"x" * 60_000
+
+
+def test_a_tls_line_is_replaced_after_a_restart_and_is_uncertain_during_a_freeze(hosted) -> None:
+    server, _, url = hosted
+    with sync.Producer(url + "&socket_timeout=2") as producer:
+        mail, (*earlier, last) = producer.queue("mail"), ids(5)
+        for id in earlier:
+            assert mail.enqueue(id, "") is emq.ENQUEUED
+            if id is earlier[1]:
+                server.restart()
+
+        server.pause()
+        with pytest.raises(emq.Uncertain, match="no reply"):
+            mail.enqueue(last, "")
+        server.resume()
+
+        mail.enqueue(last, "")
+        assert mail.enqueue(last, "") is emq.DUPLICATE
+
+
+@pytest.mark.parametrize("has_tls", [False, True], ids=["plain", "TLS"])
+def test_a_signal_handlers_exception_always_reaches_the_caller(hosted, has_tls: bool) -> None:
+    _, *urls = hosted
+    count = "200" if has_tls else "2000"  # an interruption may cost a connection, and so a handshake
+    command = [sys.executable, Path(__file__).with_name("interrupted.py"), urls[has_tls], "mail", count]
+
+    run = subprocess.run(command, capture_output=True, text=True, timeout=250)
+
+    assert run.returncode == 0, run.stderr
+
+
+async def test_threads_that_connect_to_a_frozen_server_share_one_attempt(proxy: FaultProxy) -> None:
+    def enqueue_from_threads() -> set[type]:
+        with ThreadPoolExecutor(8) as threads:
+            calls = [threads.submit(producer.queue("mail").enqueue, id, "") for id in ids(8)]
+            return {type(call.exception()) for call in calls}
+
+    proxy.half_open()
+    with sync.Producer(proxy.url + "&socket_timeout=3") as producer:
+        assert await asyncio.to_thread(enqueue_from_threads) == {emq.Unreachable}
+
+    assert proxy.counts.connections == 1
+
+
+SHOP = """
+import time, emq
+
+app = emq.App()
+
+@app.task(queue="later")
+def follow_up() -> None: ...
+
+def work(job: emq.HeldJob) -> None:
+    time.sleep(0.02)
+    emq.from_thread(job.progress("half"))
+    follow_up.enqueue()
+    follow_up.queue.enqueue_many([follow_up.job()] * 300)
+
+for name in "abc":
+    app.task(queue=name, name=name)(work)
+"""
+
+
+async def test_three_busy_queues_leave_room_for_a_web_process(hosted, tmp_path: Path) -> None:
+    async def worker_connections() -> int:
+        return (await conn.command("CLIENT", "LIST")).count(b" name=worker ")
+
+    _, url, tls_url = hosted
+    (tmp_path / "shop.py").write_text(SHOP)
+    with distant(tls_url, round_trip_ms=13) as distant_url:
+        async with (
+            emq.connect(url) as conn,
+            work_command(tmp_path, distant_url + "&client_name=worker", "") as work,
+        ):
+            work.queues, most = ("a", "b", "c"), 0
+            for name in work.queues:
+                await conn.queue(name).enqueue_many(
+                    (id, f'{{"task":"{name}","arguments":{{}}}}') for id in ids(100)
+                )
+            running = await work.start("shop:app")
+            while sum([(await conn.queue(name).counts()).completed for name in work.queues]) < 300:
+                most = max(most, await worker_connections())
+                async with emq.connect(url) as web:
+                    assert await web.queue("mail").enqueue(*ids(1), "") is emq.ENQUEUED
+                await asyncio.sleep(0.02)
+            code, _, log = await running.ended(signal.SIGTERM)
+
+    assert (code, "retried: 0" in log) == (0, True)
+    assert 1 < most <= 11
