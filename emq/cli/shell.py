@@ -26,6 +26,7 @@ from ..errors import EmqError
 from ..escaping import SafeFormatter, printable
 from ..ids import gate, group, is_valid
 from ..queue.batches import Progress
+from .log_stream import SharedStreamHandler
 
 T = TypeVar("T")
 
@@ -90,7 +91,7 @@ def parse_host_and_port(address: str, option: str) -> tuple[str, int]:
 
 def start_logging(level: int, layout: str) -> None:
     """Log to stderr with control characters escaped, unless logging is already configured."""
-    handler = logging.StreamHandler()
+    handler = SharedStreamHandler()
     handler.setFormatter(SafeFormatter(layout))
     logging.basicConfig(level=level, handlers=[handler])
 
