@@ -1,6 +1,8 @@
 --[[
 checkpoint: store data that the next attempt can resume from, and extend the lease.
 
+This also marks the job as started, as start.lua does.
+
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 row      hash    the job
        3 base     string  emq:{q}:
@@ -36,6 +38,6 @@ end
 
 -- include: clock
 
-redis.call('HSET', row, 'checkpoint', data)
+redis.call('HSET', row, 'checkpoint', data, 'started', token)
 redis.call('ZADD', active, digits(now + lease), id)
 return 1

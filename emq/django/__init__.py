@@ -30,4 +30,4 @@ else:
         # These modules depend on the settings, and pytest loads emq.django.testing before it configures them.
         if name not in _MODULES:
             raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-        return getattr(import_module(f".{_MODULES[name]}", __name__), name)
+        return globals().setdefault(name, getattr(import_module(f".{_MODULES[name]}", __name__), name))

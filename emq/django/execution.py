@@ -22,6 +22,7 @@ from ..errors import EmqError, LeaseLost
 from ..escaping import printable
 from ..results import Again, Dead, Later, Result, described
 from ..worker.job import HeldJob
+from ..worker.slots import start_with
 from .calls import Call, to_json
 from .framework import PACKAGE, base, signals, task_backends
 from .progress import ProgressReporter
@@ -69,7 +70,8 @@ class Execution:
 
     async def run(self, run_blocking: RunBlocking) -> Result:
         """Run the task, and return the job's result. A plain ``def`` task is passed to ``run_blocking``."""
-        await self._start()
+        await start_with(self._start())
+        self._job.lease.check()
         try:
             async with self._progress:
                 if inspect.iscoroutinefunction(self._task.func):
@@ -84,7 +86,8 @@ class Execution:
             raise
         return Result(self._record.to_result())
 
-    async def _start(self) -> None:
+    async def _start(self) -> bool:
+        """Record this attempt, and return whether the server has stored it."""
         job = self._job
         if job.token > 1:
             try:
@@ -94,13 +97,14 @@ class Execution:
             if earlier is not None:
                 self._record.attempts, self._record.progress = earlier.attempts, earlier.progress
         self._record.add_attempt(Attempt(job.token, _worker_id(os.getpid()), _now_ms()))
-        await self._save()
-        job.lease.check()
+        return await self._save()
 
-    async def _save(self) -> None:
+    async def _save(self) -> bool:
         """Store the attempts. A server that is full or unavailable must not fail the task or replace its error."""
         with contextlib.suppress(EmqError, LeaseLost):
             await self._job.checkpoint(self._record.to_checkpoint())
+            return True
+        return False
 
     def _run_sync(self) -> None:
         result = self._send(signals.task_started)

@@ -40,6 +40,7 @@ class Handler:
             refusal_for=lambda claim: Hooks.of(self._tasks).refusal_for(claim),
             claim_order=("priority",),
             turn=asyncio.Lock() if one_at_a_time else None,
+            marks_start=True,
         ).attach(self)
         self._run_blocking = run_blocking
         self._load()

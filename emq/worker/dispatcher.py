@@ -16,6 +16,7 @@ from contextvars import Context, copy_context
 from functools import partial
 from typing import cast
 
+from ..background import start_task
 from ..results import Again, Claim, Dead, Later
 from . import isolation
 from .call import Call, CallBuilder
@@ -247,9 +248,9 @@ class Dispatcher:
     def _fill_slots(self) -> None:
         for _ in range(min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))):
             slot = self.slots.take()
-            slot.on_policy = self._apply_policy
+            slot.on_policy, slot.on_start = self._apply_policy, self._start_with
             self._starting_slots.add(slot)
-            slot.task = asyncio.create_task(self._run(slot), context=self._context.copy())
+            slot.task = start_task(self._run(slot), context=self._context.copy())
             slot.task.add_done_callback(partial(self._on_task_done, slot))
 
     # In a slot
@@ -262,9 +263,9 @@ class Dispatcher:
         """
         self._starting_slots.discard(slot)
         slot.enter()
-        context = copy_context()
+        context, hooks = copy_context(), self._policies.hooks
         while (call := self._start_next(slot)) is not None:
-            must_wait = call.needs_mark or self._policies.hooks.turn
+            must_wait = (call.needs_mark and (call.is_trial or not hooks.marks_start)) or hooks.turn
             self._end_call(slot, await (self._wait_and_call if must_wait else self._call)(slot, call))
             if (
                 slot.task.cancelling()
@@ -344,14 +345,36 @@ class Dispatcher:
         if reason := dead_letter_reason(call.claim, limit, policies.is_at_most_once(limit)):
             raise Dead(reason)
         if limit == 1 and not call.needs_mark:
-            self._hold_back(call)
-            if not await self._mark_started(call):
-                raise Later(0)
+            await self._mark_running(call)
         policies.late[job.lease] = policy
         if policy.timeout_ms is not None:
             call.timeout_s = policy.timeout_ms / 1000
             call.set_timer(call.time_left_s, self._time_out, slot)
         return job._replace(max_attempts=limit)
+
+    async def _start_with(self, slot: Slot, first_checkpoint: Awaitable[bool]) -> None:
+        """See `emq.worker.slots.start_with`. Meanwhile the job cannot time out, and a shutdown releases it."""
+        call = self._call_by_slot.get(slot)
+        if call is None or call.override or not call.needs_mark:
+            await first_checkpoint
+            return
+        call.cancel_timer()
+        call.override = Release.UNSTARTED
+        try:
+            if not await first_checkpoint:
+                await self._mark_running(call)
+        except Exception:
+            call.override = None
+            raise
+        call.override, call.blocked_s = None, time.monotonic() - call.started_at
+        if call.timeout_s < math.inf:
+            call.set_timer(call.timeout_s, self._time_out, slot)
+
+    async def _mark_running(self, call: Call) -> None:
+        """Mark the job of a handler that has been called, or release it and end the handler."""
+        self._hold_back(call)
+        if not await self._mark_started(call):
+            raise Later(0)
 
     # The end of a call
 

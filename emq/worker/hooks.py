@@ -24,12 +24,14 @@ class Hooks:
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
         claim_order: where successive claims look first.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
+        marks_start: whether the handler calls `emq.worker.slots.start_with`, so that the worker need not mark its jobs.
     """
 
     on_stop: Callable[[], Awaitable[None]] | None = None
     refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
     claim_order: Sequence[ClaimSource] = ("lanes", "pending")
     turn: asyncio.Lock | None = None
+    marks_start: bool = False
 
     @staticmethod
     def of(handler: object) -> Hooks:

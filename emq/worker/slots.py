@@ -37,10 +37,11 @@ class Slot:
         resumed_at: when its task is last known to have let the event loop run, in seconds of ``time.monotonic()``.
     """
 
-    __slots__ = ("on_policy", "open", "pool", "resumed_at", "task", "threads")
+    __slots__ = ("on_policy", "on_start", "open", "pool", "resumed_at", "task", "threads")
 
     task: asyncio.Task[None]
     on_policy: Callable[[Slot, HeldJob, JobPolicy], Awaitable[HeldJob]]
+    on_start: Callable[[Slot, Awaitable[bool]], Awaitable[object]]
 
     def __init__(self, pool: SlotPool) -> None:
         self.pool: SlotPool = pool
@@ -96,6 +97,19 @@ async def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
     """
     slot = _current_slot.get()
     return job if slot is None else await slot.on_policy(slot, job, policy)
+
+
+def start_with(first_checkpoint: Awaitable[bool]) -> Awaitable[object]:
+    """Let the running job's first checkpoint serve as its start mark, which saves a round trip.
+
+    Args:
+        first_checkpoint: returns whether the server stored it. If not, the worker sends the ordinary mark.
+
+    Raises:
+        Later: the job has a single attempt, and could not be marked as started.
+    """
+    slot = _current_slot.get()
+    return first_checkpoint if slot is None else slot.on_start(slot, first_checkpoint)
 
 
 def slot_for_task(task: asyncio.Task[Any]) -> Slot | None:

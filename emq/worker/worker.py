@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, cast, overload
 
+from ..background import start_task
 from ..compat.calls import argument_aliases
 from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
@@ -233,7 +234,7 @@ class Worker:
         self._keeper.start(guard, guard.watch)
         parts = (self._maintenance, self._relay, self._completer, self._publisher)
         watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
-        helpers = [*(asyncio.create_task(part.run()) for part in parts), asyncio.create_task(watch)]
+        helpers = [*(start_task(part.run()) for part in parts), start_task(watch)]
         for helper in helpers:
             helper.add_done_callback(self._on_helper_done)
         try:
@@ -357,7 +358,7 @@ class Worker:
             # If a claim's reply is lost, its jobs are stuck until their leases expire. After a lost reply, therefore,
             # claim one job at a time until a claim succeeds.
             size = 1 if self._claim_reply_lost else capacity
-            self._claiming = asyncio.create_task(
+            self._claiming = start_task(
                 self._jobs.claim_any_and_look(
                     size,
                     lease_ms=self._options.lease_ms,
@@ -378,6 +379,7 @@ class Worker:
         self._rate_limit_wait_s = None if wait_ms is None else wait_ms / 1000
         self._claim_reply_lost = False
         self._claimed_at = time.monotonic()
+        self._dispatcher.prefetch.record_round_trip(self._claimed_at - leased_at)
         self._retries.succeeded("claiming")
         self._dispatch(claims, leased_at)
         return bool(claims)
@@ -397,7 +399,7 @@ class Worker:
         cancel_count = task.cancelling()
         timeout_s = min(self._maintenance.tick_interval_s(), max_s)
         pop = self._conn.block_pop(self._keys.own_wake, timeout_s, self._keys.wake)
-        self._wait_future = waiting = asyncio.ensure_future(pop)
+        self._wait_future = waiting = start_task(pop)
         try:
             return await self._retries.attempt("waiting for work", waiting, None) is not None
         except asyncio.CancelledError:

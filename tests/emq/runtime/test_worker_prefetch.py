@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 import emq
+from emq.worker.prefetch import Prefetch
 from tests.emq.lanes.consistency import A
 from tests.emq.runtime.conftest import enqueued, steal, until, until_saturated
 from tests.emq.runtime.working import running
@@ -155,3 +156,18 @@ async def test_a_worker_with_one_slot_counts_an_outcome_before_it_claims_again(
     await worker.run(until_empty=True)
 
     assert counted == [0, 1]
+
+
+@pytest.mark.parametrize(
+    ("claims_s", "calls"), [([0.0002], 0), ([0.5, 0.013], 27), ([0.013, 0.5], 27), ([2], 32)]
+)
+def test_a_distant_server_lengthens_the_prefetch_window_up_to_a_limit(
+    claims_s: list[float], calls: int
+) -> None:
+    prefetch = Prefetch(emq.WorkerOptions(), jobs_per_call=1)
+    prefetch.record_call(0.05)
+
+    for claim_s in claims_s:
+        prefetch.record_round_trip(claim_s)
+
+    assert prefetch.calls(slots=16) == calls

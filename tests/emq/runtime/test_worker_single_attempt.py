@@ -11,8 +11,11 @@ from typing import Any
 import pytest
 
 import emq
+from emq.keys import Keyspace
 from emq.scripts import script
+from emq.worker.hooks import Hooks
 from emq.worker.policy import JobPolicy
+from emq.worker.slots import start_with
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.runtime.conftest import enqueued, expire_lease, until
@@ -296,3 +299,53 @@ async def test_a_batch_is_marked_if_any_of_its_jobs_has_a_single_attempt(make: M
 def test_rerun_interrupted_must_be_a_boolean() -> None:
     with pytest.raises(emq.MalformedArgument, match="rerun_interrupted"):
         emq.WorkerOptions(rerun_interrupted="false")
+
+
+class MarksItself(Recorder):
+    """A handler whose first checkpoint is its start mark, as the Django backend's is."""
+
+    def __init__(self, first_checkpoint) -> None:
+        super().__init__()
+        self._first_checkpoint = first_checkpoint
+        Hooks(marks_start=True).attach(self)
+
+    async def __call__(self, job: emq.HeldJob) -> None:
+        await start_with(self._first_checkpoint(job))
+        self.calls.append(await job.source.conn.command("HGET", Keyspace(job.queue).job(job.id), "started"))
+
+
+@pytest.mark.parametrize("is_stored", [True, False])
+async def test_a_first_checkpoint_replaces_the_mark_unless_it_fails(
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch, no_late_release, is_stored: bool
+) -> None:
+    async def first_checkpoint(job: emq.HeldJob) -> bool:
+        if is_stored:
+            await job.checkpoint("begun")
+        return is_stored
+
+    if is_stored:
+        monkeypatch.delattr("emq.worker.starter.Starter.mark")
+    await jobs.enqueue(emq.mint("JOB"), "")
+    handler = MarksItself(first_checkpoint)
+
+    await emq.Worker(jobs, handler, options=ONCE).run(until_empty=True)
+
+    assert handler.calls == [b"1"]
+
+
+async def test_a_job_that_waits_for_its_first_checkpoint_outlasts_its_timeout_and_is_released(
+    jobs: emq.Queue,
+) -> None:
+    async def first_checkpoint(job: emq.HeldJob) -> bool:
+        await asyncio.sleep(0.1)
+        worker.stop(grace_ms=0)
+        return await asyncio.Future()
+
+    await jobs.enqueue(id := emq.mint("JOB"), "")
+    worker = emq.Worker(
+        jobs, MarksItself(first_checkpoint), options=emq.WorkerOptions(max_attempts=1, timeout_ms=10)
+    )
+
+    await asyncio.wait_for(worker.run(), 60)
+
+    assert await calls_of(jobs) == [id]
