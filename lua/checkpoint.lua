@@ -1,8 +1,6 @@
 --[[
 checkpoint: store data that the next attempt can resume from, and extend the lease.
 
-This also marks the job as started, as start.lua does.
-
 KEYS   1 active   zset    job id -> lease deadline, server ms
        2 row      hash    the job
        3 base     string  emq:{q}:
@@ -10,6 +8,7 @@ ARGV   1 id       string
        2 token    int     the fencing token of the claim
        3 lease    int     ms from now
        4 data     bytes   replaces the previous checkpoint
+       5 marks    int     optional; 1 to also mark the job as started, as start.lua does
 REPLY  1                  stored, and the lease now ends at now + lease
        0                  no row
        EMQSTALE           a later claim holds it
@@ -17,7 +16,7 @@ REPLY  1                  stored, and the lease now ends at now + lease
        EMQARG             lease is malformed
 ]]
 local active, row, base = KEYS[1], KEYS[2], KEYS[3]
-local id, token, lease, data = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
+local id, token, lease, data, marks = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 
 -- include: number
 
@@ -38,6 +37,9 @@ end
 
 -- include: clock
 
-redis.call('HSET', row, 'checkpoint', data, 'started', token)
+redis.call('HSET', row, 'checkpoint', data)
+if marks == '1' then
+  redis.call('HSET', row, 'started', token)
+end
 redis.call('ZADD', active, digits(now + lease), id)
 return 1

@@ -151,9 +151,11 @@ class Leases(QueueCore):
         return claims
 
 
-def checkpoint_call(keys: Keyspace, id: str, token: int, data: str | bytes, lease_ms: Milliseconds) -> Call:
+def checkpoint_call(
+    keys: Keyspace, id: str, token: int, data: str | bytes, lease_ms: Milliseconds, marks: bool = False
+) -> Call:
     """Return the keys and arguments of lua/checkpoint.lua."""
-    args = (id, format_token(token), positive_ms(lease_ms, "lease_ms"), encode_payload(data))
+    args = (id, format_token(token), positive_ms(lease_ms, "lease_ms"), encode_payload(data), int(marks))
     return (keys.active, keys.job(id), keys.base), args
 
 

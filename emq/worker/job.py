@@ -64,10 +64,10 @@ class JobRecords:
             await self._notes.write(lease, partial(self._queue.admin.add_log, lease.id, note(line)))
 
     async def checkpoint(self, lease: Lease, data: str | bytes) -> None:
-        """Store a checkpoint and extend the lease."""
+        """Store a checkpoint, extend the lease, and mark the job as started."""
         sent_at, lease_s = now(), self._lease_ms / 1000
         async with self._require_lease(lease):
-            call = checkpoint_call(self._keys, lease.id, lease.token, data, self._lease_ms)
+            call = checkpoint_call(self._keys, lease.id, lease.token, data, self._lease_ms, marks=True)
             require_checkpoint(lease.id, await self._checkpoints.submit(call))
         lease.renew(sent_at + lease_s, sent_at + lease_s / 3)
 
