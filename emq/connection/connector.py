@@ -10,7 +10,6 @@ import asyncio
 import functools
 import logging
 import math
-import re
 from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, ParamSpec
@@ -41,7 +40,10 @@ P = ParamSpec("P")
 
 _BLOCK_MARGIN_S = 5.0
 
-_match_blocking_command = re.compile(rb"\*\d+\r\n\$\d+\r\n(B[LRZ]|XREAD|WAIT)", re.IGNORECASE).match
+_SHARING_COMMANDS = frozenset(
+    "DEL EXISTS GET HEXISTS HGET HGETALL HMGET LRANGE PTTL PUBLISH PUBSUB SET SMEMBERS ZCARD ZMSCORE ZRANGE".split()  # noqa: SIM905
+)
+"""The commands that share a connection, as scripts do. Any other might block it, or change its state."""
 
 log: logging.Logger = logging.getLogger("emq.connection")
 
@@ -280,7 +282,7 @@ class Connector:
             NotSent, Uncertain: the connection failed.
         """
         frames = [pack(words) for words in commands]
-        share = not any(map(_match_blocking_command, frames))
+        share = all(words and words[0] in _SHARING_COMMANDS for words in commands)
         return await self._delivery(frames, _first_key_slot(commands), None, share=share).run()
 
     async def look_for_native(self) -> bool:

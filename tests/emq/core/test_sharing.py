@@ -10,14 +10,19 @@ import pytest
 
 import emq
 from emq.connection.server import KEPT_IDLE
+from emq.scripts import Script
 from tests.emq.core.makers import load_scripts, pairs
 from tests.emq.runtime.conftest import until
 from tests.proxy import FaultProxy
+
+ECHO = Script.of("echo", "return ARGV[1]")
 
 
 @pytest.fixture
 async def proxy(valkey_url: str) -> AsyncIterator[FaultProxy]:
     await load_scripts(valkey_url)
+    async with emq.connect(valkey_url) as conn:
+        await conn.command("SCRIPT", "LOAD", ECHO.text)
     async with FaultProxy(valkey_url) as proxy:
         yield proxy
 
@@ -29,7 +34,7 @@ def never_stalled(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def echoes(conn: emq.Connector, count: int) -> list[asyncio.Task]:
-    return [asyncio.create_task(conn.command("ECHO", number)) for number in range(count)]
+    return [asyncio.create_task(conn.run(ECHO, ["key"], [number])) for number in range(count)]
 
 
 @pytest.mark.parametrize("limit", [1, 32])
@@ -46,7 +51,7 @@ async def test_no_request_waits_for_the_reply_to_another(
         proxy.heal()
         errors = await asyncio.gather(*requests, return_exceptions=True)
         assert {type(error) for error in errors} == {emq.Uncertain}
-        assert await conn.command("ECHO", "next") == b"next"
+        assert await asyncio.gather(*echoes(conn, 1)) == [b"0"]
 
 
 @pytest.mark.parametrize("seed", range(3))
@@ -65,7 +70,7 @@ async def test_mixed_requests_get_their_own_replies_while_others_are_cancelled(
 
     async def pipeline(count: int, size: int) -> None:
         words = [rng.randbytes(size) for _ in range(count)]
-        assert await conn.pipeline([("ECHO", word) for word in words]) == words
+        assert await conn.flush(ECHO, [(["key"], [word]) for word in words]) == words
 
     async def client() -> None:
         for _ in range(8):
@@ -120,16 +125,13 @@ async def test_a_silent_connection_gets_no_new_requests(
         (lost,) = echoes(conn, 1)
         await asyncio.sleep(0.05)
 
-        assert await asyncio.wait_for(conn.command("ECHO", "next"), 60) == b"next"
+        assert await asyncio.wait_for(*echoes(conn, 1), 60) == b"0"
         lost.cancel()
 
 
-@pytest.mark.parametrize("name", ["BLPOP", "blpop", "BZPOPMIN", "BRPOP"])
-async def test_a_blocking_command_delays_no_other_request(
-    valkey_url: str, queue: str, never_stalled, name: str
-) -> None:
+async def test_a_blocking_command_delays_no_other_request(valkey_url: str, queue: str, never_stalled) -> None:
     async with emq.connect(valkey_url + "&socket_timeout=600") as conn:
-        blocked = asyncio.create_task(conn.command(name, f"{queue}:nothing", 600))
+        blocked = asyncio.create_task(conn.command("BLPOP", f"{queue}:nothing", 600))
 
         assert await asyncio.wait_for(asyncio.gather(*echoes(conn, 2)), 60) == [b"0", b"1"]
         blocked.cancel()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import signal
 import subprocess
 import sys
@@ -68,10 +69,11 @@ def test_a_tls_line_is_replaced_after_a_restart_and_is_uncertain_during_a_freeze
 @pytest.mark.parametrize("has_tls", [False, True], ids=["plain", "TLS"])
 def test_a_signal_handlers_exception_always_reaches_the_caller(hosted, has_tls: bool) -> None:
     _, *urls = hosted
-    count = "200" if has_tls else "2000"  # an interruption may cost a connection, and so a handshake
-    command = [sys.executable, Path(__file__).with_name("interrupted.py"), urls[has_tls], "mail", count]
+    command = [sys.executable, Path(__file__).with_name("interrupted.py"), urls[has_tls], "mail", "1000"]
+    # Loading the system's certificates for each new connection would take most of the time.
+    environment = os.environ | {"SSL_CERT_FILE": os.devnull}
 
-    run = subprocess.run(command, capture_output=True, text=True, timeout=250)
+    run = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=250)
 
     assert run.returncode == 0, run.stderr
 
