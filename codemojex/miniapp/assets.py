@@ -21,12 +21,13 @@ from codemojex.texts.miniapp import Strings, export_strings
 # file that has the wrong type.
 _CONTENT_TYPES = {
     ".css": "text/css; charset=utf-8",
-    ".js": "text/javascript; charset=utf-8",
+    ".js": "text/javascript",  # modules are always UTF-8
     ".json": "application/json",
 }
 # A launch fetches dozens of these files, so they omit the headers that only affect a document.
 _IMMUTABLE_HEADERS = {
     "Cache-Control": "max-age=31536000, immutable",
+    "Server": "",  # otherwise aiohttp adds its own and Python's version
     "Vary": "Accept-Encoding",
     "X-Content-Type-Options": "nosniff",
 }
