@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Awaitable, Callable
+from email.utils import formatdate
 
 import structlog
 from aiohttp import web
@@ -184,6 +185,10 @@ class MiniAppServer:
         await asyncio.wait([task], timeout=TIMEOUT_S)
         self.stats.latency.add(time.monotonic() - started_at)
         if task.done():
+            # The page's countdowns follow this header, so it must come from the clock that ends the games.
+            task.result().headers["Date"] = formatdate(
+                self.services.runner.rules.clock().timestamp(), usegmt=True
+            )
             return route.name, task.result()
         if is_read:
             task.cancel()

@@ -11,7 +11,11 @@ import pytest
 from playwright.async_api import Browser, Page, Route
 
 from codemojex.game import modes
-from codemojex.game.modes import EXACT, MARKS, NOTHING, POINTS, Field, ModeSpec, feedback
+from codemojex.game.consistency import VisibleResult, check_draft
+from codemojex.game.hints import should_offer_hint
+from codemojex.game.keyboards import Level
+from codemojex.game.modes import EXACT, MARKS, NOTHING, POINTS, Feedback, Field, Mode, ModeSpec, feedback
+from codemojex.game.scoring import score
 from codemojex.miniapp.site import STATIC_DIR
 from codemojex.texts import miniapp
 from codemojex.texts.catalog import Catalog
@@ -130,6 +134,88 @@ async def test_a_hint_replaces_the_notes_that_contradict_it_unless_it_has_no_spo
         "locked": [None, "a", None, "b"],
         "crossed_out": ["y"],
     }
+
+
+def random_board(rng: random.Random, mode: Mode) -> tuple[list[str], list[VisibleResult], dict[str, Any]]:
+    """Return a draft, the results that a player can see, and the game as the page receives it."""
+    level = rng.choice(list(Level))
+    keys = [chr(ord("a") + index) for index in range(level.size)]
+    secret = rng.sample(keys, level.places)
+    guesses = {tuple(rng.sample(keys, level.places)): None for _ in range(rng.choice([0, 1, 1, 2, 3, 8]))}
+    results: list[VisibleResult] = []
+    for guess in guesses:
+        result = score(secret, guess)
+        is_pending = rng.random() < 0.1
+        results.append(
+            (
+                guess,
+                Feedback() if is_pending else feedback(mode, result.total, result.exact, result.misplaced),
+            )
+        )
+    rows = [
+        {"number": number, "symbols": guess, "name": "Bo", **seen._asdict()}
+        for number, (guess, seen) in enumerate(results, 1)
+    ]
+    is_group = rng.random() < 0.3
+    game = {
+        "kind": "group" if is_group else "solo",
+        "guesses": [] if is_group else rows,
+        "feed": [{**row, "number": None} for row in rows] if is_group else [],
+        "places": level.places,
+        "reveals": sorted(mode.spec.reveals),
+        "limit": 20,
+        "playing": True,
+        "hints": [],
+        "hint_positions": [],
+    }
+    near_miss = [secret[1], secret[0], *secret[2:]]
+    return rng.choice([secret, near_miss, rng.sample(keys, level.places)]), results, game
+
+
+@pytest.mark.parametrize("mode", Mode)
+async def test_the_board_marks_a_row_exactly_when_the_draft_contradicts_a_visible_result(
+    run: Run, mode: Mode
+) -> None:
+    rng = random.Random(3)
+    boards = [random_board(rng, mode) for _ in range(1000)]
+    script = """async (m, boards) => {
+        const [{ patch }, { update }] = [await import("/ui/dom.js"), await import("/state.js")];
+        return boards.map(([slots, game]) => {
+            update({ draft: { slots, selected: null } });
+            patch(document.body, [m.history(game)]);
+            const all = (selector) => [...document.querySelectorAll(selector)];
+            return [
+                all("li .row").flatMap((row, index) => (row.matches(".contradicted") ? [index] : [])),
+                all(".check .sign, .check .score > :is(.mark, b)").map((each) => each.textContent),
+            ];
+        });
+    }"""
+
+    def expected(draft: list[str], results: list[VisibleResult]) -> list[list[object]]:
+        if (check := check_draft(draft, results)) is None:
+            return [[], []]
+        if (found := check.contradiction) is None:
+            return [[], ["✓"]]
+        scores = *found.would_score, *results[found.row][1]
+        return [[found.row], ["≠", *(str(each) for each in scores if each is not None)]]
+
+    shown = await run("views/history.js", script, [[draft, game] for draft, _, game in boards])
+    assert shown == [expected(draft, results) for draft, results, _ in boards]
+    assert {sign for _, texts in shown for sign in texts[:1]} == ({"✓", "≠"} if mode.spec.reveals else set())
+
+
+@pytest.mark.parametrize("mode", Mode)
+async def test_the_page_offers_a_hint_from_the_guess_at_which_the_server_does(run: Run, mode: Mode) -> None:
+    rng = random.Random(4)
+    boards = [board for _ in range(500) if (board := random_board(rng, mode))[2]["kind"] == "solo"]
+
+    offers = await run("logic/deduction.js", "(m, all) => all.map(m.isStuck)", [each[2] for each in boards])
+
+    assert offers == [
+        any(should_offer_hint(results[: count + 1]) for count in range(len(results)))
+        for _, results, _ in boards
+    ]
+    assert any(offers) == bool(mode.spec.reveals)
 
 
 async def test_more_advanced_snapshot_is_chosen_regardless_of_argument_order(run: Run) -> None:

@@ -10,6 +10,7 @@ import { onResume } from "./platform/lifecycle.js";
 import { onBack, showBack } from "./platform/telegram.js";
 import { onUpdate, state, update } from "./state.js";
 import { handleShortcut } from "./ui/shortcuts.js";
+import { timer } from "./views/header.js";
 import { render } from "./views/render.js";
 
 const IDLE_REFRESH_MS = 15_000;
@@ -39,7 +40,8 @@ window.addEventListener("focus", () => running() && refresh());
 setInterval(() => running() && state.screen !== "board" && refresh(), IDLE_REFRESH_MS);
 
 // Render every second while a countdown is visible.
-setInterval(() => running() && (state.game?.closes_at || state.game?.ending?.daily) && update({}), 1000);
+const hasCountdown = () => state.game && (timer(state.game) || state.game.ending?.daily);
+setInterval(() => running() && hasCountdown() && update({}), 1000);
 
 new ResizeObserver(() => update({})).observe(/** @type {Element} */ (document.querySelector("#app")));
 followAppearance();

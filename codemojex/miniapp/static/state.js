@@ -41,6 +41,8 @@ const initial = {
   seenDuels: /** @type {number[]} */ ([]),
   /** The game and vote count at which the player dismissed the vote banner. The next vote shows it again. */
   dismissedVote: "",
+  /** The id of the game in which the player dismissed the offer of a hint. */
+  dismissedHintOffer: 0,
 
   screen: /** @type {"loading" | "board" | "ending" | "room" | "group"} */ ("loading"),
   sheet: /** @type {Sheet | null} */ (null),

@@ -31,7 +31,6 @@
  * @property {string[]} hints
  * @property {(number | null)[]} hint_positions
  * @property {number} hints_left
- * @property {boolean} offers_hint
  * @property {Notes} notes
  * @property {{ votes: number, needed: number, voted: boolean } | null} vote
  * @property {{ name: string, cracked: boolean | null, guesses: number | null, hints: number | null } | null} rival
@@ -109,16 +108,26 @@
  */
 
 /**
+ * @typedef {object} Daily
+ * @property {string} day
+ * @property {"new" | "playing" | "finished"} state
+ * @property {boolean} opens_first
+ * @property {number} [streak] Since version 0.5.0.
+ * @property {number | null} [expired_game_id] Since version 0.5.0.
+ */
+
+/**
  * @typedef {object} Session
  * @property {{ id: number, name: string }} player
  * @property {string | null} registered_at
  * @property {string} language
  * @property {boolean} learning
+ * @property {boolean} [checks_drafts] Since version 0.5.0.
  * @property {Game | null} game
  * @property {Room | null} room
  * @property {Rivalry[]} rivals
  * @property {{ title: string } | null} group
- * @property {{ day: string, state: "new" | "playing" | "finished", opens_first: boolean }} daily
+ * @property {Daily} daily
  * @property {{ name: string, places: number, keys: number }[]} levels
  * @property {string[]} modes
  * @property {string} level
@@ -141,11 +150,9 @@
  * @typedef {object} Stats
  * @property {number} games
  * @property {number} cracked
- * @property {number | null} rating
  * @property {number} streak
  * @property {number} best_streak
  * @property {{ level: string, games: number, distribution: { guesses: number, games: number }[] }[]} levels
- * @property {number} games_until_rated
  * @property {{ today: string, first_weekday: number, days: DayState[] }} calendar
  */
 

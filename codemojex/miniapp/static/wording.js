@@ -2,7 +2,7 @@
 
 import { isolate, levelName, symbolName, symbolNames, t } from "./i18n.js";
 
-/** @import { Duel, Ending, Game, Guess, Score } from "./types.js" */
+/** @import { Duel, Ending, FriendResult, Game, Guess, Score } from "./types.js" */
 
 /** @param {Game} game */
 export function gameTitle(game) {
@@ -79,12 +79,35 @@ export function winningGuessNumber({ guesses, ending }) {
   return guesses.find(({ symbols }) => symbols.join() === ending?.secret.join())?.number ?? guesses.length;
 }
 
-/** @param {Duel} duel */
-export function duelOutcome({ mine, theirs }) {
+/** @param {Pick<Duel, "mine" | "theirs">} duel */
+function duelOutcome({ mine, theirs }) {
   /** @param {Duel["mine"]} side */
   const cost = ({ cracked, guesses, hints }) => (cracked ? guesses + hints : Number.POSITIVE_INFINITY);
   if (cost(mine) === cost(theirs)) return "tied";
   return cost(mine) < cost(theirs) ? "won" : "lost";
+}
+
+/**
+ * @param {string} name The rival's name.
+ * @param {Pick<Duel, "mine" | "theirs">} duel
+ */
+export function duelVerdict(name, duel) {
+  const values = { name: isolate(name) };
+  return { won: t("duel-won", values), tied: t("duel-tied", values), lost: t("duel-lost", values) }[
+    duelOutcome(duel)
+  ];
+}
+
+/**
+ * Say who won the daily, if the results are those of the player and one friend, and both have finished.
+ * @param {FriendResult[]} results
+ */
+export function headToHead(results) {
+  const [mine, theirs] = [true, false].map((you) => {
+    const result = results.find((each) => each.you === you && ["cracked", "missed"].includes(each.progress));
+    return result && { ...result, cracked: result.progress === "cracked", guesses: result.guesses ?? 0 };
+  });
+  return results.length === 2 && mine && theirs ? duelVerdict(theirs.name ?? "", { mine, theirs }) : null;
 }
 
 /**

@@ -35,6 +35,9 @@ class App:
         self.rows = frame.locator(".history li .row")
         self.results = frame.locator(".history li .row:not(.pending)")
         self.submit = frame.locator("#submit")
+        self.draft_check = frame.locator("#draft-check")
+        self.marked_rows = frame.locator(".row.contradicted")
+        self.main_button = frame.locator(".actions .primary")
 
     def button(self, name: str) -> Locator:
         """Return the button whose name starts with ``name``, in the open sheet if there is one."""

@@ -27,9 +27,10 @@ class Device:
         return f"{self.width}x{self.height}-{self.scheme}"
 
 
+# Most phones leave the page 650 to 750 px below Telegram's header.
 LARGE_LIGHT, LARGE_DARK, SMALL_LIGHT, SMALL_DARK = DEVICES = (
-    Device(390, 844, "light"),
-    Device(390, 844, "dark"),
+    Device(390, 730, "light"),
+    Device(390, 730, "dark"),
     Device(320, 568, "light"),
     Device(320, 568, "dark"),
 )

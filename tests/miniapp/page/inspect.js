@@ -25,7 +25,8 @@ async () => {
   }
 
   if (!document.querySelector("dialog[open]")) {
-    for (const element of all(".slot, .key, .toolbar button, .history li:last-child .row, .actions button")) {
+    const row = document.querySelector(".contradicted") ? ".contradicted" : ".history li:last-child .row";
+    for (const element of all(`.slot, .key, .toolbar button:not([hidden]), .actions button, ${row}`)) {
       const { left, top, bottom, width } = element.getBoundingClientRect();
       const shows = (y) => element.contains(document.elementFromPoint(left + width / 2, y));
       if (!shows(top + 2) || !shows(bottom - 2)) flaws.push(`${name(element)} is covered or off the screen`);

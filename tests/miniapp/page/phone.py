@@ -80,6 +80,10 @@ class Phone(Tab):
         await picker.get_by_role("radio", name=chat).check()
         await picker.get_by_role("button", name="Send").tap()
 
+    async def answers_prompt(self, answer: str) -> None:
+        """Answer Telegram's question whether the bot may send messages."""
+        await self.page.locator("dialog").get_by_role("button", name=answer).tap()
+
     async def drags(self, source: Locator, target: Locator) -> None:
         async with self.touching(source, target):
             pass

@@ -14,12 +14,12 @@ from tests.miniapp.page.devices import LARGE_DARK, LARGE_LIGHT
 
 # Part of a test's name, its device, and one of the screens that it checks.
 _SCREENS = (
-    ("first_game", LARGE_LIGHT, "first-2-playing"),
+    ("follows_the_marks", LARGE_LIGHT, "marks-1-contradicted"),
+    ("follows_the_marks", LARGE_DARK, "marks-2-fits"),
+    ("follows_the_marks", LARGE_LIGHT, "marks-3-won"),
     ("three_friends", LARGE_DARK, "room-3-race"),
-    ("first_game", LARGE_LIGHT, "first-3-won"),
-    ("daily_puzzle", LARGE_DARK, "daily-4-friends"),
 )
-_WIDTH, _HEIGHT, _GAP, _RADIUS = 468, 1013, 28, 30
+_WIDTH, _HEIGHT, _GAP, _RADIUS = 468, 876, 28, 30
 
 
 def take(path: Path) -> None:

@@ -10,7 +10,7 @@ from playwright.async_api import expect
 
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.devices import DEVICES, LARGE_LIGHT, SCREENSHOTS, SMALL_DARK, on
-from tests.wording import message_text
+from tests.wording import level_name, message_text
 
 pytestmark = pytest.mark.game(secret=SECRET, at=datetime.now(UTC).replace(hour=12))
 
@@ -41,7 +41,9 @@ async def test_in_the_app(game, phones):
         await expect(part).to_be_in_viewport(ratio=1)
 
     await phone.closes_app()
-    await phone.launches()  # this starts a solo game, which Ada leaves untouched
+    app = await phone.launches(screen="ending")
+    await app.taps(message_text("app-play-more"))  # Ada leaves this game untouched
+    await expect(app.header).to_contain_text(message_text("app-title-solo", level=level_name("easy")))
     await phone.closes_app()
     await game.pass_time(days=1)
     app = await phone.launches()

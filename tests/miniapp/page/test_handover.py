@@ -22,13 +22,15 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
     await ada.guesses(ada.chat.played.secret)
     phone = await phones.of("Ada", timezone_id="Asia/Tokyo")
     phone.expected.append("status of 404")
-    app = await phone.launches()
+    app = await phone.launches(screen="ending")
 
+    await app.relaunches("new")
+    await app.shows("board")
     await app.relaunches(f"game_{daily.id}")
     await app.shows("ending")
     await app.frame.wait_for_function("location.search === ''")  # so a reload does not repeat the action
     await app.relaunches("game_999999")
-    await app.shows("board")
+    await app.shows("ending")
     await app.relaunches("daily_forged")
     await expect(app.announcements).to_contain_text(message_text("app-friend-unavailable"))
     await app.shows("ending")
@@ -44,17 +46,18 @@ async def test_launch_buttons_records_and_settings_carry_over_from_the_chat(game
 
     await app.taps(message_text("app-stats"))
     await expect(app.sheet.locator(".day.cracked[aria-current]")).to_have_count(1)
-    await expect(app.sheet.locator(".figures")).not_to_contain_text(message_text("app-rating"))
+    await expect(app.sheet).not_to_contain_text("rating", ignore_case=True)
     for level in (daily.level, ada.chat.games[0].level):  # one win on each, which the chart keeps apart
         await app.taps(level_name(level))
         await expect(app.sheet.locator(".distribution li:not(.empty) .bar")).to_have_text(["1"])
     await app.check("handover-1-stats")
 
     await app.taps(*map(message_text, ("app-close", "app-menu", "app-settings")))
-    for label in ("setting-name", "setting-friends"):
+    for label in ("setting-check", "setting-friends"):
         switch = app.sheet.get_by_role("switch", name=message_text(label))
         await switch.tap()
-        await expect(switch).to_be_checked(checked=label == "setting-name")
+        await expect(switch).not_to_be_checked()
+    await expect(app.sheet).not_to_contain_text(message_text("setting-name"))
     await app.sheet.get_by_role("switch", name=message_text("app-remind")).tap()
     async with phone.page.expect_response(
         lambda response: "19:00" in (response.request.post_data or "")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import random
 
 import pytest
 from playwright.async_api import expect
@@ -10,6 +11,7 @@ from playwright.async_api import expect
 from codemojex.play.people import access
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.devices import SMALL_DARK, SMALL_LIGHT, on
+from tests.miniapp.page.test_second_day import TUESDAY_NOON, finishes_daily
 from tests.wording import level_name, message_text
 
 
@@ -104,3 +106,71 @@ async def test_a_banned_player_gets_a_notice_instead_of_a_game(game, phones):
     await app.check("banned")
     await app.taps(message_text("app-close"))
     await expect(phone.sheet).to_be_hidden()
+
+
+# Measures the board with and without the hint offer and a marked row. Setting the page's state directly, instead of
+# tapping, lets one resize serve all four.
+_MEASURE = """async (height) => {
+  while (innerHeight !== height) await new Promise(setTimeout);
+  const { name } = performance.getEntriesByType("resource").find((each) => each.name.endsWith("/state.js"));
+  const { state, update } = await import(name);
+  const { id, guesses: [{ symbols }] } = state.game;
+  const shows = (selector) => document.querySelector(selector)?.offsetHeight > 0;
+  const boards = [];
+  for (const dismissedHintOffer of [id, 0]) {
+    for (const slots of [symbols.map(() => null), symbols]) {
+      await update({ dismissedHintOffer, draft: { slots, selected: null } });
+      const list = document.querySelector(".history .rows");
+      const { top, bottom } = list.getBoundingClientRect();
+      const rows = [...list.querySelectorAll(".tiles")].map((each) => each.getBoundingClientRect());
+      boards.push({
+        guesses: rows.filter((row) => row.top >= top - 1 && row.bottom <= bottom + 1).length,
+        code: shows(".history .code"),
+        offer: shows(".hint-offer"),
+        mark: shows(".contradicted"),
+        scrollbar: getComputedStyle(list).backgroundImage !== "none",
+      });
+    }
+  }
+  return boards;
+}"""
+
+
+@pytest.mark.timeout(900)  # 277 heights take over a minute, and much longer on a busy machine
+@pytest.mark.game(secret=None, dice=7, at=TUESDAY_NOON)
+@pytest.mark.parametrize(("kind", "width", "guess_count"), [("daily", 360, 8), ("group", 390, 6)])
+async def test_a_taller_phone_never_shows_fewer_guesses(game, phones, kind, width, guess_count):
+    ada = await game.person("Ada")
+    await finishes_daily(game, ada)
+    await game.pass_time(days=1)
+    if kind == "daily":
+        await (player := await ada.open_app()).daily()
+        link = "https://t.me/codemojex_bot?startapp"
+    else:
+        group = await game.group("Fruit", "Ada", "Bo")
+        await group.ada.says("/new hard")
+        await group.bo.guesses(group.secret[::-1])
+        player, link = await group.ada.open_app(), group.app_link
+    wrong = list(itertools.permutations(player.secret))[1:-1]
+    await player.guess(*random.Random(1).sample(wrong, guess_count - len(player.board.feed)))
+    phone = await phones.native()
+    app = await phone.loads(game.telegram.mini_apps.from_link(ada.person, link))
+    await phone.sends("viewport_changed", height=1000, is_state_stable=True)  # only the window limits it now
+
+    boards = {}
+    for height in range(568, 845):
+        await phone.page.set_viewport_size({"width": width, "height": height})
+        boards[height] = await app.frame.evaluate(_MEASURE, height)
+
+    for variant in zip(*boards.values(), strict=True):
+        counts = [board["guesses"] for board in variant]
+        assert counts == sorted(counts)
+        for board in variant:
+            if board["guesses"] < guess_count:
+                assert (board["code"], board["offer"], board["scrollbar"]) == (False, False, True)
+    assert [board["guesses"] for board in boards[640]] == [guess_count] * 4
+    assert [(board["offer"], board["mark"]) for board in boards[844]] == list(
+        itertools.product([False, True], repeat=2)
+    )
+    await phone.page.set_viewport_size({"width": width, "height": 568})
+    await app.check(f"heights-{kind}")

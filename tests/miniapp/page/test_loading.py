@@ -137,10 +137,10 @@ async def test_a_failed_launch_names_its_cause_and_offers_a_way_on(game, api, ga
     await app.check("loading-4-outage")
     await phone.is_sent_to_chat(app.button(in_chat), f"game_{daily.id}")
 
-    await app.taps(russian("app-hint"))
-    async with visitor.page.expect_response("**/hints/*"):
-        await app.taps(russian("app-hint-take"))
-    await expect(app.announcements).to_contain_text(russian("app-failed-down"))
+    async with visitor.page.expect_response("**/api/games"):
+        await app.switches_to(russian("app-solo"))
+    await expect(app.sheet.locator(".announcer")).to_contain_text(russian("app-failed-down"))
+    await app.taps(russian("app-close"))
 
     gateway.rules.clear()
     await visitor.page.clock.fast_forward(8_000)

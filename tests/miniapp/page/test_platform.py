@@ -70,6 +70,7 @@ async def test_a_game_is_won_in_an_iframe_while_every_other_host_hangs(game, pho
     await phone.received("trigger_haptic_feedback", notification_type="success")
 
     await app.taps(message_text("app-challenge"))
+    await phone.answers_prompt("Allow")
     await phone.received("send_prepared_message")
     await phone.shares_to("Fruit")
     await phone.closes_app()
@@ -94,7 +95,7 @@ async def test_a_game_is_won_in_a_native_client_while_every_other_host_hangs(gam
 
     # The page uses plausible sizes, and ignores the others.
     page = app.frame.locator("#app")
-    for reported, used in [(600, 600), (62, 844), (500, 500), (-1, 844), (9000, 844), ("tall", 844)]:
+    for reported, used in [(600, 600), (62, 730), (500, 500), (-1, 730), (9000, 730), ("tall", 730)]:
         await phone.sends("viewport_changed", height=reported, is_expanded=True, is_state_stable=True)
         await expect(page).to_have_css("height", f"{used}px")
     for reported, used in [(59, 59), (700, 0), (20, 20), (-5, 0), ("wide", 0), (None, 0)]:

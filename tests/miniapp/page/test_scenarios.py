@@ -35,7 +35,7 @@ async def test_a_first_game_teaches_the_rules_and_sends_no_chat_message(game, ph
         SECRET
     )
     await expect(app.frame.locator(".chip")).to_contain_text(message_text("app-guess-count", n=3))
-    await expect(app.main).not_to_contain_text(message_text("app-rating"))
+    await expect(app.main).not_to_contain_text("rating", ignore_case=True)
     await expect(app.frame.get_by_text(message_text("app-luck"), exact=True)).to_be_hidden()
     await expect(app.frame.locator(".figure").first).to_have_text(f"1 {message_text('app-stats-played')}")
     await app.frame.get_by_text(message_text("app-review-details")).tap()
@@ -76,7 +76,7 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
 
     reminder = app.frame.get_by_role("switch", name=message_text("app-remind"))
     await reminder.tap()
-    await phone.page.locator("dialog").get_by_role("button", name="Allow").tap()
+    await phone.answers_prompt("Allow")
     await expect(reminder).to_be_checked()
     await expect(app.main).not_to_contain_text(message_text("app-other-game"))
     await app.check("daily-2-alone")
@@ -96,8 +96,10 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
     await expect(offer).to_be_hidden()
     await bo.cracks(secret)
     await expect(bo.frame.locator(".people li")).to_have_count(0)
+    offer = bo.button(message_text("app-compare-result", name="Ada"))
     await offer.tap()
-    await bo.reads(message_text("app-lead-you"))
+    await bo_phone.answers_prompt("Allow")
+    await bo.reads(message_text("app-duel-won", name="Ada"))
     await expect(bo.frame.locator(".people li")).to_contain_text([message_text("app-you"), "Ada"])
     await expect(bo.frame.locator(".chart")).to_have_count(0)  # two players are too few
     await expect(offer).to_be_hidden()
@@ -105,7 +107,7 @@ async def test_the_daily_puzzle_ends_with_a_streak_a_reminder_and_a_link_that_ma
         await (await game.person(name)).says("/daily", secret)
 
     await app.frame.evaluate("dispatchEvent(new Event('focus'))")
-    await app.reads(message_text("app-lead-friend", name="Bo"))
+    await app.reads(message_text("app-duel-lost", name="Bo"))
     await expect(app.frame.locator(".chart .own .number")).to_have_text("2")
     await app.check("daily-4-friends")
     await app.taps(*map(message_text, ("app-friends-all", "app-friends-manage", "app-friend-remove")))
@@ -129,6 +131,7 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await ada.guesses(NEAR)
     await ada.cracks(SECRET)
     await ada.taps(message_text("app-challenge"))
+    await ada_phone.answers_prompt("Cancel")
     await ada_phone.received("send_prepared_message")
     await ada_phone.received("open_tg_link")  # the prepared message failed, so the link is shared
     await ada_phone.shares_to("Fruit")
@@ -142,6 +145,7 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await expect(bo.frame.locator(".duel-score")).to_contain_text("1 : 0")
     await bo.check("duel-2-won")
     await bo.taps(message_text("app-compare", name="Ada"))
+    await bo_phone.answers_prompt("Cancel")
     await expect(bo.announcements).to_contain_text(message_text("app-friend-requested", name="Ada"))
 
     await bo.taps(message_text("app-rematch"))
@@ -150,11 +154,10 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await bo.cracks(SECRET)
 
     # Bo has not started the bot, so the result is promised only once he allows messages.
-    prompt = bo_phone.page.locator("dialog")
-    await prompt.get_by_role("button", name="Cancel").tap()
+    await bo_phone.answers_prompt("Cancel")
     await bo.reads(message_text("app-duel-waiting-silent", name="Ada"))
     await bo.taps(message_text("app-allow-messages"))
-    await prompt.get_by_role("button", name="Allow").tap()
+    await bo_phone.answers_prompt("Allow")
     await bo.reads(message_text("app-duel-waiting", name="Ada"))
     await game.rest()
     bo_chat = (await game.person("Bo")).chat
@@ -177,6 +180,7 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await bo_chat.sees("Ada")
     duel = (await game.played())[-1]
     await ada.taps(message_text("app-compare", name="Bo"))
+    await ada_phone.answers_prompt("Cancel")
     await expect(ada.announcements).to_contain_text(message_text("app-friend-added", name="Bo"))
 
     await bo.frame.evaluate("dispatchEvent(new Event('focus'))")
@@ -190,7 +194,7 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
 
     await ada.relaunches(f"rematch_{duel.id}")
     await ada.reads(message_text("app-rival-cracked", name="Bo", n=1))
-    assert (await bo_phone.requests()).count("request_write_access") == 2
+    assert (await bo_phone.requests()).count("request_write_access") == 3
 
     # A rematch without a guess is never sent to the rival, so nothing is promised.
     await ada.cracks(SECRET)
@@ -199,7 +203,7 @@ async def test_a_shared_result_starts_a_duel_and_then_a_rematch(game, phones):
     await ada.taps(*map(message_text, ("app-menu", "app-give-up", "app-give-up")))
     await ada.shows("ending")
     await expect(ada.main.get_by_role("heading", name=message_text("app-rematch"))).to_have_count(0)
-    assert "request_write_access" not in await ada_phone.requests()
+    assert (await ada_phone.requests()).count("request_write_access") == 2  # to share, and to compare
 
 
 @on(SMALL_DARK)
@@ -210,12 +214,14 @@ async def test_three_friends_see_each_others_progress_but_not_their_guesses(game
     await ada.switches_to(message_text("app-race"))
     await ada.check("room-1-none")
     await ada.taps(message_text("app-room-create"), message_text("app-room-invite"))
+    await ada_phone.answers_prompt("Allow")
     await ada_phone.shares_to("Fruit")
 
     # Bo follows the invitation, and Cy types the room's code.
     bo_phone = await phones.of("Bo", chat="Fruit")
     bo = await bo_phone.follows_invitation("room")
-    cy = await (await phones.of("Cy")).launches()
+    cy_phone = await phones.of("Cy")
+    cy = await cy_phone.launches()
     await cy.switches_to(message_text("app-race"))
     code = await ada.title.inner_text()
     await cy.frame.get_by_role("textbox", name=message_text("app-room-code")).fill(code.lower())
@@ -248,6 +254,7 @@ async def test_three_friends_see_each_others_progress_but_not_their_guesses(game
     await expect(ada.announcements).to_contain_text(message_text("app-friend-requested", name="Cy"))
     await cy.taps(*map(message_text, ("app-menu", "app-friends")))
     await cy.taps(f"{message_text('app-compare-short')}: Ada")
+    await cy_phone.answers_prompt("Allow")
     await expect(cy.sheet).to_contain_text(message_text("app-friend-added", name="Ada"))
 
     await ada.switches_to(message_text("app-solo"))

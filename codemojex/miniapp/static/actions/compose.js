@@ -1,6 +1,7 @@
 /** Actions that edit the draft guess and the notes. None of them waits for the network. */
 
 import { symbolName, symbolNames, t } from "../i18n.js";
+import { isStuck } from "../logic/deduction.js";
 import * as drafts from "../logic/draft.js";
 import { toggleCrossedOut, toggleLock } from "../logic/notes.js";
 import { save } from "../platform/storage.js";
@@ -78,6 +79,14 @@ export function lock(index) {
 export function hideTips() {
   save("tips", false);
   update({ tips: false });
+}
+
+/** @param {import("../types.js").Game} game */
+export const offersHint = (game) => isStuck(game) && state.dismissedHintOffer !== game.id;
+
+export function dismissHintOffer() {
+  update({ dismissedHintOffer: state.game?.id });
+  save("dismissedHintOffer", state.dismissedHintOffer);
 }
 
 /** @param {number} index */

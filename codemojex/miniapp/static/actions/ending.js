@@ -5,6 +5,7 @@ import { share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { announce } from "../ui/effects.js";
 import { call, command } from "./feedback.js";
+import { askForMessages } from "./messages.js";
 
 /** @import { Game, Review } from "../types.js" */
 
@@ -34,6 +35,7 @@ export async function loadReview() {
 }
 
 /** @param {Game} game */
-export function shareResult({ id }) {
-  return command(async () => share(await call("POST", `api/games/${id}/share`)));
+export async function shareResult({ id }) {
+  await askForMessages("share");
+  await command(async () => share(await call("POST", `api/games/${id}/share`)));
 }

@@ -1,11 +1,14 @@
 /** Load the daily's results among friends, and add, invite and remove friends. */
 
 import { isolate, t } from "../i18n.js";
+import { load, save } from "../platform/storage.js";
 import { haptic, share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
+import { headToHead } from "../wording.js";
 import { call, command, toast } from "./feedback.js";
+import { askForMessages } from "./messages.js";
 
-/** @import { Contact, Friends } from "../types.js" */
+/** @import { Contact, Friends, Session } from "../types.js" */
 
 let latestRequest = 0;
 
@@ -21,13 +24,18 @@ export async function loadFriends() {
 }
 
 /**
- * Offer to compare with the sender of a link. If the link is invalid or the request fails, there is no offer.
- * @param {string} token
+ * Offer to compare with the sender of the link that opened today's daily, in this launch or an earlier one.
+ * If the link is invalid or the request fails, there is no offer.
+ * @param {Session} session
  */
-export async function loadInviter(token) {
+export async function loadInviter({ launch, daily: { day } }) {
+  const followed = launch?.kind === "daily" && launch.code;
+  if (followed) save("invitation", { [day]: followed });
+  const token = followed || load("invitation", /** @type {Record<string, string>} */ ({}))[day];
+  if (!token) return;
   const sender = await call("GET", `api/friend-links/${encodeURIComponent(token)}`).catch(() => null);
   if (sender?.name) update({ inviter: { token, name: sender.name } });
-  else if (sender?.valid === false) toast(t("friend-unavailable"));
+  else if (followed && sender?.valid === false) toast(t("friend-unavailable"));
 }
 
 /** @param {{ token: string } | { key: string } | { game_id: number }} player */
@@ -36,18 +44,24 @@ export function compareWith(player) {
     /** @type {{ status: string, name: string | null, friends: Friends }} */
     const { status, name, friends } = await call("POST", "api/friends", player);
     const values = { name: isolate(name ?? ""), limit: friends.limit };
+    const pair = friends.results.filter((each) => each.you || each.name === name);
     /** @type {Record<string, string>} */
     const messages = {
-      friends: t("friend-added", values),
+      friends: headToHead(pair) ?? t("friend-added", values),
       requested: t("friend-requested", values),
       own_list_full: t("friend-own-list-full", values),
       other_list_full: t("friend-other-list-full", values),
     };
     setFriends(friends);
     // Keep the offer if the player can still accept it by removing a friend.
-    if ("token" in player && status !== "own_list_full") update({ inviter: null });
-    haptic(status === "friends" || status === "requested" ? "success" : "warning");
+    if ("token" in player && status !== "own_list_full") {
+      update({ inviter: null });
+      save("invitation", null);
+    }
+    const isAdded = status === "friends" || status === "requested";
+    haptic(isAdded ? "success" : "warning");
     toast(messages[status] ?? t("friend-unavailable"));
+    if (isAdded) askForMessages("compare");
   });
 }
 
@@ -62,7 +76,10 @@ export function removeFriend({ key }) {
   });
 }
 
-export const inviteFriends = () => command(async () => share(await call("PUT", "api/friend-link")));
+export async function inviteFriends() {
+  await askForMessages("invite");
+  await command(async () => share(await call("PUT", "api/friend-link")));
+}
 
 export function replaceLink() {
   return command(async () => {

@@ -33,6 +33,12 @@ export async function enter(method, path, body) {
 /** Resume the player's solo game, or start one at their last level. A member of a room stays in it. */
 export const play = () => command(() => enter("POST", "api/games", { solo: true }));
 
+/** Do the same after the daily, whose players have outgrown the first level. */
+export function playAnother() {
+  const level = state.session?.level === "first" ? "easy" : undefined;
+  return command(() => enter("POST", "api/games", { solo: true, level }));
+}
+
 export const playDaily = () => command(() => enter("POST", "api/daily"));
 
 export const playInGroup = () => command(() => enter("POST", "api/games", { group: true }));

@@ -37,16 +37,16 @@ export async function launch() {
     selectPlayer(session.player.id);
     adoptSession(session);
     update({ toast: null, session, room: session.room, tips: session.learning && load("tips", true) });
-    update({ seenDuels: load("seenDuels", []) });
+    update({ seenDuels: load("seenDuels", []), dismissedHintOffer: load("dismissedHintOffer", 0) });
     if (wasForgotten(session)) return update({ problem: { kind: "forgotten" } });
     resumeSavingNotes();
     resumeSendingGuesses();
     await retry(() => openFirstScreen(session), showOutage);
     update({ problem: null });
     if (!state.game) connect();
-    // A daily's payload stays in the URL, so that the offer to compare survives a reload. Opening a daily twice is harmless.
-    if (session.launch?.kind === "daily" && session.launch.code) loadInviter(session.launch.code);
-    else if (start) removeStartPayload();
+    loadInviter(session);
+    // A daily's payload stays in the URL, so that the offer to compare survives a reload without local storage.
+    if (start && session.launch?.kind !== "daily") removeStartPayload();
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (reportIfFatal(error)) return;
@@ -80,13 +80,21 @@ async function openFirstScreen({ launch: link, daily, game, room, group, registe
   else if (link?.kind === "challenge")
     await enter("POST", `api/challenges/${encodeURIComponent(link.code ?? "")}`);
   else if (link?.kind === "room") await enterRoom(link.code ?? "");
-  else if (link?.kind === "daily" || daily.opens_first) await enter("POST", "api/daily");
+  else if (link?.kind === "daily" || daily.opens_first) await openDaily(daily);
   else if (group && game?.playing && !registeredAt) await enter("POST", "api/games", { group: true });
   else if (game) open(game);
   // In a group or a room, a new game would start the timer for other players too, so show the lobby instead.
   else if (group) update({ screen: "group" });
   else if (room) showRoom();
   else await enter("POST", "api/games", {});
+}
+
+/**
+ * Open the daily. One that has just closed in the middle of the player's game comes first, to say why it ended.
+ * @param {Session["daily"]} daily
+ */
+async function openDaily({ expired_game_id: id }) {
+  if (!id || !(await openIfAvailable(id))) await enter("POST", "api/daily");
 }
 
 /**

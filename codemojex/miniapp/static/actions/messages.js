@@ -6,7 +6,8 @@ import { toast } from "./feedback.js";
 
 /** @import { Game } from "../types.js" */
 
-let hasAsked = false;
+/** @type {Set<string>} */
+const askedFor = new Set();
 
 /**
  * Ask for the permission, and return whether the bot has it. If the client cannot ask, offer the chat instead.
@@ -27,9 +28,18 @@ export async function allowMessages(refusal) {
 export const awaitsRival = ({ rival, ending, guesses }) =>
   Boolean(rival && ending && !ending.duel && guesses.length);
 
-/** Ask once per launch, when the screen shows a result that will arrive as a message. */
+/**
+ * Ask for the permission once per launch and occasion, if the client can. Await this outside `command`, because a
+ * client may never answer.
+ * @param {"share" | "invite" | "compare" | "rematch"} occasion
+ */
+export async function askForMessages(occasion) {
+  if (askedFor.has(occasion) || !canRequestWriteAccess()) return;
+  askedFor.add(occasion);
+  await allowMessages();
+}
+
+/** Ask when the screen shows a result that will arrive as a message. */
 export function askBeforePromising() {
-  if (hasAsked || state.screen !== "ending" || !state.game || !awaitsRival(state.game)) return;
-  hasAsked = true;
-  if (canRequestWriteAccess()) allowMessages();
+  if (state.screen === "ending" && state.game && awaitsRival(state.game)) askForMessages("rematch");
 }

@@ -5,6 +5,7 @@ import { share } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { call, command, toast } from "./feedback.js";
 import { enter } from "./games.js";
+import { askForMessages } from "./messages.js";
 import { connect } from "./sync.js";
 
 /** @import { Room } from "../types.js" */
@@ -47,7 +48,10 @@ export function joinRoom(typed) {
 export const startRace = (level) => command(() => enter("POST", "api/room/games", { level }));
 
 /** @param {Room} room */
-export const invite = ({ link }) => share({ link, text: t("room-invitation") });
+export async function invite({ link }) {
+  await askForMessages("invite");
+  share({ link, text: t("room-invitation") });
+}
 
 export function leaveRoom() {
   return command(async () => {

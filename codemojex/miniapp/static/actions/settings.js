@@ -20,9 +20,10 @@ export async function loadSettings() {
 export function changeSetting(name, value) {
   return command(async () => {
     update({ settings: await call("PUT", "api/settings", { values: { [name]: value } }) });
-    if (name !== "language") return;
     /** @type {Session} */
     const session = await call("GET", "api/session");
+    if (state.session) update({ session: { ...state.session, checks_drafts: session.checks_drafts } });
+    if (name !== "language") return;
     await applyLanguage(session.language);
     update({ review: null }); // the server wrote it, and the settings' labels, in the previous language
     await loadSettings();

@@ -41,6 +41,7 @@ export function open(game) {
     openNotebook(game);
     connect();
     if (game.ending) loadEnding(game);
+    else if (game.day && !state.session?.learning) loadFriends();
   }
   update({ screen: state.game?.ending ? "ending" : "board" });
 }

@@ -5,6 +5,7 @@ import {
   crossOut,
   erase,
   lock,
+  offersHint,
   slotLabel,
   swapSlots,
   tapKey,
@@ -121,6 +122,8 @@ function key(symbol, index, game) {
  */
 function toolbar(game, active) {
   const ready = active && completed(state.draft) !== null && !isSending(game);
+  // Opening with hints would beat unaided play, and friends compare their results in the daily.
+  const hasHints = game.kind !== "daily" || game.guesses.length >= 2 || game.hints.length > 0;
   return h(
     "div.toolbar",
     {},
@@ -128,7 +131,8 @@ function toolbar(game, active) {
       "button.tool",
       {
         id: "hint",
-        class: game.offers_hint && "offered",
+        hidden: hasHints ? null : "",
+        class: offersHint(game) && "offered",
         "aria-haspopup": "dialog",
         onclick: () => showSheet("hint"),
       },

@@ -1,12 +1,11 @@
 /** The cards shown after the daily puzzle: how all players did, and the countdown with the reminder switch. */
 
-import { playDaily } from "../actions/games.js";
 import { setReminder } from "../actions/settings.js";
 import { formatDuration, formatNumber, t } from "../i18n.js";
 import { msUntil } from "../net/api.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
-import { button, card, spoken, toggle } from "./controls.js";
+import { card, spoken, toggle } from "./controls.js";
 
 /** @import { DailyResult, Friends } from "../types.js" */
 
@@ -20,9 +19,7 @@ export function dailyCard({ next_at: nextAt, reminder }) {
     "section.card.reminder",
     { key: "daily", "aria-label": t("daily") },
     toggle(t("remind"), state.reminder ?? reminder, setReminder, "bell"),
-    ms > 0
-      ? h("p.muted.small.caption", {}, h("b", {}, formatDuration(ms)), ` ${t("daily-next")}`)
-      : button("primary", t("daily-play-new"), playDaily),
+    ms > 0 && h("p.muted.small.caption", {}, h("b", {}, formatDuration(ms)), ` ${t("daily-next")}`),
   );
 }
 

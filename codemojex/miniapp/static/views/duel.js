@@ -1,10 +1,10 @@
-/** The card shown after a challenge or a rematch, with the winner and the running score. */
+/** The card shown after a challenge or a rematch, with the winner and the total score. */
 
 import { allowMessages, awaitsRival } from "../actions/messages.js";
 import { isolate, t } from "../i18n.js";
 import { hasWriteAccess } from "../platform/telegram.js";
 import { h } from "../ui/dom.js";
-import { duelOutcome } from "../wording.js";
+import { duelVerdict } from "../wording.js";
 import { button, card, spoken } from "./controls.js";
 
 /** @import { Duel, DuelSide, Ending, Game } from "../types.js" */
@@ -31,17 +31,6 @@ export function duelCard(game, { duel }) {
 /**
  * @param {string} name The rival's name.
  * @param {Duel} duel
- */
-export function verdict(name, duel) {
-  const values = { name: isolate(name) };
-  return { won: t("duel-won", values), tied: t("duel-tied", values), lost: t("duel-lost", values) }[
-    duelOutcome(duel)
-  ];
-}
-
-/**
- * @param {string} name The rival's name.
- * @param {Duel} duel
  * @param {Child} [footer]
  */
 export function duelView(name, duel, footer) {
@@ -49,7 +38,7 @@ export function duelView(name, duel, footer) {
   return h(
     "section.card.duel",
     {},
-    h("h2", {}, verdict(name, duel)),
+    h("h2", {}, duelVerdict(name, duel)),
     side(t("you"), duel.mine),
     h(
       "p.duel-score",

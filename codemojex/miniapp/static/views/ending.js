@@ -1,9 +1,10 @@
 /** The screen shown after a game, with the secret code, friends' results, the review and what to play next. */
 
 import { shareResult } from "../actions/ending.js";
-import { play, playDaily, playInGroup, playWith, rematch } from "../actions/games.js";
+import { compareWith } from "../actions/friends.js";
+import { play, playAnother, playDaily, playInGroup, playWith, rematch } from "../actions/games.js";
 import { startRace } from "../actions/room.js";
-import { levelName, symbolNames, t } from "../i18n.js";
+import { isolate, levelName, symbolNames, t } from "../i18n.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
 import { reducedMotion } from "../ui/effects.js";
@@ -15,7 +16,7 @@ import { endingOffers, friendsCards } from "./friends.js";
 import { finalHistory } from "./history.js";
 import { standings } from "./players.js";
 import { reviewSection } from "./review.js";
-import { endingStats } from "./stats.js";
+import { DAY_MS, endingStats } from "./stats.js";
 
 /** @import { Ending, Game } from "../types.js" */
 /** @typedef {{ label: string, onclick: () => unknown }} Step */
@@ -28,8 +29,9 @@ const CONFETTI_PIECES = 28;
  */
 export function ending(game, result) {
   const daily = result.daily && dailyCard(result.daily);
-  // Until the player has built a streak, the reminder matters more than their friends' results.
-  const isNew = (result.daily?.best_streak ?? 0) < 2;
+  // Until the player has a streak or a friend, the reminder matters more than the invitation to share.
+  const hasFriends = state.friends !== "failed" && state.friends?.results.length;
+  const isNew = (result.daily?.best_streak ?? 0) < 2 && !hasFriends;
   return [
     h(
       "div.scroll",
@@ -49,6 +51,7 @@ export function ending(game, result) {
     h(
       "div.actions",
       {},
+      compareStep(result) && h("p.consent.muted.small.centered", {}, t("compare-about")),
       nextSteps(game, result).map(({ label, onclick }, index) =>
         button(index ? "secondary" : "primary", label, onclick),
       ),
@@ -79,13 +82,29 @@ function hero(game, result) {
       "p.chips",
       {},
       result.won && par !== null && parChip(game, par),
-      streak > 0 && h("span.chip", {}, emoji("🔥"), h("b", {}, t("streak-days", { n: streak }))),
+      streak > 0 && chip("🔥", t("streak-days", { n: streak })),
+      result.daily && streak > 0 && streak % 7 === 0 && chip("🎉", t("streak-weeks", { n: streak / 7 })),
+      result.daily && followsSavedDay(game) && chip("🧊", t("streak-saved")),
     ),
   );
 }
 
+/** @type {(symbol: string, text: string) => import("../ui/dom.js").View} */
+const chip = (symbol, text) => h("span.chip", {}, emoji(symbol), h("b", {}, text));
+
 /**
- * Show the player's guesses beside par. A result over par looks neutral, because it is still a win.
+ * Return whether a freeze covered the day before this daily.
+ * @param {Game} game
+ */
+function followsSavedDay({ day }) {
+  if (!state.stats || state.stats === "failed") return false;
+  const { days, today } = state.stats.calendar;
+  const age = (Date.parse(today) - Date.parse(day ?? "")) / DAY_MS;
+  return days[days.length - age - 2] === "frozen";
+}
+
+/**
+ * Show the player's guesses beside the target. A result over it looks neutral, because it is still a win.
  * @param {Game} game
  * @param {number} par
  */
@@ -120,8 +139,11 @@ function nextSteps(game, result) {
     label: t("daily-play-new"),
     onclick: playDaily,
   };
-  if (game.kind === "daily")
-    return [share || daily, { label: t("play-more"), onclick: again }].filter(isStep);
+  if (game.kind === "daily") {
+    const isEarlier = !result.daily || game.day !== state.session?.daily.day;
+    const another = { label: t("play-more"), onclick: playAnother };
+    return [compareStep(result), isEarlier && daily, share, another].filter(isStep).slice(0, 3);
+  }
 
   const level = result.next_level ?? result.easier_level;
   const values = { level: levelName(level ?? "") };
@@ -135,6 +157,16 @@ function nextSteps(game, result) {
     { label: t("play-again"), onclick: again },
   ].filter(isStep);
   return [...nextGames.slice(0, 2), share].filter(isStep);
+}
+
+/**
+ * @param {Ending} result
+ * @returns {Step | false} The comparison with the sender of the link that opened this daily.
+ */
+function compareStep({ daily }) {
+  if (!daily || !state.inviter) return false;
+  const { name, token } = state.inviter;
+  return { label: t("compare-result", { name: isolate(name) }), onclick: () => compareWith({ token }) };
 }
 
 /** @type {(step: Step | false) => step is Step} */

@@ -1,13 +1,11 @@
 /** The daily's results among friends, and the offers to compare with another player. */
 
 import { compareWith, inviteFriends, loadFriends, removeFriend } from "../actions/friends.js";
-import { allowMessages } from "../actions/messages.js";
 import { showSheet } from "../actions/navigation.js";
 import { isolate, t } from "../i18n.js";
-import { hasWriteAccess } from "../platform/telegram.js";
 import { state, update } from "../state.js";
 import { h } from "../ui/dom.js";
-import { winningGuessNumber } from "../wording.js";
+import { headToHead, winningGuessNumber } from "../wording.js";
 import { avatar, button, card, emoji, iconButton, menuItem, whenLoaded } from "./controls.js";
 import { playersChart } from "./daily.js";
 
@@ -35,12 +33,11 @@ export function compareOffer(name, player) {
 }
 
 /**
- * The offers on an ending: to compare with the sender of a link, a rival or the other players in a race.
+ * The offers on an ending: to compare with a rival or the other players in a race.
  * @param {Game} game
  */
 export function endingOffers({ id, kind, rival }) {
-  const { friends, inviter } = state;
-  if (kind === "daily" && inviter) return [compareOffer(inviter.name, { token: inviter.token })];
+  const { friends } = state;
   if (!friends || friends === "failed") return [];
   /** @param {{ key: string | null }} player */
   const isOpponent = ({ key }) => key !== null && state.opponents.includes(key);
@@ -62,13 +59,15 @@ export function friendsCards(game) {
     const { day, results, received } = friends;
     if (day !== game.day) return [];
     const rows = results.filter(({ you }, index) => you || index < ENDING_ROWS);
-    // Without this permission, the bot cannot say that a friend has joined.
-    const allowButton = !hasWriteAccess() && button("quiet", t("friends-notify"), allowMessages);
     const open = () => showSheet("friends");
     return [
       results.length > 0
         ? card(verdict(results), resultList(rows), button("quiet", t("friends-all"), open))
-        : !state.inviter && card(t("friends-none-title"), h("p.muted", {}, t("friends-none")), allowButton),
+        : !state.inviter &&
+          card(
+            game.ending?.won ? t("friends-none-title") : t("friends"),
+            h("p.muted", {}, t("friends-none")),
+          ),
       received.length > 0 &&
         menuItem({ symbol: "📨", title: t("friends-received"), fresh: true, onclick: open }),
       playersChart(friends, game.ending?.won ? winningGuessNumber(game) : null),
@@ -122,6 +121,8 @@ export function manageFriendsSheet() {
 
 /** @param {FriendResult[]} results */
 function verdict(results) {
+  const winner = headToHead(results);
+  if (winner) return winner;
   const leaders = results.filter(({ leading }) => leading);
   const [leader] = leaders;
   if (!leader) return t("friends-today");

@@ -70,7 +70,7 @@ function connection() {
 }
 
 /** @param {Game} game */
-function timer({ closes_at: closesAt, ending, kind }) {
+export function timer({ closes_at: closesAt, ending, kind }) {
   if (!closesAt || ending) return null;
   const ms = msUntil(closesAt);
   if (kind === "daily" && ms > SHOW_TIMER_MS) return null;

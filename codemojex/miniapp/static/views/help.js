@@ -20,7 +20,7 @@ export function help() {
     h(
       "ul.bullets",
       {},
-      [t("help-par"), t("help-hint"), t("help-rating")].map((text) => h("li", {}, text)),
+      [t("help-par"), t("help-hint")].map((text) => h("li", {}, text)),
     ),
     h("h3", {}, t("help-moves")),
     h(

@@ -12,7 +12,7 @@ import { describeGuess, describeScore } from "../wording.js";
 import { draftRow } from "./composer.js";
 import { avatar, emoji, spoken } from "./controls.js";
 import { legend, score } from "./score.js";
-import { tip } from "./tip.js";
+import { checkDraft, tip } from "./tip.js";
 
 /** @import { Game, Score } from "../types.js" */
 /** @typedef {Score & { symbols: string[], pending?: boolean, key: string, label: string, number?: number, name?: string, author?: string }} Row */
@@ -23,6 +23,7 @@ const MAX_EMPTY_ROWS = 13;
 export function history(game) {
   const rows = rowsOf(game);
   const used = ownGuesses(game, state.outbox).length;
+  const { line, marked } = canGuess(game) ? checkDraft(game, rows) : {};
   const emptyRows = Array.from({ length: Math.min(game.limit - used - 1, MAX_EMPTY_ROWS) }, () =>
     h(
       "div.row",
@@ -37,7 +38,7 @@ export function history(game) {
   return h(
     "section.history",
     {
-      class: [showsFeed(game) && "feed", rows.length === 0 && "unplayed"],
+      class: showsFeed(game) && "feed",
       "aria-label": t("guesses"),
       vars: { places: game.places, rows: rows.length + 1 },
     },
@@ -46,9 +47,10 @@ export function history(game) {
     h(
       "ol.rows",
       {},
-      rows.map((row) => rowView(row, game, true)),
+      rows.map((row) => rowView(row, game, true, row === marked)),
     ),
     canGuess(game) && draftRow(game, used + 1),
+    line,
     tip(game),
     h("div.outlines", { "aria-hidden": true }, emptyRows),
     h("span.visually-hidden", { id: "row-action", "aria-hidden": true }, t("start-from")),
@@ -86,11 +88,6 @@ export function finalHistory(game) {
     { vars: { places: game.places } },
     rowsOf(game).map((row) => rowView(row, game, false)),
   );
-}
-
-/** @param {Element} element */
-export function scrollToNewest(element) {
-  element.scrollTop = element.scrollHeight;
 }
 
 /**
@@ -141,8 +138,9 @@ function rowsOf(game) {
  * @param {Row} row
  * @param {Game} game
  * @param {boolean} live Whether the row shows the notes and can be copied into the draft.
+ * @param {boolean} [marked] Whether the draft contradicts its result.
  */
-function rowView(row, game, live) {
+function rowView(row, game, live, marked) {
   const { crossed_out: crossedOut, locked } = state.notes;
   const tiles = row.symbols.map((symbol, index) =>
     h(
@@ -158,6 +156,7 @@ function rowView(row, game, live) {
     row.pending && "pending",
     row.symbols.join() === game.ending?.secret.join() && "cracked",
     row.name && "named",
+    marked && "contradicted",
   ];
   const cells = [
     h(row.name ? "span.name" : "span.number", { "aria-hidden": true }, row.name ?? row.number),
@@ -167,7 +166,7 @@ function rowView(row, game, live) {
     spoken(row.label),
   ];
   const action = {
-    "aria-describedby": "row-action",
+    "aria-describedby": marked ? "draft-check row-action" : "row-action",
     title: t("start-from"),
     ...gestures({ tap: () => startFrom(row.symbols) }),
   };

@@ -12,6 +12,7 @@ import { score } from "./score.js";
 /** @param {Game} game */
 export function playerStrip(game) {
   if (game.rival) return h("p.rival", {}, emoji("⚔️"), h("span", {}, rivalLine(game.rival)));
+  if (game.day) return dailyLine(game.day);
   if (game.kind !== "room" && game.kind !== "group") return null;
   const others = game.players.filter(({ you }) => !you);
   if (game.kind === "group" && others.length === 0) return null;
@@ -41,6 +42,20 @@ export function standings(game) {
       game.players.map((player) => playerView(player, game)),
     ),
   );
+}
+
+/**
+ * Show the streak that a day's puzzle extends, and the best result among friends.
+ * @param {string} day
+ */
+function dailyLine(day) {
+  const { friends, session } = state;
+  const n = session?.daily.day === day && session.daily.streak;
+  const results = friends && friends !== "failed" && friends.day === day ? friends.results : [];
+  const best = results.find(({ you, progress }) => !you && progress === "cracked");
+  const toBeat = best && rivalLine({ ...best, name: best.name ?? "", cracked: true });
+  const text = [n && t("streak-so-far", { n }), toBeat].filter(Boolean).join(" · ");
+  return text && h("p.rival.standing", {}, emoji(n ? "🔥" : "⚔️"), h("span", {}, text));
 }
 
 /** @param {NonNullable<Game["rival"]>} rival */

@@ -3,8 +3,9 @@
 import { rematch } from "../actions/games.js";
 import { isolate, t } from "../i18n.js";
 import { h } from "../ui/dom.js";
+import { duelVerdict } from "../wording.js";
 import { button } from "./controls.js";
-import { duelView, verdict } from "./duel.js";
+import { duelView } from "./duel.js";
 
 /** @import { Rivalry } from "../types.js" */
 
@@ -13,7 +14,7 @@ export const rivalsList = (rivals) => rivals.map((each) => duelView(each.name, e
 
 /** @param {Rivalry} rivalry */
 export function rivalHeadline({ name, duel, turn }) {
-  return turn === "yours" ? t("rivals-your-turn", { name: isolate(name) }) : verdict(name, duel);
+  return turn === "yours" ? t("rivals-your-turn", { name: isolate(name) }) : duelVerdict(name, duel);
 }
 
 /** @param {Rivalry} rivalry */

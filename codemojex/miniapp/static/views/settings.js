@@ -18,7 +18,7 @@ export function settingsSheet() {
       toggle(t("remind"), reminder.enabled, setReminder, "bell"),
       reminder.enabled && timeField(reminder),
     ),
-    ...options.map(optionCard),
+    ...options.filter(({ name }) => name !== "name").map(optionCard), // the page has no leaderboard
   ]);
 }
 

@@ -8,25 +8,24 @@ import { card, segmented, spoken, whenLoaded } from "./controls.js";
 
 /** @import { Stats } from "../types.js" */
 
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 
 export function statsSheet() {
   return whenLoaded(state.stats, loadStats, (stats) => {
-    const { levels, games_until_rated: n } = stats;
+    const { levels } = stats;
     const choices = levels.map(({ level }) => ({ value: level, label: levelName(level) }));
     const level = [state.statsLevel, state.game?.level, levels[0]?.level].find((name) =>
       levels.some((each) => each.level === name),
     );
     const choose = (/** @type {string} */ statsLevel) => update({ statsLevel });
     return [
-      figures(stats, n > 0 ? null : stats.rating),
+      figures(stats),
       card(
         choices.length > 1 ? t("stats-distribution") : chartTitle(level),
         choices.length > 1 && segmented(t("level"), choices, level ?? undefined, choose),
         distribution(stats, level, null),
       ),
       stats.calendar.days.length > 0 && card(t("calendar"), calendar(stats.calendar)),
-      n > 0 && h("p.muted.small.centered", {}, t("rating-pending", { n })),
     ];
   });
 }
@@ -37,7 +36,7 @@ export function statsSheet() {
  */
 export const endingStats = (level, highlight) =>
   whenLoaded(state.stats, loadStats, (stats) => [
-    figures(stats, null),
+    figures(stats),
     h("h3", {}, chartTitle(level)),
     distribution(stats, level, highlight),
   ]);
@@ -45,17 +44,13 @@ export const endingStats = (level, highlight) =>
 /** @param {string | null} [level] */
 const chartTitle = (level) => t("stats-distribution") + (level ? ` · ${levelName(level)}` : "");
 
-/**
- * @param {Stats} stats
- * @param {number | null} rating
- */
-function figures({ games, cracked, streak, best_streak: best }, rating) {
+/** @param {Stats} stats */
+function figures({ games, cracked, streak, best_streak: best }) {
   return h(
     "div.figures",
     {},
     figure(formatNumber(games), t("stats-played")),
     figure(games ? `${Math.round((100 * cracked) / games)}%` : "–", t("stats-cracked")),
-    rating !== null && figure(String(rating), t("rating")),
     figure(
       `${streak > 0 ? "🔥" : ""}${streak}`,
       t("stats-streak"),

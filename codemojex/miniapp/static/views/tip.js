@@ -1,25 +1,56 @@
-/** The tip below the draft, which explains notes mode, offers a hint or guides a new player. */
+/** The help below the draft: its check against the results, and a tip. */
 
-import { hideTips } from "../actions/compose.js";
+import { dismissHintOffer, hideTips, offersHint } from "../actions/compose.js";
 import { t } from "../i18n.js";
+import { findContradiction, rescore } from "../logic/deduction.js";
 import { completed } from "../logic/draft.js";
 import { ownGuesses, scored } from "../logic/snapshots.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
-import { explainResults } from "../wording.js";
-import { iconButton } from "./controls.js";
+import { describeScore, explainResults } from "../wording.js";
+import { iconButton, spoken } from "./controls.js";
+import { score } from "./score.js";
 
-/** @import { Game } from "../types.js" */
+/** @import { Game, Score } from "../types.js" */
+/** @import { Row } from "./history.js" */
 
-/** @param {Game} game */
+/**
+ * Return the line that says whether the draft fits the results, and the row to mark. The line keeps its space while it
+ * is empty, so that the draft does not move.
+ * @param {Game} game
+ * @param {Row[]} rows
+ */
+export function checkDraft(game, rows) {
+  const hasResult = rows.some(({ exact, points }) => exact !== null || points !== null);
+  if (!hasResult || state.session?.checks_drafts === false) return {};
+  const draft = completed(state.draft);
+  const marked = draft && findContradiction(draft, rows);
+  /** @param {Score} result */
+  const show = (result) => h("span", {}, score(result, game), spoken(describeScore(result, game)));
+  const reason = marked && [
+    `${marked.number ? t("check-numbered", { number: marked.number }) : t("check-marked")} `,
+    show(rescore(draft, marked)),
+    `, ${t("check-not")} `,
+    show(marked),
+  ];
+  const sign = h("b.sign", { "aria-hidden": true }, marked ? "≠" : "✓");
+  const verdict = draft && [sign, h("span", {}, reason ?? t("check-fits"))];
+  return { marked, line: h("p.check", { id: "draft-check", "aria-live": "polite" }, verdict) };
+}
+
+/**
+ * Explain notes mode, offer a hint or guide a new player.
+ * @param {Game} game
+ */
 export function tip(game) {
-  const offer = game.offers_hint && !state.outage && t("tip-stuck");
-  const note = state.noting ? t("notes-how") : offer;
-  const text = note || (state.tips && game.playing && lesson(game));
+  const offer = offersHint(game) && !state.outage && t("tip-stuck");
+  const text = state.noting ? t("notes-how") : offer || (state.tips && game.playing && lesson(game));
+  const [label, onclick] = offer ? [t("not-now"), dismissHintOffer] : [t("hide-tips"), hideTips];
+  const close = !state.noting && iconButton("close", label, onclick);
   return h(
     "div.tip-area",
     { "aria-live": "polite" },
-    text && h("div.tip", {}, h("p", {}, text), !note && iconButton("close", t("hide-tips"), hideTips)),
+    text && h("div.tip", { class: text === offer && "hint-offer" }, h("p", {}, text), close),
   );
 }
 

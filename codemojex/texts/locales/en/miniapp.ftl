@@ -45,7 +45,7 @@ app-back-to-chat = Back to chat
 app-mode-pegs = See how many emojis are right.
 app-mode-classic = See only a score.
 app-mode-blind = See no results until the end.
-app-fingerprint = Code fingerprint
+app-fingerprint = The code's seal
 app-fingerprint-about = The code was fixed before your first guess. To check, send /verify to the bot after the game.
 
 ## The board
@@ -68,6 +68,11 @@ app-waiting = You're out of guesses. You'll see the code when the game ends.
 app-weekend = Weekend puzzles are much harder. Take your time!
 app-draft = Your guess
 app-draft-ready = Ready to submit: { $names }
+# Results complete the sentence: "… would have scored 🟢1 🔶2, not 🟢0 🔶2". A group's guesses have no numbers.
+app-check-numbered = If this were the code, guess { $number } would have scored
+app-check-marked = If this were the code, the marked guess would have scored
+app-check-not = not
+app-check-fits = This fits every result so far.
 app-draft-full = Every spot is filled. Tap a spot to replace it.
 app-draft-incomplete = Fill every spot first.
 app-already-tried = You already tried that on guess { $number }.
@@ -97,7 +102,7 @@ app-tip-submit = Looks good! Tap Submit to see how close you are.
 app-tip-marks = { $exact } in the right spot, { $misplaced } in the wrong spot. But which ones? Guess again!
 app-tip-none = None of those is in the code. That narrows it down a lot!
 app-tip-reuse = Tap an earlier guess to start from it, then drag emojis to swap them.
-app-tip-notes = Ruled an emoji out? Hold it to cross it out. Sure of a spot? Hold it to lock it.
+app-tip-notes = Is an emoji not in the code? Hold it to cross it out. Sure of a spot? Hold it to lock it.
 app-tip-stuck = Stuck? Tap Hint, and I'll put one emoji in its spot.
 app-hide-tips = Hide tips
 
@@ -114,9 +119,8 @@ app-help-exact-only = After each guess, you see only how many emojis are in the 
 app-help-points = An emoji scores 100 in the right spot, and 20 less for each spot it's off.
 app-help-blind = In blind mode, you see no results until the game ends.
 app-help-results = Your result
-app-help-par = Par is the number of guesses that a good game takes. Over par is still a win!
+app-help-par = The target is the number of guesses that a good game takes. More than that is still a win!
 app-help-hint = A hint reveals an emoji and its spot, and counts as one guess.
-app-help-rating = The first level and the daily puzzle never affect your rating.
 app-help-moves = Handy moves
 app-help-swap = Drag an emoji, or tap two spots, to swap. Tap a spot twice to empty it.
 app-help-reuse = Tap an earlier guess to start from it.
@@ -172,6 +176,7 @@ app-rival-next = { $name } gets this code after you
 
 app-friends = Friends
 app-compare = Compare with { $name }
+app-compare-result = See if you beat { $name }
 app-compare-short = Compare
 app-compare-about = You'll see each other's name and daily score, but not the guesses.
 app-friend-added = You're now comparing with { $name }!
@@ -194,7 +199,6 @@ app-days-won =
 app-friends-all = All friends
 app-friends-none-title = Can your friends beat you?
 app-friends-none = Share the daily puzzle, and see who cracks it in the fewest guesses each day.
-app-friends-notify = Tell me when they play
 app-friends-invite = Invite friends
 app-friends-received = Friend requests
 app-friends-suggestions = You've played with
@@ -246,18 +250,25 @@ app-ended-winner = { $name } cracked it first
 app-ended-gave-up = Better luck next time
 app-ended-clock = Time's up
 app-ended-out-of-guesses = Out of guesses
-app-ended-day-over = This puzzle has ended
+app-ended-day-over = The day ended before you finished
 app-ended-other = This game has ended
 app-code-was = The code was
 app-code-is = The code: { $names }
-app-rating = Rating
-# Par, as in golf. It follows the player's result: "5 guesses · par 6".
-app-par = par { $par }
+# The number of guesses to aim for. It follows the player's result: "5 guesses · target 6".
+app-par = target { $par }
 app-streak-days =
     { $n ->
         [1] Day 1 of your streak
        *[other] { $n }-day streak
     }
+# On the board, before the player has finished today's puzzle.
+app-streak-so-far = { $n }-day streak
+app-streak-weeks =
+    { $n ->
+        [1] A full week!
+       *[other] { $n } full weeks!
+    }
+app-streak-saved = Streak saved!
 app-play = Play
 app-play-again = Play again
 app-play-more = Play another
@@ -277,11 +288,11 @@ app-rivals-play = Play their code
 app-duel-won = You beat { $name }!
 app-duel-lost = { $name } wins this round
 app-duel-tied = You tied with { $name }!
-app-duel-waiting = Now it's over to { $name }. I'll let you know who wins.
-app-duel-waiting-silent = Now it's over to { $name }. I can't message you yet, so check back here to see who wins.
+app-duel-waiting = Now it's { $name }'s turn. I'll let you know who wins.
+app-duel-waiting-silent = Now it's { $name }'s turn. I can't message you yet, so check back here to see who wins.
 app-allow-messages = Allow messages
 app-start-chat-first = I can't message you yet. Open our chat and tap Start, then reopen the game.
-app-duel-score = Running score:
+app-duel-score = Total score:
 app-duel-missed = not cracked
 app-duel-hints =
     { $n ->
@@ -329,11 +340,6 @@ app-game-count =
     { $n ->
         [one] { $n } game
        *[other] { $n } games
-    }
-app-rating-pending =
-    { $n ->
-        [one] Your rating appears after { $n } more rated game.
-       *[other] Your rating appears after { $n } more rated games.
     }
 
 ## The streak calendar

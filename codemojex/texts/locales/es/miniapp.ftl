@@ -45,7 +45,7 @@ app-back-to-chat = Volver al chat
 app-mode-pegs = Ves cuántos emojis aciertas.
 app-mode-classic = Solo ves los puntos.
 app-mode-blind = No ves resultados hasta el final.
-app-fingerprint = Huella del código
+app-fingerprint = Sello del código
 app-fingerprint-about = El código se eligió antes de tu primer intento. Para comprobarlo, envía /verify al bot después de la partida.
 
 ## El tablero
@@ -68,6 +68,10 @@ app-waiting = No te quedan intentos. Verás el código cuando termine la partida
 app-weekend = El reto del fin de semana es mucho más difícil. ¡Ve con calma!
 app-draft = Tu intento
 app-draft-ready = Listo para enviar: { $names }
+app-check-numbered = Si este fuera el código, el intento { $number } habría dado
+app-check-marked = Si este fuera el código, el intento marcado habría dado
+app-check-not = y no
+app-check-fits = Encaja con todos los resultados hasta ahora.
 app-draft-full = No quedan lugares libres. Toca uno para cambiarlo.
 app-draft-incomplete = Primero llena todos los lugares.
 app-already-tried = Ya probaste eso en el intento { $number }.
@@ -114,9 +118,8 @@ app-help-exact-only = Después de cada intento, solo ves cuántos emojis están 
 app-help-points = Un emoji vale 100 en su lugar, y 20 menos por cada lugar de distancia.
 app-help-blind = En el modo ciego, no ves resultados hasta el final de la partida.
 app-help-results = Tu resultado
-app-help-par = El par es el número de intentos de una buena partida. ¡Si usas más, también ganas!
+app-help-par = El objetivo es el número de intentos de una buena partida. ¡Si usas más, también ganas!
 app-help-hint = Una pista revela un emoji y su lugar, y cuenta como un intento.
-app-help-rating = El nivel inicial y el reto diario nunca afectan a tu rating.
 app-help-moves = Trucos útiles
 app-help-swap = Para intercambiar emojis, arrastra uno o toca dos lugares. Toca un lugar dos veces para vaciarlo.
 app-help-reuse = Toca un intento anterior para partir de él.
@@ -172,6 +175,7 @@ app-rival-next = { $name } jugará con este código después
 
 app-friends = Amigos
 app-compare = Comparar con { $name }
+app-compare-result = Mira si le ganaste a { $name }
 app-compare-short = Comparar
 app-compare-about = Verán el nombre y el número de intentos del día, nunca cuáles.
 app-friend-added = ¡Ya comparas resultados con { $name }!
@@ -193,7 +197,6 @@ app-days-won =
 app-friends-all = Todos tus amigos
 app-friends-none-title = ¿Podrán ganarte tus amigos?
 app-friends-none = Comparte el reto diario y descubre quién lo descifra cada día en menos intentos.
-app-friends-notify = Avisarme cuando jueguen
 app-friends-invite = Invitar amigos
 app-friends-received = Solicitudes de amistad
 app-friends-suggestions = Has jugado con
@@ -245,17 +248,27 @@ app-ended-winner = { $name } lo descifró primero
 app-ended-gave-up = Suerte en la próxima
 app-ended-clock = Se acabó el tiempo
 app-ended-out-of-guesses = No quedan intentos
-app-ended-day-over = Este reto ya terminó
+app-ended-day-over = El día acabó antes de que terminaras
 app-ended-other = Esta partida ya terminó
 app-code-was = El código era
 app-code-is = El código: { $names }
-app-rating = Rating
-app-par = par { $par }
+app-par = objetivo { $par }
 app-streak-days =
     { $n ->
         [1] Día 1 de tu racha
        *[other] Racha de { $n } días
     }
+app-streak-so-far =
+    { $n ->
+        [one] Racha de { $n } día
+       *[other] Racha de { $n } días
+    }
+app-streak-weeks =
+    { $n ->
+        [1] ¡Una semana entera!
+       *[other] ¡{ $n } semanas enteras!
+    }
+app-streak-saved = ¡Racha a salvo!
 app-play = Jugar
 app-play-again = Otra partida
 app-play-more = Jugar otra
@@ -326,11 +339,6 @@ app-game-count =
     { $n ->
         [one] { $n } partida
        *[other] { $n } partidas
-    }
-app-rating-pending =
-    { $n ->
-        [one] Te falta { $n } partida puntuable para tener rating.
-       *[other] Te faltan { $n } partidas puntuables para tener rating.
     }
 
 ## El calendario de la racha

@@ -45,7 +45,7 @@ app-back-to-chat = Voltar ao chat
 app-mode-pegs = Veja quantos emojis você acertou.
 app-mode-classic = Veja só a pontuação.
 app-mode-blind = Resultados só no final.
-app-fingerprint = Impressão digital do código
+app-fingerprint = Lacre do código
 app-fingerprint-about = O código foi definido antes do seu primeiro palpite. Para conferir, mande /verify ao bot depois da partida.
 
 ## The board
@@ -68,6 +68,10 @@ app-waiting = Seus palpites acabaram. Você verá o código no fim da partida.
 app-weekend = No fim de semana é bem mais difícil. Vá com calma!
 app-draft = Seu palpite
 app-draft-ready = Pronto para enviar: { $names }
+app-check-numbered = Se este fosse o código, o palpite { $number } teria dado
+app-check-marked = Se este fosse o código, o palpite marcado teria dado
+app-check-not = e não
+app-check-fits = Bate com todos os resultados até agora.
 app-draft-full = Tudo preenchido. Toque em uma posição para trocar o emoji.
 app-draft-incomplete = Preencha todas as posições.
 app-already-tried = Você já tentou isso no palpite { $number }.
@@ -116,7 +120,6 @@ app-help-blind = No modo cego, você só vê os resultados no fim da partida.
 app-help-results = Seu resultado
 app-help-par = A meta é o número de palpites de uma boa partida. Passou da meta? Ainda é vitória!
 app-help-hint = A dica revela um emoji e sua posição, e conta como um palpite.
-app-help-rating = O nível inicial e o enigma do dia nunca afetam seu rating.
 app-help-moves = Truques úteis
 app-help-swap = Para trocar a ordem, arraste um emoji ou toque em duas posições. Toque duas vezes em uma posição para esvaziar.
 app-help-reuse = Toque em um palpite anterior para partir dele.
@@ -172,6 +175,7 @@ app-rival-next = { $name } recebe este código depois de você
 
 app-friends = Amigos
 app-compare = Comparar com { $name }
+app-compare-result = Veja se você venceu { $name }
 app-compare-short = Comparar
 app-compare-about = Vocês veem o nome e o número de palpites do dia, nunca os palpites.
 app-friend-added = Agora você compara resultados com { $name }!
@@ -194,7 +198,6 @@ app-days-won =
 app-friends-all = Todos os amigos
 app-friends-none-title = Seus amigos ganham de você?
 app-friends-none = Compartilhe o enigma e veja, a cada dia, quem decifra com menos palpites.
-app-friends-notify = Avisar quando jogarem
 app-friends-invite = Convidar amigos
 app-friends-received = Pedidos de amizade
 app-friends-suggestions = Você já jogou com
@@ -246,11 +249,10 @@ app-ended-winner = { $name } decifrou primeiro
 app-ended-gave-up = Fica para a próxima
 app-ended-clock = Acabou o tempo
 app-ended-out-of-guesses = Acabaram os palpites
-app-ended-day-over = Este enigma acabou
+app-ended-day-over = O dia acabou antes de você terminar
 app-ended-other = Esta partida acabou
 app-code-was = O código era
 app-code-is = O código: { $names }
-app-rating = Rating
 # It follows the player's result: "5 palpites · meta 6".
 app-par = meta { $par }
 app-streak-days =
@@ -258,6 +260,17 @@ app-streak-days =
         [1] 1º dia da sequência
        *[other] Sequência de { $n } dias
     }
+app-streak-so-far =
+    { $n ->
+        [1] Sequência de { $n } dia
+       *[other] Sequência de { $n } dias
+    }
+app-streak-weeks =
+    { $n ->
+        [1] Uma semana inteira!
+       *[other] { $n } semanas inteiras!
+    }
+app-streak-saved = Sequência salva!
 app-play = Jogar
 app-play-again = Jogar de novo
 app-play-more = Jogar outra
@@ -329,11 +342,6 @@ app-game-count =
     { $n ->
         [1] { $n } partida
        *[other] { $n } partidas
-    }
-app-rating-pending =
-    { $n ->
-        [1] Falta { $n } partida ranqueada para ver seu rating.
-       *[other] Faltam { $n } partidas ranqueadas para ver seu rating.
     }
 
 ## The streak calendar

@@ -46,7 +46,7 @@ app-back-to-chat = Вернуться в чат
 app-mode-pegs = Видно, сколько эмодзи угадано.
 app-mode-classic = Видны только очки.
 app-mode-blind = Результаты скрыты до конца игры.
-app-fingerprint = Отпечаток кода
+app-fingerprint = Печать кода
 app-fingerprint-about = Код загадан до первой попытки и не меняется. Чтобы проверить, после игры отправь боту /verify.
 
 ## Поле
@@ -69,6 +69,10 @@ app-waiting = Попытки закончились. Код откроется �
 app-weekend = В выходные загадка намного сложнее. Не спеши!
 app-draft = Твоя попытка
 app-draft-ready = Можно проверять: { $names }
+app-check-numbered = Будь это код, попытка { $number } дала бы
+app-check-marked = Будь это код, отмеченная попытка дала бы
+app-check-not = а не
+app-check-fits = Сходится со всеми результатами.
 app-draft-full = Все места заняты. Нажми на то, что хочешь заменить.
 app-draft-incomplete = Сначала заполни все места.
 app-already-tried = Это уже было в попытке { $number }.
@@ -115,9 +119,8 @@ app-help-exact-only = После каждой попытки видно толь
 app-help-points = Эмодзи на месте даёт 100 очков, за каждый шаг в сторону – на 20 меньше.
 app-help-blind = В игре вслепую результаты откроются только в конце.
 app-help-results = Твой результат
-app-help-par = Норма – число попыток в хорошей игре. Вышло больше? Это всё равно победа!
+app-help-par = Цель – число попыток в хорошей игре. Вышло больше? Это всё равно победа!
 app-help-hint = Подсказка открывает эмодзи и его место и считается за одну попытку.
-app-help-rating = Первый уровень и загадка дня не влияют на рейтинг.
 app-help-moves = Полезные приёмы
 app-help-swap = Чтобы поменять эмодзи местами, перетащи одно на другое или нажми на оба. Два нажатия освобождают место.
 app-help-reuse = Нажми на прошлую попытку, чтобы взять её за основу.
@@ -176,6 +179,7 @@ app-rival-next = { $name } получит этот код после тебя
 
 app-friends = Друзья
 app-compare = { $name }: сравним итоги?
+app-compare-result = Кто победил: ты или { $name }?
 app-compare-short = Сравнить
 app-compare-about = Вы увидите имена и число попыток в загадке дня, но не сами попытки.
 app-friend-added = Теперь ты и { $name } сравниваете результаты!
@@ -188,7 +192,7 @@ app-lead-you = Сегодня ты впереди!
 app-lead-shared = Ты делишь первое место!
 app-lead-friend = Сегодня впереди { $name }
 app-friend-playing = ещё играет
-app-friend-not-started = не начато
+app-friend-not-started = пока без попыток
 app-days-won =
     { $n ->
         [one] { $n } победа за неделю
@@ -198,7 +202,6 @@ app-days-won =
 app-friends-all = Все друзья
 app-friends-none-title = А друзья смогут лучше?
 app-friends-none = Поделись загадкой дня и узнавай, кому хватило меньше попыток.
-app-friends-notify = Сообщить, когда сыграют
 app-friends-invite = Позвать друзей
 app-friends-received = Заявки в друзья
 app-friends-suggestions = Вы играли вместе
@@ -253,12 +256,11 @@ app-ended-winner = Побеждает { $name }
 app-ended-gave-up = В следующий раз получится
 app-ended-clock = Время вышло
 app-ended-out-of-guesses = Попытки закончились
-app-ended-day-over = Эта загадка завершена
+app-ended-day-over = День закончился, и загадка закрылась
 app-ended-other = Эта игра окончена
 app-code-was = Вот какой был код
 app-code-is = Код: { $names }
-app-rating = Рейтинг
-app-par = норма { $par }
+app-par = цель { $par }
 app-streak-days =
     { $n ->
         [1] Первый день серии
@@ -266,6 +268,20 @@ app-streak-days =
         [few] { $n } дня подряд
        *[many] { $n } дней подряд
     }
+app-streak-so-far =
+    { $n ->
+        [one] Серия: { $n } день
+        [few] Серия: { $n } дня
+       *[other] Серия: { $n } дней
+    }
+app-streak-weeks =
+    { $n ->
+        [1] Целая неделя!
+        [one] { $n } неделя подряд!
+        [few] { $n } недели подряд!
+       *[other] { $n } недель подряд!
+    }
+app-streak-saved = Серия спасена!
 app-play = Играть
 app-play-again = Играть ещё
 app-play-more = Сыграть ещё
@@ -341,12 +357,6 @@ app-game-count =
         [one] { $n } игра
         [few] { $n } игры
        *[many] { $n } игр
-    }
-app-rating-pending =
-    { $n ->
-        [one] Рейтинг появится через { $n } рейтинговую игру.
-        [few] Рейтинг появится через { $n } рейтинговые игры.
-       *[many] Рейтинг появится через { $n } рейтинговых игр.
     }
 
 ## Календарь серии
