@@ -7,7 +7,8 @@
 
 /**
  * Attributes, plus `key` (identity among siblings), `vars` (CSS custom properties) and `on*` listeners.
- * `class` may be a list, whose falsy entries are dropped.
+ * `class` may be a list, whose falsy entries are dropped. `patch` leaves the children of an element with
+ * `data-unmanaged` alone.
  * @typedef {Record<string, unknown>} Props
  */
 /** @typedef {{ tag: string, props: Props, children: Child[] }} View */
@@ -62,7 +63,7 @@ export function patch(parent, children) {
       if (node.data !== child) node.data = child;
     } else {
       applyProps(node, rendered.get(node)?.props ?? {}, child.props);
-      patch(node, child.children);
+      if (!child.props["data-unmanaged"]) patch(node, child.children);
     }
     rendered.set(node, { key, props: typeof child === "string" ? {} : child.props });
   }

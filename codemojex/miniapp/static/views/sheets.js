@@ -51,7 +51,7 @@ export function sheet() {
         ),
       ),
     content && toastView(),
-    content && h("div.announcer.visually-hidden", { "aria-live": "polite" }),
+    content && h("div.announcer.visually-hidden", { "aria-live": "polite", "data-unmanaged": true }),
   );
 }
 
