@@ -75,9 +75,10 @@ async def test_the_app_opens_on_todays_daily_with_the_streak_and_the_friend_to_b
 
 async def test_the_page_plays_with_a_session_from_version_0_4_0(game, phones):
     async def without_new_fields(route):
-        session = await (await route.fetch()).json()
+        response = await route.fetch()
+        session = await response.json()
         del session["checks_drafts"], session["daily"]["streak"], session["daily"]["expired_game_id"]
-        await route.fulfill(json=session)
+        await route.fulfill(json=session, headers={"Date": response.headers["date"]})
 
     await finishes_daily(game, await game.person("Ada"))
     await game.pass_time(days=1)
