@@ -82,9 +82,12 @@ class _Call(Generic[T]):
     def _finish(self, task: asyncio.Task[T]) -> None:
         # Free the task in this thread. That runs a weak reference's callback, which would swallow the caller's Ctrl-C.
         self._task = None
-        self._error = Uncertain(INTERRUPTED_MESSAGE) if task.cancelled() else task.exception()
-        if self._error is None:
-            self._value = task.result()
+        try:
+            if (error := task.exception()) is None:
+                self._value = task.result()
+        except asyncio.CancelledError:  # taking this from the task breaks a reference cycle
+            error = Uncertain(INTERRUPTED_MESSAGE)
+        self._error = error
         self._on_done()
 
 

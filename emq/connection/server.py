@@ -159,9 +159,11 @@ class Server:
         reason = str(error).rstrip(".")
         if isinstance(error, MasterNotFoundError):
             reason = "no reachable sentinel knows a master of that name"  # redis-py's own text is unreadable
+        advice = "Check that it is running and that the address is correct"
+        if _was_reset(error):  # a full server cannot say so before the TLS handshake
+            advice = "It closed the connection, so it may have reached its limit of clients"
         return Unreachable(
-            f"cannot connect to the queue server at {self.address}: {reason}. "
-            "Check that it is running and that the address is correct. Nothing was sent."
+            f"cannot connect to the queue server at {self.address}: {reason}. {advice}. Nothing was sent."
         )
 
     async def _check_version(self, wire: Wire) -> None:
@@ -177,8 +179,11 @@ class Server:
 
 def _may_be_full(error: Unreachable) -> bool:
     """A server at ``maxclients`` sends an error and closes the connection. The client may see only the reset."""
-    was_reset = any(isinstance(cause, ConnectionResetError | BrokenPipeError) for cause in _causes(error))
-    return was_reset or "max number of clients" in str(error)
+    return _was_reset(error) or "max number of clients" in str(error)
+
+
+def _was_reset(error: BaseException) -> bool:
+    return any(isinstance(cause, ConnectionResetError | BrokenPipeError) for cause in _causes(error))
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:
@@ -186,7 +191,7 @@ def _causes(error: BaseException) -> Iterator[BaseException]:
     cause: BaseException | None = error
     while cause is not None:
         yield cause
-        cause = cause.__cause__
+        cause = cause.__cause__ or cause.__context__
 
 
 def _settings(endpoint: Endpoint) -> dict[str, Any]:

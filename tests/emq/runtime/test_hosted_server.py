@@ -91,6 +91,15 @@ async def test_threads_that_connect_to_a_frozen_server_share_one_attempt(proxy: 
     assert proxy.counts.connections == 1
 
 
+async def test_a_full_server_with_tls_is_reported_as_such(hosted) -> None:
+    _, url, tls_url = hosted
+    async with emq.connect(url) as conn:
+        await conn.on_each_primary("CONFIG", "SET", "maxclients", 1)
+
+        with pytest.raises(emq.Unreachable, match="of clients"):
+            await emq.connect(tls_url)
+
+
 SHOP = """
 import time, emq
 
