@@ -182,7 +182,8 @@ async def test_a_daily_begun_before_midnight_opens_first_and_counts_for_its_day(
     await game.pass_time(minutes=7)
     app = await phone.loads(game.telegram.mini_apps.from_link(bo.person, link))
     await expect(app.results).to_have_count(1)
-    await expect(app.frame.get_by_role("timer")).to_contain_text(re.compile(r":[345]:\d\d"))
+    await expect(app.frame.get_by_role("timer")).to_contain_text(re.compile(r"⏳ [345]:\d\d"))
+    await expect(app.header).to_contain_text(message_text("app-closes-soon"))
     await app.check("midnight-1-grace")
     await app.cracks(secret)
 
@@ -237,3 +238,20 @@ async def test_a_daily_whose_time_is_up_offers_the_new_one_before_the_server_clo
     await expect(app.button(message_text("app-daily-play-new"))).to_be_visible()
     await expect(app.submit).to_have_count(0)
     await app.check("midnight-4-closing")
+
+
+@pytest.mark.game(secret=SECRET, at=BEFORE_MIDNIGHT)
+async def test_an_invitation_lasts_until_the_end_of_the_next_day(game, phones):
+    ada, bo = await game.person("Ada"), await game.person("Bo")
+    link = await finishes_daily(game, ada, guess_count=3)
+    phone, offer = await phones.native(), message_text("app-compare", name="Ada")
+    app = await phone.loads(game.telegram.mini_apps.from_link(bo.person, link))
+    await expect(app.button(offer)).to_be_visible()
+    await app.cracks(await daily_secret(game))
+
+    for hours, count in ((2, 1), (24, 0)):
+        await phone.page.goto("about:blank")
+        await game.pass_time(hours=hours)
+        app = await phone.loads(game.telegram.mini_apps.from_link(bo.person, link.partition("=")[0]))
+        await app.guesses((await daily_secret(game))[::-1])
+        await expect(app.button(offer)).to_have_count(count)

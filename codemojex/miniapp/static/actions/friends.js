@@ -10,6 +10,8 @@ import { askForMessages } from "./messages.js";
 
 /** @import { Contact, Friends, Session } from "../types.js" */
 
+const DAY_MS = 86_400_000;
+
 let latestRequest = 0;
 
 export async function loadFriends() {
@@ -24,14 +26,15 @@ export async function loadFriends() {
 }
 
 /**
- * Offer to compare with the sender of the link that opened today's daily, in this launch or an earlier one.
+ * Offer to compare with the sender of a link to the daily that was followed today or yesterday.
  * If the link is invalid or the request fails, there is no offer.
  * @param {Session} session
  */
 export async function loadInviter({ launch, daily: { day } }) {
   const followed = launch?.kind === "daily" && launch.code;
-  if (followed) save("invitation", { [day]: followed });
-  const token = followed || load("invitation", /** @type {Record<string, string>} */ ({}))[day];
+  if (followed) save("invitation", { token: followed, day });
+  const stored = load("invitation", { token: "", day });
+  const token = followed || (Date.parse(day) - Date.parse(stored.day) <= DAY_MS && stored.token);
   if (!token) return;
   const sender = await call("GET", `api/friend-links/${encodeURIComponent(token)}`).catch(() => null);
   if (sender?.name) update({ inviter: { token, name: sender.name } });

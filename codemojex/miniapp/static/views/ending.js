@@ -163,10 +163,14 @@ function nextSteps(game, result) {
  * @param {Ending} result
  * @returns {Step | false} The comparison with the sender of the link that opened this daily.
  */
-function compareStep({ daily }) {
+function compareStep({ daily, won }) {
   if (!daily || !state.inviter) return false;
   const { name, token } = state.inviter;
-  return { label: t("compare-result", { name: isolate(name) }), onclick: () => compareWith({ token }) };
+  const values = { name: isolate(name) };
+  return {
+    label: won ? t("compare-result", values) : t("compare", values),
+    onclick: () => compareWith({ token }),
+  };
 }
 
 /** @type {(step: Step | false) => step is Step} */

@@ -62,6 +62,7 @@ function subtitle(title, game) {
 function status(game) {
   if (game.ending && game.day) return formatDay(game.day);
   if (game.ending) return game.ending.won ? t("cracked") : t("finished");
+  if (game.day && timer(game)) return t("closes-soon");
   return t("guesses-left", { n: Math.max(0, game.limit - ownGuesses(game, state.outbox).length) });
 }
 
@@ -78,6 +79,7 @@ export function timer({ closes_at: closesAt, ending, kind }) {
     "span.timer",
     { role: "timer", class: ms < URGENT_MS && "urgent" },
     spoken(t("time-left")),
+    kind === "daily" && "⏳ ", // otherwise it looks like the time of day
     formatDuration(ms),
   );
 }

@@ -17,7 +17,7 @@ friends-sent = 📨 Waiting for an answer from { $names }.
 
 ## Under the reader's own result. $results is a list such as "Bo 5 · You 6 · Cy still playing".
 
-friends-today = 👥 Today: { $results }
+friends-today = 👥 Friends: { $results }
 friends-today-alone = 👥 You're the first of your friends to play today.
 friends-tip = 💌 Share your result. Anyone who opens it can compare with you every day.
 

@@ -13,6 +13,7 @@ app-guesses-left =
     }
 app-finished = Game over
 app-cracked = Cracked!
+app-closes-soon = closes soon
 app-time-left = Time left:
 app-reconnecting = Reconnecting…
 app-games = Choose a game

@@ -17,7 +17,7 @@ friends-sent = 📨 Esperando la respuesta de { $names }.
 
 ## Bajo el resultado propio. $results es una lista como «Bo 5 · Tú 6 · Cy jugando».
 
-friends-today = 👥 Hoy: { $results }
+friends-today = 👥 Amigos: { $results }
 friends-today-alone = 👥 Hoy te adelantaste a todos tus amigos.
 friends-tip = 💌 Comparte tu resultado. Quien lo abra podrá compararse contigo cada día.
 

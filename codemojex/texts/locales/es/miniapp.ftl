@@ -13,6 +13,7 @@ app-guesses-left =
     }
 app-finished = Fin de la partida
 app-cracked = ¡Descifrado!
+app-closes-soon = cierra pronto
 app-time-left = Tiempo restante:
 app-reconnecting = Reconectando…
 app-games = Elige cómo jugar
@@ -177,7 +178,7 @@ app-friends = Amigos
 app-compare = Comparar con { $name }
 app-compare-result = Mira si le ganaste a { $name }
 app-compare-short = Comparar
-app-compare-about = Verán el nombre y el número de intentos del día, nunca cuáles.
+app-compare-about = Verán el nombre y el número de intentos del día, pero no los intentos.
 app-friend-added = ¡Ya comparas resultados con { $name }!
 app-friend-requested = Podrás comparar resultados cuando { $name } también acepte.
 app-friend-own-list-full = Llegaste al límite de { $limit } amigos. Quita a alguien para añadir a { $name }.

@@ -17,7 +17,7 @@ friends-sent = 📨 Esperando a resposta de { $names }.
 
 ## Under the reader's own result. $results is a list such as "Bo 5 · You 6 · Cy still playing".
 
-friends-today = 👥 Hoje: { $results }
+friends-today = 👥 Amigos: { $results }
 friends-today-alone = 👥 Hoje você jogou antes de todos os seus amigos.
 friends-tip = 💌 Compartilhe seu resultado. Quem abrir pode comparar com você todo dia.
 

@@ -13,6 +13,7 @@ app-guesses-left =
     }
 app-finished = Fim de jogo
 app-cracked = Decifrado!
+app-closes-soon = fecha em breve
 app-time-left = Tempo restante:
 app-reconnecting = Reconectando…
 app-games = Escolha um jogo

@@ -14,6 +14,7 @@ app-guesses-left =
     }
 app-finished = Игра окончена
 app-cracked = Код разгадан!
+app-closes-soon = скоро конец
 app-time-left = Осталось времени:
 app-reconnecting = Соединение…
 app-games = Выбрать игру
