@@ -193,6 +193,8 @@ class FaultProxy:
             return
         link = Link(self, client, server, RequestSplitter() if self._resp else None)
         self._links.add(link)
+        if self._server is None or not self._server.is_serving():  # `stop` came while it was connecting
+            link.cut()
         try:
             await link.run()
         finally:
