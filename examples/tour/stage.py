@@ -11,6 +11,7 @@ from pathlib import Path
 
 import structlog
 
+import emq
 from codemojex.config.settings import read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.process.run import Roles, open_parts
@@ -25,12 +26,13 @@ from .relay import Relay
 
 @dataclass(frozen=True)
 class Stage:
-    """The bot, which runs in this process, and what surrounds it."""
+    """The bot, which runs in this process, and what surrounds it. ``observer`` reaches the server directly."""
 
     app: App
     worker: asyncio.subprocess.Process
     telegram: LocalTelegram
     relay: Relay
+    observer: emq.Connector
 
 
 @contextlib.asynccontextmanager
@@ -42,6 +44,7 @@ async def set_up(folder: Path) -> AsyncIterator[Stage]:
         server = await EmbeddedServer.start(folder / "queue")
         stack.push_async_callback(server.stop)
         relay = await stack.enter_async_context(Relay.to(server.url))
+        observer = await stack.enter_async_context(emq.connect(server.url))
         telegram = await stack.enter_async_context(LocalTelegram())
 
         # Neither a variable nor a .env file may change a default, or lead to a real bot's data.
@@ -65,7 +68,7 @@ async def set_up(folder: Path) -> AsyncIterator[Stage]:
             sys.executable, "-m", "codemojex", "worker", stdout=silent, stderr=silent
         )
         stack.push_async_callback(kill, worker)
-        yield Stage(app, worker, telegram, relay)
+        yield Stage(app, worker, telegram, relay, observer)
 
 
 @contextlib.asynccontextmanager

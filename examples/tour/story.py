@@ -106,7 +106,7 @@ async def until(read: Callable[[], Awaitable[T]], is_wanted: Callable[[T], bool]
 
 async def tell(folder: Path) -> None:
     async with set_up(folder) as stage, asyncio.timeout(300):
-        [queue] = stage.app.guess_lanes.queues
+        [queue] = [stage.observer.queue(queue.name) for queue in stage.app.guess_lanes.queues]
         await one_guess(stage)
         people = await start_games(stage.telegram, [f"Player {number}" for number in range(BURST)])
         await broken_burst(stage, queue, people)

@@ -221,7 +221,9 @@ def test_flask_that_enqueues_at_import_works_in_every_forked_process(shell: Shel
         shell.env["PYTHONPATH"] = os.pathsep.join(
             [str(EXAMPLES), str(EXAMPLES.parent), sysconfig.get_path("purelib")]
         )
-    client = httpx.Client(base_url=f"http://127.0.0.1:{port}", timeout=60, trust_env=False)
+    client = httpx.Client(
+        base_url=f"http://127.0.0.1:{port}", headers={"Connection": "close"}, timeout=60, trust_env=False
+    )
     replies = []
 
     def all_have_replied() -> bool:
