@@ -522,6 +522,8 @@ class Connector:
             raise EmptyPipeline("there is nothing to send")
         self._check_usable()
         load = _load_command(script) if script else None
+        # A claim whose reply is lost strands its jobs for a lease, so it does not depend on other requests' fate.
+        share = share and not (script and script.name == "claim")
         wait_s = min(migration_timeout_s, self._migration_timeout_s, longest_wait_s.get())
         return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._pool, share)
 
