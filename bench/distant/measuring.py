@@ -66,6 +66,8 @@ class DistantRunner:
         rates, producer = self._rates, self._far.producer
         for operation in ("fill_busy", "fill"):
             backlog = _WARM_UP_JOBS + max(_MIN_JOBS, round(rates[operation] * plan.seconds))
+            # The last worker's connections must close first, or its blocking reads would take some of the jobs.
+            await asyncio.sleep(_SETTLE_S)
             empty_server(self._near.url)
             await self._near.producer.seconds(operation, backlog)
             async with self._far.worker.draining(backlog, warm_up=_WARM_UP_JOBS) as (rates[operation], _):
