@@ -107,7 +107,7 @@ CONTENDERS = (
         "django-tasks-rq",
         "django-tasks-rq",
         "app_django",
-        "django rqworker --job-class django_tasks_rq.Job --worker-class rq.SimpleWorker --verbosity 0",
+        "django rqworker default --job-class django_tasks_rq.Job --worker-class rq.SimpleWorker --verbosity 0",
         "`SimpleWorker`, which does not fork",
         "fails",
         "django_tasks_rq.RQBackend",

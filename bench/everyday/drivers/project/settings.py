@@ -15,7 +15,7 @@ TASKS = {"default": {"BACKEND": _BACKEND, "QUEUES": ["default", "later"]}}
 
 if _PACKAGE == "django_tasks_rq":
     INSTALLED_APPS += ["django.contrib.auth", "django.contrib.contenttypes", "django_rq"]
-    RQ_QUEUES = {"default": {"URL": os.environ["REDIS_URL"]}}
+    RQ_QUEUES = {name: {"URL": os.environ["REDIS_URL"]} for name in ("default", "later")}
 
 if _url := os.environ["BENCH_DATABASE"]:
     _options = conninfo_to_dict(_url)
