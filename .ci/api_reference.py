@@ -38,7 +38,7 @@ EXTRA_NAMES = [
     ("emq.sync", "Producer"),
     ("emq.sync", "_Blocking"),
     ("emq.sync", "_BlockingEnqueuer"),
-    ("emq.worker.tasks.sender", "Sender"),
+    ("emq.app.sender", "Sender"),
 ]
 """Types that public names return, expose or inherit from."""
 WHOLE_MODULES = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.opentelemetry", "emq.console")

@@ -99,6 +99,7 @@ from .worker.worker import Worker
 
 if TYPE_CHECKING:
     from . import metrics, sync
+    from .app import App, AppTask, SyncTaskHandle, Task, TaskHandle, from_thread, task
     from .embedded.server import EmbeddedServer
     from .queue.admin import Admin
     from .queue.dead_letters import DeadLetters
@@ -106,7 +107,7 @@ if TYPE_CHECKING:
     from .queue.metrics import Metric
     from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
-    from .worker.tasks import App, AppTask, SyncTaskHandle, Task, TaskHandle, from_thread, task, tasks
+    from .worker.tasks import tasks
 
 __version__ = "0.5.0"  # the Codemojex game reports this version too
 
@@ -221,8 +222,8 @@ __all__ = [  # noqa: RUF022 (the API reference follows this order)
 _LAZY_IMPORTS = {
     "Admin": "queue.admin",
     "Ages": "queue.views",
-    "App": "worker.tasks",
-    "AppTask": "worker.tasks",
+    "App": "app",
+    "AppTask": "app",
     "Child": "queue.flows",
     "DeadLetter": "queue.views",
     "DeadLetters": "queue.dead_letters",
@@ -232,14 +233,14 @@ _LAZY_IMPORTS = {
     "Metric": "queue.metrics",
     "Orphan": "queue.repair",
     "State": "queue.views",
-    "SyncTaskHandle": "worker.tasks",
-    "Task": "worker.tasks",
-    "TaskHandle": "worker.tasks",
+    "SyncTaskHandle": "app",
+    "Task": "app",
+    "TaskHandle": "app",
     "Throughput": "queue.views",
-    "from_thread": "worker.tasks",
+    "from_thread": "app",
     "metrics": "metrics",
     "sync": "sync",
-    "task": "worker.tasks",
+    "task": "app",
     "tasks": "worker.tasks",
 }
 

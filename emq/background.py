@@ -1,10 +1,17 @@
-"""Starts asyncio tasks that begin only after their creator has stored them."""
+"""Helpers for asyncio: start a task, find the running loop, and recognize an async function."""
 
 from __future__ import annotations
 
 import asyncio
+import sys
 from collections.abc import Coroutine
+from functools import partial
 from typing import Any, TypeVar
+
+if sys.version_info >= (3, 14):
+    from inspect import iscoroutinefunction
+else:
+    from asyncio import iscoroutinefunction  # also recognizes autospec mocks on 3.11; deprecated in 3.14
 
 T = TypeVar("T")
 
@@ -22,3 +29,18 @@ def start_task(work: Coroutine[Any, Any, T], **options: Any) -> asyncio.Task[T]:
 async def _after_yield(work: Coroutine[Any, Any, T]) -> T:
     await asyncio.sleep(0)
     return await work
+
+
+def current_loop() -> asyncio.AbstractEventLoop | None:
+    """Return the running event loop, if any. Callbacks for lost leases run on it."""
+    try:
+        return asyncio.get_running_loop()
+    except RuntimeError:
+        return None
+
+
+def is_async(function: object) -> bool:
+    """Return whether calling ``function`` returns a coroutine."""
+    while isinstance(function, partial):
+        function = function.func
+    return iscoroutinefunction(function) or iscoroutinefunction(getattr(type(function), "__call__", None))  # noqa: B004

@@ -18,8 +18,8 @@ from opentelemetry.context import Context
 from .ids import parse
 from .queue.validation import encode_payload
 from .results import Again, Dead, Later
+from .trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
 from .worker.handlers import HeldJob
-from .worker.trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
 
 
 def enveloped(payload: str | bytes) -> bytes:

@@ -26,6 +26,7 @@ except ImportError:
 
 
 from . import sync
+from .app import App
 from .backoff import fixed
 from .clock import unfrozen
 from .connection import connector
@@ -43,7 +44,7 @@ from .worker.handlers import BatchHandler, EachHandler
 from .worker.job import HeldJob, JobRecords
 from .worker.lease import Lease, now
 from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
-from .worker.tasks import App, tasks
+from .worker.tasks import tasks
 from .worker.tasks.handler import is_only_worker
 from .worker.worker import Worker
 

@@ -12,13 +12,13 @@ from typing import Any
 from django.utils import timezone
 from django.utils.crypto import constant_time_compare
 
+from ..app.sender import SendOptions
 from ..connection.urls import DEFAULT_URL
 from ..durations import Duration
 from ..errors import MalformedQueue
 from ..queue.validation import to_unix_ms
 from ..sync import Producer, Queue
-from ..worker.tasks.sender import SendOptions
-from ..worker.trace_context import with_trace
+from ..trace_context import with_trace
 from . import records
 from .calls import Call, ResultId, check_queue_name, to_json
 from .checks import check_backend

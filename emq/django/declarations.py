@@ -19,11 +19,11 @@ from typing import Any, TypeVar
 from django.conf import settings
 from django.utils.module_loading import autodiscover_modules
 
+from ..app import Task
 from ..backoff import Backoff
 from ..durations import Duration
 from ..errors import MalformedArgument
 from ..queue.repeats import Repeat
-from ..worker.tasks import Task
 from .framework import base
 from .sources import declares_task
 

@@ -10,12 +10,13 @@ from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
 
+from ..app import Task
 from ..queue.dead_letter_log import task_name
 from ..results import Claim, Result
 from ..worker.hooks import Hooks
 from ..worker.job import HeldJob
 from ..worker.policy import JobPolicy
-from ..worker.tasks import Task, tasks
+from ..worker.tasks import tasks
 from ..worker.tasks.handler import cannot_run
 from ..worker.tasks.threads import run_in_thread
 from .calls import Call

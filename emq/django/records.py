@@ -11,6 +11,7 @@ import traceback
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..app.arguments import parse_payload
 from ..digits import read_number
 from ..keys import Keyspace
 from ..limits import ellipsize
@@ -18,7 +19,6 @@ from ..queue.jobs import Queue
 from ..queue.settling import is_lingering
 from ..queue.views import history
 from ..results import Dead
-from ..worker.tasks.arguments import parse_payload
 from .calls import Call
 
 TRACEBACK_CHARS = 20_000

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import signal
-import sys
 import threading
 import traceback
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -13,17 +12,13 @@ from functools import partial
 from types import FrameType
 from typing import Any, TypeAlias, cast
 
+from ..background import is_async
 from ..errors import MalformedArgument
 from ..escaping import sanitize_record
 from ..queue.dead_letter_log import describe_job
 from ..results import DONE, Again, Dead, Done, Later, Outcome, Result, described
 from .job import HeldJob as HeldJob  # also a public import path
 from .job import JobRecords as JobRecords
-
-if sys.version_info >= (3, 14):
-    from inspect import iscoroutinefunction
-else:
-    from asyncio import iscoroutinefunction  # also recognizes autospec mocks on 3.11; deprecated in 3.14
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a handler's error often quotes its payload
@@ -145,13 +140,6 @@ def _call_middleware(
     middleware: Middleware, call_next: Callable[[Any], Awaitable[object]], job_or_jobs: Any
 ) -> Awaitable[object]:
     return middleware(job_or_jobs, call_next)
-
-
-def is_async(function: object) -> bool:
-    """Return whether a worker can call ``function`` on its event loop."""
-    while isinstance(function, partial):
-        function = function.func
-    return iscoroutinefunction(function) or iscoroutinefunction(getattr(type(function), "__call__", None))  # noqa: B004
 
 
 def require_async(handler: object, name: str) -> None:

@@ -21,14 +21,6 @@ _lock = threading.Lock()
 log: logging.Logger = logging.getLogger("emq.leases")
 
 
-def current_loop() -> asyncio.AbstractEventLoop | None:
-    """Return the running event loop, if any. Callbacks for lost leases run on it."""
-    try:
-        return asyncio.get_running_loop()
-    except RuntimeError:
-        return None
-
-
 class Lease:
     """The right to work on one claimed job until a deadline, which a lease keeper extends.
 

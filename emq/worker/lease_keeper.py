@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from operator import attrgetter
 from typing import TypeAlias
 
+from ..background import current_loop
 from ..backoff import exponential
 from ..connection.connector import Connector, open_connector
 from ..connection.native import Executor, Wire
@@ -20,7 +21,7 @@ from ..durations import Duration, Milliseconds, as_ms, as_seconds
 from ..errors import EmqError, ServerRefused, reason_of
 from ..queue.jobs import Jobs
 from .job import mark_cancelled
-from .lease import Lease, OnLost, current_loop, now
+from .lease import Lease, OnLost, now
 from .options import LEASE_MS, LeaseStats
 
 log: logging.Logger = logging.getLogger("emq.leases")

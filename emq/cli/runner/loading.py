@@ -24,8 +24,9 @@ class LoadError(EmqError):
 
 def load_handler(path: str) -> Any:
     """Return the handler at ``MODULE:NAME``. An app or a single task is wrapped in a handler."""
-    from ...worker.tasks import App, tasks  # the other commands start faster without it
-    from ...worker.tasks.definition import BaseTask
+    from ...app import App  # the other commands start faster without it
+    from ...app.definition import BaseTask
+    from ...worker.tasks import tasks
 
     handler = _load(path, "the handler")
     try:
@@ -38,7 +39,7 @@ def load_handler(path: str) -> Any:
 
 def apply_app(config: Config) -> Config:
     """Return the settings with the queues and the URL of the app that the command names, if it names one."""
-    from ...worker.tasks import App
+    from ...app import App
 
     if not isinstance(app := _load(config.handler, "the handler"), App):
         if not config.queues:

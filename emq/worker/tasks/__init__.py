@@ -1,10 +1,11 @@
-"""Tasks: decorated functions whose calls can be enqueued as jobs and run by a worker."""
+"""Runs the tasks that `emq.app` defines: on the event loop, in a thread or in a child process."""
 
-from .app import App, AppTask
-from .decorator import task
-from .definition import Task
+import os
+
+from ... import compat
+from ...app import App, AppTask, SyncTaskHandle, Task, TaskHandle, from_thread, task
 from .handler import tasks
-from .handles import SyncTaskHandle, TaskHandle
-from .threads import from_thread
+
+__path__.append(os.path.join(compat.__path__[0], "task_modules"))  # keeps earlier releases' imports working
 
 __all__ = ["App", "AppTask", "SyncTaskHandle", "Task", "TaskHandle", "from_thread", "task", "tasks"]

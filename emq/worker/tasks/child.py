@@ -21,11 +21,11 @@ from functools import cache
 from types import ModuleType
 from typing import Any
 
+from ...app.arguments import parse_payload
+from ...app.definition import Task
 from ...results import DONE
 from ..subprocesses import die_with_parent
-from .arguments import parse_payload
 from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
-from .definition import Task
 from .django_connections import fresh_connections, with_fresh_connections
 
 

@@ -9,6 +9,10 @@ from datetime import timedelta
 from types import ModuleType
 from typing import Any
 
+from ...app import App
+from ...app.arguments import PAYLOAD_PREFIX, parse_payload
+from ...app.definition import BaseTask
+from ...app.returns import RefusedResult
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
@@ -17,12 +21,8 @@ from ..hooks import Hooks
 from ..job import HeldJob
 from ..policy import JobPolicy
 from ..slots import apply_policy
-from .app import App
-from .arguments import PAYLOAD_PREFIX, parse_payload
-from .definition import BaseTask
 from .django_connections import with_fresh_connections
 from .processes import START_TIMEOUT_S, ProcessPool, locate
-from .returns import RefusedResult
 
 log: logging.Logger = logging.getLogger("emq.worker")
 

@@ -17,11 +17,11 @@ import sys
 import weakref
 from typing import Any
 
+from ...app.definition import BaseTask
 from ...errors import MalformedArgument, ProcessDied
 from ...results import Again
 from ..subprocesses import describe_exit
 from .child_protocol import LENGTH_PREFIX, Location, decode_reply, frame_message
-from .definition import BaseTask
 
 START_TIMEOUT_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout."""

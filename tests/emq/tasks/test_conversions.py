@@ -211,7 +211,7 @@ async def test_an_unsupported_dataclass_fails_only_the_calls_that_pass_one(
     has_pydantic: bool, monkeypatch, caplog
 ) -> None:
     if not has_pydantic:
-        monkeypatch.delitem(sys.modules, "emq.worker.tasks.pydantic_types", raising=False)
+        monkeypatch.delitem(sys.modules, "emq.app.pydantic_types", raising=False)
         monkeypatch.setitem(sys.modules, "pydantic", None)
 
     async def omitted(value: Unsendable = None) -> None: ...

@@ -8,9 +8,9 @@ import contextlib
 import pytest
 
 import emq
+from emq.app import sender
 from emq.scripts import script
 from emq.testing import run_until_empty
-from emq.worker.tasks import sender
 from tests.emq.core.makers import load_scripts
 from tests.emq.runtime.conftest import until
 from tests.proxy import FaultProxy

@@ -293,7 +293,7 @@ def test_an_unsupported_type_is_refused_when_the_worker_starts(annotation: Any) 
 
 @pytest.mark.parametrize("annotation", [complex, dict[int, bool], str | date, int | Size, float | Literal[1]])
 def test_type_that_needs_pydantic_says_what_to_install_if_it_is_missing(annotation: Any, monkeypatch) -> None:
-    monkeypatch.delitem(sys.modules, "emq.worker.tasks.pydantic_types", raising=False)
+    monkeypatch.delitem(sys.modules, "emq.app.pydantic_types", raising=False)
     monkeypatch.setitem(sys.modules, "pydantic", None)
 
     with pytest.raises(MalformedArgument, match="pip install pydantic"):

@@ -12,7 +12,7 @@ from uuid import UUID
 import pytest
 
 import emq
-from emq.worker.tasks.codec import Codec
+from emq.app.codec import Codec
 
 ANNOTATIONS = [Any, str, int, float, bool, None, str | None, int | float, bool | int | None, UUID | None]
 VALUES = [

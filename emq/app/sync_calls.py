@@ -1,4 +1,4 @@
-"""Notices when blocking code creates one of emq's coroutines and never runs it.
+"""Runs emq's coroutines for blocking code, and notices one that it creates and never runs.
 
 There, ``ship.enqueue(job.source)`` only creates a coroutine. Nothing would be enqueued, and the caller would carry on.
 """
@@ -18,13 +18,15 @@ from functools import cache
 from types import CoroutineType
 from typing import Any, TypeVar, cast
 
-from ...loggers import enable_loggers
-from ...queue.dead_letter_log import task_name
-from ...results import Dead
-from ..lease import current_loop
-from .threads import worker_loop
+from ..background import current_loop
+from ..errors import EmqError
+from ..loggers import enable_loggers
+from ..queue.dead_letter_log import task_name
+from ..results import Dead
 
 T = TypeVar("T")
+
+worker_loop: ContextVar[asyncio.AbstractEventLoop | None] = ContextVar("emq_worker_loop", default=None)
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -32,6 +34,23 @@ _BEST_EFFORT_CALLS = ("HeldJob.progress", "HeldJob.log")
 
 _dropped_calls: ContextVar[dict[str, None] | None] = ContextVar("emq_dropped_calls", default=None)
 """While a task's function runs, the names of the coroutines that it has dropped, as an ordered set."""
+
+
+def from_thread(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Run a coroutine on the worker's event loop from a plain ``def`` task, and return its result.
+
+        emq.from_thread(job.progress("50%"))
+
+    Raises:
+        EmqError: the caller is not a plain ``def`` task that runs in a worker's thread.
+    """
+    loop = worker_loop.get()
+    if loop is None or current_loop() is loop:
+        coroutine.close()
+        raise EmqError(
+            "emq.from_thread() must be called by a plain def task in a worker; in async code, use await"
+        )
+    return asyncio.run_coroutine_threadsafe(coroutine, loop).result()
 
 
 def call_checked(function: Callable[[], T], name: str) -> T:

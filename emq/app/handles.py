@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Generic, TypeVar
 
-from ...durations import Duration, to_ms
-from ...keys import Keyspace
-from ...queue.jobs import Queue
+from ..durations import Duration, to_ms
+from ..keys import Keyspace
+from ..queue.jobs import Queue
 
 if TYPE_CHECKING:
-    from ... import sync
-    from ...queue.views import State
+    from .. import sync
+    from ..queue.views import State
 
 R = TypeVar("R", covariant=True)
 T = TypeVar("T")

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, Concatenate, ParamSpec, Protocol, TypeVar, overload
 
-from ...backoff import Backoff
-from ...durations import Duration
-from ..handlers import is_async
-from ..job import HeldJob
+from ..background import is_async
+from ..backoff import Backoff
+from ..durations import Duration
+from ..worker.job import HeldJob
 from .definition import SyncTask, Task
 
 P = ParamSpec("P")

@@ -7,20 +7,20 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
-from ...clock import now
-from ...durations import Duration, optional_ms
-from ...errors import EmqError, MalformedArgument, Uncertain
-from ...ids import is_valid, mint
-from ...queue.jobs import Queue
-from ...queue.settling import MIN_KEPT_ID_MS
-from ...queue.validation import to_unix_ms
-from ...results import DUPLICATE
+from ..clock import now
+from ..durations import Duration, optional_ms
+from ..errors import EmqError, MalformedArgument, Uncertain
+from ..ids import is_valid, mint
+from ..queue.jobs import Queue
+from ..queue.settling import MIN_KEPT_ID_MS
+from ..queue.validation import to_unix_ms
+from ..results import DUPLICATE
 from ..trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 from .sync_calls import watched
 
 if TYPE_CHECKING:
-    from ... import sync
+    from .. import sync
     from .definition import BaseTask
 
 EnqueueParams = ParamSpec("EnqueueParams")
@@ -159,7 +159,7 @@ class Sender(Generic[EnqueueParams, R]):
 
 def require_sync(queue: object) -> sync.Queue:
     """Return ``queue`` if it is a blocking queue, and raise ``MalformedArgument`` otherwise."""
-    from ... import sync  # imported here, because async programs do not need it
+    from .. import sync  # imported here, because async programs do not need it
 
     if not isinstance(queue, sync.Queue):
         raise MalformedArgument(

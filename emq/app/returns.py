@@ -10,8 +10,8 @@ from collections import abc
 from collections.abc import Callable
 from typing import Any, get_args, get_origin
 
-from ...errors import ResultError
-from ...results import DONE, Again, Dead, Done, Later, Result, brief, shortened
+from ..errors import ResultError
+from ..results import DONE, Again, Dead, Done, Later, Result, brief, shortened
 from .annotations import resolve
 from .codec import Codec
 

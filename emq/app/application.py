@@ -9,14 +9,14 @@ from functools import cached_property
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, overload
 
-from ... import sync
-from ...backoff import Backoff
-from ...connection.urls import DEFAULT_URL, parse_url
-from ...durations import Duration
-from ...errors import MalformedArgument
-from ...keys import Keyspace
-from ..job import HeldJob
+from .. import sync
+from ..backoff import Backoff
+from ..connection.urls import DEFAULT_URL, parse_url
+from ..durations import Duration
+from ..errors import MalformedArgument
+from ..keys import Keyspace
 from ..trace_context import with_trace
+from ..worker.job import HeldJob
 from .definition import BaseTask
 from .handles import SyncTaskHandle, TaskHandle
 from .sender import SendOptions

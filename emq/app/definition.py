@@ -9,25 +9,24 @@ from datetime import datetime
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
-from ...backoff import Backoff, fixed
-from ...digits import short_repr
-from ...durations import Duration, optional_ms, to_ms
-from ...errors import MalformedArgument
-from ...ids import mint
-from ...queue.jobs import Queue
-from ..handlers import is_async
-from ..job import HeldJob
+from ..background import is_async
+from ..backoff import Backoff, fixed
+from ..digits import short_repr
+from ..durations import Duration, optional_ms, to_ms
+from ..errors import MalformedArgument
+from ..ids import mint
+from ..queue.jobs import Queue
 from ..trace_context import with_trace
+from ..worker.job import HeldJob
 from .arguments import Arguments
 from .handles import SyncTaskHandle, TaskHandle
 from .returns import Returns
 from .sender import Sender, SendOptions, require_sync
 from .standard_types import Parameters
 from .sync_calls import call_checked, stand_in_loop
-from .threads import run_in_thread
 
 if TYPE_CHECKING:
-    from ... import sync
+    from .. import sync
 
 CallParams = ParamSpec("CallParams")
 EnqueueParams = ParamSpec("EnqueueParams")
@@ -132,6 +131,8 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
 
     async def run(self, job: HeldJob, arguments: Mapping[str, object]) -> object:
         """Call the function for ``job`` in this process, and return its result."""
+        from ..worker.tasks.threads import run_in_thread  # deferred: that package imports this one
+
         if self.is_async:
             return await self.arguments.call(job, arguments)
         call = functools.partial(self.arguments.call, job, arguments)

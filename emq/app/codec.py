@@ -13,8 +13,8 @@ from json.encoder import encode_basestring
 from types import NoneType, UnionType
 from typing import Any, Union, get_args, get_origin
 
-from ...errors import MalformedArgument
-from ...interrupts import reraise_if_interrupt
+from ..errors import MalformedArgument
+from ..interrupts import reraise_if_interrupt
 from .conversions import check_conversion
 from .standard_types import JSON_TYPES, DecodedSequence, Reader, UnsupportedType, reader, to_json
 
