@@ -45,9 +45,9 @@ class Keyspace:
     """
 
     __slots__ = (
-        "active", "base", "cancels", "cron", "dead", "events", "gactive", "glimit", "gordered", "grate", "groups",
-        "gweight", "lanes", "meta", "outbox", "own_wake", "parents", "paused", "pending", "poison", "queue", "repeat",
-        "resting", "ring", "row", "schedule", "stopping", "turn", "wake",
+        "active", "base", "cancels", "cron", "dead", "declarations", "declared", "events", "gactive", "glimit",
+        "gordered", "grate", "groups", "gweight", "lanes", "meta", "outbox", "own_wake", "parents", "paused", "pending",
+        "poison", "queue", "repeat", "resting", "ring", "row", "schedule", "stopping", "turn", "wake",
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
@@ -67,6 +67,8 @@ class Keyspace:
         self.dead: str = base + "dead"
         self.repeat: str = base + "repeat"
         self.cron: str = base + "cron"
+        self.declarations: str = base + "declarations"
+        self.declared: str = base + "declared:"  # a prefix; append the name of a declaration
         self.meta: str = base + "meta"
         self.events: str = base + "events"
         self.ring: str = base + "ring"

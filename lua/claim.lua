@@ -5,7 +5,7 @@ Lanes are served round-robin. In its turn, a lane supplies as many jobs as its w
 concurrency limit. The source 'turn' claims a single turn of the lane at the head of the ring. When lanes and pending
 are both sources, each supplies half of the batch, rounded up for the one named first. If one has too few jobs, the
 other supplies more. In such a mixed claim, lanes supply at most 100 jobs, because claiming from them is slower.
-The source 'priority' serves lanes and pending in strict order instead; see shared/claim_ranked.lua.
+With `ranks`, a mixed claim serves the priority lanes before or after all others; see shared/claim_ranked.lua.
 
 Each source stops before the job whose payload would take it over `bytes`, but always supplies its first job.
 
@@ -18,11 +18,12 @@ KEYS   1 pending    zset    waiting jobs without a lane, all at score 0
        4 base       string  emq:{q}:
 ARGV   1 lease      int     ms from now
        2 size       int     at most this many jobs, 1 to 1000
-       3 source     string  'pending', 'lanes', 'turn', 'lanes+pending', 'pending+lanes' or 'priority'
+       3 source     string  'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'
        4 review     int     1 if the caller runs suspects alone, so that expired leases can be excused; else 0
        5 bytes      int     at most this many bytes of payload from each source; 0 for no limit
        6 vacates    int     1 if the caller also reports the end of a cancelled job's handler (see vacate.lua); else 0
        7 marks      int     1 if the caller also marks single attempts before it starts them (see start.lua); else 0
+       8 ranks      string  the namespace of the groups that stand for priorities, or ''
 BUILT  job:<id>     hash    state; attempts, which is the token; the rate limit permits; the review's fields; holder
        meta         hash    `paused` stops claims; `rate`, and `lane_rates` if any lane has a rate limit
        g:<group>:pending zset waiting jobs of a lane
@@ -49,7 +50,7 @@ REPLY  {id, payload, terms ...}  the jobs served, lanes first
        EMQARG               lease, size, source or bytes is malformed
 ]]
 local pending, ring, active, base = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
-local lease, size, source, review, bytes, vacates, marks = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7]
+local lease, size, source, review, bytes, vacates, marks, ranks = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5], ARGV[6], ARGV[7], ARGV[8]
 
 -- include: number
 -- include: branded
@@ -66,8 +67,8 @@ end
 if not bytes then
   return redis.error_reply('EMQARG bytes must be a whole number')
 end
-if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' and source ~= 'priority' then
-  return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending', 'pending+lanes' or 'priority'")
+if mixed and source ~= 'lanes+pending' and source ~= 'pending+lanes' then
+  return redis.error_reply("EMQARG a source must be 'pending', 'lanes', 'turn', 'lanes+pending' or 'pending+lanes'")
 end
 local settings = redis.call('HGETALL', base .. 'meta') -- most queues have none
 for i = 1, #settings, 2 do
@@ -101,30 +102,38 @@ end
 local served, misses, deadline = {}, 0, digits(now + lease)
 if source == 'pending' or (mixed and redis.call('LLEN', ring) == 0) then
   misses = claim_pending(base, pending, active, deadline, size, served, new_budget(bytes))
-elseif source == 'priority' then
-  -- include: claim_lanes
-  -- include: claim_ranked
-
-  misses = claim_ranked(base, pending, ring, active, deadline, size, served, new_budget(bytes))
 else
   -- Included only in this branch: the server redefines a script's functions on every call, which slows small claims.
   -- include: claim_lanes
 
   local lane_budget = new_budget(bytes)
-  local for_lanes = mixed and math.min(size, 100) or size
-  if mixed and redis.call('ZCARD', pending) > 0 then
-    for_lanes = math.min(for_lanes, source == 'lanes+pending' and math.ceil(size / 2) or math.floor(size / 2))
-  end
-  if for_lanes > 0 then
-    misses = claim_lanes(base, ring, active, deadline, for_lanes, served, lane_budget, source == 'turn')
-  end
-  if mixed and #served < size then
-    local of_lanes = #served
-    misses = misses + claim_pending(base, pending, active, deadline, size - of_lanes, served, new_budget(bytes))
-    local lacking = math.min(size - #served, 100 - of_lanes)
-    if lacking > 0 then
-      misses = misses + claim_lanes(base, ring, active, deadline, lacking, served, lane_budget, false)
+
+  local function claim_unranked()
+    local before, want, missed = #served, size - #served, 0
+    local for_lanes = mixed and math.min(want, 100) or want
+    if mixed and redis.call('ZCARD', pending) > 0 then
+      for_lanes = math.min(for_lanes, source == 'lanes+pending' and math.ceil(want / 2) or math.floor(want / 2))
     end
+    if for_lanes > 0 then
+      missed = claim_lanes(base, ring, active, deadline, for_lanes, served, lane_budget, source == 'turn')
+    end
+    if mixed and #served < size then
+      local of_lanes = #served - before
+      missed = missed + claim_pending(base, pending, active, deadline, size - #served, served, new_budget(bytes))
+      local lacking = math.min(size - #served, 100 - of_lanes)
+      if lacking > 0 then
+        missed = missed + claim_lanes(base, ring, active, deadline, lacking, served, lane_budget, false)
+      end
+    end
+    return missed
+  end
+
+  if mixed and ranks and ranks ~= '' then
+    -- include: claim_ranked
+
+    misses = claim_ranked(base, pending, ring, active, deadline, size, served, lane_budget, ranks, claim_unranked)
+  else
+    misses = claim_unranked()
   end
 end
 

@@ -11,8 +11,9 @@ from datetime import datetime
 from typing import Any, NamedTuple
 
 from ..errors import MalformedQueue
-from ..ids import group, is_valid
+from ..ids import is_valid
 from ..keys import Keyspace
+from ..queue.priorities import DJANGO_RANKS, priority_lane
 from .framework import base, normalize_json
 
 QUEUE_CHARS = 32
@@ -96,7 +97,7 @@ class Call:
     @property
     def lane(self) -> str | None:
         """The lane that the job waits in. A job with the default priority has none."""
-        return group("PRI", self.priority) if self.priority else None
+        return priority_lane(DJANGO_RANKS, self.priority)
 
     def enqueued_task(self, declared: Any, queue: str) -> Any:
         """Return the declared task with the settings that it was enqueued with."""

@@ -12,6 +12,9 @@ from django.core.exceptions import ImproperlyConfigured
 
 from ..app import Task
 from ..queue.dead_letter_log import task_name
+from ..queue.declarations import Declarations
+from ..queue.jobs import Queue
+from ..queue.priorities import DJANGO_RANKS
 from ..results import Claim, Result
 from ..worker.hooks import Hooks
 from ..worker.job import HeldJob
@@ -34,12 +37,20 @@ class Handler:
     Args:
         run_blocking: runs a plain ``def`` task.
         one_at_a_time: let the workers that share this handler take turns.
+        declarations: returns the schedules of a queue.
     """
 
-    def __init__(self, run_blocking: RunBlocking = run_in_thread, *, one_at_a_time: bool = False) -> None:
+    def __init__(
+        self,
+        run_blocking: RunBlocking = run_in_thread,
+        *,
+        one_at_a_time: bool = False,
+        declarations: Callable[[Queue], Declarations | None] = lambda _: None,
+    ) -> None:
         Hooks(
             refusal_for=lambda claim: Hooks.of(self._tasks).refusal_for(claim),
-            claim_order=("priority",),
+            ranks=DJANGO_RANKS,
+            declarations=declarations,
             turn=asyncio.Lock() if one_at_a_time else None,
             marks_start=True,
         ).attach(self)

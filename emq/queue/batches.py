@@ -196,7 +196,7 @@ def read_settlement(reply: Reply) -> Settlement | Refused:
     return Settlement.COMPLETED if reply == 1 else Settlement.GONE
 
 
-Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pending+lanes", "priority"]
+Source: TypeAlias = Literal["pending", "lanes", "turn", "lanes+pending", "pending+lanes"]
 """The source argument of lua/claim.lua."""
 
 MAX_LANE_JOBS = 100
@@ -209,7 +209,6 @@ CLAIM_SLICE: Mapping[Source, int] = {
     "turn": 1_000,
     "lanes+pending": 200,
     "pending+lanes": 200,
-    "priority": MAX_LANE_JOBS,
 }
 """The maximum number of jobs per claim call, by source, so that other clients wait a few milliseconds at most."""
 
@@ -228,6 +227,7 @@ async def claim_from(
     max_bytes: int | None = None,
     vacates: bool = False,
     marks: bool = False,
+    ranks: str = "",
 ) -> tuple[list[Claim], int | None]:
     """Claim up to ``size`` jobs, and return them with the milliseconds until a rate limit allows more, or ``None``.
 
@@ -245,7 +245,7 @@ async def claim_from(
     wait_ms = None
     while len(claims) < size:
         slice_size = min(size - len(claims), CLAIM_SLICE[source])
-        args = (lease_ms, slice_size, source, int(review), max_bytes or 0, int(vacates), int(marks))
+        args = (lease_ms, slice_size, source, int(review), max_bytes or 0, int(vacates), int(marks), ranks)
         try:
             new_claims, wait_ms = await _claim_slice(conn, keys, args, lease_ms)
         except EmqError:

@@ -19,6 +19,7 @@ from .base import QueueBase
 from .batches import Progress, Source, claim_from, read_verdict
 from .core import MOVE_SLICE
 from .flow_sweep import sweep
+from .priorities import DJANGO_RANKS
 from .tokens import about
 from .validation import (
     NOT_A_GROUP,
@@ -42,7 +43,11 @@ MAX_WEIGHT = 1_000
 
 _RECOUNT_SCAN_COUNT = 5_000  # keys scanned in each step of a recount
 
-_SOURCES: dict[str, Source] = {"lanes": "lanes+pending", "pending": "pending+lanes", "priority": "priority"}
+_SOURCES: dict[str, Source] = {
+    "lanes": "lanes+pending",
+    "pending": "pending+lanes",
+    "priority": "pending+lanes",
+}
 
 Item = tuple[str, str, str | bytes]
 
@@ -312,12 +317,12 @@ class Lanes(QueueBase):
         max_bytes: int | None = None,
         vacates: bool = False,
         marks: bool = False,
+        ranks: str = "",
     ) -> tuple[list[Claim], int | None]:
         """Like :meth:`claim_any`, but also return the milliseconds until a rate limit allows a claim, or ``None``.
 
         Args:
-            first: with ``priority``, take the jobs of the lane ``emq.group("PRI", n)`` before those of any lower n,
-                from 100 to -100. All other jobs rank as 0.
+            first: ``priority`` is short for ``first="pending", ranks="PRI"``.
             review: count an expired lease as an attempt only if the job ran alone in its process, and return jobs whose
                 leases expired as :class:`emq.results.Suspect` objects. The caller must :meth:`isolate` each suspect;
                 otherwise, a job that crashes its workers is retried forever.
@@ -327,6 +332,8 @@ class Lanes(QueueBase):
                 its lease expires. This implies ``review``.
             marks: the caller passes each job with a single attempt to :meth:`mark_started` before it runs the job, so
                 an expired lease without that mark does not dead-letter it. This implies ``vacates``.
+            ranks: a namespace. Take the jobs of the lane ``emq.group(ranks, n)`` before those of any lower n, from 100
+                to -100. All other jobs rank as 0.
 
         Source: lua/claim.lua
         """
@@ -344,6 +351,7 @@ class Lanes(QueueBase):
             max_bytes,
             vacates or marks,
             marks,
+            DJANGO_RANKS if first == "priority" else ranks,
         )
 
     async def pause(self, group: str) -> bool:

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import TYPE_CHECKING
 
 from ..results import Claim, Unrunnable
 
-ClaimSource: TypeAlias = Literal["lanes", "pending", "priority"]
+if TYPE_CHECKING:
+    from ..queue.declarations import Declarations
+    from ..queue.jobs import Queue
 
 # The name cannot collide with a user's attribute, and `functools.wraps` copies it to a wrapper.
 _ATTRIBUTE = "__emq_hooks__"
@@ -22,14 +24,16 @@ class Hooks:
     Attributes:
         on_stop: frees the handler's resources, such as child processes, when its worker stops.
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
-        claim_order: where successive claims look first.
+        ranks: the namespace of the lanes that stand for priorities, if any.
+        declarations: returns the schedules and limits that the handler declares for a queue.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
         marks_start: whether the handler calls `emq.worker.slots.start_with`, so that the worker need not mark its jobs.
     """
 
     on_stop: Callable[[], Awaitable[None]] | None = None
     refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
-    claim_order: Sequence[ClaimSource] = ("lanes", "pending")
+    ranks: str = ""
+    declarations: Callable[[Queue], Declarations | None] = lambda _: None
     turn: asyncio.Lock | None = None
     marks_start: bool = False
 

@@ -8,9 +8,9 @@ import itertools
 import logging
 import math
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from typing import Any, cast, overload
+from typing import Any, Literal, cast, overload
 
 from ..background import start_task
 from ..compat.calls import argument_aliases
@@ -27,6 +27,7 @@ from ..results import Claim
 from . import handlers, isolation, sentry
 from .cancellations import watch_cancellations
 from .completer import Completer
+from .declarer import Declarer
 from .dispatcher import Dispatcher
 from .handlers import BatchHandler, EachHandler
 from .health import Stuck, has_stuck_handler
@@ -141,14 +142,15 @@ class Worker:
             self._records,
             policies,
         )
-        self._handler_cleanup = policies.hooks.on_stop
+        self._hooks = policies.hooks
+        self._declarer = Declarer(queue.name, self._hooks.declarations(queue), self._retries)
         self._has_started = False
         self._claim_reply_lost = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_count = 0
         self._claimed_at: float | None = None
         self._has_claimed = asyncio.Event()
-        self._first_sources = itertools.cycle(policies.hooks.claim_order)
+        self._first_sources: Iterator[Literal["lanes", "pending"]] = itertools.cycle(("lanes", "pending"))
         self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
         self._helper_error: BaseException | None = None
         self._wait_future: asyncio.Future[bytes | None] | None = None
@@ -221,8 +223,8 @@ class Worker:
                     ):
                         await self._serve(until_empty)
                 finally:
-                    if self._handler_cleanup is not None:
-                        await self._handler_cleanup()
+                    if self._hooks.on_stop is not None:
+                        await self._hooks.on_stop()
         finally:
             self._ended.set()
 
@@ -232,9 +234,10 @@ class Worker:
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
         self._keeper.start(guard, guard.watch)
-        parts = (self._maintenance, self._relay, self._completer, self._publisher)
+        parts = (self._declarer, self._relay, self._completer, self._publisher)
         watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
-        helpers = [*(start_task(part.run()) for part in parts), start_task(watch)]
+        upkeep = start_task(self._declarer.when_ready(self._maintenance.run))
+        helpers = [upkeep, *(start_task(part.run()) for part in parts), start_task(watch)]
         for helper in helpers:
             helper.add_done_callback(self._on_helper_done)
         try:
@@ -264,6 +267,7 @@ class Worker:
     def stop_claiming(self) -> None:
         """Shut down like :meth:`stop`, but let the running jobs finish however long they take."""
         self._stopping.set()
+        self._declarer.ready.set()
         self._dispatcher.release_waiting()
         self._dispatcher.changed.set()
         if self._wait_future is not None:
@@ -297,6 +301,7 @@ class Worker:
             self._grace_timeout = None
 
     async def _claim_until_stopped(self, until_empty: bool) -> None:
+        await self._declarer.ready.wait()
         was_woken = False
         while not self._stopping.is_set():
             self._dispatcher.changed.clear()
@@ -365,6 +370,7 @@ class Worker:
                     first=next(self._first_sources),
                     max_bytes=self._dispatcher.prefetch.claim_bytes,
                     marks=True,
+                    ranks=self._hooks.ranks,
                 )
             )
             # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.

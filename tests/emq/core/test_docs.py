@@ -27,8 +27,14 @@ def test_every_keyspace_key_is_documented() -> None:
     keys = Keyspace("q")
     suffixes = {getattr(keys, name).removeprefix(keys.base) for name in keys.__slots__ if name != "queue"}
 
-    assert suffixes - {"", "job:", "g:"} <= FIRST_COLUMN
-    assert {"job:<id>", "g:<group>:pending", "{emq}:version", "{emq}:node:<n>"} <= FIRST_COLUMN
+    assert suffixes - {"", "job:", "g:", "declared:"} <= FIRST_COLUMN
+    assert {
+        "job:<id>",
+        "g:<group>:pending",
+        "declared:<name>",
+        "{emq}:version",
+        "{emq}:node:<n>",
+    } <= FIRST_COLUMN
 
 
 @pytest.mark.parametrize("verb", VERBS)

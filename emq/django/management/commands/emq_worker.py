@@ -27,7 +27,6 @@ from ....errors import EmqError
 from ...backend import EmqBackend
 from ...framework import base, task_backends
 from ...handler import DEFAULT_ATTEMPTS
-from ...schedules import keeping_schedules
 
 HANDLER = "emq.django.entrypoint:handler"
 SERIAL_HANDLER = "emq.django.entrypoint:serial_handler"
@@ -71,7 +70,7 @@ class Command(BaseCommand):  # type: ignore[misc]
         parser.set_defaults(attempts=DEFAULT_ATTEMPTS)
 
     def handle(self, *, queues: list[str], backend: str, **options: Any) -> None:
-        """Register the schedules, then work until stopped."""
+        """Work until stopped."""
         emq_backend = _get_backend(backend)
         queues = queues or emq_backend.queue_names()
         if emq_backend.queues and (unknown := set(queues) - emq_backend.queues):
@@ -91,7 +90,7 @@ class Command(BaseCommand):  # type: ignore[misc]
             remember_s = to_ms(emq_backend.result_ttl, "RESULT_TTL") / 1_000
             flags = options | {"reload": False} | ({"concurrency": 1} if is_serial else {})
             words = [f"--url={url}", f"--remember={remember_s}", *_flag_words(flags)]
-            words += ["--", SERIAL_HANDLER if is_serial else HANDLER, *queues]
+            words += ["--", f"{SERIAL_HANDLER if is_serial else HANDLER}:{backend.encode().hex()}", *queues]
             context = _work_command().make_context(
                 "emq_worker", words, obj={"finish_single_attempts": must_finish}
             )
@@ -103,11 +102,7 @@ class Command(BaseCommand):  # type: ignore[misc]
                     "running one task at a time, because the database is SQLite; --concurrency overrides this",
                     extra={"event_key": "emq.django.one_at_a_time"},
                 )
-            with (
-                contextlib.nullcontext() if self._is_own_process else keeping_process(),
-                context,
-                keeping_schedules(url, queues, backend),
-            ):
+            with contextlib.nullcontext() if self._is_own_process else keeping_process(), context:
                 _work_command().invoke(context)
         except typer.Exit as exit:
             raise SystemExit(exit.exit_code) from None

@@ -22,7 +22,7 @@ import emq
 from emq.django import EmqBackend, options, report_progress
 from emq.django.declarations import Options
 from emq.django.handler import Handler
-from emq.django.schedules import Schedules, keeping_schedules
+from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
 from emq.worker.tasks.django_connections import fresh_connections
 
@@ -413,6 +413,19 @@ def test_options_and_progress_work_with_another_backend(run_tasks, settings, mon
 NIGHTLY = "django:default:demo.tasks.nightly"
 
 
+class Schedules:
+    """The schedules that a worker declares if it starts now."""
+
+    def __init__(self, queue, alias):
+        async def build(queue):
+            return schedules_of(queue, alias)
+
+        self.queue, self.declarations = queue, queue.call(build)
+
+    def sync(self):
+        self.queue.call(lambda _: self.declarations.sync())
+
+
 def crons(queue):
     return {repeat.name: repeat.cron for repeat in queue.repeats.browse()}
 
@@ -476,25 +489,6 @@ def test_a_changed_schedule_follows_the_last_worker_to_start_while_it_runs(produ
     expire_declarations(queue)
     new.sync()
     assert crons(queue) == {NIGHTLY: "0 3 * * * Asia/Tokyo"}
-
-
-def test_a_running_worker_restores_its_schedules_after_an_error(producer, emq_server, monkeypatch, caplog):
-    def wait_for(condition):
-        deadline = time.monotonic() + 60
-        while not condition():
-            assert time.monotonic() < deadline
-            time.sleep(0.005)
-
-    monkeypatch.setattr("emq.django.schedules.SYNC_INTERVAL_S", 0.01)
-    queue = producer.queue("bulk-mail")
-    with keeping_schedules(emq_server, ["bulk-mail"], "default"), redis.Redis.from_url(emq_server) as client:
-        client.config_set("maxmemory", 1)
-        try:
-            queue.repeats.cancel(NIGHTLY)
-            wait_for(lambda: "cannot update the schedules" in caplog.text)
-        finally:
-            client.config_set("maxmemory", 0)
-        wait_for(lambda: NIGHTLY in crons(queue))
 
 
 @pytest.mark.parametrize(

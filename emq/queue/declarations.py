@@ -1,0 +1,176 @@
+"""Keeps a queue's repeats, lane limits and rates in step with what its workers' tasks declare.
+
+A worker cannot tell whether its code is older or newer than another's. So workers keep renewing their declarations, and
+a setting is withdrawn only when its declaration has expired.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any, TypeAlias
+
+from ..connection.resp import checked
+from ..ids import is_valid
+from ..keys import Keyspace
+from .jobs import Queue
+
+DECLARATION_TTL_S = 60
+
+Log: TypeAlias = logging.Logger | logging.LoggerAdapter[Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Schedule:
+    """A repeat. It has either a cron expression with its time zone, or an interval."""
+
+    name: str
+    payload: str
+    lane: str | None
+    cron: str | None = None
+    tz: str = "UTC"
+    every_ms: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.cron} {self.tz}" if self.cron else f"every {self.every_ms / 1_000:.10g} s"
+
+    async def apply(self, queue: Queue) -> bool:
+        """Register the repeat, and return whether its schedule is new."""
+        if self.cron:
+            return await queue.repeats.cron(self.name, self.cron, self.payload, tz=self.tz, group=self.lane)
+        return await queue.repeats.every(self.name, self.every_ms, self.payload, group=self.lane)
+
+
+@dataclass(frozen=True, slots=True)
+class Limit:
+    """The concurrency limit of a task's lane."""
+
+    task: str
+    lane: str
+    jobs: int
+
+    def __str__(self) -> str:
+        return f"{self.jobs} at once for task {self.task}"
+
+    @property
+    def name(self) -> str:
+        """The name of the declaration."""
+        return f"limit:{self.lane}"
+
+    async def apply(self, queue: Queue) -> bool:
+        """Set the limit, and return whether it has changed."""
+        if await queue.conn.command("HGET", Keyspace(queue.name).glimit, self.lane) == b"%d" % self.jobs:
+            return False
+        await queue.lanes.limit(self.lane, self.jobs)
+        return True
+
+
+@dataclass(frozen=True, slots=True)
+class Rate:
+    """The rate limit of a task's lane."""
+
+    task: str
+    lane: str
+    jobs: int
+    per_ms: int
+
+    def __str__(self) -> str:
+        return f"{self.jobs} per {self.per_ms / 1_000:.10g} s for task {self.task}"
+
+    @property
+    def name(self) -> str:
+        """The name of the declaration."""
+        return f"rate:{self.lane}"
+
+    async def apply(self, queue: Queue) -> bool:
+        """Set the rate if it differs, and return whether it did. Setting it forgets the claims counted so far."""
+        current = await queue.conn.command("HGET", Keyspace(queue.name).grate, self.lane)
+        if current == b"%d %d" % (self.jobs, self.per_ms):
+            return False
+        await queue.lanes.rate(self.lane, self.jobs, per_ms=self.per_ms)
+        return True
+
+
+Declaration: TypeAlias = Schedule | Limit | Rate
+
+
+class Declarations:
+    """What one worker declares for its queue.
+
+    Args:
+        adopts: treat the repeats whose names have this prefix as declared, although they are not listed as such.
+
+    Attributes:
+        log: the logger for changes and failures.
+    """
+
+    def __init__(
+        self, queue: Queue, declared: Sequence[Declaration], *, adopts: str = "", log: Log | None = None
+    ) -> None:
+        self.log: Log = log or logging.getLogger("emq.repeats")
+        self._queue = queue
+        self._keys = Keyspace(queue.name)
+        self._declared = {declaration.name: declaration for declaration in declared}
+        self._adopts = adopts
+        self._has_synced = False
+
+    async def sync(self) -> None:
+        """Apply and renew these declarations, and withdraw those that no running worker makes.
+
+        Raises:
+            ServerRefused, NotSent, Uncertain: some may be missing. It is safe to retry the call.
+        """
+        await asyncio.gather(*map(self._renew, self._declared.values()))
+        self._has_synced = True
+        await asyncio.gather(*map(self._withdraw_if_expired, await self._names() - self._declared.keys()))
+
+    async def _renew(self, declaration: Declaration) -> None:
+        conn, key, setting = self._queue.conn, self._keys.declared + declaration.name, str(declaration)
+        # If two versions disagree, the last to start wins. Taking turns would keep resetting a repeat's next due time.
+        if self._has_synced and await conn.command("GET", key) not in (None, setting.encode()):
+            return
+        commands = [
+            ("SET", key, setting, "EX", DECLARATION_TTL_S),
+            ("SADD", self._keys.declarations, declaration.name),
+        ]
+        for reply in await conn.pipeline(commands):
+            checked(reply)
+        if await declaration.apply(self._queue):
+            self.log.info(
+                "registered %s in queue %s: %s",
+                declaration.name,
+                self._queue.name,
+                setting,
+                extra={"event_key": "emq.declarations.registered"},
+            )
+
+    async def _names(self) -> set[str]:
+        names: list[bytes] = [*await self._queue.conn.command("SMEMBERS", self._keys.declarations)]
+        if self._adopts:
+            names += [
+                name
+                for name, _ in await self._queue.repeats.schedule()
+                if name.startswith(self._adopts.encode())
+            ]
+        return {name.decode(errors="replace") for name in names}
+
+    async def _withdraw_if_expired(self, name: str) -> None:
+        queue = self._queue
+        if await queue.conn.command("EXISTS", self._keys.declared + name):
+            return
+        match name.partition(":"):
+            case "limit", _, lane if is_valid(lane):
+                await queue.lanes.unlimit(lane)
+            case "rate", _, lane if is_valid(lane):
+                await queue.lanes.rate(lane, 0)
+            case _:
+                await queue.repeats.cancel(name)
+        await queue.conn.command("SREM", self._keys.declarations, name)
+        self.log.warning(
+            "withdrew %s in queue %s, because no running worker declares it",
+            name,
+            queue.name,
+            extra={"event_key": "emq.declarations.withdrawn"},
+        )

@@ -1,0 +1,27 @@
+"""Priorities. A job with a priority other than 0 waits in that priority's lane; see lua/shared/claim_ranked.lua."""
+
+from __future__ import annotations
+
+from ..digits import short_repr
+from ..errors import MalformedArgument
+from ..ids import group
+
+MAX_PRIORITY = 100
+
+DJANGO_RANKS = "PRI"
+APP_RANKS = "PRY"
+"""The namespaces of the priority lanes. An app's differs from Django's, because apps written for emq 0.4.0 may have
+lanes of their own named PRI, which must keep taking turns."""
+
+
+def priority_lane(ranks: str, priority: int) -> str | None:
+    """Return the lane of a priority in the namespace ``ranks``, or ``None`` for priority 0.
+
+    Raises:
+        MalformedArgument: the priority is out of range.
+    """
+    if isinstance(priority, bool) or not isinstance(priority, int) or abs(priority) > MAX_PRIORITY:
+        raise MalformedArgument(
+            f"priority must be a whole number from -{MAX_PRIORITY} to {MAX_PRIORITY}, not {short_repr(priority)}"
+        )
+    return group(ranks, int(priority)) if priority else None
