@@ -22,8 +22,6 @@ import emq
 from emq.results import KeyVerdict
 
 EXTRA_NAMES = [
-    ("emq.errors", "Cancelled"),
-    ("emq.errors", "Died"),
     ("emq.errors", "ProcessDied"),
     ("emq.errors", "ResultError"),
     ("emq.queue.base", "QueueBase"),
@@ -82,7 +80,13 @@ def _resolve_types() -> None:
     """Resolve the annotations that pdoc would look up in the wrong module."""
     for value_class in (emq.HeldJob, KeyVerdict):
         value_class.__new__.__annotations__ = get_type_hints(value_class)
-    for blocking_class in (emq.sync.Queue, emq.sync.Lanes, emq.sync.Repeats):
+    for blocking_class in (
+        emq.sync.Queue,
+        emq.sync.Lanes,
+        emq.sync.Repeats,
+        emq.sync.Admin,
+        emq.sync.DeadLetters,
+    ):
         for method in [member for member in vars(blocking_class).values() if hasattr(member, "__wrapped__")]:
             vars(method)["__signature__"] = inspect.signature(method, eval_str=True)
             del vars(method)["__wrapped__"]  # the wrapped method is async, but this one is not

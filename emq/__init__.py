@@ -16,17 +16,13 @@ Define a task and enqueue a call:
 
 If that module is ``letters``, ``emq work letters:app`` runs the job. An application needs only the core API:
 
-- Define tasks: `emq.App`, `emq.AppTask`, `emq.task`, `emq.Task`, `emq.HeldJob`, `emq.from_thread`
+- Define tasks: `emq.App`, `emq.HeldJob`, `emq.SyncJob`
 - Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`
-- Connect: `emq.connect`, `emq.Connector`, `emq.Queue`, `emq.sync`
-- Follow a job: `emq.TaskHandle`, `emq.State`
-- Enqueue a batch: `emq.mint`, `emq.send_until_landed`, `emq.ENQUEUED`, `emq.DUPLICATE`, `emq.Refused`
-- Use lanes and flows: `emq.group`, `emq.Flow`, `emq.Child`
-- Run a worker: `emq.tasks`, `emq.Worker`, `emq.WorkerOptions`
-- Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`, `emq.ServerRefused`, `emq.Gone`, `emq.LeaseLost`
+- Wait for a result: `emq.Died`, `emq.Cancelled`, `emq.Gone`
+- Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`
 
-The other names are for advanced uses, such as claiming jobs without a worker. `emq.errors` has every exception, and
-`emq.testing` the pytest fixtures.
+The other names are the types that an app returns, and the low-level API for queues, raw payloads and workers.
+`emq.errors` has every exception, and `emq.testing` the pytest fixtures.
 
 Pass every duration as a `timedelta`. A plain number also works. It means milliseconds if the parameter's name ends in
 ``_ms`` and in a backoff function, and otherwise seconds.
@@ -39,7 +35,9 @@ from typing import TYPE_CHECKING
 from .backoff import Backoff, doubling, exponential, fixed, full_jitter
 from .connection.connector import Connector, connect
 from .errors import (
+    Cancelled,
     Closed,
+    Died,
     EmptyPipeline,
     EmqError,
     Gone,
@@ -99,7 +97,7 @@ from .worker.worker import Worker
 
 if TYPE_CHECKING:
     from . import metrics, sync
-    from .app import App, AppTask, SyncTaskHandle, Task, TaskHandle, from_thread, task
+    from .app import App, AppTask, PreparedCall, SyncJob, SyncTaskHandle, Task, TaskHandle, from_thread, task
     from .embedded.server import EmbeddedServer
     from .queue.admin import Admin
     from .queue.dead_letters import DeadLetters
@@ -116,47 +114,32 @@ __path__.append(os.path.join(__path__[0], "compat", "modules"))  # keeps earlier
 __all__ = [  # noqa: RUF022 (the API reference follows this order)
     # The core API, as in the docstring
     "App",
-    "AppTask",
-    "task",
-    "Task",
     "HeldJob",
-    "from_thread",
+    "SyncJob",
     "Again",
     "Later",
     "Dead",
     "exponential",
-    "connect",
-    "Connector",
-    "Queue",
-    "sync",
-    "TaskHandle",
-    "State",
-    "mint",
-    "send_until_landed",
-    "ENQUEUED",
-    "DUPLICATE",
-    "Refused",
-    "group",
-    "Flow",
-    "Child",
-    "tasks",
-    "Worker",
-    "WorkerOptions",
+    "Died",
+    "Cancelled",
+    "Gone",
     "EmqError",
     "NotSent",
     "Uncertain",
-    "ServerRefused",
-    "Gone",
-    "LeaseLost",
     # Advanced
     "DONE",
+    "DUPLICATE",
+    "ENQUEUED",
     "Admin",
     "Admission",
     "Ages",
+    "AppTask",
     "Backoff",
     "BrandedId",
+    "Child",
     "Claim",
     "Closed",
+    "Connector",
     "Counts",
     "DeadLetter",
     "DeadLetters",
@@ -166,6 +149,7 @@ __all__ = [  # noqa: RUF022 (the API reference follows this order)
     "Event",
     "Events",
     "Failure",
+    "Flow",
     "HandshakeRefused",
     "Jobs",
     "Keyspace",
@@ -173,6 +157,7 @@ __all__ = [  # noqa: RUF022 (the API reference follows this order)
     "Lanes",
     "Lease",
     "LeaseKeeper",
+    "LeaseLost",
     "LeaseStats",
     "Locked",
     "MalformedArgument",
@@ -190,32 +175,49 @@ __all__ = [  # noqa: RUF022 (the API reference follows this order)
     "NotActive",
     "Orphan",
     "Outcome",
+    "PreparedCall",
+    "Queue",
+    "Refused",
     "Requeued",
     "Result",
     "Script",
+    "ServerRefused",
     "Settlement",
     "Stale",
+    "State",
     "SyncTaskHandle",
+    "Task",
+    "TaskHandle",
     "Throughput",
     "Unreachable",
     "Verdict",
     "VersionMismatch",
+    "Worker",
+    "WorkerOptions",
     "WorkerStats",
     "WrongKind",
     "WrongState",
     "__version__",
+    "connect",
     "doubling",
     "encode",
     "fixed",
+    "from_thread",
     "full_jitter",
+    "group",
     "group_number",
     "is_valid",
     "lease_node",
     "metrics",
+    "mint",
     "mint_many",
     "parse",
+    "send_until_landed",
     "set_node",
     "slot",
+    "sync",
+    "task",
+    "tasks",
 ]
 
 # Imported on first use, because most producers and workers do not need them.
@@ -232,7 +234,9 @@ _LAZY_IMPORTS = {
     "Flow": "queue.flows",
     "Metric": "queue.metrics",
     "Orphan": "queue.repair",
+    "PreparedCall": "app",
     "State": "queue.views",
+    "SyncJob": "app",
     "SyncTaskHandle": "app",
     "Task": "app",
     "TaskHandle": "app",

@@ -9,9 +9,9 @@ import time
 from collections.abc import Awaitable, Callable
 from typing import TypeAlias, TypeVar
 
-from .durations import Milliseconds, as_ms
+from .durations import Milliseconds, as_ms, may_mean_seconds
 from .errors import EmqError, HandshakeRefused, Uncertain, Unreachable, reason_of
-from .results import Refused
+from .results import Again, Later, Refused
 
 T = TypeVar("T")
 
@@ -24,7 +24,8 @@ _MAX_DOUBLINGS = 40
 class _NamedBackoff:
     """A backoff function with a readable repr, so that the options that contain it print legibly."""
 
-    def __init__(self, name: str, delay_ms: Backoff) -> None:
+    def __init__(self, name: str, delay_ms: Backoff, *durations: object) -> None:
+        self._doubtful_ms = next(filter(may_mean_seconds, durations), None)
         self._name = name
         self._delay_ms = delay_ms
 
@@ -44,7 +45,7 @@ def fixed(ms: Milliseconds) -> Backoff:
     delay_ms = as_ms(ms, "a backoff")
     if delay_ms < 0:
         raise ValueError(f"a backoff must be at least 0 ms, not {ms}")
-    return _NamedBackoff(f"fixed({delay_ms})", lambda _attempts: delay_ms)
+    return _NamedBackoff(f"fixed({delay_ms})", lambda _attempts: delay_ms, ms)
 
 
 def full_jitter(
@@ -57,7 +58,9 @@ def full_jitter(
         dice: a function that returns a random number from 0 to 1.
     """
     return _NamedBackoff(
-        f"full_jitter({inner!r})", lambda attempts: round(as_ms(inner(attempts), "a backoff") * dice())
+        f"full_jitter({inner!r})",
+        lambda attempts: round(as_ms(inner(attempts), "a backoff") * dice()),
+        _doubtful_ms(inner),
     )
 
 
@@ -67,8 +70,8 @@ def doubling(first_ms: Milliseconds, cap_ms: Milliseconds) -> Backoff:
     Raises:
         ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
     """
-    first_ms, cap_ms = as_ms(first_ms, "first_ms"), as_ms(cap_ms, "cap_ms")
-    return _NamedBackoff(f"doubling({first_ms}, {cap_ms})", exponential(first_ms, cap_ms, dice=lambda: 1.0))
+    name = f"doubling({as_ms(first_ms, 'first_ms')}, {as_ms(cap_ms, 'cap_ms')})"
+    return _NamedBackoff(name, exponential(first_ms, cap_ms, dice=lambda: 1.0), first_ms, cap_ms)
 
 
 def exponential(
@@ -87,6 +90,7 @@ def exponential(
     Raises:
         ValueError: ``first_ms`` is negative or greater than ``cap_ms``.
     """
+    given = (first_ms, cap_ms)
     first_ms, cap_ms = as_ms(first_ms, "first_ms"), as_ms(cap_ms, "cap_ms")
     if not 0 <= first_ms <= cap_ms:
         raise ValueError(f"a backoff must have 0 <= first_ms <= cap_ms, not {first_ms} and {cap_ms}")
@@ -95,7 +99,12 @@ def exponential(
         max_delay_ms = min(cap_ms, first_ms << min(max(attempts, 1) - 1, _MAX_DOUBLINGS))
         return round(max_delay_ms * (0.5 + dice() / 2))
 
-    return _NamedBackoff(f"exponential({first_ms}, {cap_ms})", delay_ms)
+    return _NamedBackoff(f"exponential({first_ms}, {cap_ms})", delay_ms, *given)
+
+
+def _doubtful_ms(delay: object) -> object:
+    """Return the plain number below 1,000 that a backoff, an ``Again`` or a ``Later`` was given, or ``None``."""
+    return vars(delay).get("_doubtful_ms") if isinstance(delay, _NamedBackoff | Again | Later) else None
 
 
 OUTAGE_FIRST_DELAY_MS = 100

@@ -38,6 +38,11 @@ def to_ms(duration: Duration, name: str, *, allow_zero: bool = True) -> int:
     return max(math.ceil(round(seconds * 1_000, 6)), int(seconds > 0))
 
 
+def may_mean_seconds(duration: object) -> bool:
+    """Return whether a number of milliseconds is so small that its author may have meant seconds."""
+    return isinstance(duration, int | float) and 0 < duration < 1_000
+
+
 def as_ms(duration: Milliseconds, name: str) -> int:
     """Convert a `timedelta` to milliseconds. A number is already in milliseconds, and is returned unchecked."""
     return to_ms(duration, name) if isinstance(duration, timedelta) else duration

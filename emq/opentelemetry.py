@@ -47,9 +47,10 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
     jobs = [given] if isinstance(given, HeldJob) else list(given)
     contexts, unwrapped_jobs = zip(*map(_open_envelope, jobs), strict=True)
     first, is_batch = jobs[0], len(jobs) > 1
+    task = None if is_batch else first.task_name
     producer_spans = [trace.get_current_span(context).get_span_context() for context in contexts]
     with trace.get_tracer("emq").start_as_current_span(
-        f"process {first.queue}",
+        f"process {task or first.queue}",
         context=Context() if is_batch else contexts[0],
         kind=trace.SpanKind.CONSUMER,
         links=[
@@ -68,6 +69,7 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
                 else {"messaging.message.id": first.id}
             ),
             "emq.attempt": first.attempt,
+            **({"emq.task": task} if task else {}),
         },
     ) as span:
         span.add_event("claimed")

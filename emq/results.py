@@ -12,7 +12,7 @@ from datetime import timedelta
 from enum import Enum
 from typing import Final, Literal, NamedTuple, Protocol, TypeAlias
 
-from .durations import as_ms
+from .durations import as_ms, may_mean_seconds
 from .errors import MalformedPayload, Picklable
 from .limits import VALUE_BYTES, ellipsize
 
@@ -294,6 +294,7 @@ class Again(Picklable):
     ) -> None:
         super().__init__(error)
         self.delay_ms: int | None = None if delay_ms is None else _require_valid_delay(delay_ms)
+        self._doubtful_ms = delay_ms if may_mean_seconds(delay_ms) else None
         self.error = error
         self.traceback = traceback
 
@@ -327,6 +328,7 @@ class Later(Picklable):
     """
 
     def __init__(self, delay_ms: int | timedelta) -> None:
+        self._doubtful_ms = delay_ms if may_mean_seconds(delay_ms) else None
         delay_ms = as_ms(delay_ms, "delay_ms")
         super().__init__(f"asked to wait {delay_ms} ms")
         self.delay_ms: int = _require_valid_delay(delay_ms)

@@ -21,7 +21,7 @@ from .connection.urls import parse_url
 from .durations import Duration, Milliseconds, as_seconds
 from .errors import Closed
 from .forks import after_fork, notice_fork
-from .queue import flows, jobs, lanes, repeats
+from .queue import admin, dead_letters, flows, jobs, lanes, repeats
 from .queue.jobs import Enqueues, send_until_landed
 from .queue.views import State
 from .results import Verdict
@@ -104,6 +104,15 @@ class Producer:
             self._thread = self._thread or LoopThread(self._connect)
             return self._thread
 
+    def _point_at(self, url: str) -> bool:
+        """Change the server. Return false, and change nothing, if the producer is in use."""
+        notice_fork()
+        with self._lock:
+            if is_unused := self._thread is None:
+                self.address = parse_url(url).display_url
+                self._connect = functools.partial(connect, url, **self._connect.keywords)
+        return is_unused
+
     def _disconnect(self) -> None:
         """Close the current connection, so that the next call opens a new one."""
         notice_fork()
@@ -129,7 +138,7 @@ class _Blocking(Generic[Target_co]):
         return f"<{type(self).__name__} of {self.name} on {self._producer.address}>"
 
     def call(self, operation: Callable[[Target_co], Awaitable[T]]) -> T:
-        """Run any async operation and return its result: ``mail.call(lambda queue: queue.admin.pause())``."""
+        """Run any async operation and return its result: ``mail.call(lambda queue: queue.reap())``."""
         thread = self._producer.line()
         return thread.run(self._run(thread, operation))
 
@@ -211,6 +220,19 @@ class Lanes(_BlockingEnqueuer[lanes.Lanes, lanes.Item]):
     enqueue_many: Final = _blocking(lanes.Lanes.enqueue_many)
     enqueue_in: Final = _enqueueing(lanes.Lanes.enqueue_in)
     enqueue_at: Final = _enqueueing(lanes.Lanes.enqueue_at)
+    pause: Final = _blocking(lanes.Lanes.pause)
+    resume: Final = _blocking(lanes.Lanes.resume)
+    limit: Final = _blocking(lanes.Lanes.limit)
+    unlimit: Final = _blocking(lanes.Lanes.unlimit)
+    rate: Final = _blocking(lanes.Lanes.rate)
+    weight: Final = _blocking(lanes.Lanes.weight)
+    reassign: Final = _blocking(lanes.Lanes.reassign)
+    drain: Final = _blocking(lanes.Lanes.drain)
+    recount: Final = _blocking(lanes.Lanes.recount)
+    depth: Final = _blocking(lanes.Lanes.depth)
+    depths: Final = _blocking(lanes.Lanes.depths)
+    parked: Final = _blocking(lanes.Lanes.parked)
+    groups: Final = _blocking(lanes.Lanes.groups)
 
 
 class Flows(_BlockingEnqueuer[flows.Flows, flows.Flow]):
@@ -227,6 +249,42 @@ class Repeats(_Blocking[repeats.Repeats]):
     cron: Final = _blocking(repeats.Repeats.cron)
     cancel: Final = _blocking(repeats.Repeats.cancel)
     browse: Final = _blocking(repeats.Repeats.browse)
+
+
+class Admin(_Blocking[admin.Admin]):
+    """Inspects, pauses, drains and repairs a queue; see `Queue.admin`."""
+
+    pause: Final = _blocking(admin.Admin.pause)
+    resume: Final = _blocking(admin.Admin.resume)
+    paused: Final = _blocking(admin.Admin.paused)
+    steering: Final = _blocking(admin.Admin.steering)
+    rate: Final = _blocking(admin.Admin.rate)
+    counts: Final = _blocking(admin.Admin.counts)
+    ages: Final = _blocking(admin.Admin.ages)
+    throughput: Final = _blocking(admin.Admin.throughput)
+    browse: Final = _blocking(admin.Admin.browse)
+    browse_lanes: Final = _blocking(admin.Admin.browse_lanes)
+    job: Final = _blocking(admin.Admin.job)
+    state: Final = _blocking(admin.Admin.state)
+    states: Final = _blocking(admin.Admin.states)
+    logs: Final = _blocking(admin.Admin.logs)
+    remove: Final = _blocking(admin.Admin.remove)
+    drain: Final = _blocking(admin.Admin.drain)
+    obliterate: Final = _blocking(admin.Admin.obliterate)
+    repair: Final = _blocking(admin.Admin.repair)
+
+
+class DeadLetters(_Blocking[dead_letters.DeadLetters]):
+    """The dead letters of a queue; see `Queue.dead_letters`."""
+
+    count: Final = _blocking(dead_letters.DeadLetters.count)
+    ids: Final = _blocking(dead_letters.DeadLetters.ids)
+    browse: Final = _blocking(dead_letters.DeadLetters.browse)
+    peek: Final = _blocking(dead_letters.DeadLetters.peek)
+    requeue: Final = _blocking(dead_letters.DeadLetters.requeue)
+    requeue_many: Final = _blocking(dead_letters.DeadLetters.requeue_many)
+    remove: Final = _blocking(dead_letters.DeadLetters.remove)
+    purge: Final = _blocking(dead_letters.DeadLetters.purge)
 
 
 class Queue(_BlockingEnqueuer[jobs.Queue, tuple[str, str | bytes]]):
@@ -246,6 +304,16 @@ class Queue(_BlockingEnqueuer[jobs.Queue, tuple[str, str | bytes]]):
         The state is ``ABSENT`` if the job is unknown or finished more than ``remember_ms`` ago.
         """
         return self.call(lambda queue: queue.admin.state(id))
+
+    @property
+    def admin(self) -> Admin:
+        """Inspect, pause, drain and repair the queue."""
+        return Admin(self._producer, self.name, lambda conn: self._resolve(conn).admin)
+
+    @property
+    def dead_letters(self) -> DeadLetters:
+        """Jobs that failed permanently, with their reasons."""
+        return DeadLetters(self._producer, self.name, lambda conn: self._resolve(conn).dead_letters)
 
     @property
     def lanes(self) -> Lanes:

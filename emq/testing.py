@@ -9,7 +9,9 @@ import asyncio
 import contextlib
 import math
 import sys
-from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from collections import Counter
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
+from contextvars import copy_context
 from dataclasses import fields, replace
 from typing import Any, TypeVar
 
@@ -27,20 +29,22 @@ except ImportError:
 
 from . import sync
 from .app import App
+from .background import start_task
 from .backoff import fixed
 from .clock import unfrozen
 from .connection import connector
 from .connection.connector import Connector, connect
 from .durations import Duration, to_ms
 from .embedded.temporary import empty_process_server, process_server_url, temporary_server
-from .errors import EmqError
+from .errors import Died, EmqError, LeaseLost
 from .ids import mint
 from .keys import Keyspace
 from .queue.admin import parse_scores
 from .queue.jobs import Queue
 from .queue.validation import encode_payload
-from .results import Children
+from .results import Again, Children, Dead, Later, described
 from .worker.handlers import BatchHandler, EachHandler
+from .worker.hooks import Hooks
 from .worker.job import HeldJob, JobRecords
 from .worker.lease import Lease, now
 from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
@@ -93,8 +97,9 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
     During the test, every `emq.App`, `emq.sync.Producer` and new `emq.connect` uses the test server, whatever URL it
     was given. Async connectors that were already open, and other processes, are not redirected.
 
-    The function takes an app, whose queues it runs in turn, with ``options`` or ``skip_delays``. Or it takes a queue's
-    name or an `emq.sync.Queue`, followed by the other arguments of `run_until_empty`.
+    The function takes an app, whose queues it runs in turn, with ``options``, ``skip_delays`` or ``raise_errors``. Or
+    it takes a queue's name or an `emq.sync.Queue`, followed by the other arguments of `run_until_empty`. Each call
+    enters the app's lifespan, and all the calls of one test use the same event loop.
     """
     open_connector = connector.open_connector
 
@@ -102,43 +107,46 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
         return await open_connector(emq_server, "auto", *args, **kwargs)
 
     def run(queue: App | str | sync.Queue, /, *args: Any, **kwargs: Any) -> WorkerStats:
-        # The worker has its own producer, so that a task can make blocking calls to the application's.
-        with sync.Producer(emq_server) as producer:
+        async def work(conn: Connector) -> WorkerStats:
             if isinstance(queue, App):
-                return producer.queue("default").call(
-                    lambda any_queue: _run_app(any_queue.conn, queue, **kwargs)
-                )
-            test_queue = producer.queue(queue if isinstance(queue, str) else queue.name)
-            return test_queue.call(lambda queue: run_until_empty(queue, *args, **kwargs))
+                return await _run_queues([*map(conn.queue, queue.queue_names)], tasks(queue), **kwargs)
+            return await run_until_empty(
+                conn.queue(queue if isinstance(queue, str) else queue.name), *args, **kwargs
+            )
 
+        context = copy_context()  # as in `emq work`, the jobs inherit a Flask context that was pushed earlier
+        return producer.queue("default").call(
+            lambda any_queue: start_task(work(any_queue.conn), context=context)
+        )
+
+    # The worker has its own producer, so that a task can make blocking calls to the application's.
     # The test's own `monkeypatch` fixture is not used, because its `undo()` would end the redirection.
-    with pytest.MonkeyPatch.context() as patch:
+    with pytest.MonkeyPatch.context() as patch, sync.Producer(emq_server) as producer:
         patch.setattr(connector, "open_connector", open_test_connector)
         sync._disconnect_all()
         yield run
     sync._disconnect_all()
 
 
-async def _run_app(
-    conn: Connector, app: App, *, options: WorkerOptions | None = None, skip_delays: bool | Duration = False
-) -> WorkerStats:
-    return await _run_queues([conn.queue(name) for name in app.queue_names], tasks(app), options, skip_delays)
-
-
 async def _run_queues(
-    queues: Sequence[Queue], handler: EachHandler, options: WorkerOptions | None, skip_delays: bool | Duration
+    queues: Sequence[Queue],
+    handler: EachHandler,
+    options: WorkerOptions | None = None,
+    skip_delays: bool | Duration = False,
+    raise_errors: bool = False,
 ) -> WorkerStats:
-    """Call `run_until_empty` on each queue in turn, until none has a job. A task may enqueue in any of them."""
+    """Work on each queue in turn, until none has a job. A task may enqueue in any of them."""
     total = WorkerStats()
-    while True:
-        claimed_before = total.claimed
-        for queue in queues:
-            total = _sum_stats(
-                total, await run_until_empty(queue, handler, options=options, skip_delays=skip_delays)
-            )
-        if total.claimed == claimed_before or len(queues) == 1:
-            return total
-        skip_delays = skip_delays is True  # a duration is skipped only once
+    async with _test_run(handler, options, raise_errors) as options:
+        while True:
+            claimed_before = total.claimed
+            for queue in queues:
+                total = _sum_stats(
+                    total, await _run_workers(queue, handler, None, options, skip_delays, raise_errors)
+                )
+            if total.claimed == claimed_before or len(queues) == 1:
+                return total
+            skip_delays = skip_delays is True  # a duration is skipped only once
 
 
 async def run_until_empty(
@@ -148,58 +156,91 @@ async def run_until_empty(
     batch: BatchHandler | None = None,
     options: WorkerOptions | None = None,
     skip_delays: bool | Duration = False,
+    raise_errors: bool = False,
 ) -> WorkerStats:
     """Run a real worker until no job can be claimed, and return its totals, such as ``completed`` and ``dead``.
 
     A failed job is retried immediately, unless ``options`` or the job's task sets a backoff. A job with an
-    unknown task or mismatched arguments fails too, because there is no other worker to wait for.
+    unknown task or mismatched arguments fails too, because there is no other worker to wait for. The
+    schedules that tasks declare are not registered.
 
     Args:
         queue, handler, batch, options: as for `emq.Worker`.
         skip_delays: ``True`` also runs delayed jobs and retries, in the order in which they are due, without waiting.
             Pass a duration to skip only that much time. Repeats, rate limits and deduplication key lifetimes still
             follow the real clock.
+        raise_errors: do not retry a job that raises an exception, and raise the first such exception here. If a job
+            dies without one, as after its timeouts, raise `emq.Died`.
 
     Raises:
         EmqError: ``skip_delays`` is ``True`` and a job keeps postponing itself.
     """
+    async with _test_run(handler, options, raise_errors) as options:
+        return await _run_workers(queue, handler, batch, options, skip_delays, raise_errors)
+
+
+@contextlib.asynccontextmanager
+async def _test_run(
+    handler: object, options: WorkerOptions | None, raise_errors: bool
+) -> AsyncIterator[WorkerOptions]:
+    """Yield the options for a series of workers. A worker runs only once, so the lifespan is entered here for all."""
+    options, errors = options or WorkerOptions(backoff=fixed(0)), list[Exception]()
+
+    async def record_error(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:
+        try:
+            return await call_next(given)
+        except (Again, Later, LeaseLost):
+            raise
+        except Exception as error:
+            errors.append(error)
+            raise (error if isinstance(error, Dead) else Dead(described(error))) from error.__cause__
+
     token = is_only_worker.set(True)
+    lifespan = options.lifespan or Hooks.of(handler).lifespan or contextlib.nullcontext
+    middleware = [record_error, *options.middleware] if raise_errors else options.middleware
     try:
         with unfrozen(asyncio.get_running_loop()) if "freezegun" in sys.modules else contextlib.nullcontext():
-            return await _run_workers(queue, handler, batch=batch, options=options, skip_delays=skip_delays)
+            async with lifespan() as state:
+                try:
+                    yield replace(
+                        options, middleware=middleware, lifespan=lambda: contextlib.nullcontext(state)
+                    )
+                except Died as death:
+                    errors.append(death)
     finally:
         is_only_worker.reset(token)
+    if errors:  # raised only now, so that the lifespan ends as it does in a worker
+        raise errors[0]
 
 
 async def _run_workers(
     queue: Queue,
     handler: EachHandler | None,
-    *,
-    batch: BatchHandler | None = None,
-    options: WorkerOptions | None = None,
-    skip_delays: bool | Duration = False,
+    batch: BatchHandler | None,
+    options: WorkerOptions,
+    skip_delays: bool | Duration,
+    raise_errors: bool,
 ) -> WorkerStats:
+    """Run a worker until the queue is empty, and another after each skipped delay."""
     remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
-    options = options or WorkerOptions(backoff=fixed(0))
     total, idle_skips = WorkerStats(), 0
-    # A worker runs only once, so a new one starts after each skipped delay. Enter the lifespan here, so that all of
-    # those workers share it.
-    async with (options.lifespan or contextlib.nullcontext)() as state:
-        options = replace(options, lifespan=lambda: contextlib.nullcontext(state))
-        while True:
-            worker = Worker(queue, handler, batch=batch, options=options)
-            await worker.run(until_empty=True)
-            stats = worker.stats
-            total = _sum_stats(total, stats)
-            if not remaining_ms or (skipped_ms := await _skip_to_next_job(queue, remaining_ms)) is None:
-                return total
-            remaining_ms -= skipped_ms
-            idle_skips = 0 if stats.completed or stats.retried or stats.dead else idle_skips + 1
-            if idle_skips > MAX_IDLE_SKIPS and skip_delays is True:
-                raise EmqError(
-                    f"skipped {MAX_IDLE_SKIPS} delays and no job finished; "
-                    "limit the time, as in skip_delays=timedelta(hours=1)"
-                )
+    while True:
+        worker = Worker(queue, handler, batch=batch, options=options)
+        await worker.run(until_empty=True)
+        stats = worker.stats
+        total = _sum_stats(total, stats)
+        if raise_errors and stats.dead:
+            for letter in await queue.dead_letters.browse(1, newest=True):
+                raise Died(letter.id, letter.reason)
+        if not remaining_ms or (skipped_ms := await _skip_to_next_job(queue, remaining_ms)) is None:
+            return total
+        remaining_ms -= skipped_ms
+        idle_skips = 0 if stats.completed or stats.retried or stats.dead else idle_skips + 1
+        if idle_skips > MAX_IDLE_SKIPS and skip_delays is True:
+            raise EmqError(
+                f"skipped {MAX_IDLE_SKIPS} delays and no job finished; "
+                "limit the time, as in skip_delays=timedelta(hours=1)"
+            )
 
 
 async def _skip_to_next_job(queue: Queue, max_ms: float) -> int | None:
@@ -226,6 +267,8 @@ def _sum_stats(earlier: Stats, later: Stats) -> Stats:
         before, after = getattr(earlier, field.name), getattr(later, field.name)
         if isinstance(after, LeaseStats):
             sums[field.name] = _sum_stats(before, after)
+        elif isinstance(after, dict):
+            sums[field.name] = dict(Counter(before) + Counter(after))
         elif type(after) is int:
             sums[field.name] = before + after
     return replace(later, **sums)

@@ -2,127 +2,47 @@
 
 from __future__ import annotations
 
+import inspect
 import os
-from collections.abc import Awaitable, Callable, Mapping
-from datetime import datetime
+from collections.abc import Awaitable, Callable, Iterable, Mapping
+from contextlib import AbstractContextManager
 from functools import cached_property
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeAlias, TypeVar, overload
+from zoneinfo import ZoneInfo
 
 from .. import sync
+from ..background import is_async
 from ..backoff import Backoff
 from ..connection.urls import DEFAULT_URL, parse_url
 from ..durations import Duration
-from ..errors import MalformedArgument
+from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
-from ..trace_context import with_trace
 from ..worker.job import HeldJob
-from .definition import BaseTask
+from ..worker.options import Lifespan, require_lifespan
+from .app_task import AppDecorator, AppTask
 from .handles import SyncTaskHandle, TaskHandle
+from .prepared import PreparedCall, handles_for, require_calls, send_calls
+from .scheduling import Scheduling
 from .sender import SendOptions
+from .sync_job import SyncJob
+
+if TYPE_CHECKING:
+    from .app_task import SyncAppTask
 
 P = ParamSpec("P")
-CallParams = ParamSpec("CallParams")
 R = TypeVar("R")
+
+AppMiddleware: TypeAlias = (
+    Callable[[HeldJob, Callable[[HeldJob], Awaitable[object]]], Awaitable[object]]
+    | Callable[[HeldJob], AbstractContextManager[object]]
+)
+
+_SCHEDULING_OPTIONS = ("cron", "tz", "every", "priority", "limit", "rate")
 
 # The overloads overlap on purpose: the first that matches applies, as it does at run time.
 # mypy: disable-error-code="overload-overlap"
 # pyright: reportOverlappingOverload=false
-
-
-class AppSender(Generic[P, R]):
-    """Enqueues calls of an app's task with a fixed set of options. Returned by `AppTask.using`."""
-
-    def __init__(self, task: AppTask[..., P, R], options: SendOptions) -> None:
-        self._task: Any = task
-        self._options = options
-
-    def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> SyncTaskHandle[R]:
-        """Enqueue a call and return its handle. This blocks until the server has replied, and works in any thread.
-
-        Raises:
-            TypeError, ValueError: the function does not accept these arguments, or they cannot be sent.
-            NotSent, ServerRefused: the job was not enqueued.
-            Uncertain: a reply was lost and one resend failed, so the job may have been enqueued.
-        """
-        task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
-        sync_queue = task.queue
-        id, duplicate = sync_queue._enqueue(
-            lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
-        )
-        return SyncTaskHandle(sync_queue, id, task.decode_result, duplicate)
-
-    async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
-        """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
-        task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
-        id, duplicate = await task.queue.acall(
-            lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
-        )
-        return TaskHandle(task.queue, id, task.decode_result, duplicate)
-
-
-class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
-    """A task that knows its queue. Create one with `App.task`.
-
-    Attributes:
-        app: the app that it belongs to.
-        queue_name: the name of its queue.
-    """
-
-    app: App
-    queue_name: str
-
-    @property
-    def queue(self) -> sync.Queue:
-        """The task's queue, for batches, repeats, lanes and flows."""
-        return self.app.queue(self.queue_name)
-
-    def using(
-        self,
-        *,
-        delay: Duration | None = None,
-        at: datetime | None = None,
-        id: str | None = None,
-        key: str | None = None,
-        ttl: Duration | None = None,
-        debounce: Duration | None = None,
-        lane: str | None = None,
-    ) -> AppSender[P, R]:
-        """Set options for an enqueue: ``send.using(delay=timedelta(hours=1)).enqueue("Ada")``; see `emq.Task.using`."""
-        return AppSender(self, SendOptions.parse(delay, at, id, key, ttl, debounce, lane))
-
-    def handle(self, id: str) -> SyncTaskHandle[R]:
-        """Return a blocking handle for an existing job of this task. This does not contact the server."""
-        return SyncTaskHandle(self.queue, id, self.decode_result)
-
-    def async_handle(self, id: str) -> TaskHandle[R]:
-        """Like `handle`, for async code: the handle's methods are awaited."""
-        return TaskHandle(self.queue, id, self.decode_result)
-
-
-if TYPE_CHECKING:
-
-    class SyncAppTask(AppTask[CallParams, P, R]):
-        """An app's task made from a plain ``def`` function. A direct call is not awaited."""
-
-        def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> R: ...  # type: ignore[override]
-
-
-class AppDecorator(Protocol):
-    """What ``app.task(**options)`` returns."""
-
-    @overload
-    def __call__(
-        self, function: Callable[Concatenate[HeldJob, P], Awaitable[R]], /
-    ) -> AppTask[Concatenate[HeldJob, P], P, R]: ...
-    @overload
-    def __call__(self, function: Callable[P, Awaitable[R]], /) -> AppTask[P, P, R]: ...
-    @overload
-    def __call__(
-        self, function: Callable[Concatenate[HeldJob, P], R], /
-    ) -> SyncAppTask[Concatenate[HeldJob, P], P, R]: ...
-    @overload
-    def __call__(self, function: Callable[P, R], /) -> SyncAppTask[P, P, R]: ...
 
 
 class App:
@@ -141,25 +61,52 @@ class App:
     Args:
         url: the queue server, as for `emq.connect`. The default is ``$REDIS_URL`` at first use, or else the local
             server.
+        lifespan: a function that returns an async context manager. Each worker process enters it before its first job,
+            and exits it after its last. Tasks read the yielded value as ``job.state``.
+        middleware: functions that wrap each job, outermost first. An ``async (job, call_next)`` function runs on the
+            worker's event loop, and what it returns or raises is the job's outcome. A plain ``(job)`` function returns
+            a context manager, which is entered after those, in the thread that runs the task.
+
+    An app factory can assign all three later: the URL until first use, and the others until a worker starts.
 
     Raises:
         MalformedUrl: the URL is invalid.
+        MalformedArgument: the lifespan or a middleware has another form.
     """
 
-    def __init__(self, url: str | None = None) -> None:
+    def __init__(
+        self,
+        url: str | None = None,
+        *,
+        lifespan: Lifespan | None = None,
+        middleware: Iterable[AppMiddleware] = (),
+    ) -> None:
         if url is not None:
             parse_url(url)
         self._url = url
         self._tasks: dict[str, AppTask[..., ..., Any]] = {}
         self._queues: dict[str, sync.Queue] = {}
+        self.lifespan: Lifespan | None = lifespan
+        self.middleware: list[AppMiddleware] = list(middleware)
+        self._check()
 
     def __repr__(self) -> str:
         return f"<App with {len(self._tasks)} tasks>"
 
     @property
     def url(self) -> str:
-        """The queue server's URL, including any credentials."""
+        """The queue server's URL, including any credentials. Changing it after first use raises `emq.EmqError`."""
         return self._url or os.environ.get("REDIS_URL") or DEFAULT_URL
+
+    @url.setter
+    def url(self, url: str | None) -> None:
+        new_url = App(url).url
+        if new_url != self.url and "_producer" in vars(self) and not self._producer._point_at(new_url):
+            raise EmqError(
+                f"url must be set before the app's first use, but it already uses {self._producer.address}; "
+                "set it earlier, or move the enqueue out of the import"
+            )
+        self._url = url
 
     @property
     def tasks(self) -> Mapping[str, AppTask[..., ..., Any]]:
@@ -179,6 +126,43 @@ class App:
     def _producer(self) -> sync.Producer:
         return sync.Producer(self.url)
 
+    def _check(self) -> None:
+        """Raise ``MalformedArgument`` unless a worker can use the lifespan and the middleware."""
+        if self.lifespan is not None:
+            require_lifespan(self.lifespan)
+        for layer in self.middleware:
+            try:
+                inspect.signature(layer).bind(*[None] * (2 if is_async(layer) else 1))
+                is_valid = not inspect.isgeneratorfunction(layer)
+            except TypeError:
+                is_valid = False
+            if not is_valid:
+                raise MalformedArgument(
+                    "a middleware must be an async function of (job, call_next), or a function of (job) that returns a "
+                    f"context manager, as with @contextlib.contextmanager, not {layer!r:.80}"
+                )
+
+    def enqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
+        """Enqueue prepared calls, up to 200 small ones per round trip, and return their handles in order.
+
+        The calls may differ in task, queue and options, and may be flows. The batch is not a transaction: if the server
+        refuses a call, its handle says why in ``refused``, and the others are unaffected.
+
+        Raises:
+            MalformedArgument: an item is not a prepared call of this app; nothing was sent.
+            NotSent: nothing was sent.
+            Uncertain: a reply was lost and one resend failed. Enqueueing the same calls again adds the missing jobs.
+        """
+        require_calls(self, batch := list(calls), "enqueue_many")
+        answers = batch[0]._task.queue.call(lambda queue: send_calls(queue, batch)) if batch else []
+        return handles_for(SyncTaskHandle, batch, answers)
+
+    async def aenqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[TaskHandle[R]]:
+        """Like `enqueue_many`, without blocking the event loop. The handles' methods are awaited too."""
+        require_calls(self, batch := list(calls), "aenqueue_many")
+        answers = await batch[0]._task.queue.acall(lambda queue: send_calls(queue, batch)) if batch else []
+        return handles_for(TaskHandle, batch, answers)
+
     @overload
     def task(
         self, function: Callable[Concatenate[HeldJob, P], Awaitable[R]]
@@ -187,7 +171,7 @@ class App:
     def task(self, function: Callable[P, Awaitable[R]]) -> AppTask[P, P, R]: ...
     @overload
     def task(
-        self, function: Callable[Concatenate[HeldJob, P], R]
+        self, function: Callable[Concatenate[SyncJob, P], R]
     ) -> SyncAppTask[Concatenate[HeldJob, P], P, R]: ...
     @overload
     def task(self, function: Callable[P, R]) -> SyncAppTask[P, P, R]: ...
@@ -202,25 +186,50 @@ class App:
         backoff: Duration | Backoff | None = None,
         process: bool = False,
         strict: bool = False,
+        finish: bool = False,
+        cron: str | None = None,
+        tz: str | ZoneInfo | None = None,
+        every: Duration | None = None,
+        priority: int = 0,
+        limit: int | None = None,
+        rate: tuple[int, Duration] | None = None,
     ) -> AppDecorator: ...
     def task(
-        self, function: Callable[..., Any] | None = None, *, queue: str = "default", **options: Any
+        self,
+        function: Callable[..., Any] | None = None,
+        *,
+        queue: str = "default",
+        finish: bool = False,
+        **options: Any,
     ) -> Any:
         """Turn a function into an `AppTask` of this app.
 
         Args:
             queue: the name of the task's queue.
-            options: as for `emq.task`.
+            name, attempts, timeout, backoff, process, strict: as for `emq.task`.
+            finish: a stopping worker waits for a running job, instead of interrupting it after the grace period.
+            cron, tz: enqueue a call without arguments on this schedule, such as ``0 9 * * 1-5``, by default in UTC.
+            every: enqueue such a call at this interval.
+            priority: from -100 to 100. Among the waiting jobs of a queue, the highest priority starts first.
+            limit: how many of the task's jobs may run at once, across all workers.
+            rate: how many may start in a period, across all workers: ``(100, timedelta(minutes=1))``.
+
+        Workers register a schedule, a limit or a rate when they start. They withdraw it about a minute after the last
+        worker that declares it has stopped.
 
         Raises:
-            MalformedArgument: an option is invalid, or another of the app's tasks has the same name.
+            MalformedArgument: an option is invalid, a priority is combined with a limit or rate, or another of the
+                app's tasks has the same name.
             MalformedQueue: the queue's name is invalid.
         """
         Keyspace(queue)
+        scheduling = {name: options.pop(name) for name in _SCHEDULING_OPTIONS if name in options}
 
         def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
             task: AppTask[..., ..., Any] = AppTask(function, **options)
-            task.app, task.queue_name = self, queue
+            task.app, task.queue_name, task.must_finish = self, queue, finish
+            task.scheduling = Scheduling.parse(task.name, **scheduling)
+            task._options = SendOptions(lane=task.scheduling.lane)
             # A module that is imported again replaces its own tasks.
             if (known := self._tasks.get(task.name)) and _origin(known) != _origin(task):
                 raise MalformedArgument(

@@ -11,6 +11,7 @@ from inspect import Parameter
 from types import GenericAlias
 from typing import Any
 
+from ..background import is_async
 from ..errors import MalformedArgument
 from ..results import Dead
 from ..trace_context import TASK_PREFIX, without_envelope
@@ -18,6 +19,7 @@ from ..worker.job import HeldJob
 from .annotations import resolve
 from .codec import Codec, dumps
 from .standard_types import Parameters
+from .sync_job import SyncJob
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -51,7 +53,8 @@ class Arguments:
 
     Attributes:
         parameters: the decoder for the arguments.
-        job_parameters: the names of the parameters that are annotated with `HeldJob`.
+        job_parameters: the names of the parameters that are annotated with `HeldJob` or `SyncJob`.
+        takes_sync_job: whether they are annotated with `SyncJob`.
 
     Raises:
         MalformedArgument: an annotation cannot be resolved or is not supported.
@@ -66,6 +69,7 @@ class Arguments:
         self._full_signature = inspect.signature(function)
         self._codecs: dict[str, Codec] = {}
         self.job_parameters: list[str] = []
+        self.takes_sync_job: bool = False
         serialized_params, required_names = [], set()
         for param in self._full_signature.parameters.values():
             subject = f"argument {param.name!r} of task {name}"
@@ -75,8 +79,11 @@ class Arguments:
                 raise MalformedArgument(
                     f"cannot resolve the type of {subject}: {error}; import it in the task's module at run time"
                 ) from error
-            if hint is HeldJob:
+            if hint is SyncJob and is_async(function):
+                raise MalformedArgument(f"{subject} must be an emq.HeldJob, because the task is async")
+            if hint is HeldJob or hint is SyncJob:
                 self.job_parameters.append(param.name)
+                self.takes_sync_job |= hint is SyncJob
                 continue
             if param.kind is Parameter.VAR_POSITIONAL:
                 hint = GenericAlias(tuple, (hint, ...))
@@ -162,6 +169,7 @@ class Arguments:
     def call(self, job: HeldJob | None, values: Mapping[str, object]) -> Any:
         """Call the function with decoded arguments, and with the job if it takes one."""
         if self.job_parameters:
+            job = SyncJob.of(job) if job and self.takes_sync_job else job
             values = {**values, **dict.fromkeys(self.job_parameters, job)}
         if self._by_keyword:
             return self._function(**values)

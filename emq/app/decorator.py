@@ -10,6 +10,7 @@ from ..backoff import Backoff
 from ..durations import Duration
 from ..worker.job import HeldJob
 from .definition import SyncTask, Task
+from .sync_job import SyncJob
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -30,7 +31,7 @@ class Decorator(Protocol):
     def __call__(self, function: Callable[P, Awaitable[R]], /) -> Task[P, P, R]: ...
     @overload
     def __call__(
-        self, function: Callable[Concatenate[HeldJob, P], R], /
+        self, function: Callable[Concatenate[SyncJob, P], R], /
     ) -> SyncTask[Concatenate[HeldJob, P], P, R]: ...
     @overload
     def __call__(self, function: Callable[P, R], /) -> SyncTask[P, P, R]: ...
@@ -43,7 +44,7 @@ def task(
 @overload
 def task(function: Callable[P, Awaitable[R]]) -> Task[P, P, R]: ...
 @overload
-def task(function: Callable[Concatenate[HeldJob, P], R]) -> SyncTask[Concatenate[HeldJob, P], P, R]: ...
+def task(function: Callable[Concatenate[SyncJob, P], R]) -> SyncTask[Concatenate[HeldJob, P], P, R]: ...
 @overload
 def task(function: Callable[P, R]) -> SyncTask[P, P, R]: ...
 @overload
@@ -77,7 +78,7 @@ def task(
 
     An ``async def`` task runs on the worker's event loop, and a plain ``def`` task in a thread. Arguments and the
     return value are serialized as JSON according to their annotations. If the first parameter is annotated with
-    `emq.HeldJob`, it receives the job, and callers omit that argument.
+    `emq.HeldJob`, or `emq.SyncJob` in a plain ``def`` task, it receives the job, and callers omit that argument.
 
     Args:
         name: identifies the task in its jobs; by default, the function's name.

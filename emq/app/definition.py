@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 from collections.abc import Awaitable, Callable, Mapping
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import cached_property
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
 
 from ..background import is_async
 from ..backoff import Backoff, fixed
@@ -24,6 +25,7 @@ from .returns import Returns
 from .sender import Sender, SendOptions, require_sync
 from .standard_types import Parameters
 from .sync_calls import call_checked, stand_in_loop
+from .sync_job import SyncJob
 
 if TYPE_CHECKING:
     from .. import sync
@@ -83,7 +85,9 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         self.attempts: int | None = attempts
         self.timeout_ms: int | None = optional_ms(timeout, "timeout", allow_zero=False)
         self.backoff: Backoff | None = (
-            backoff if backoff is None or callable(backoff) else fixed(to_ms(backoff, "backoff"))
+            backoff
+            if backoff is None or callable(backoff)
+            else fixed(timedelta(milliseconds=to_ms(backoff, "backoff")))
         )
         self.process: bool = process
         self.strict: bool = strict
@@ -95,13 +99,21 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
     def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> Awaitable[R]:
         """Call the function directly, without a queue.
 
-        If a plain ``def`` task is given a job from `emq.testing.held_job`, it can use `emq.from_thread`.
+        A plain ``def`` task can be given a job from `emq.testing.held_job`, whichever kind of job it takes.
         """
-        call: Callable[[], Awaitable[R]] = functools.partial(self.function, *args, **kwargs)
-        if self.is_async or not any(map(_is_test_job, (*args, *kwargs.values()))):
-            return call()
+        jobs = [value for value in (*args, *kwargs.values()) if type(value) is HeldJob]
+        if self.is_async or not jobs:
+            return cast("Awaitable[R]", self.function(*args, **kwargs))
+        if not jobs[0].records.is_local:
+            return cast("Awaitable[R]", self._call_with_job(args, kwargs))
         with stand_in_loop():
-            return call_checked(call, self.name)
+            return cast("Awaitable[R]", call_checked(lambda: self._call_with_job(args, kwargs), self.name))
+
+    def _call_with_job(self, args: Any, kwargs: Any) -> Any:
+        with contextlib.suppress(MalformedArgument):  # a direct call needs no supported annotations
+            if self.arguments.takes_sync_job:
+                args, kwargs = map(_as_sync_job, args), {name: _as_sync_job(kwargs[name]) for name in kwargs}
+        return self.function(*args, **kwargs)
 
     def job(self, *args: EnqueueParams.args, **kwargs: EnqueueParams.kwargs) -> tuple[str, str]:
         """Return a call as a new ``(id, payload)`` pair, for ``enqueue_many`` and flows.
@@ -121,7 +133,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         return self.arguments.encode(args, kwargs)
 
     def decode_result(self, stored: bytes) -> R:
-        """Decode a stored result, such as a child's result that a flow's parent reads from ``job.children()``.
+        """Decode a stored result, such as one from ``job.children()``.
 
         Raises:
             ResultError: the worker could not store the value, or it does not match the return annotation.
@@ -207,5 +219,5 @@ class SyncTask(Task[CallParams, EnqueueParams, R]):
         def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> R: ...  # type: ignore[override]
 
 
-def _is_test_job(argument: object) -> bool:
-    return type(argument) is HeldJob and argument.records.is_local
+def _as_sync_job(argument: object) -> object:
+    return SyncJob.of(argument) if type(argument) is HeldJob else argument

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Awaitable, Callable
+from functools import cache
 from typing import TYPE_CHECKING, Generic, TypeVar
 
 from ..durations import Duration, to_ms
 from ..keys import Keyspace
 from ..queue.jobs import Queue
+from ..queue.validation import raise_if_refused
+from ..results import Refused
+from ..worker.slots import current_queue
 
 if TYPE_CHECKING:
     from .. import sync
@@ -16,6 +21,8 @@ if TYPE_CHECKING:
 R = TypeVar("R", covariant=True)
 T = TypeVar("T")
 
+log: logging.Logger = logging.getLogger("emq.worker")
+
 
 class _Handle(Generic[R]):
     """The base class of the async and blocking handles.
@@ -23,7 +30,10 @@ class _Handle(Generic[R]):
     Attributes:
         id: the job id. ``task.handle(queue, id)`` creates another handle from it, in any process.
         duplicate: whether the enqueue found an existing job with this id or key, and created none.
+        refused: why `emq.App.enqueue_many` could not enqueue the call, or ``None``.
     """
+
+    refused: Refused | None = None
 
     def __init__(self, id: str, decode: Callable[[bytes], R], duplicate: bool) -> None:
         self.id: str = id
@@ -32,6 +42,12 @@ class _Handle(Generic[R]):
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} {self.id}>"
+
+    def _before_waiting(self, queue: str) -> None:
+        if self.refused is not None:
+            raise_if_refused(self.id, self.refused)
+        if current_queue() == queue:
+            _warn_of_deadlock(queue)
 
 
 class TaskHandle(_Handle[R]):
@@ -67,10 +83,12 @@ class TaskHandle(_Handle[R]):
             Died: the job is a dead letter; ``reason`` contains its last error.
             Cancelled: the job was cancelled.
             Gone: the job is unknown, or it finished more than ``remember_ms`` ago.
+            ServerRefused: the call was `refused`.
             ResultError: the job completed, but its return value could not be stored or decoded.
             TimeoutError: the timeout expired. The job is not affected.
         """
         within_s = _timeout_seconds(timeout)
+        self._before_waiting(self._queue.name)
         return self._decode(await self._call(lambda queue: queue.result(self.id, within_s=within_s)))
 
     async def cancel(self) -> None:
@@ -102,11 +120,22 @@ class SyncTaskHandle(_Handle[R]):
 
     def result(self, timeout: Duration | None = None) -> R:
         """Wait for the job to finish, and return the task's return value; see `TaskHandle.result`."""
+        self._before_waiting(self._queue.name)
         return self._decode(self._queue.result(self.id, within_s=_timeout_seconds(timeout)))
 
     def cancel(self) -> None:
         """Cancel the job; see `TaskHandle.cancel`."""
         self._queue.cancel(self.id)
+
+
+@cache
+def _warn_of_deadlock(queue: str) -> None:
+    log.warning(
+        "a job in queue %s waits for the result of another job in that queue. Once every slot waits, the queue stops. "
+        "Use a flow instead: parent.prepare().after(child.prepare()).enqueue()",
+        queue,
+        extra={"event_key": "emq.tasks.waits_in_own_queue"},
+    )
 
 
 async def _read_progress(queue: Queue, id: str) -> str | None:

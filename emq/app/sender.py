@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
@@ -78,19 +78,20 @@ class SendOptions:
         at_ms = None if at is None else to_unix_ms(at)
         return cls(id, delay_ms, at_ms, key, optional_ms(ttl, "ttl", allow_zero=False), debounce_ms, lane)
 
+    @property
+    def is_delayed(self) -> bool:
+        """Whether the job waits for a time."""
+        return self.at_ms is not None or bool(self.delay_ms)
+
     async def send_with_retry(self, queue: Queue, payload: str, attempts: int | None) -> tuple[str, bool]:
         """Like `send`, but if the reply is lost, resend once with the same id. ``attempts`` is the task's limit."""
         id, sent_at = self.id or mint("JOB"), now()
         try:
             return await self.send(queue, payload, id)
-        except Uncertain as first_error:
-            if attempts == 1 and now() - sent_at >= RESEND_WITHIN_S:
-                raise
-            try:
-                holder_id, duplicate = await self.send(queue, payload, id)
-            except EmqError as error:
-                first_error.add_note(f"Resending job {id} failed: {error}")
-                raise first_error from error
+        except Uncertain as error:
+            holder_id, duplicate = await resend(
+                lambda: self.send(queue, payload, id), error, sent_at, attempts == 1
+            )
         return holder_id, duplicate and holder_id != id  # it is no duplicate of its own first send
 
     async def send(self, queue: Queue, payload: str, id: str | None = None) -> tuple[str, bool]:
@@ -113,6 +114,19 @@ class SendOptions:
             error.add_note(f"To retry without creating a second job, enqueue with .using(id={id!r}).")
             raise
         return id, verdict is DUPLICATE
+
+
+async def resend(
+    send: Callable[[], Awaitable[R]], first_error: Uncertain, sent_at: float, has_single_attempt: bool
+) -> R:
+    """Repeat an enqueue whose reply was lost. Raise ``first_error`` if that fails, or could run a job twice."""
+    if has_single_attempt and now() - sent_at >= RESEND_WITHIN_S:
+        raise first_error
+    try:
+        return await send()
+    except EmqError as error:
+        first_error.add_note(f"Resending failed: {error}")
+        raise first_error from error
 
 
 class Sender(Generic[EnqueueParams, R]):

@@ -44,12 +44,14 @@ def from_thread(coroutine: Coroutine[Any, Any, T]) -> T:
     Raises:
         EmqError: the caller is not a plain ``def`` task that runs in a worker's thread.
     """
-    loop = worker_loop.get()
+    return run_on(worker_loop.get(), coroutine, "emq.from_thread()")
+
+
+def run_on(loop: asyncio.AbstractEventLoop | None, coroutine: Coroutine[Any, Any, T], subject: str) -> T:
+    """Run a coroutine on a worker's loop from another thread. ``subject`` names the caller in an error."""
     if loop is None or current_loop() is loop:
         coroutine.close()
-        raise EmqError(
-            "emq.from_thread() must be called by a plain def task in a worker; in async code, use await"
-        )
+        raise EmqError(f"{subject} must be called by a plain def task in a worker; in async code, use await")
     return asyncio.run_coroutine_threadsafe(coroutine, loop).result()
 
 
@@ -69,9 +71,11 @@ def call_checked(function: Callable[[], T], name: str) -> T:
         _dropped_calls.reset(token)
     for call in dropped_calls:
         method = call.rpartition(".")[2]
+        is_of_job = call.startswith("HeldJob.")
+        cure = "annotate the job as emq.SyncJob" if is_of_job else f"wrap it: emq.from_thread({method}(...))"
         problem = (
             f"task {name} called {method}() without running it, so the call had no effect; "
-            f"in a plain def task, wrap it: emq.from_thread({method}(...))"
+            f"in a plain def task, {cure}"
         )
         if call not in _BEST_EFFORT_CALLS:
             raise Dead(problem)

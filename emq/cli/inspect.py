@@ -27,6 +27,7 @@ from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
 from ..queue.views import DeadLetter, JobRow, Rate, State
 from ..results import Counts
+from .operate import cancel_repeat
 from .shell import (
     DEFAULT_URL,
     Json,
@@ -266,8 +267,18 @@ def lanes(
         echo(f"emq: there are more: --offset {end}", err=True)
 
 
-def repeats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
-    """List all repeats (periodic jobs), soonest first."""
+def repeats(
+    queue: Queue,
+    url: Url = DEFAULT_URL,
+    as_json: Json = False,
+    cancel: Annotated[
+        str | None, typer.Option(metavar="NAME", help="Delete this repeat instead of listing them.")
+    ] = None,
+) -> None:
+    """List all repeats (periodic jobs), soonest first, or cancel one."""
+    if cancel is not None:
+        cancel_repeat(queue, cancel, url, as_json)
+        return
 
     def cells(repeat: Repeat) -> Sequence[object]:
         schedule = text(repeat.cron) or f"every {format_age(repeat.every_ms)}"

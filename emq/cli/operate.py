@@ -13,6 +13,7 @@ import typer
 from ..connection.connector import Connector
 from ..display import format_count, lane_name
 from ..errors import EmqError, Gone, WrongState
+from ..keys import Keyspace
 from ..queue.admin import Admin
 from ..queue.dead_letters import DeadLetters
 from ..queue.flow_children import dead_children
@@ -119,6 +120,23 @@ def cancel(
     _raise_if_failed(
         on(url, lambda conn: _apply_to_jobs(ids, conn.queue(queue).cancel, "cancelled", as_json))
     )
+
+
+def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
+    """Delete a repeat, for `emq repeats --cancel`."""
+
+    async def cancel_and_look(conn: Connector) -> tuple[bool, bool]:
+        is_declared = await conn.command("EXISTS", Keyspace(queue).declared + name)
+        return await conn.queue(queue).repeats.cancel(name), bool(is_declared)
+
+    existed, is_declared = on(url, cancel_and_look)
+    target = {"queue": queue, "lane": None}
+    if not existed:
+        if as_json:
+            print_result(as_json, "", target, "gone", name=name)
+        raise Gone(f"{queue} has no repeat named {name!r}; emq repeats {queue} lists them")
+    note = " A running worker that declares it will register it again." if is_declared else ""
+    print_result(as_json, f"Cancelled the repeat {name} in {queue}.{note}", target, "cancelled", name=name)
 
 
 def purge(

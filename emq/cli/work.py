@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 import os
+from dataclasses import replace
 from enum import StrEnum
 from typing import Annotated
 
@@ -117,7 +118,10 @@ def work(
     grace: Annotated[
         float,
         typer.Option(
-            min=0, callback=_reject_overflow, help="Seconds that running jobs may continue during a shutdown."
+            min=0,
+            callback=_reject_overflow,
+            help="Seconds that running jobs may continue during a shutdown. "
+            "Without this option, tasks with finish=True have no limit.",
         ),
     ] = COMMAND_GRACE_MS // 1_000,
     attempts: Annotated[
@@ -164,7 +168,11 @@ def work(
     ] = "",
     log_level: Annotated[
         LogLevel | None,
-        typer.Option(case_sensitive=False, help="The lowest level to log.", show_default="info"),
+        typer.Option(
+            case_sensitive=False,
+            help="The lowest level to log. Each job is logged at debug, and by default in a terminal.",
+            show_default="info",
+        ),
     ] = None,
     as_json: Json = False,
     remember: Annotated[
@@ -237,9 +245,11 @@ def work(
         max_jobs=max_jobs,
         liveness=parse_host_and_port(liveness, "--liveness") if liveness else None,
         keep_dead_ms=optional_ms(keep_dead, "--keep-dead"),
-        has_url_flag=getattr(context.get_parameter_source("url"), "name", "") == "COMMANDLINE",
-        **(context.obj or {}),  # the settings that only `manage.py emq_worker` has
+        has_url_flag=_is_given(context, "url"),
+        has_grace_flag=_is_given(context, "grace"),
+        shows_jobs=log_level is None and os.isatty(2),
     )
+    config = replace(config, **(context.obj or {}))  # the settings of `manage.py emq_worker`
     if reload:
         reload_on_changes([os.getcwd()])
     try:
@@ -254,6 +264,10 @@ def work(
             print_json({"queue": queue, "lane": None, "outcome": "ended", **outcomes})
     if has_failed:
         raise typer.Exit(1)
+
+
+def _is_given(context: typer.Context, name: str) -> bool:
+    return getattr(context.get_parameter_source(name), "name", "") == "COMMANDLINE"
 
 
 def _supervise(config: Config, processes: int) -> tuple[Totals, bool]:

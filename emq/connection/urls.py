@@ -203,6 +203,8 @@ def _tcp_endpoint(
     kind: Kind, tls: bool, display_url: str, authority: str, path: list[str], options: dict[str, Any]
 ) -> Endpoint:
     default_port = 26379 if kind is Kind.SENTINEL else 6379
+    if kind is Kind.TCP and not authority.partition(":")[0]:  # as in redis-py
+        authority, display_url = f"localhost{authority}", display_url.replace("://", "://localhost", 1)
     hosts = tuple(_parse_host(text, default_port) for text in authority.split(","))
     if kind is Kind.TCP and len(hosts) > 1:
         raise MalformedUrl(f"{display_url} has several hosts: use redis+cluster:// or redis+sentinel://")

@@ -11,6 +11,7 @@ from ..display import NO_WORKER_HINT, format_age, format_count, format_rate, lan
 from ..ids import parse
 from ..limits import REPEAT_CHARS
 from ..previews import Excerpt
+from ..queue.dead_letter_log import task_name
 from ..queue.repeats import Repeat
 from ..queue.settling import ERROR_LENGTH
 from ..queue.views import DeadLetter, Failure, JobRow, LaneRow, State, history
@@ -258,11 +259,21 @@ def jobs(name: str, state: str, job_rows: Sequence[JobRow]) -> Html:
             ago(job.minted_ms),
             *([ago(job.due_ms)] if time_column else []),
             job.claims,
-            tag("code", text(job.payload, _PREVIEW_CHARS)),
+            _preview(job.payload),
         )
         for job in job_rows
     ]
     return join([table(columns, rows, _EMPTY_MESSAGES[state]), _next_page_link(job_rows, "before")])
+
+
+def _preview(payload: bytes) -> Html:
+    """Render the beginning of a payload, or a task's name and the beginning of its arguments."""
+    name, (_, separator, arguments) = task_name(payload), payload.partition(b'","arguments":')
+    if name is None or not separator:
+        return tag("code", text(payload, _PREVIEW_CHARS))
+    return tag(
+        "code", tag("b", text(name, _PREVIEW_CHARS)), " ", text(arguments.removesuffix(b"}"), _PREVIEW_CHARS)
+    )
 
 
 def job_link(queue: str, id: str, label: str = "") -> Html:
@@ -318,7 +329,7 @@ def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
                     tag("span", "failed ", ago(letter.died_ms)) if letter.died_ms else None,
                     [tag("span", fact) for fact in facts if fact],
                 ),
-                tag("code", text(letter.payload, _PREVIEW_CHARS)) if letter.payload else None,
+                _preview(letter.payload) if letter.payload else None,
                 failures(letter.history, text(letter.traceback, _DETAIL_CHARS)),
             ),
         ]
@@ -377,7 +388,7 @@ def repeats(repeat_rows: Sequence[Repeat]) -> Html:
             text(repeat.cron, _PREVIEW_CHARS) or f"every {format_age(repeat.every_ms)}",
             ago(repeat.next_ms),
             repeat.group and lane_name(repeat.group),
-            tag("code", text(repeat.payload, _PREVIEW_CHARS)),
+            _preview(repeat.payload),
             tag(
                 "form",
                 # Percent-encode the name, so that control characters survive the round trip through the form.
@@ -404,6 +415,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
     payload = row.get("payload")
     facts: list[tuple[str, Content]] = [
         ("State", str(state).replace("_", " ")),
+        ("Task", text(task_name(payload or b"") or "", _PREVIEW_CHARS)),
         ("Lane", lane_name(row["group"].decode(errors="replace")) if "group" in row else None),
         ("Enqueued", ago(parse(id).unix_ms)),
         ("Claims", previews.get("attempts", "0")),

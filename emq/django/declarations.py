@@ -9,7 +9,6 @@ import functools
 import inspect
 import logging
 import sys
-import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from importlib import import_module
@@ -22,8 +21,7 @@ from django.utils.module_loading import autodiscover_modules
 from ..app import Task
 from ..backoff import Backoff
 from ..durations import Duration
-from ..errors import MalformedArgument
-from ..queue.repeats import Repeat
+from ..queue.repeats import require_cron
 from .framework import base
 from .sources import declares_task
 
@@ -66,9 +64,7 @@ def options(
         MalformedArgument: an option is invalid.
     """
     if cron is not None:
-        if not isinstance(cron, str):
-            raise MalformedArgument(f"cron must be an expression such as '0 3 * * *', not {cron!r:.60}")
-        Repeat("", b"", 0, cron=f"{cron} UTC").after(time.time_ns() // 1_000_000)
+        require_cron(cron, "UTC")
 
     def decorate(target: T) -> T:
         function: Any = getattr(target, "func", target)  # the decorators work in either order

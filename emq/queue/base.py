@@ -10,7 +10,6 @@ from ..errors import (
     MalformedArgument,
 )
 from ..ids import is_valid
-from ..limits import KEY_CHARS, require_length
 from ..results import Admission, KeyVerdict, Verdict
 from ..scripts import script
 from .batches import (
@@ -28,6 +27,7 @@ from .validation import (
     positive_ms,
     raise_if_refused,
     refuse_invalid_ids,
+    require_keys,
     require_non_negative,
 )
 
@@ -72,16 +72,25 @@ class QueueBase(Leases, Settling):
         verdicts = refuse_invalid_ids([id])
         if not all(map(is_valid, group)):
             verdicts = [NOT_A_GROUP]
-        (body,) = encode_payloads([payload], verdicts)
+        (verdict,) = await self._schedule_many([id], [payload], verdicts, [(*(group or ("",)), mode, ms)])
+        return raise_if_refused(id, verdict)
+
+    async def _schedule_many(
+        self,
+        ids: Sequence[str],
+        payloads: Sequence[object],
+        verdicts: list[Verdict | None],
+        terms: Sequence[Sequence[str | int]],
+    ) -> list[Verdict]:
+        """Schedule the jobs that ``verdicts`` has not refused. A job's terms are its group or "", its mode and ms."""
+        bodies = encode_payloads(payloads, verdicts)
         k, lua_script = self._keys, script("schedule")
 
-        def build_frame(_: int) -> bytes:
-            return pack_script(
-                lua_script.sha, (k.row + id, k.schedule, k.base), (id, body, *(group or ("",)), mode, ms)
-            )
+        def build_frame(index: int) -> bytes:
+            args = (ids[index], bodies[index], *terms[index])
+            return pack_script(lua_script.sha, (k.row + ids[index], k.schedule, k.base), args)
 
-        (verdict,) = await flush_each(self._conn, lua_script, k.base, build_frame, verdicts, read_verdict)
-        return raise_if_refused(id, verdict)
+        return await flush_each(self._conn, lua_script, k.base, build_frame, verdicts, read_verdict)
 
     async def _enqueue_keyed(
         self,
@@ -98,14 +107,7 @@ class QueueBase(Leases, Settling):
             raise MalformedArgument(
                 f"keys must have one string for each of the {len(ids)} jobs, not {keys!r:.60}"
             )
-        for key in keys:
-            if not key or not isinstance(key, str):
-                raise MalformedArgument(f"a key must be a non-empty string, not {key!r:.40}")
-            require_length(key, KEY_CHARS, "a natural key")
-        if ttl_ms is not None and debounce_ms is not None:
-            raise MalformedArgument(
-                "ttl_ms and debounce_ms cannot be combined: ttl_ms keeps the first job, and debounce_ms the last"
-            )
+        require_keys(keys, ttl_ms, debounce_ms)
         ttl = 0 if ttl_ms is None else positive_ms(ttl_ms, "ttl_ms")
         debounce = "" if debounce_ms is None else non_negative_ms(debounce_ms, "debounce_ms")
         bodies, names = encode_payloads(payloads, verdicts), list(map(encode_payload, keys))

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import json
 import logging
 import re
 from collections.abc import Iterable, Sequence
@@ -14,13 +16,18 @@ log.addFilter(sanitize_record)  # a reason often quotes the payload
 HEAD_BYTES = 2_000
 """How much of a payload is searched for the name of its task. A line of trace context may precede the call."""
 
-_find_task = re.compile(rb'^\{\s*"task"\s*:\s*"([^"]*)"', re.MULTILINE).search
+_find_task = re.compile(rb'^\{\s*"task"\s*:\s*"((?:[^"\\]|\\.)*)"', re.MULTILINE).search
 
 
 def task_name(payload: bytes) -> str | None:
     """Return the name of the task that a payload calls, if any."""
-    match = _find_task(payload, 0, HEAD_BYTES)
-    return None if match is None else match[1].decode(errors="replace")
+    if (match := _find_task(payload, 0, HEAD_BYTES)) is None:
+        return None
+    name = match[1].decode(errors="replace")
+    if "\\" in name:
+        with contextlib.suppress(ValueError):
+            return str(json.loads(f'"{name}"')).encode(errors="replace").decode()
+    return name
 
 
 def describe_job(id: str, payload: bytes) -> str:

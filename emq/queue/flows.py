@@ -41,6 +41,9 @@ OnDeath: TypeAlias = Literal["fail", "ignore", "remove"]
 POLICY_CODES = {"fail": "fp", "ignore": "id", "remove": "rd"}
 """Maps each ``on_death`` value to its code in lua/flow_enqueue.lua."""
 
+NO_LANE = "-"
+"""As the ``group`` of a child, keeps it out of its parent's lane."""
+
 CHILD_OUTCOMES = ("processed", "unsuccessful", "failed")
 """The hashes in which a parent records its finished children."""
 
@@ -348,22 +351,20 @@ def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
         if not is_valid(id, "JOB"):
             return NOT_A_JOB
         if id in jobs:
-            return Refused(
-                "children", f"{id} occurs twice in the flow; give each job its own emq.mint('JOB')"
-            )
+            return Refused("children", f"{id} occurs twice in the flow; a job can have only one parent")
         if not children and (parent is None or type(part) is Flow):
             return Refused("children", f"{id} has no children; enqueue it as a plain job")
         child_queue = part.queue if parent and isinstance(part, Child) else None
         policy = POLICY_CODES[part.on_death if isinstance(part, Child) else "fail"]
         group = part.group if isinstance(part, Flow) else None
-        if group is not None and not is_valid(group):
+        if group not in (None, NO_LANE) and not is_valid(group):
             return NOT_A_GROUP
         job = _Job(
             id,
             child_queue or (parent.queue if parent else queue),
             parent,
             policy,
-            group or (parent.group if parent else ""),
+            "" if group == NO_LANE else group or (parent.group if parent else ""),
             parent.depth + 1 if parent else 1,
         )
         if job.depth > FLOW_DEPTH:

@@ -79,6 +79,12 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
     return [
         counter("emq_worker_jobs", "Jobs handled by this worker, by outcome.", jobs_by_outcome, "outcome"),
         counter(
+            "emq_task_failures",
+            "Failed attempts, by task. A task appears at its first failure.",
+            stats.task_failures,
+            "task",
+        ),
+        counter(
             "emq_worker_moved",
             "Jobs reaped after their lease expired, or promoted when due.",
             jobs_by_move,

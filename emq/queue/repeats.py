@@ -14,7 +14,7 @@ from ..connection.resp import Reply, ServerError, Word, checked
 from ..digits import read_number
 from ..errors import EmqError, MalformedArgument, ServerRefused
 from ..escaping import sanitize_record
-from ..ids import gate_group, mint
+from ..ids import gate_group, mint, unix_ms
 from ..keys import Keyspace
 from ..limits import REPEAT_CHARS, require_length
 from ..results import Refused
@@ -291,6 +291,14 @@ def read_repeat(name: bytes, next_ms: int, record: Sequence[bytes | None]) -> Re
         group.decode(errors="replace"),
         overlap != b"0",
     )
+
+
+def require_cron(expression: object, tz: str) -> None:
+    """Raise what `Repeats.cron` would for an invalid schedule, without contacting a server."""
+    if not isinstance(expression, str):
+        raise MalformedArgument(f"cron must be an expression such as '0 3 * * *', not {expression!r:.60}")
+    require_length(expression, REPEAT_CHARS, "a cron expression")
+    _next_cron_time(f"{expression} {tz}", unix_ms())
 
 
 def _interval_ms(interval: int | timedelta) -> int:

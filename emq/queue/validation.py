@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import cast
 
@@ -14,7 +14,7 @@ from ..errors import (
     ServerRefused,
 )
 from ..ids import is_valid, surely_valid
-from ..limits import MIB, VALUE_BYTES, is_oversized
+from ..limits import KEY_CHARS, MIB, VALUE_BYTES, is_oversized, require_length
 from ..results import (
     Admission,
     Refused,
@@ -159,3 +159,15 @@ def refuse_invalid_ids(ids: Sequence[str]) -> list[Verdict | None]:
     if surely_valid(ids, "JOB"):
         return [None] * len(ids)
     return [None if is_valid(id, "JOB") else NOT_A_JOB for id in ids]
+
+
+def require_keys(keys: Iterable[str | None], ttl_ms: object, debounce_ms: object) -> None:
+    """Raise ``MalformedArgument`` unless jobs can be enqueued with these deduplication keys and options."""
+    for key in keys:
+        if not key or not isinstance(key, str):
+            raise MalformedArgument(f"a key must be a non-empty string, not {key!r:.40}")
+        require_length(key, KEY_CHARS, "a natural key")
+    if ttl_ms is not None and debounce_ms is not None:
+        raise MalformedArgument(
+            "ttl_ms and debounce_ms cannot be combined: ttl_ms keeps the first job, and debounce_ms the last"
+        )

@@ -13,12 +13,16 @@ from functools import partial
 
 from ..errors import Closed, EmqError, ServerRefused, Uncertain
 from ..queue.base import QueueBase
+from ..queue.dead_letter_log import task_name
 from ..queue.events import EventPublisher
 from ..results import Later, Refused, Settlement
 from .endings import Answer, Ending, Place, Postponed, Release, answers_to, send_endings
 from .job import HeldJob
 from .lease import Lease
 from .retries import Retries
+
+MAX_COUNTED_TASKS = 1_000
+"""Each name becomes a metric's label, and any client can enqueue a job with a new one."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -50,6 +54,7 @@ class Completer:
 
     Attributes:
         counts: the number of settled jobs, by the name of their counter in `WorkerStats`.
+        task_failures: the number of failed attempts, by the name of the task.
         postponed_until: when the last postponed suspect is due, in seconds of ``time.monotonic()``.
     """
 
@@ -75,6 +80,7 @@ class Completer:
         self._wake_from_thread: Callable[[], object] = self._wakeup.set  # until `run` has a loop
         self._flush_ended = asyncio.Event()
         self.counts: Counter[str] = Counter()
+        self.task_failures: Counter[str] = Counter()
         self.postponed_until: float = 0.0
 
     def __len__(self) -> int:
@@ -201,6 +207,11 @@ class Completer:
             self._publisher.publish("completed", ending.id)
         elif answer in ("scheduled", "dead"):
             self._publisher.publish("failed", ending.id, outcome=str(answer), error=ending.reason)
+            name = task_name(ending.job.payload)
+            if name is not None and (
+                name in self.task_failures or len(self.task_failures) < MAX_COUNTED_TASKS
+            ):
+                self.task_failures[name] += 1
         elif answer == "delayed" and isinstance(outcome, Later):
             self._publisher.publish("delayed", ending.id, delay_ms=str(outcome.delay_ms))
         elif answer is Settlement.GONE and ending.job.group:

@@ -106,7 +106,7 @@ class Dispatcher:
         self._released_at = -math.inf
         self.prefetch: Prefetch = Prefetch(options, jobs_per_call)
         self.settler: Settler = Settler(keeper, completer, policies)
-        self.slots: SlotPool = SlotPool(cast(int, options.concurrency), self._on_slot_free)
+        self.slots: SlotPool = SlotPool(records.queue, cast(int, options.concurrency), self._on_slot_free)
         self.changed: asyncio.Event = asyncio.Event()
 
     @property

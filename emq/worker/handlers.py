@@ -17,6 +17,7 @@ from ..errors import MalformedArgument
 from ..escaping import sanitize_record
 from ..queue.dead_letter_log import describe_job
 from ..results import DONE, Again, Dead, Done, Later, Outcome, Result, described
+from .flask_contexts import in_own_context
 from .job import HeldJob as HeldJob  # also a public import path
 from .job import JobRecords as JobRecords
 
@@ -31,7 +32,14 @@ Middleware: TypeAlias = Callable[[Any, Callable[[Any], Awaitable[object]]], Awai
 
 _OUTCOME_TYPES = (Done, Result, Again, Later, Dead)
 
-_WORKER_MODULES = ("emq.worker.", "emq.cli.", "emq.django.", "asyncio.threads", "concurrent.futures.thread")
+_WORKER_MODULES = (
+    "emq.worker.",
+    "emq.app.",
+    "emq.cli.",
+    "emq.django.",
+    "asyncio.threads",
+    "concurrent.futures.thread",
+)
 """The modules through which a worker calls a task."""
 
 
@@ -90,7 +98,7 @@ def each(
         MalformedArgument: the handler or a middleware is not async.
     """
     require_async(handler, "handler")
-    handler = _with_middleware(handler, middleware)
+    handler = with_middleware(handler, middleware)
     outcome_reader = _OutcomeReader()
 
     async def run(jobs: Sequence[HeldJob]) -> Outcomes:
@@ -113,7 +121,7 @@ def batch(
         MalformedArgument: the handler or a middleware is not async.
     """
     require_async(handler, "batch")
-    handler = _with_middleware(handler, middleware)
+    handler = with_middleware(handler, middleware)
     outcome_reader = _OutcomeReader()
 
     async def run(jobs: Sequence[HeldJob]) -> Outcomes:
@@ -126,13 +134,14 @@ def batch(
     return run
 
 
-def _with_middleware(
+def with_middleware(
     handler: Callable[[Any], Awaitable[object]], middleware: Sequence[Middleware]
 ) -> Callable[[Any], Awaitable[object]]:
     """Wrap the handler in its middleware. The first middleware is the outermost."""
+    handler = in_own_context(handler)
     for layer in reversed(middleware):
         require_async(layer, "middleware")
-        handler = partial(_call_middleware, layer, handler)
+        handler = partial(_call_middleware, in_own_context(layer), handler)
     return handler
 
 

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from ..results import Claim, Unrunnable
+from .job import HeldJob
+from .options import Lifespan
 
 if TYPE_CHECKING:
     from ..queue.declarations import Declarations
@@ -26,6 +28,8 @@ class Hooks:
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
         ranks: the namespace of the lanes that stand for priorities, if any.
         declarations: returns the schedules and limits that the handler declares for a queue.
+        lifespan: the lifespan to use if the worker's options have none.
+        must_finish: returns whether a stopping worker waits for a job, if it does for any.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
         marks_start: whether the handler calls `emq.worker.slots.start_with`, so that the worker need not mark its jobs.
     """
@@ -34,6 +38,8 @@ class Hooks:
     refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
     ranks: str = ""
     declarations: Callable[[Queue], Declarations | None] = lambda _: None
+    lifespan: Lifespan | None = None
+    must_finish: Callable[[HeldJob], bool] | None = None
     turn: asyncio.Lock | None = None
     marks_start: bool = False
 

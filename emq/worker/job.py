@@ -3,21 +3,35 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import AsyncIterator, Sequence
+import json
+from collections.abc import AsyncIterator, Iterable, Sequence
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Protocol, TypeVar
 
 from ..connection.resp import Call, Reply
 from ..errors import EmqError, Gone, LeaseLost, NotActive, Stale
 from ..keys import Keyspace
 from ..limits import note
+from ..queue.dead_letter_log import task_name
 from ..queue.jobs import Queue
 from ..queue.leases import checkpoint_call, require_checkpoint
 from ..results import Children, brief
 from ..scripts import script
+from ..trace_context import without_envelope
 from .batcher import Batcher
 from .lease import Lease, now
 from .notes import NoteWriter
+
+R = TypeVar("R", covariant=True)
+
+
+class ChildTask(Protocol[R]):
+    """What `HeldJob.results` needs of a task."""
+
+    @property
+    def name(self) -> str: ...
+
+    def decode_result(self, stored: bytes) -> R: ...
 
 
 class JobRecords:
@@ -139,6 +153,16 @@ class HeldJob(NamedTuple):
         return self.records.queue
 
     @property
+    def task_name(self) -> str | None:
+        """The name of the task that the job calls, or ``None`` if its payload is not a task call."""
+        return task_name(self.payload)
+
+    @property
+    def is_last_attempt(self) -> bool:
+        """Whether the job becomes a dead letter if this attempt fails."""
+        return self.attempt >= self.max_attempts
+
+    @property
     def source(self) -> Queue:
         """The queue that the job came from.
 
@@ -199,5 +223,30 @@ class HeldJob(NamedTuple):
         """
         return await self.records.children(self.lease)
 
+    async def results(self, task: ChildTask[R]) -> list[R]:
+        """Return the results of the children that called ``task``, in the order in which they were passed to ``after``.
+
+        A child whose failure was ignored is left out.
+
+        Raises:
+            ResultError: a result could not be stored, or does not match the task's return annotation.
+            ServerRefused, NotSent, Uncertain: the call failed.
+        """
+        stored = (await self.records.children(self.lease)).results
+        return [
+            task.decode_result(stored[id])
+            for id in _child_ids(self.payload, task.name, stored)
+            if id in stored
+        ]
+
     def __repr__(self) -> str:
         return f"<HeldJob {self.id}, attempt {self.attempt} of {self.max_attempts}: {brief(self.payload)}>"
+
+
+def _child_ids(payload: bytes, name: str, all_ids: Iterable[str]) -> Iterable[str]:
+    """Return the children that call the named task. Only a prepared flow lists them; in any other, all children do."""
+    try:
+        ids: list[str] = json.loads(without_envelope(payload))["children"].get(name, [])
+    except (ValueError, TypeError, LookupError, AttributeError):
+        return all_ids
+    return ids

@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 import logging
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
 from datetime import timedelta
@@ -52,7 +52,8 @@ def require_backoff(backoff: object) -> None:
         )
 
 
-def _require_lifespan(lifespan: Any) -> None:
+def require_lifespan(lifespan: Any) -> None:
+    """Raise ``MalformedArgument`` unless a worker can enter ``lifespan()``."""
     if (
         not callable(lifespan)
         or inspect.isasyncgenfunction(lifespan)
@@ -168,7 +169,7 @@ class WorkerOptions:
             )
         require_backoff(self.backoff)
         if self.lifespan is not None:
-            _require_lifespan(self.lifespan)
+            require_lifespan(self.lifespan)
 
     def delay_of(self, attempt: int) -> int:
         """Return the retry delay after ``attempt`` in milliseconds, or 1,000 if the backoff function raises."""
@@ -253,6 +254,7 @@ class WorkerStats:
         running: handler calls that are running now, and have not timed out or been cancelled.
         overdue: handlers that are still running after a timeout or cancellation, usually in a thread.
         stuck: whether the worker is stuck; see :attr:`emq.Worker.stuck`.
+        task_failures: the failed attempts of tasks, by the task's name.
     """
 
     claimed: int = 0
@@ -275,3 +277,4 @@ class WorkerStats:
     running: int = 0
     overdue: int = 0
     stuck: bool = False
+    task_failures: Mapping[str, int] = field(default_factory=dict, compare=False, repr=False)

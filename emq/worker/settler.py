@@ -19,7 +19,10 @@ from .lease_keeper import LeaseKeeper
 from .policy import Policies
 from .slots import Slot
 
-INTERRUPTED_REASON = "its handler was interrupted by a shutdown; a job with a single attempt is not run again"
+INTERRUPTED_REASON = (
+    "its handler was interrupted by a shutdown; a job with a single attempt is not run again. "
+    "To let such jobs finish, use @app.task(finish=True) and omit --grace"
+)
 
 log: logging.Logger = logging.getLogger("emq.worker")
 

@@ -86,6 +86,12 @@ def has_busy_threads() -> bool:
     return bool(_slot_by_thread_id)
 
 
+def current_queue() -> str | None:
+    """Return the name of the queue whose job the caller is running, if any."""
+    slot = _current_slot.get()
+    return slot.pool.queue if slot is not None and slot.open else None
+
+
 async def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
     """Apply a policy to the running job, if the worker could not find it at the claim. Return the job to use.
 
@@ -124,11 +130,13 @@ class SlotPool:
     """The slots of one worker, with a thread for each.
 
     Args:
+        queue: the name of the worker's queue.
         size: the worker's concurrency.
         on_free: called when a slot becomes free.
     """
 
-    def __init__(self, size: int, on_free: Callable[[], None]) -> None:
+    def __init__(self, queue: str, size: int, on_free: Callable[[], None]) -> None:
+        self.queue = queue
         self.size = size
         self._on_free = on_free
         self._occupied_slots: set[Slot] = set()

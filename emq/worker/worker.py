@@ -24,11 +24,12 @@ from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
 from ..queue.validation import non_negative_ms
 from ..results import Claim
-from . import handlers, isolation, sentry
+from . import flask_contexts, handlers, isolation, job_log, sentry
 from .cancellations import watch_cancellations
 from .completer import Completer
 from .declarer import Declarer
 from .dispatcher import Dispatcher
+from .finishing import Finishing
 from .handlers import BatchHandler, EachHandler
 from .health import Stuck, has_stuck_handler
 from .job import JobRecords
@@ -121,7 +122,13 @@ class Worker:
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._completer = Completer(self._jobs, self._retries, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
-        middleware = [*sentry.middleware(), *options.middleware]
+        middleware = [*sentry.middleware(), *job_log.middleware(), *options.middleware]
+        self._finishing: Finishing | None = None
+        if (must_finish := policies.hooks.must_finish) is not None:
+            self._finishing = Finishing(
+                must_finish, self.stop_claiming, lambda: self.stop(grace_ms=options.grace_ms)
+            )
+            middleware.insert(0, self._finishing.count)
         if (handler is None) == (batch is None):
             raise MalformedArgument(
                 "a worker must have exactly one handler: Worker(queue, handler), or Worker(queue, batch=handler)"
@@ -180,6 +187,7 @@ class Worker:
             running=len(dispatcher.running),
             overdue=len(dispatcher.settler.overdue),
             stuck=self.stuck is not None,
+            task_failures=dict(self._completer.task_failures),
             **cast("Any", dict(self._completer.counts)),
         )
 
@@ -215,7 +223,9 @@ class Worker:
             raise EmqError("a worker can run only once: create a new one")
         self._has_started = True
         try:
-            async with (self._options.lifespan or contextlib.nullcontext)() as self._records.state:
+            lifespan = self._options.lifespan or self._hooks.lifespan or contextlib.nullcontext
+            async with lifespan() as self._records.state:
+                flask_contexts.note_inherited()
                 try:
                     with (
                         self._dispatcher.slots.serving(),
@@ -258,7 +268,12 @@ class Worker:
         Running jobs have ``grace_ms`` to finish, by default the worker's option. After that, they are cancelled and
         released without using up an attempt. A cancelled job with a single attempt is dead-lettered instead, unless
         ``rerun_interrupted`` is set. Calling this again can shorten the grace period, but not extend it.
+
+        Without ``grace_ms``, the grace period begins once the tasks with ``finish=True`` have finished.
         """
+        if grace_ms is None and self._finishing is not None:
+            self._finishing.stop()
+            return
         grace_ms = self._options.grace_ms if grace_ms is None else non_negative_ms(grace_ms, "grace_ms")
         self._grace_s = min(self._grace_s, grace_ms / 1000)
         self.stop_claiming()
@@ -467,4 +482,4 @@ class Worker:
     def _on_helper_done(self, helper: asyncio.Task[None]) -> None:
         if not helper.cancelled() and helper.exception() is not None:
             self._helper_error = helper.exception()
-            self.stop()
+            self.stop(grace_ms=self._options.grace_ms)

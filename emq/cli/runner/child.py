@@ -2,7 +2,7 @@
 
 It reads its `Config` from a socket and answers with JSON lines, each with one of these keys:
 
-- ``ready``: startup has succeeded.
+- ``ready``: startup has succeeded. ``extra_shutdown_s`` comes with it, and extends the time allowed for stopping.
 - ``stuck``: a heartbeat, with the reason if the process is stuck.
 - ``retiring``: the process has stopped claiming, and must be replaced when it exits.
 - ``handed_over``: the process has closed its ports, and must be replaced now.

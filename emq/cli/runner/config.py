@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from ...backoff import exponential, fixed
 from ...connection.connector import REMEMBER_MS
 from ...loggers import enable_loggers
+from ...output import LOG_LAYOUT, LOG_LAYOUT_WITH_PID
 from ...worker.health import STUCK_AFTER_LEASES
 from ...worker.options import WorkerOptions
 from ..shell import start_logging
@@ -56,6 +57,8 @@ class Config:
     keep_dead_ms: int | None = None
     has_url_flag: bool = True  # if not, an app's own URL applies
     finish_single_attempts: bool = False  # whether the grace period begins only when such jobs have finished
+    has_grace_flag: bool = True  # if not, it also begins only when the tasks with finish=True have finished
+    shows_jobs: bool = False  # whether to log each job, whatever the log level
 
     @property
     def heartbeat_s(self) -> float:
@@ -96,8 +99,7 @@ class Config:
 
 def start_worker_logging(level: str | None, *, supervised: bool) -> None:
     """Log to stderr unless the application has configured logging. ``level`` applies in both cases."""
-    process = " [%(process)d]" if supervised else ""
-    start_logging(logging.INFO, f"%(asctime)s{process} %(levelname)s %(name)s: %(message)s")
+    start_logging(logging.INFO, LOG_LAYOUT_WITH_PID if supervised else LOG_LAYOUT)
     enable_loggers()
     if level is not None:
         logging.getLogger().setLevel(level.upper())

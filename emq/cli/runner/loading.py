@@ -13,6 +13,7 @@ from typing import Any
 from ...errors import EmqError, MalformedArgument
 from ...results import described
 from ...worker.handlers import require_async
+from ...worker.hooks import Hooks
 from ...worker.options import WorkerOptions
 from ..shell import echo
 from .config import Config
@@ -57,10 +58,10 @@ def apply_app(config: Config) -> Config:
     return replace(config, queues=config.queues or tuple(app.queue_names), url=url)
 
 
-def load_options(config: Config) -> WorkerOptions:
-    """Return the workers' options, with the middleware and lifespan imported."""
+def load_options(config: Config, hooks: Hooks) -> WorkerOptions:
+    """Return the workers' options, with the middleware and lifespan imported. The flag replaces an app's lifespan."""
     middleware = [_load(path, "--middleware") for path in config.middleware]
-    lifespan = None if config.lifespan is None else _load(config.lifespan, "--lifespan")
+    lifespan = hooks.lifespan if config.lifespan is None else _load(config.lifespan, "--lifespan")
     try:
         for path, function in zip(config.middleware, middleware, strict=True):
             require_async(function, f"--middleware {path}")

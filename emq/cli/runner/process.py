@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import math
 from collections import Counter
 from collections.abc import AsyncIterator, Callable
 from dataclasses import replace
@@ -15,18 +16,21 @@ from ...connection.connector import connect
 from ...connection.direct import one_line_per_producer
 from ...connection.urls import parse_url
 from ...errors import EmqError
+from ...output import print_promptly
 from ...queue.jobs import Queue
 from ...results import described
+from ...worker.finishing import Finishing
+from ...worker.hooks import Hooks
+from ...worker.job import HeldJob
 from ...worker.options import Lifespan, WorkerOptions
 from ...worker.slots import has_busy_threads
 from ...worker.worker import Worker
-from .config import Config, start_worker_logging
+from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging
 from .group import Totals, WorkerGroup
 from .liveness import serving_liveness
 from .loading import apply_app, load_handler, load_options
 from .retirement import Retirement
 from .shutdown import Shutdown, exit_now, restore_default_signals
-from .single_attempts import SingleAttempts
 from .watchdog import Watchdog
 
 log: logging.Logger = logging.getLogger("emq.worker")
@@ -46,9 +50,15 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
         EmqError: the server refused the connection, a port is in use, or the lifespan failed.
     """
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
-    handler, options, config = load_handler(config.handler), load_options(config), apply_app(config)
+    print_promptly()
+    handler = load_handler(config.handler)
+    options, config = load_options(config, Hooks.of(handler)), apply_app(config)
     start_worker_logging(config.log_level, supervised=config.supervised)
-    shutdown = Shutdown(config.shutdown_s, escalate=not config.supervised)
+    if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:
+        jobs_log.setLevel(logging.DEBUG)
+    shutdown = Shutdown(
+        config.shutdown_s + _extra_shutdown_s(config, options), escalate=not config.supervised
+    )
     watchdog = Watchdog(config, report)
 
     async def main() -> Totals | None:
@@ -69,6 +79,26 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
 
     with serving_liveness(config.liveness, lambda: watchdog.stuck):
         return asyncio.run(main())
+
+
+def _extra_shutdown_s(config: Config, options: WorkerOptions) -> float:
+    """Return the time for an app's own lifespan, which ``config`` does not know of."""
+    return LIFESPAN_TIMEOUT_S if options.lifespan and not config.lifespan else 0
+
+
+def _must_finish(config: Config, handler: object) -> Callable[[HeldJob], bool] | None:
+    """Return a test for the jobs that a shutdown waits for, or ``None`` if it waits for none."""
+    if config.finish_single_attempts:
+        return lambda job: job.max_attempts == 1
+    must_finish = Hooks.of(handler).must_finish
+    if must_finish is not None and config.has_grace_flag:
+        log.warning(
+            "with --grace, a shutdown interrupts even the tasks with finish=True after %g s; omit it to wait for them",
+            config.grace_ms / 1_000,
+            extra={"event_key": "emq.work.grace_limits_finish"},
+        )
+        return None
+    return must_finish
 
 
 def _has_abandoned_work() -> bool:
@@ -102,7 +132,7 @@ async def _serve(
                     options.grace_ms / 1_000,
                     extra={"event_key": "emq.work.stopping"},
                 )
-            group.stop()
+            group.stop(grace_ms=options.grace_ms)
         if not has_started and not startup.cancelling():
             startup.cancel()
 
@@ -125,12 +155,14 @@ async def _serve(
         retirement = Retirement(config, group, report, stop)
         await ports.enter_async_context(_metrics_server(config.metrics, group))
         async with _enter_lifespan(options.lifespan) as state:
-            if config.finish_single_attempts:
-                single_attempts = SingleAttempts(group.stop_claiming, stop)
-                options = replace(options, middleware=[single_attempts.count, *options.middleware])
-                shutdown.on_signal(single_attempts.stop, start_deadline=False)
+            if must_finish := _must_finish(config, handler):
+                finishing = Finishing(must_finish, group.stop_claiming, stop)
+                options = replace(options, middleware=[finishing.count, *options.middleware])
+                shutdown.on_signal(finishing.stop, start_deadline=False)
             has_started = True
-            report(ready=True)
+            report(
+                ready=True, extra_shutdown_s=math.inf if must_finish else _extra_shutdown_s(config, options)
+            )
             queues, server = ", ".join(config.queues), parse_url(config.url).display_url
             log.info("working on %s at %s", queues, server, extra={"event_key": "emq.work.started"})
             retiring = start_task(retirement.run(ports.aclose))

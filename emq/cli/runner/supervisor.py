@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import json
 import logging
+import math
 import os
 import signal
 import socket
@@ -56,6 +57,7 @@ class _ProcessRun:
     stuck: str | None = None
     is_working: bool = False  # whether heartbeats are due; startup and shutdown have none
     is_retiring: bool = False
+    extra_shutdown_s: float = 0.0
     replaceable: asyncio.Event = field(default_factory=asyncio.Event)  # it has exited or handed over
     has_exited: bool = False
 
@@ -114,9 +116,12 @@ class Supervisor:
             self._stopping.set()
             self._first_started.set()
             self._signal_all(signal.SIGTERM)
-            if not self._config.finish_single_attempts:
-                limit_s = self._config.shutdown_s + KILL_AFTER_S
-                asyncio.get_running_loop().call_later(limit_s, self._signal_all, signal.SIGKILL)
+            asyncio.get_running_loop().call_later(self._config.shutdown_s + KILL_AFTER_S, self._kill_late)
+
+    def _kill_late(self) -> None:
+        for run in self._processes:
+            if run.extra_shutdown_s < math.inf:
+                asyncio.get_running_loop().call_later(run.extra_shutdown_s, self._signal, run, signal.SIGKILL)
 
     def _signal_all(self, signum: int) -> None:
         for run in self._processes:
@@ -247,6 +252,7 @@ class Supervisor:
         run.is_retiring = report.get("retiring", run.is_retiring)
         if "ready" in report:
             run.ready_at, run.is_working = time.monotonic(), True
+            run.extra_shutdown_s = report.get("extra_shutdown_s", 0.0)
             self._first_started.set()
         if "handed_over" in report:
             run.replaceable.set()

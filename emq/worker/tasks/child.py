@@ -12,6 +12,7 @@ import importlib
 import importlib.machinery
 import inspect
 import json
+import logging
 import os
 import signal
 import socket
@@ -23,10 +24,14 @@ from typing import Any
 
 from ...app.arguments import parse_payload
 from ...app.definition import Task
+from ...escaping import SafeFormatter
+from ...output import LOG_LAYOUT_WITH_PID, print_promptly
 from ...results import DONE
+from ..flask_contexts import note_inherited, own_context
 from ..subprocesses import die_with_parent
 from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
 from .django_connections import fresh_connections, with_fresh_connections
+from .units import check_unit
 
 
 def main() -> None:
@@ -37,15 +42,28 @@ def main() -> None:
     # systemd sends SIGTERM to every process of a service, but the worker decides when a running job ends.
     signal.signal(signal.SIGTERM, lambda *_: None)
     os.register_at_fork(after_in_child=lambda: _reset_after_fork(channel))
+    print_promptly()
     while True:
-        location, sys.argv = json.loads(_receive(channel))
+        location, sys.argv, *log_level = json.loads(_receive(channel))
         try:
             task = _load(Location(*location))
         except BaseException as error:
             channel.sendall(frame_message(encode_raised(error)))
             continue
+        if log_level:  # a worker of emq 0.4.0 sends none
+            _start_logging(*log_level)
+        note_inherited()
         channel.sendall(frame_message(encode_returned(DONE)))
         channel.sendall(frame_message(_run(task, _receive(channel))))
+
+
+@cache
+def _start_logging(level: int) -> None:
+    """Log at the worker's level, and to stderr unless the task's module has configured logging."""
+    handler = logging.StreamHandler()
+    handler.setFormatter(SafeFormatter(LOG_LAYOUT_WITH_PID))
+    logging.basicConfig(handlers=[handler])
+    logging.root.setLevel(level)
 
 
 def _reset_after_fork(channel: socket.socket) -> None:
@@ -87,12 +105,15 @@ def _load_script(path: str) -> ModuleType:
 
 def _run(task: Task[..., ..., Any], payload: bytes) -> bytes:
     try:
-        with fresh_connections():
-            value = task.arguments.call(None, task.parameters.read(parse_payload(payload)[1]))
-        if inspect.isawaitable(value):
-            value = asyncio.run(_await_value(value))
+        with own_context():
+            with fresh_connections():
+                value = task.arguments.call(None, task.parameters.read(parse_payload(payload)[1]))
+            if inspect.isawaitable(value):
+                value = asyncio.run(_await_value(value))
+        check_unit(task.name, value)
         return encode_returned(task.returns.outcome(value))
     except BaseException as error:
+        check_unit(task.name, error)
         return encode_raised(error)
     finally:
         for stream in (sys.stdout, sys.stderr):  # flush now, because this process ends by SIGKILL

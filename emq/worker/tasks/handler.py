@@ -9,7 +9,7 @@ from datetime import timedelta
 from types import ModuleType
 from typing import Any
 
-from ...app import App
+from ...app import App, AppTask
 from ...app.arguments import PAYLOAD_PREFIX, parse_payload
 from ...app.definition import BaseTask
 from ...app.returns import RefusedResult
@@ -21,8 +21,9 @@ from ..hooks import Hooks
 from ..job import HeldJob
 from ..policy import JobPolicy
 from ..slots import apply_policy
-from .django_connections import with_fresh_connections
-from .processes import START_TIMEOUT_S, ProcessPool, locate
+from .apps import with_apps
+from .processes import START_TIMEOUT_S, ProcessPool
+from .runner import Runner
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -42,6 +43,8 @@ def tasks(
 ) -> EachHandler:
     """Return a worker handler that runs these tasks. Passing an app or a module includes all of its tasks.
 
+    An app's tasks bring their schedules, limits and priorities, and the app's lifespan and middleware.
+
     A job that names an unknown task, or whose arguments do not match, waits without using up an attempt, because
     another worker may be able to run it. The problem is logged once, and is recorded as the job's last error.
 
@@ -51,7 +54,8 @@ def tasks(
 
     Raises:
         MalformedArgument: an item is not a task, two tasks have the same name, the type of an argument is not
-            supported, or a child process could not import a task with ``process=True``.
+            supported, a periodic task requires arguments, or a child process could not import a task with
+            ``process=True``.
     """
     wait_ms = to_ms(wait_for_worker, "wait_for_worker")
     by_name: dict[str, BaseTask[..., ..., Any]] = {}
@@ -60,20 +64,11 @@ def tasks(
             raise MalformedArgument(
                 f"two tasks are named {known_task.name!r}; rename one with @emq.task(name=...)"
             )
-    # Build everything now, so that an invalid task raises an error when the worker starts.
-    entries = {
-        name: (
-            known_task,
-            known_task.parameters,
-            known_task.returns,
-            locate(known_task) if known_task.process else None,
-        )
-        for name, known_task in by_name.items()
-    }
+    processes = ProcessPool()
+    runners = {name: Runner(known_task, processes) for name, known_task in by_name.items()}
     policies = {
         name: policy for name, known_task in by_name.items() if (policy := _policy(known_task)) != JobPolicy()
     }
-    processes = ProcessPool()
     logged_problems: set[str] = set()
 
     def log_once(problem: str, consequence: str) -> None:
@@ -91,10 +86,10 @@ def tasks(
 
     def read_call(payload: bytes) -> tuple[str, Mapping[str, object]]:
         name, arguments = parse_payload(payload)
-        if name not in entries:
-            raise refuse(f"unknown task {name!r:.80}; this worker has {', '.join(sorted(entries))}")
+        if name not in runners:
+            raise refuse(f"unknown task {name!r:.80}; this worker has {', '.join(sorted(runners))}")
         try:
-            return name, entries[name][1].read(arguments)
+            return name, runners[name].parameters.read(arguments)
         except ValueError as error:
             raise refuse(f"invalid arguments for task {name}: {error}") from error
 
@@ -107,23 +102,20 @@ def tasks(
 
     async def handle(job: HeldJob) -> object:
         name, values = read_call(job.payload)
-        task, _, returns, location = entries[name]
         if name in policies:
             job = await apply_policy(job, policies[name])
         if job.max_attempts == 1:
             job.lease.keeps_id = True
-        if location is not None:
-            outcome = await processes.run(location, job.payload, task.timeout_ms)
-        elif task.is_async:  # `Task.run` inlined, to avoid creating another coroutine
-            outcome = returns.outcome(await with_fresh_connections(task.arguments.call(job, values)))
-        else:
-            outcome = returns.outcome(await task.run(job, values))
+        outcome = await runners[name].run(job, values)
         if type(outcome) is RefusedResult:
             log_once(f"cannot store a result of task {name}", f"Its job still completes: {outcome.reason}")
         return outcome
 
     # The handler is a function with attributes, not an object, so that `functools.wraps` copies them to a wrapper.
-    Hooks(on_stop=processes.close, refusal_for=refusal_for).attach(handle)
+    app_tasks = [known_task for known_task in by_name.values() if isinstance(known_task, AppTask)]
+    # A schedule that came due during a test would add a job to it.
+    hooks = Hooks(on_stop=processes.close, refusal_for=refusal_for)
+    with_apps(hooks, app_tasks, has_schedules=lambda: not is_only_worker.get()).attach(handle)
     vars(handle)["on_worker_stop"] = processes.close  # for a program that calls the handler without a worker
     if policies:
         vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_for

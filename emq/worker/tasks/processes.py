@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import logging
 import os
 import signal
 import socket
@@ -116,7 +117,9 @@ class _Child:
     async def prepare(self, location: Location) -> _Child:
         """Have the child import a task. If that fails, kill the child."""
         too_slow = ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s")
-        reply = await self.ask(json.dumps([location, sys.argv]).encode(), START_TIMEOUT_S, too_slow)
+        reply = await self.ask(
+            json.dumps([location, sys.argv, logging.root.level]).encode(), START_TIMEOUT_S, too_slow
+        )
         try:
             decode_reply(reply)
         except Exception:

@@ -43,3 +43,26 @@ async def test_a_paused_or_limited_lane_lets_lower_priorities_run(jobs: emq.Queu
 
     assert await claim(jobs, 10) == [limited, low]
     assert await find_inconsistencies(jobs.conn, jobs.name) == []
+
+
+@pytest.mark.parametrize("lane_count", [3, 250], ids=["short ring", "long ring"])
+async def test_priority_lanes_are_found_among_any_number_of_others(jobs: emq.Queue, lane_count: int) -> None:
+    low = await enqueue(jobs, -1)
+    others = [(emq.group("CUS", number), emq.mint("JOB"), "x") for number in range(lane_count)]
+    await jobs.lanes.enqueue_many(others)
+    _, high, highest = [await enqueue(jobs, priority) for priority in (7, 1, 100)]
+    await jobs.lanes.pause(emq.group("PRI", 7))
+
+    claimed = await claim(jobs, 3)
+    while ids := await claim(jobs, 200):
+        claimed += ids
+
+    assert claimed == [highest, high, *(id for _, id, _ in others), low]
+    assert await find_inconsistencies(jobs.conn, jobs.name) == []
+
+
+async def test_a_lane_of_priority_0_does_not_wait_behind_newer_plain_jobs(jobs: emq.Queue) -> None:
+    await jobs.lanes.enqueue(emq.group("CUS", 1), in_lane := emq.mint("JOB"), "x")
+    await jobs.enqueue_many([(id, "x") for id in emq.mint_many("JOB", 20)])
+
+    assert in_lane in await claim(jobs, 2)

@@ -4,11 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
+import pty
 import signal
+import sys
 
 import pytest
 
 import emq
+from emq.cli.runner.config import CLEANUP_TIMEOUT_S, LIFESPAN_TIMEOUT_S
+from emq.cli.runner.supervisor import KILL_AFTER_S
+from emq.worker.options import COMMAND_GRACE_MS
 from tests.emq.control.work_command import Work
 from tests.emq.runtime.processes import alive, eventually
 from tests.servers import ServerProcess
@@ -119,3 +125,99 @@ async def test_reload_restarts_the_worker_and_outlives_a_syntax_error(work: Work
     assert first != second
     assert (await running.ended(signal.SIGINT))[0] == 0
     eventually(lambda: not alive(first) and not alive(second))
+
+
+BILLING = """
+import contextlib, logging, os, pathlib, time, emq
+
+@contextlib.asynccontextmanager
+async def lifespan():
+    yield "pool"
+    print("closed")
+
+app = emq.App(lifespan=lifespan)
+
+@app.task(queue="{queue}", attempts=1, finish=True)
+def charge(job: emq.SyncJob) -> None:
+    print("charging with", job.state)
+    while not pathlib.Path("paid").exists():
+        time.sleep(0.01)
+
+@app.task(queue="{queue}", process=True, cron="0 3 29 2 *")
+def render() -> None:
+    logging.getLogger("billing").info("rendered")
+"""
+
+
+@pytest.fixture
+def billing(work: Work, jobs: emq.Queue) -> Work:
+    (work.folder / "billing.py").write_text(BILLING.format(queue=jobs.name))
+    work.environment.pop("PYTHONUNBUFFERED", None)
+    return work
+
+
+@pytest.mark.parametrize("flags", [[], ["--processes", "1"]], ids=["alone", "supervised"])
+async def test_a_task_that_must_finish_outlasts_every_shutdown_deadline(billing, jobs, flags) -> None:
+    await jobs.enqueue(*call("charge"))
+    running = await billing.start("billing:app", *flags)
+    assert await running.line() == "charging with pool"  # it arrives although the output is a pipe
+
+    running.process.send_signal(signal.SIGTERM)
+    await running.logged("must not be interrupted")
+    await asyncio.sleep(
+        COMMAND_GRACE_MS / 1_000 + CLEANUP_TIMEOUT_S + LIFESPAN_TIMEOUT_S + KILL_AFTER_S + 0.5
+    )
+    (billing.folder / "paid").touch()
+
+    assert ((await running.ended())[:2], (await jobs.counts()).completed) == ((0, ["closed"]), 1)
+
+
+async def test_an_explicit_grace_period_limits_such_a_task_with_a_warning(billing, jobs) -> None:
+    await jobs.enqueue(*call("charge"))
+    running = await billing.start("billing:app", "--grace", "0.1")
+    await running.logged("even the tasks with finish=True")
+    await running.line()
+
+    await running.ended(signal.SIGTERM)
+
+    assert "finish=True" in (await jobs.dead_letters.browse())[0].reason
+
+
+async def test_a_child_process_logs_at_the_workers_level_and_a_pipe_gets_no_job_lines(billing, jobs) -> None:
+    for flags, is_shown in (([], True), (["--log-level", "warning"], False)):
+        await jobs.enqueue(*call("render"))
+        _, _, log = await billing("billing:app", "--until-empty", *flags)
+
+        assert ("INFO billing: rendered" in log, "emq.jobs" in log) == (is_shown, False)
+
+
+async def test_a_terminal_shows_each_job(billing, jobs) -> None:
+    id, payload = call("render")
+    await jobs.enqueue(id, payload)
+    screen, terminal = pty.openpty()
+    process = await asyncio.create_subprocess_exec(
+        *(sys.executable, "-m", "emq", "work", "billing:app", "--until-empty"),
+        cwd=billing.folder,
+        env=billing.environment,
+        stderr=terminal,
+    )
+    await asyncio.wait_for(process.wait(), 100)
+    output = os.read(screen, 65_536).decode()
+    os.close(screen)
+    os.close(terminal)
+
+    assert f"{id} (task render) succeeded" in output
+
+
+async def test_repeats_cancel_deletes_a_repeat(billing, jobs) -> None:
+    await billing("billing:app", "--until-empty")
+    words = ("-m", "emq", "repeats", jobs.name, "--cancel", "task:render", "--json")
+
+    for code, outcome in ((0, "cancelled"), (1, "gone")):
+        run = await asyncio.create_subprocess_exec(sys.executable, *words, env=billing.environment, stdout=-1)
+        output, _ = await run.communicate()
+        assert (run.returncode, json.loads(output)["outcome"], await jobs.repeats.browse()) == (
+            code,
+            outcome,
+            [],
+        )

@@ -92,7 +92,9 @@ class Command(BaseCommand):  # type: ignore[misc]
             words = [f"--url={url}", f"--remember={remember_s}", *_flag_words(flags)]
             words += ["--", f"{SERIAL_HANDLER if is_serial else HANDLER}:{backend.encode().hex()}", *queues]
             context = _work_command().make_context(
-                "emq_worker", words, obj={"finish_single_attempts": must_finish}
+                "emq_worker",
+                words,
+                obj={"finish_single_attempts": must_finish, "shows_jobs": False},  # Django logs them
             )
             start_worker_logging(context.params["log_level"], supervised=options["processes"] is not None)
             if options["reload"]:

@@ -323,10 +323,19 @@ async def lingering(conn: emq.Connector, ids: Ids) -> None:
     await emq.Worker(queue, emq.tasks(charge)).run(until_empty=True)
 
 
+async def declarations(conn: emq.Connector, ids: Ids) -> None:
+    """A worker has registered a schedule, a limit and a rate. A job waits with a priority."""
+    app = emq.App(conn.url)
+    app.task(queue="declarations", name="partner", cron="0 3 29 2 *", limit=2, rate=(100, 60))(lambda: None)
+    urgent = app.task(queue="declarations", name="urgent", priority=10)(lambda: None)
+    await emq.Worker(conn.queue("declarations"), emq.tasks(app)).run(until_empty=True)
+    ids["urgent"] = (await urgent.aenqueue()).id
+
+
 async def main(redis_url: str, report_file: str) -> None:
     features = [states, paused, lanes, results, keys, rates, flows, repeats, tasks]
     features += [task_options, ordered, crashes, failed_flows, cancellations, busy_lanes]
-    features += [stopping, unknown_tasks, folded, generation, lingering]
+    features += [stopping, unknown_tasks, folded, generation, lingering, declarations]
     report: dict[str, Ids] = defaultdict(Ids)
     async with await emq.connect(redis_url) as conn:
         for feature in features:

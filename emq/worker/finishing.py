@@ -1,24 +1,31 @@
-"""Delays a shutdown until the jobs with a single attempt have finished, because interrupting one would fail it."""
+"""Delays a shutdown until the jobs that must not be interrupted have finished."""
 
 from __future__ import annotations
 
 import logging
 from collections.abc import Awaitable, Callable
 
-from ...worker.job import HeldJob
+from .job import HeldJob
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
-class SingleAttempts:
-    """Counts the running jobs that have a single attempt.
+class Finishing:
+    """Counts the running jobs that must finish.
 
     Args:
+        must_finish: returns whether a job is one of them.
         stop_claiming: keeps further jobs from starting.
         shut_down: starts an ordinary shutdown, with the grace period.
     """
 
-    def __init__(self, stop_claiming: Callable[[], object], shut_down: Callable[[], object]) -> None:
+    def __init__(
+        self,
+        must_finish: Callable[[HeldJob], bool],
+        stop_claiming: Callable[[], object],
+        shut_down: Callable[[], object],
+    ) -> None:
+        self._must_finish = must_finish
         self._stop_claiming = stop_claiming
         self._shut_down = shut_down
         self._running = 0
@@ -26,11 +33,12 @@ class SingleAttempts:
 
     async def count(self, job: HeldJob, call_next: Callable[[HeldJob], Awaitable[object]]) -> object:
         """A middleware that counts a job while it runs."""
-        self._running += job.max_attempts == 1
+        is_counted = self._must_finish(job)
+        self._running += is_counted
         try:
             return await call_next(job)
         finally:
-            self._running -= job.max_attempts == 1
+            self._running -= is_counted
             if self._is_stopping and not self._running:
                 self._shut_down()
 
@@ -42,8 +50,8 @@ class SingleAttempts:
             self._is_stopping = True
             self._stop_claiming()
             log.warning(
-                "stopping once the running jobs with a single attempt (%d) have finished; "
-                "a second signal exits at once, which fails them",
+                "stopping once the running jobs that must not be interrupted (%d) have finished; "
+                "a second signal exits at once, which interrupts them",
                 self._running,
                 extra={"event_key": "emq.work.finishing"},
             )

@@ -1,0 +1,146 @@
+"""`AppTask`: a task that knows its app and its queue."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol, TypeVar, overload
+
+from .. import sync
+from ..durations import Duration
+from ..trace_context import with_trace
+from ..worker.job import HeldJob
+from .definition import BaseTask
+from .handles import SyncTaskHandle, TaskHandle
+from .prepared import PreparedCall
+from .scheduling import Scheduling
+from .sender import SendOptions
+from .sync_job import SyncJob
+
+if TYPE_CHECKING:
+    from .application import App
+
+P = ParamSpec("P")
+CallParams = ParamSpec("CallParams")
+R = TypeVar("R")
+
+# The overloads overlap on purpose: the first that matches applies, as it does at run time.
+# mypy: disable-error-code="overload-overlap"
+# pyright: reportOverlappingOverload=false
+
+
+class AppSender(Generic[P, R]):
+    """Enqueues calls of an app's task with a fixed set of options. Returned by `AppTask.using`."""
+
+    def __init__(self, task: AppTask[..., P, R], options: SendOptions) -> None:
+        self._task: Any = task
+        self._options = options
+
+    def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> SyncTaskHandle[R]:
+        """Enqueue a call and return its handle. This blocks until the server has replied, and works in any thread.
+
+        Raises:
+            TypeError, ValueError: the function does not accept these arguments, or they cannot be sent.
+            NotSent, ServerRefused: the job was not enqueued.
+            Uncertain: a reply was lost and one resend failed, so the job may have been enqueued.
+        """
+        task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
+        sync_queue = task.queue
+        id, duplicate = sync_queue._enqueue(
+            lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
+        )
+        return SyncTaskHandle(sync_queue, id, task.decode_result, duplicate)
+
+    async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
+        """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
+        task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
+        id, duplicate = await task.queue.acall(
+            lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
+        )
+        return TaskHandle(task.queue, id, task.decode_result, duplicate)
+
+    def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> PreparedCall[R]:
+        """Return a call for `App.enqueue_many` or for a flow. This does not contact the server.
+
+        Raises:
+            TypeError, ValueError: the function does not accept these arguments, or they cannot be sent.
+        """
+        return PreparedCall(self._task, self._task.payload(*args, **kwargs), self._options)
+
+
+class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
+    """A task that knows its queue. Create one with `App.task`.
+
+    Attributes:
+        app: the app that it belongs to.
+        queue_name: the name of its queue.
+        scheduling: its schedule and limits.
+        must_finish: whether a stopping worker waits for it.
+    """
+
+    app: App
+    queue_name: str
+    scheduling: Scheduling
+    must_finish: bool
+
+    @property
+    def queue(self) -> sync.Queue:
+        """The task's queue, for operations such as pausing it or requeueing its dead letters."""
+        return self.app.queue(self.queue_name)
+
+    def using(
+        self,
+        *,
+        delay: Duration | None = None,
+        at: datetime | None = None,
+        id: str | None = None,
+        key: str | None = None,
+        ttl: Duration | None = None,
+        debounce: Duration | None = None,
+        lane: str | None = None,
+        priority: int | None = None,
+    ) -> AppSender[P, R]:
+        """Set options for an enqueue: ``send.using(delay=timedelta(hours=1)).enqueue("Ada")``.
+
+        Args:
+            delay, at, id, key, ttl, debounce, lane: as for `emq.Task.using`.
+            priority: replaces the task's priority.
+
+        Raises:
+            MalformedArgument: an option is invalid, or the job would need two lanes.
+        """
+        lane = self.scheduling.lane_of_call(priority, lane)
+        return AppSender(self, SendOptions.parse(delay, at, id, key, ttl, debounce, lane))
+
+    def handle(self, id: str) -> SyncTaskHandle[R]:
+        """Return a blocking handle for an existing job of this task. This does not contact the server."""
+        return SyncTaskHandle(self.queue, id, self.decode_result)
+
+    def async_handle(self, id: str) -> TaskHandle[R]:
+        """Like `handle`, for async code: the handle's methods are awaited."""
+        return TaskHandle(self.queue, id, self.decode_result)
+
+
+if TYPE_CHECKING:
+
+    class SyncAppTask(AppTask[CallParams, P, R]):
+        """An app's task made from a plain ``def`` function. A direct call is not awaited."""
+
+        def __call__(self, *args: CallParams.args, **kwargs: CallParams.kwargs) -> R: ...  # type: ignore[override]
+
+
+class AppDecorator(Protocol):
+    """What ``app.task(**options)`` returns."""
+
+    @overload
+    def __call__(
+        self, function: Callable[Concatenate[HeldJob, P], Awaitable[R]], /
+    ) -> AppTask[Concatenate[HeldJob, P], P, R]: ...
+    @overload
+    def __call__(self, function: Callable[P, Awaitable[R]], /) -> AppTask[P, P, R]: ...
+    @overload
+    def __call__(
+        self, function: Callable[Concatenate[SyncJob, P], R], /
+    ) -> SyncAppTask[Concatenate[HeldJob, P], P, R]: ...
+    @overload
+    def __call__(self, function: Callable[P, R], /) -> SyncAppTask[P, P, R]: ...

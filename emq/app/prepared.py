@@ -1,0 +1,172 @@
+"""Prepared calls: the calls of an app's tasks as values, for batches and flows."""
+
+from __future__ import annotations
+
+import copy
+import json
+import logging
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from ..clock import now
+from ..errors import MalformedArgument, Uncertain
+from ..ids import mint
+from ..queue.flows import NO_LANE, Child, OnDeath
+from ..queue.jobs import Queue
+from ..queue.validation import encode_payload, raise_if_refused, require_keys
+from ..results import DUPLICATE, ENQUEUED, KeyVerdict, Refused
+from ..trace_context import with_trace
+from .batches import Outgoing, send_batch
+from .handles import SyncTaskHandle, TaskHandle
+from .sender import SendOptions, resend
+
+if TYPE_CHECKING:
+    from .app_task import AppTask
+    from .application import App
+
+R = TypeVar("R", covariant=True)
+Handle = TypeVar("Handle", SyncTaskHandle[Any], TaskHandle[Any])
+
+log: logging.Logger = logging.getLogger("emq.sending")
+
+
+class PreparedCall(Generic[R]):
+    """A call with its id, queue and options, which has not been enqueued. Create one with ``task.prepare(...)``.
+
+    Enqueueing it again creates no second job, for as long as its id is remembered.
+
+    Attributes:
+        id: the id of its job.
+    """
+
+    def __init__(self, task: AppTask[..., ..., R], payload: str, options: SendOptions) -> None:
+        if options.key is not None:
+            require_keys([options.key], options.ttl_ms, options.debounce_ms)
+            encode_payload(options.key)
+        self.id: str = options.id or mint("JOB")
+        self._task = task
+        self._options = options
+        self._payload = with_trace(payload)
+        self._arguments_end = len(payload) - 1
+        self._children: tuple[Child, ...] = ()
+        self._child_ids: dict[str, list[str]] = {}
+        self._has_single_attempt = task.attempts == 1
+
+    def __repr__(self) -> str:
+        return f"<PreparedCall {self.id} of task {self._task.name}>"
+
+    def after(self, *children: PreparedCall[Any], on_death: OnDeath = "fail") -> PreparedCall[R]:
+        """Return this call as a flow: enqueueing it enqueues ``children`` too, and it runs when they have finished.
+
+        Each call keeps its own queue and lane. For a chain, nest the calls: ``third.after(second.after(first))``.
+
+        Args:
+            on_death: what happens if one of these children dies or is cancelled. ``fail`` dead-letters this job.
+                ``ignore`` lets it run and read the reason. ``remove`` lets it run as if it never had the child.
+
+        Raises:
+            MalformedArgument: a call has a delay or a key, or belongs to another app.
+        """
+        require_calls(self._task.app, children, "after")
+        for call in (self, *children):
+            if call._options.is_delayed or call._options.key is not None:
+                raise MalformedArgument(
+                    f"a step of a flow cannot have a delay, a time or a key, as this call of {call._task.name} does; "
+                    "give those options to a task that enqueues the flow"
+                )
+        flow = copy.copy(self)
+        flow._children += tuple(child._as_child(on_death) for child in children)
+        flow._child_ids = {name: [*ids] for name, ids in self._child_ids.items()}
+        for child in children:
+            flow._child_ids.setdefault(child._task.name, []).append(child.id)
+            flow._has_single_attempt |= child._has_single_attempt
+        return flow
+
+    def enqueue(self) -> SyncTaskHandle[R]:
+        """Enqueue the call, with its children if it has any, and return its handle.
+
+        Raises:
+            NotSent, ServerRefused: the job was not enqueued.
+            Uncertain: a reply was lost and one resend failed. Enqueue this call again, or a flow may wait indefinitely.
+        """
+        (answer,) = self._task.queue.call(lambda queue: send_calls(queue, [self]))
+        raise_if_refused(self.id, answer.verdict)
+        return handle_for(SyncTaskHandle, self, answer)
+
+    async def aenqueue(self) -> TaskHandle[R]:
+        """Like `enqueue`, without blocking the event loop."""
+        (answer,) = await self._task.queue.acall(lambda queue: send_calls(queue, [self]))
+        raise_if_refused(self.id, answer.verdict)
+        return handle_for(TaskHandle, self, answer)
+
+    def _outgoing(self) -> Outgoing:
+        payload = self._payload
+        if (
+            self._child_ids
+        ):  # a finished child no longer names its task, which `HeldJob.results` needs to know
+            end, ids = self._arguments_end, json.dumps(self._child_ids, separators=(",", ":"))
+            payload = f'{payload[:end]},"children":{ids}{payload[end:]}'
+        return Outgoing(self._task.queue_name, self.id, payload, self._options, self._children)
+
+    def _as_child(self, on_death: OnDeath) -> Child:
+        job = self._outgoing()
+        return Child(
+            (job.id, job.payload), job.children, job.queue, on_death, group=job.options.lane or NO_LANE
+        )
+
+
+def require_calls(app: App, calls: Sequence[object], method: str) -> None:
+    """Raise ``MalformedArgument`` unless these are prepared calls of the app's tasks."""
+    for call in calls:
+        if not isinstance(call, PreparedCall):
+            hint = "; unpack the list with *" if isinstance(call, list) and method == "after" else ""
+            raise MalformedArgument(f"{method} takes calls from task.prepare(...), not {call!r:.60}{hint}")
+        if call._task.app is not app:
+            raise MalformedArgument(
+                f"{method} takes the calls of one app, and task {call._task.name} belongs to another"
+            )
+
+
+async def send_calls(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> list[KeyVerdict]:
+    """Enqueue calls on the server of ``any_queue``. If a reply is lost, resend them once."""
+    jobs, sent_at = [call._outgoing() for call in calls], now()
+    try:
+        return await send_batch(any_queue.conn, jobs)
+    except Uncertain as error:
+        error.add_note("Enqueueing the same prepared calls again adds only the missing jobs.")
+        has_single_attempt = any(call._has_single_attempt for call in calls)
+        answers = await resend(lambda: send_batch(any_queue.conn, jobs), error, sent_at, has_single_attempt)
+    # A job is no duplicate of its own first send.
+    return [
+        KeyVerdict(ENQUEUED, job.id) if answer == (DUPLICATE, job.id) else answer
+        for job, answer in zip(jobs, answers, strict=True)
+    ]
+
+
+def handle_for(kind: type[Handle], call: PreparedCall[Any], answer: KeyVerdict) -> Handle:
+    """Return the handle of a call that has been sent."""
+    handle = kind(
+        call._task.queue, answer.holder or call.id, call._task.decode_result, answer.verdict is DUPLICATE
+    )
+    if isinstance(answer.verdict, Refused):
+        handle.refused = answer.verdict
+    return handle
+
+
+def handles_for(
+    kind: type[Handle], calls: Sequence[PreparedCall[Any]], answers: Sequence[KeyVerdict]
+) -> list[Handle]:
+    """Return the handles of a batch. Refusals are logged, because a caller may never look at the handles."""
+    handles = [handle_for(kind, call, answer) for call, answer in zip(calls, answers, strict=True)]
+    if refusals := [(handle.id, handle.refused) for handle in handles if handle.refused]:
+        id, first = refusals[0]
+        log.error(
+            "%d of %d calls were not enqueued, such as %s: %s %s",
+            len(refusals),
+            len(handles),
+            id,
+            first.code,
+            first.message,
+            extra={"event_key": "emq.tasks.calls_refused"},
+        )
+    return handles

@@ -1,0 +1,222 @@
+"""An app's URL, lifespan, middleware and queue operations, and the Flask context of its jobs."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import socket
+import threading
+from datetime import UTC, datetime, timedelta
+
+import flask
+import pytest
+
+import emq
+from emq.connection.urls import parse_url
+from emq.testing import run_until_empty
+from tests.emq.runtime.conftest import until
+from tests.emq.runtime.working import running
+
+
+def test_the_url_can_be_set_until_first_use(valkey_url, queue):
+    app = emq.App("unix:///missing.sock")
+    task = app.task(queue=queue)(lambda: None)
+    early_queue = task.queue
+
+    app.url = valkey_url
+    task.enqueue()
+    app.url = valkey_url  # an app factory runs for each test
+
+    assert early_queue.counts().pending == 1
+    with pytest.raises(emq.EmqError, match="before the app's first use"):
+        app.url = "redis://queue.example"
+    with pytest.raises(emq.MalformedUrl):
+        app.url = "letters"
+    assert app.url == valkey_url
+
+
+@pytest.mark.parametrize(
+    ("url", "port", "db"),
+    [("redis://", 6379, None), ("redis:///2", 6379, 2), ("rediss://:pw@:7000", 7000, None)],
+)
+def test_a_url_without_a_host_means_localhost(url, port, db):
+    endpoint = parse_url(emq.App(url).url)
+
+    assert (endpoint.hosts, endpoint.options.get("db")) == ((("localhost", port),), db)
+
+
+def test_defining_tasks_and_preparing_calls_contacts_no_server(monkeypatch):
+    monkeypatch.setattr(socket, "socket", None)
+    app = emq.App("redis://queue.example")
+    nightly = app.task(cron="0 3 * * *", limit=1, rate=(1, 1), name="nightly")(lambda: None)
+
+    assert nightly.prepare().after(nightly.prepare()).id.startswith("JOB")
+    assert emq.tasks(app) is not nightly.queue
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_the_fixture_applies_the_lifespan_once_and_the_middleware_in_order(emq_worker, is_async):
+    events = []
+
+    @contextlib.asynccontextmanager
+    async def lifespan():
+        events.append("open")
+        yield "pool"
+        events.append("close")
+
+    async def outer(job, call_next):
+        events.append((job.task_name, job.is_last_attempt))
+        return await call_next(job)
+
+    @contextlib.contextmanager
+    def inner(job):
+        threads.append(threading.current_thread())
+        yield
+
+    def work(job: emq.HeldJob) -> None:
+        events.append((job.state, threads.pop() is threading.current_thread()))
+        raise ValueError
+
+    async def async_work(job: emq.HeldJob) -> None:
+        work(job)
+
+    app, threads = emq.App(lifespan=lifespan, middleware=[inner, outer]), []
+    for name, attempts in (("a", 2), ('b "ü"', 1)):
+        app.task(queue=name[0], name=name, attempts=attempts)(async_work if is_async else work).enqueue()
+
+    assert emq_worker(app).task_failures == {"a": 2, 'b "ü"': 1}
+    ran = ("pool", True)
+    assert events == ["open", ("a", False), ran, ("a", True), ran, ('b "ü"', True), ran, "close"]
+
+
+async def test_a_worker_in_a_program_enters_the_apps_lifespan(jobs):
+    app = emq.App(jobs.conn.url, lifespan=lambda: contextlib.nullcontext("pool"))
+
+    @app.task(queue=jobs.name)
+    def state(job: emq.SyncJob) -> str:
+        return job.state
+
+    handle = await state.aenqueue()
+    await emq.Worker(jobs, emq.tasks(app)).run(until_empty=True)
+
+    assert await handle.result() == "pool"
+
+
+def generator(job):
+    yield
+
+
+@pytest.mark.parametrize("layer", [lambda job, call_next: None, generator, "app_context"])
+def test_a_middleware_of_another_form_is_refused(layer):
+    with pytest.raises(emq.MalformedArgument):
+        emq.App(middleware=[layer])
+    app = emq.App()
+    app.task(lambda: None)
+    app.middleware.append(layer)
+    with pytest.raises(emq.MalformedArgument):
+        emq.tasks(app)
+
+
+@pytest.mark.parametrize("kind", ["def", "async", "middleware", "raw"])
+def test_each_job_has_its_own_copy_of_a_flask_context_that_was_pushed_at_import(emq_worker, kind):
+    web, app, barrier, seen, closed = flask.Flask("web"), emq.App(), threading.Barrier(4, timeout=30), [], []
+    web.teardown_appcontext(lambda _: closed.append(flask.g.get("thread") is threading.current_thread()))
+
+    def export(number: int) -> None:
+        flask.g.number, flask.g.thread = number, threading.current_thread()
+        barrier.wait()
+        seen.append((flask.g.number == number, flask.g.tenant))
+
+    async def async_export(number: int) -> None:
+        await asyncio.to_thread(export, number)
+
+    async def commit(job, call_next):
+        outcome = await call_next(job)
+        assert "number" in flask.g  # it shares the job's context, and so its session
+        return outcome
+
+    async def raw_handler(job):
+        await async_export(hash(job.id))
+
+    app.middleware = [commit] if kind == "middleware" else []
+    task = app.task(async_export if kind == "async" else export)
+    app.enqueue_many(map(task.prepare, range(4)))
+    with web.app_context():
+        flask.g.tenant = "acme"
+        emq_worker(*(("default", raw_handler) if kind == "raw" else (app,)), raise_errors=True)
+        assert (seen, "number" in flask.g) == ([(True, "acme")] * 4, False)
+        assert closed == [kind == "def"] * 4
+
+
+def test_an_apps_queue_offers_the_operators_commands(emq_worker):
+    app, lane = emq.App(), emq.group("CUS", 7)
+    broken = app.task(attempts=1, name="broken")(lambda: 1 / 0)
+    queue, first, _ = broken.queue, broken.using(lane=lane).enqueue(), broken.enqueue()
+
+    queue.lanes.limit(lane, 1)
+    queue.admin.pause()
+    assert (emq_worker(app).claimed, queue.admin.paused(), queue.lanes.depth(lane)) == (0, True, 1)
+    queue.admin.resume()
+    emq_worker(app)
+    assert "ZeroDivisionError" in queue.dead_letters.browse()[0].reason
+    queue.dead_letters.requeue(first.id)
+    assert queue.dead_letters.purge(before=datetime.now(UTC) + timedelta(hours=1)) == 1
+    first.cancel()
+    with pytest.raises(emq.Cancelled):
+        first.result()
+
+
+def test_raise_errors_raises_the_tasks_exception_without_retrying(emq_worker):
+    app, calls = emq.App(), []
+
+    @app.task
+    def broken() -> None:
+        calls.append(1)
+        raise KeyError("no card")
+
+    broken.enqueue()
+
+    with pytest.raises(KeyError) as raised:
+        emq_worker(app, raise_errors=True)
+    assert (calls, raised.traceback[-1].name) == ([1], "broken")
+
+
+async def test_raise_errors_reports_a_job_that_dies_without_an_exception(jobs):
+    await jobs.enqueue(*emq.task(name="unknown")(lambda: None).job())
+
+    with pytest.raises(emq.Died, match="unknown task"):
+        await run_until_empty(jobs, emq.tasks(emq.task(lambda: None)), raise_errors=True)
+
+
+def test_the_calls_of_one_test_share_an_event_loop(emq_worker):
+    app, loops = emq.App(), set()
+
+    @app.task
+    async def note() -> None:
+        loops.add(asyncio.get_running_loop())
+
+    for _ in range(2):
+        note.enqueue()
+        emq_worker(app)
+
+    assert len(loops) == 1
+
+
+@pytest.mark.parametrize(("grace_ms", "state"), [(None, "completed"), (1, "dead")])
+async def test_a_stopping_worker_waits_for_a_task_that_must_finish_unless_given_a_limit(
+    jobs, grace_ms, state
+):
+    app = emq.App(jobs.conn.url)
+
+    @app.task(queue=jobs.name, attempts=1, finish=True)
+    async def charge() -> None:
+        started.set()
+        await asyncio.sleep(0.1 if grace_ms is None else 60)
+
+    started, handle = asyncio.Event(), await charge.aenqueue()
+    async with running(emq.Worker(jobs, emq.tasks(app), options=emq.WorkerOptions(grace_ms=1))) as worker:
+        await until(started.is_set)
+        worker.stop(grace_ms=grace_ms)
+
+    assert await handle.status() == state
+    assert all("finish=True" in letter.reason for letter in await jobs.dead_letters.browse())

@@ -1,0 +1,223 @@
+"""An app's schedules, priorities, limits and rates, with real workers."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from datetime import timedelta
+
+import pytest
+
+import emq
+from emq.testing import run_until_empty
+from emq.worker import declarer
+from tests.emq.runtime.conftest import until
+from tests.emq.runtime.working import running
+from tests.log_events import records
+
+MINUTE = timedelta(minutes=1)
+
+
+def app_with(jobs: emq.Queue, function=lambda: None, **options) -> emq.App:
+    app = emq.App(jobs.conn.url)
+    app.task(queue=jobs.name, name="work", **options)(function)
+    return app
+
+
+async def start_and_stop(jobs: emq.Queue, app: emq.App) -> None:
+    await emq.Worker(jobs, emq.tasks(app)).run(until_empty=True)
+
+
+async def settings(jobs: emq.Queue) -> tuple[list[str], list[bytes], list[bytes]]:
+    """Return the queue's schedules, lane limits and lane rates."""
+    keys = emq.Keyspace(jobs.name)
+    schedules = [repeat.cron or str(repeat.every_ms) for repeat in await jobs.repeats.browse()]
+    return (
+        schedules,
+        await jobs.conn.command("HVALS", keys.glimit),
+        await jobs.conn.command("HVALS", keys.grate),
+    )
+
+
+async def expire_declarations(jobs: emq.Queue) -> None:
+    """Simulate that the workers which declared something have been gone for a minute."""
+    keys = emq.Keyspace(jobs.name)
+    for name in await jobs.conn.command("SMEMBERS", keys.declarations):
+        assert 0 < await jobs.conn.command("PTTL", keys.declared + name.decode()) <= 60_000
+        await jobs.conn.command("DEL", keys.declared + name.decode())
+
+
+async def test_declarations_last_while_any_worker_makes_them_and_spare_other_settings(jobs):
+    await jobs.repeats.every("task:mine", MINUTE * 60, "")
+    await jobs.lanes.limit(emq.group("TSK", "work"), 9)
+    before = await settings(jobs)
+    new = app_with(jobs, cron="0 9 29 2 *", tz="Europe/Berlin", limit=2, rate=(100, MINUTE))
+
+    for app in (new, app_with(jobs)):
+        await start_and_stop(jobs, app)
+        assert await settings(jobs) == (["3600000", "0 9 29 2 * Europe/Berlin"], [b"9", b"2"], [b"100 60000"])
+
+    await expire_declarations(jobs)
+    await start_and_stop(jobs, app_with(jobs))
+    assert await settings(jobs) == before
+    assert not await jobs.conn.command("EXISTS", emq.Keyspace(jobs.name).declarations)
+
+
+async def test_a_removed_schedule_does_not_fire_when_workers_return(jobs):
+    await start_and_stop(jobs, app_with(jobs, every=MINUTE))
+    await jobs.conn.command("ZADD", emq.Keyspace(jobs.name).repeat, 1, "task:work")
+    await expire_declarations(jobs)
+
+    await start_and_stop(jobs, app_with(jobs))
+
+    assert ((await jobs.counts()).completed, await jobs.repeats.browse()) == (0, [])
+
+
+async def test_a_restart_keeps_the_next_due_time_and_the_claims_counted_by_a_rate(jobs):
+    app = app_with(jobs, every=MINUTE, rate=(1, MINUTE))
+    await app.tasks["work"].aenqueue()
+    await start_and_stop(jobs, app)
+    (first,) = await jobs.repeats.browse()
+
+    await start_and_stop(jobs, app)
+
+    await app.tasks["work"].aenqueue()
+    assert (await jobs.repeats.browse(), await jobs.lanes.claim()) == ([first], None)
+
+
+async def test_a_periodic_task_runs_in_its_lane(jobs):
+    lanes = []
+
+    async def note(job: emq.HeldJob, label: str = "default") -> None:
+        lanes.append((job.group, label))
+
+    async with running(emq.Worker(jobs, emq.tasks(app_with(jobs, note, every=0.02, priority=7)))):
+        await until(lambda: len(lanes) >= 2)
+
+    assert set(lanes) == {(emq.group("PRY", 7), "default")}
+
+
+async def test_a_limit_holds_across_workers_from_the_first_claim(jobs):
+    active, counts = set(), []
+
+    async def call_partner(job: emq.HeldJob) -> None:
+        active.add(job.id)
+        counts.append(len(active))
+        await asyncio.sleep(0.005)
+        active.remove(job.id)
+
+    app = app_with(jobs, call_partner, limit=2)
+    await app.aenqueue_many([app.tasks["work"].prepare() for _ in range(20)])
+    async with contextlib.AsyncExitStack() as workers:
+        for _ in range(2):
+            await workers.enter_async_context(running(emq.Worker(jobs, emq.tasks(app))))
+        await until(lambda: len(counts) == 20)
+
+    assert max(counts) == 2
+
+
+async def test_a_worker_on_a_full_server_drains_it_and_declares_later(own_real_server, monkeypatch, caplog):
+    monkeypatch.setattr(declarer, "SYNC_INTERVAL_S", 0.01)
+    async with emq.connect(own_real_server.url) as conn:
+        jobs = conn.queue("full")
+        app = app_with(jobs, every=MINUTE)
+        await jobs.enqueue(*app.tasks["work"].job())
+        own_real_server.command("CONFIG", "SET", "maxmemory", "1")
+        caplog.set_level("INFO", "emq.repeats")
+
+        async with running(emq.Worker(jobs, emq.tasks(app))) as worker:
+            await until(lambda: worker.stats.completed and records(caplog, "emq.declarations.sync_failed"))
+            own_real_server.command("CONFIG", "SET", "maxmemory", "0")
+            await until(lambda: records(caplog, "emq.declarations.registered"))
+
+
+async def test_a_worker_that_cannot_reach_the_server_to_declare_still_stops(own_real_server, caplog):
+    async with emq.connect(own_real_server.url) as conn:
+        jobs = conn.queue("down")
+        own_real_server.kill()
+        async with running(emq.Worker(jobs, emq.tasks(app_with(jobs, limit=1)))) as worker:
+            await until(lambda: records(caplog, "emq.server.unavailable"))
+
+    assert worker.stats.claimed_at is None
+
+
+async def run_in_order(jobs: emq.Queue, calls: list[tuple[str, dict]]) -> list[str]:
+    """Enqueue labelled calls with these options, and return the labels in the order in which they ran."""
+    order = []
+
+    async def note(label: str) -> None:
+        order.append(label)
+
+    app = app_with(jobs, note)
+    await app.aenqueue_many([app.tasks["work"].using(**options).prepare(label) for label, options in calls])
+    await run_until_empty(jobs, emq.tasks(app), options=emq.WorkerOptions(concurrency=1, prefetch=0))
+    return order
+
+
+async def test_priority_0_keeps_alternating_between_lanes_and_plain_jobs(jobs):
+    calls = [("low", {"priority": -1}), *[("plain", {})] * 3, *[("lane", {"lane": emq.group("CUS", 1)})] * 3]
+
+    order = await run_in_order(jobs, [*calls, ("high", {"priority": 1}), ("highest", {"priority": 100})])
+
+    assert order == ["highest", "high", *["lane", "plain"] * 3, "low"]
+
+
+async def test_lanes_that_an_earlier_app_named_pri_still_take_turns(jobs):
+    calls = [(str(number), {"lane": emq.group("PRI", number)}) for number in (1, 1, 2, 2)]
+
+    assert await run_in_order(jobs, calls) == ["1", "2", "1", "2"]
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"cron": "every day"},
+        {"cron": 5},
+        {"cron": "0 9 * * *", "tz": "Berlin"},
+        {"cron": "0 9 * * *", "every": 60},
+        {"every": 60, "tz": "UTC"},
+        {"every": 0},
+        {"priority": 101},
+        {"priority": "high"},
+        {"priority": 1, "limit": 2},
+        {"priority": 1, "rate": (1, 1)},
+        {"limit": 0},
+        {"rate": "100/m"},
+        {"rate": (0, MINUTE)},
+        {"rate": (1, timedelta(days=2))},
+    ],
+    ids=str,
+)
+def test_invalid_options_are_refused_at_the_definition(options):
+    with pytest.raises(emq.MalformedArgument):
+        emq.App().task(**options)(lambda: None)
+
+
+@pytest.mark.parametrize(
+    ("declared", "given"),
+    [
+        ({"limit": 1}, {"priority": 1}),
+        ({"rate": (1, 1)}, {"lane": emq.group("CUS", 1)}),
+        ({"priority": 1}, {"lane": emq.group("CUS", 1)}),
+        ({}, {"priority": 1, "lane": emq.group("CUS", 1)}),
+    ],
+)
+def test_a_call_that_would_need_two_lanes_is_refused(declared, given):
+    task = emq.App().task(**declared)(lambda: None)
+
+    with pytest.raises(emq.MalformedArgument, match="one lane"):
+        task.using(**given)
+
+
+def test_a_periodic_task_must_not_require_arguments():
+    with pytest.raises(emq.MalformedArgument, match="day needs a default"):
+        emq.tasks(emq.App().task(every=60)(lambda day: None))
+
+
+def test_the_fixture_registers_limits_but_no_schedules(emq_worker):
+    app = emq.App()
+    task = app.task(every=0.001, limit=1, name="tick")(lambda: None)
+    task.enqueue()
+
+    assert (emq_worker(app).completed, task.queue.repeats.browse()) == (1, [])
+    assert task.queue.lanes.unlimit(task.scheduling.lane)
