@@ -97,6 +97,7 @@ from .worker.worker import Worker
 
 if TYPE_CHECKING:
     from . import metrics, sync
+    from . import sqlalchemy as sqlalchemy  # not in __all__, because it needs an extra
     from .app import App, AppTask, PreparedCall, SyncJob, SyncTaskHandle, Task, TaskHandle, from_thread, task
     from .embedded.server import EmbeddedServer
     from .queue.admin import Admin
@@ -243,6 +244,7 @@ _LAZY_IMPORTS = {
     "Throughput": "queue.views",
     "from_thread": "app",
     "metrics": "metrics",
+    "sqlalchemy": "sqlalchemy",
     "sync": "sync",
     "task": "app",
     "tasks": "worker.tasks",

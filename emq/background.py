@@ -6,7 +6,7 @@ import asyncio
 import sys
 from collections.abc import Coroutine
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 if sys.version_info >= (3, 14):
     from inspect import iscoroutinefunction
@@ -29,6 +29,15 @@ def start_task(work: Coroutine[Any, Any, T], **options: Any) -> asyncio.Task[T]:
 async def _after_yield(work: Coroutine[Any, Any, T]) -> T:
     await asyncio.sleep(0)
     return await work
+
+
+def run_now(work: Coroutine[Any, Any, T]) -> T:
+    """Return the result of a coroutine that blocks instead of suspending, without an event loop."""
+    try:
+        work.send(None)
+    except StopIteration as finished:
+        return cast("T", finished.value)
+    raise AssertionError("the coroutine must never suspend")
 
 
 def current_loop() -> asyncio.AbstractEventLoop | None:

@@ -227,3 +227,7 @@ class NoServer(EmqError):
 # Backward-compatible aliases for the names that these classes had early in version 0.1.0.
 Kind = WrongKind
 Portable = Picklable
+
+
+class OutboxError(EmqError):
+    """The outbox table cannot be used. The message says what to do about it."""

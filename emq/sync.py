@@ -14,6 +14,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, S
 from types import TracebackType
 from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar, cast
 
+from .background import run_now
 from .backoff import until_reached
 from .connection.connector import REMEMBER_MS, Connector, connect, log
 from .connection.loop_thread import CLOSED_MESSAGE, LoopThread
@@ -146,11 +147,7 @@ class _Blocking(Generic[Target_co]):
         """Like `call`, for an operation that only enqueues one job, and can therefore run in this thread."""
         if (direct := self._producer.line().direct) is None:
             return self.call(operation)
-        try:
-            operation(self._resolve(cast("Connector", direct))).send(None)
-        except StopIteration as finished:
-            return cast("T", finished.value)
-        raise AssertionError("a coroutine on a direct connector never suspends")
+        return run_now(operation(self._resolve(cast("Connector", direct))))
 
     async def acall(self, operation: Callable[[Target_co], Awaitable[T]]) -> T:
         """Like `call`, but await it on any event loop."""

@@ -8,13 +8,14 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol
 
 from .. import sync
 from ..durations import Duration
+from ..errors import MalformedArgument
+from ..queue.send_options import SendOptions
 from ..trace_context import with_trace
 from ..worker.job import HeldJob
 from .definition import BaseTask
 from .handles import SyncTaskHandle, TaskHandle
 from .prepared import PreparedCall
 from .scheduling import Scheduling
-from .sender import SendOptions
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
@@ -32,9 +33,12 @@ R = TypeVar("R")
 class AppSender(Generic[P, R]):
     """Enqueues calls of an app's task with a fixed set of options. Returned by `AppTask.using`."""
 
-    def __init__(self, task: AppTask[..., P, R], options: SendOptions) -> None:
+    _transaction: object = None
+
+    def __init__(self, task: AppTask[..., P, R], options: SendOptions, transaction: object = None) -> None:
         self._task: Any = task
         self._options = options
+        self._transaction = transaction
 
     def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> SyncTaskHandle[R]:
         """Enqueue a call and return its handle. This blocks until the server has replied, and works in any thread.
@@ -43,7 +47,10 @@ class AppSender(Generic[P, R]):
             TypeError, ValueError: the function does not accept these arguments, or they cannot be sent.
             NotSent, ServerRefused: the job was not enqueued.
             Uncertain: a reply was lost and one resend failed, so the job may have been enqueued.
+            OutboxError: the outbox table is missing, or the transaction belongs to another database.
         """
+        if self._transaction is not None:
+            return self.prepare(*args, **kwargs).enqueue()
         task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
         sync_queue = task.queue
         id, duplicate = sync_queue._enqueue(
@@ -53,6 +60,8 @@ class AppSender(Generic[P, R]):
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
+        if self._transaction is not None:
+            return await self.prepare(*args, **kwargs).aenqueue()
         task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
         id, duplicate = await task.queue.acall(
             lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
@@ -65,7 +74,7 @@ class AppSender(Generic[P, R]):
         Raises:
             TypeError, ValueError: the function does not accept these arguments, or they cannot be sent.
         """
-        return PreparedCall(self._task, self._task.payload(*args, **kwargs), self._options)
+        return PreparedCall(self._task, self._task.payload(*args, **kwargs), self._options, self._transaction)
 
 
 class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
@@ -99,26 +108,33 @@ class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
         debounce: Duration | None = None,
         lane: str | None = None,
         priority: int | None = None,
+        transaction: object = None,
     ) -> AppSender[P, R]:
         """Set options for an enqueue: ``send.using(delay=timedelta(hours=1)).enqueue("Ada")``.
 
         Args:
             delay, at, id, key, ttl, debounce, lane: as for `emq.Task.using`.
             priority: replaces the task's priority.
+            transaction: a SQLAlchemy session or connection. The job is written to the app's outbox in its transaction,
+                and runs if and only if that commits. The queue server is not needed.
 
         Raises:
             MalformedArgument: an option is invalid, or the job would need two lanes.
         """
         lane = self.scheduling.lane_of_call(priority, lane)
-        return AppSender(self, SendOptions.parse(delay, at, id, key, ttl, debounce, lane))
+        if transaction is not None and self.app.outbox is None:
+            raise MalformedArgument(
+                "transaction needs an app with an outbox: emq.App(outbox=emq.sqlalchemy.Outbox(engine, metadata))"
+            )
+        return AppSender(self, SendOptions.parse(delay, at, id, key, ttl, debounce, lane), transaction)
 
     def handle(self, id: str) -> SyncTaskHandle[R]:
         """Return a blocking handle for an existing job of this task. This does not contact the server."""
-        return SyncTaskHandle(self.queue, id, self.decode_result)
+        return SyncTaskHandle(self.queue, id, self.decode_result)._following(self.app.outbox)
 
     def async_handle(self, id: str) -> TaskHandle[R]:
         """Like `handle`, for async code: the handle's methods are awaited."""
-        return TaskHandle(self.queue, id, self.decode_result)
+        return TaskHandle(self.queue, id, self.decode_result)._following(self.app.outbox)
 
 
 if TYPE_CHECKING:

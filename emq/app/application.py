@@ -18,13 +18,14 @@ from ..connection.urls import DEFAULT_URL, parse_url
 from ..durations import Duration
 from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
+from ..outbox.store import AppOutbox
+from ..queue.send_options import SendOptions
 from ..worker.job import HeldJob
 from ..worker.options import Lifespan, require_lifespan
 from .app_task import AppDecorator, AppTask
 from .handles import SyncTaskHandle, TaskHandle
-from .prepared import PreparedCall, handles_for, require_calls, send_calls
+from .prepared import PreparedCall, aenqueue_calls, enqueue_calls, log_refusals, require_calls
 from .scheduling import Scheduling
-from .sender import SendOptions
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
@@ -66,12 +67,13 @@ class App:
         middleware: functions that wrap each job, outermost first. An ``async (job, call_next)`` function runs on the
             worker's event loop, and what it returns or raises is the job's outcome. A plain ``(job)`` function returns
             a context manager, which is entered after those, in the thread that runs the task.
+        outbox: an `emq.sqlalchemy.Outbox`, which lets tasks be enqueued in a transaction.
 
-    An app factory can assign all three later: the URL until first use, and the others until a worker starts.
+    An app factory can assign all of these later: the URL until first use, and the others until a worker starts.
 
     Raises:
         MalformedUrl: the URL is invalid.
-        MalformedArgument: the lifespan or a middleware has another form.
+        MalformedArgument: the lifespan, a middleware or the outbox has another form.
     """
 
     def __init__(
@@ -80,6 +82,7 @@ class App:
         *,
         lifespan: Lifespan | None = None,
         middleware: Iterable[AppMiddleware] = (),
+        outbox: AppOutbox | None = None,
     ) -> None:
         if url is not None:
             parse_url(url)
@@ -88,6 +91,7 @@ class App:
         self._queues: dict[str, sync.Queue] = {}
         self.lifespan: Lifespan | None = lifespan
         self.middleware: list[AppMiddleware] = list(middleware)
+        self.outbox: AppOutbox | None = outbox
         self._check()
 
     def __repr__(self) -> str:
@@ -127,7 +131,11 @@ class App:
         return sync.Producer(self.url)
 
     def _check(self) -> None:
-        """Raise ``MalformedArgument`` unless a worker can use the lifespan and the middleware."""
+        """Raise ``MalformedArgument`` unless a worker can use the lifespan, the middleware and the outbox."""
+        if not isinstance(self.outbox, AppOutbox | None):
+            raise MalformedArgument(
+                f"outbox must be emq.sqlalchemy.Outbox(engine, metadata), not {self.outbox!r:.60}"
+            )
         if self.lifespan is not None:
             require_lifespan(self.lifespan)
         for layer in self.middleware:
@@ -145,8 +153,8 @@ class App:
     def enqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
         """Enqueue prepared calls, up to 200 small ones per round trip, and return their handles in order.
 
-        The calls may differ in task, queue and options, and may be flows. The batch is not a transaction: if the server
-        refuses a call, its handle says why in ``refused``, and the others are unaffected.
+        The calls may differ in task, queue and options, and may be flows. If the server refuses a call, its handle
+        says why in ``refused``, and the others are unaffected. Either all calls have the same ``transaction`` or none.
 
         Raises:
             MalformedArgument: an item is not a prepared call of this app; nothing was sent.
@@ -154,14 +162,12 @@ class App:
             Uncertain: a reply was lost and one resend failed. Enqueueing the same calls again adds the missing jobs.
         """
         require_calls(self, batch := list(calls), "enqueue_many")
-        answers = batch[0]._task.queue.call(lambda queue: send_calls(queue, batch)) if batch else []
-        return handles_for(SyncTaskHandle, batch, answers)
+        return log_refusals(enqueue_calls(batch)) if batch else []
 
     async def aenqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[TaskHandle[R]]:
         """Like `enqueue_many`, without blocking the event loop. The handles' methods are awaited too."""
         require_calls(self, batch := list(calls), "aenqueue_many")
-        answers = await batch[0]._task.queue.acall(lambda queue: send_calls(queue, batch)) if batch else []
-        return handles_for(TaskHandle, batch, answers)
+        return log_refusals(await aenqueue_calls(batch)) if batch else []
 
     @overload
     def task(

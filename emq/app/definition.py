@@ -17,12 +17,13 @@ from ..durations import Duration, optional_ms, to_ms
 from ..errors import MalformedArgument
 from ..ids import mint
 from ..queue.jobs import Queue
+from ..queue.send_options import SendOptions
 from ..trace_context import with_trace
 from ..worker.job import HeldJob
 from .arguments import Arguments
 from .handles import SyncTaskHandle, TaskHandle
 from .returns import Returns
-from .sender import Sender, SendOptions, require_sync
+from .sender import Sender, require_sync
 from .standard_types import Parameters
 from .sync_calls import call_checked, stand_in_loop
 from .sync_job import SyncJob

@@ -5,10 +5,13 @@ from __future__ import annotations
 import logging
 from collections.abc import Awaitable, Callable
 from functools import cache
-from typing import TYPE_CHECKING, Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, Self, TypeVar, cast
 
+from ..background import run_now
 from ..durations import Duration, to_ms
 from ..keys import Keyspace
+from ..outbox.store import Store
+from ..outbox.tracking import BlockingTracker, Tracker
 from ..queue.jobs import Queue
 from ..queue.validation import raise_if_refused
 from ..results import Refused
@@ -34,6 +37,7 @@ class _Handle(Generic[R]):
     """
 
     refused: Refused | None = None
+    _tracker: Tracker | None = None
 
     def __init__(self, id: str, decode: Callable[[bytes], R], duplicate: bool) -> None:
         self.id: str = id
@@ -59,11 +63,18 @@ class TaskHandle(_Handle[R]):
         super().__init__(id, decode, duplicate)
         self._queue = queue
 
+    def _following(self, outbox: Store | None) -> Self:
+        """Make the handle look for its job in an outbox too."""
+        self._tracker = None if outbox is None else Tracker(outbox, cast("sync.Queue", self._queue), self.id)
+        return self
+
     def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> Awaitable[T]:
         return operation(self._queue) if isinstance(self._queue, Queue) else self._queue.acall(operation)
 
     async def status(self) -> State:
         """Return the job's state. The state is ``ABSENT`` if the job finished more than ``remember_ms`` ago."""
+        if self._tracker is not None:
+            return await self._tracker.status()
         return await self._call(lambda queue: queue.admin.state(self.id))
 
     async def progress(self) -> str | None:
@@ -89,6 +100,8 @@ class TaskHandle(_Handle[R]):
         """
         within_s = _timeout_seconds(timeout)
         self._before_waiting(self._queue.name)
+        if self._tracker is not None:
+            return self._decode(await self._tracker.result(within_s))
         return self._decode(await self._call(lambda queue: queue.result(self.id, within_s=within_s)))
 
     async def cancel(self) -> None:
@@ -98,7 +111,7 @@ class TaskHandle(_Handle[R]):
             Gone: the job is unknown or already completed.
             WrongState: the job is a dead letter.
         """
-        await self._call(lambda queue: queue.cancel(self.id))
+        await (self._tracker.cancel() if self._tracker else self._call(lambda queue: queue.cancel(self.id)))
 
 
 class SyncTaskHandle(_Handle[R]):
@@ -110,9 +123,13 @@ class SyncTaskHandle(_Handle[R]):
         super().__init__(id, decode, duplicate)
         self._queue = queue
 
+    def _following(self, outbox: Store | None) -> Self:
+        self._tracker = None if outbox is None else BlockingTracker(outbox, self._queue, self.id)
+        return self
+
     def status(self) -> State:
         """Return the job's state; see `TaskHandle.status`."""
-        return self._queue.status(self.id)
+        return run_now(self._tracker.status()) if self._tracker else self._queue.status(self.id)
 
     def progress(self) -> str | None:
         """Return the job's latest progress; see `TaskHandle.progress`."""
@@ -121,11 +138,16 @@ class SyncTaskHandle(_Handle[R]):
     def result(self, timeout: Duration | None = None) -> R:
         """Wait for the job to finish, and return the task's return value; see `TaskHandle.result`."""
         self._before_waiting(self._queue.name)
+        if self._tracker is not None:
+            return self._decode(run_now(self._tracker.result(_timeout_seconds(timeout))))
         return self._decode(self._queue.result(self.id, within_s=_timeout_seconds(timeout)))
 
     def cancel(self) -> None:
         """Cancel the job; see `TaskHandle.cancel`."""
-        self._queue.cancel(self.id)
+        if self._tracker is None:
+            self._queue.cancel(self.id)
+        else:
+            run_now(self._tracker.cancel())
 
 
 @cache

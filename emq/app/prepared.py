@@ -11,14 +11,16 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 from ..clock import now
 from ..errors import MalformedArgument, Uncertain
 from ..ids import mint
+from ..outbox.rows import new_row
+from ..outbox.store import AppOutbox
 from ..queue.flows import NO_LANE, Child, OnDeath
 from ..queue.jobs import Queue
+from ..queue.outgoing import Outgoing, send_batch
+from ..queue.send_options import SendOptions, resend
 from ..queue.validation import encode_payload, raise_if_refused, require_keys
 from ..results import DUPLICATE, ENQUEUED, KeyVerdict, Refused
 from ..trace_context import with_trace
-from .batches import Outgoing, send_batch
 from .handles import SyncTaskHandle, TaskHandle
-from .sender import SendOptions, resend
 
 if TYPE_CHECKING:
     from .app_task import AppTask
@@ -39,13 +41,16 @@ class PreparedCall(Generic[R]):
         id: the id of its job.
     """
 
-    def __init__(self, task: AppTask[..., ..., R], payload: str, options: SendOptions) -> None:
+    def __init__(
+        self, task: AppTask[..., ..., R], payload: str, options: SendOptions, transaction: object = None
+    ) -> None:
         if options.key is not None:
             require_keys([options.key], options.ttl_ms, options.debounce_ms)
             encode_payload(options.key)
         self.id: str = options.id or mint("JOB")
         self._task = task
         self._options = options
+        self._transaction = transaction
         self._payload = with_trace(payload)
         self._arguments_end = len(payload) - 1
         self._children: tuple[Child, ...] = ()
@@ -74,6 +79,10 @@ class PreparedCall(Generic[R]):
                     f"a step of a flow cannot have a delay, a time or a key, as this call of {call._task.name} does; "
                     "give those options to a task that enqueues the flow"
                 )
+            if call._transaction is not None and call._transaction is not self._transaction:
+                raise MalformedArgument(
+                    f"a flow uses the transaction of its last step, so pass it to {self._task.name}.using(...)"
+                )
         flow = copy.copy(self)
         flow._children += tuple(child._as_child(on_death) for child in children)
         flow._child_ids = {name: [*ids] for name, ids in self._child_ids.items()}
@@ -89,15 +98,15 @@ class PreparedCall(Generic[R]):
             NotSent, ServerRefused: the job was not enqueued.
             Uncertain: a reply was lost and one resend failed. Enqueue this call again, or a flow may wait indefinitely.
         """
-        (answer,) = self._task.queue.call(lambda queue: send_calls(queue, [self]))
-        raise_if_refused(self.id, answer.verdict)
-        return handle_for(SyncTaskHandle, self, answer)
+        (handle,) = enqueue_calls([self])
+        raise_if_refused(self.id, handle.refused or ENQUEUED)
+        return handle
 
     async def aenqueue(self) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop."""
-        (answer,) = await self._task.queue.acall(lambda queue: send_calls(queue, [self]))
-        raise_if_refused(self.id, answer.verdict)
-        return handle_for(TaskHandle, self, answer)
+        (handle,) = await aenqueue_calls([self])
+        raise_if_refused(self.id, handle.refused or ENQUEUED)
+        return handle
 
     def _outgoing(self) -> Outgoing:
         payload = self._payload
@@ -127,7 +136,38 @@ def require_calls(app: App, calls: Sequence[object], method: str) -> None:
             )
 
 
-async def send_calls(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> list[KeyVerdict]:
+def enqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
+    """Write calls to the outbox if they have a transaction, and otherwise send them. There must be at least one."""
+    task = calls[0]._task
+    if (outbox := _outbox_of(calls)) is None:
+        answers = task.queue.call(lambda queue: _send(queue, calls))
+        return [_handle(SyncTaskHandle, call, answer) for call, answer in zip(calls, answers, strict=True)]
+    outbox._insert(calls[0]._transaction, [new_row(call._outgoing()) for call in calls], task.app._producer)
+    return [call._task.handle(call.id) for call in calls]
+
+
+async def aenqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[TaskHandle[R]]:
+    """Like `enqueue_calls`, without blocking the event loop."""
+    task = calls[0]._task
+    if (outbox := _outbox_of(calls)) is None:
+        answers = await task.queue.acall(lambda queue: _send(queue, calls))
+        return [_handle(TaskHandle, call, answer) for call, answer in zip(calls, answers, strict=True)]
+    await outbox._ainsert(
+        calls[0]._transaction, [new_row(call._outgoing()) for call in calls], task.app._producer
+    )
+    return [call._task.async_handle(call.id) for call in calls]
+
+
+def _outbox_of(calls: Sequence[PreparedCall[Any]]) -> AppOutbox | None:
+    transaction = calls[0]._transaction
+    if any(call._transaction is not transaction for call in calls):
+        raise MalformedArgument(
+            "the calls of a batch must all have the same transaction, or none; split the batch"
+        )
+    return None if transaction is None else calls[0]._task.app.outbox
+
+
+async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> list[KeyVerdict]:
     """Enqueue calls on the server of ``any_queue``. If a reply is lost, resend them once."""
     jobs, sent_at = [call._outgoing() for call in calls], now()
     try:
@@ -143,8 +183,7 @@ async def send_calls(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> li
     ]
 
 
-def handle_for(kind: type[Handle], call: PreparedCall[Any], answer: KeyVerdict) -> Handle:
-    """Return the handle of a call that has been sent."""
+def _handle(kind: type[Handle], call: PreparedCall[Any], answer: KeyVerdict) -> Handle:
     handle = kind(
         call._task.queue, answer.holder or call.id, call._task.decode_result, answer.verdict is DUPLICATE
     )
@@ -153,11 +192,8 @@ def handle_for(kind: type[Handle], call: PreparedCall[Any], answer: KeyVerdict) 
     return handle
 
 
-def handles_for(
-    kind: type[Handle], calls: Sequence[PreparedCall[Any]], answers: Sequence[KeyVerdict]
-) -> list[Handle]:
-    """Return the handles of a batch. Refusals are logged, because a caller may never look at the handles."""
-    handles = [handle_for(kind, call, answer) for call, answer in zip(calls, answers, strict=True)]
+def log_refusals(handles: list[Handle]) -> list[Handle]:
+    """Log the refusals in a batch, because its caller may never look at the handles. Return the handles."""
     if refusals := [(handle.id, handle.refused) for handle in handles if handle.refused]:
         id, first = refusals[0]
         log.error(

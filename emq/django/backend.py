@@ -9,13 +9,16 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Any
 
+from django.db import DEFAULT_DB_ALIAS
 from django.utils import timezone
 from django.utils.crypto import constant_time_compare
 
-from ..app.sender import SendOptions
 from ..connection.urls import DEFAULT_URL
 from ..durations import Duration
 from ..errors import MalformedQueue
+from ..ids import mint
+from ..queue.outgoing import Outgoing
+from ..queue.send_options import SendOptions
 from ..queue.validation import to_unix_ms
 from ..sync import Producer, Queue
 from ..trace_context import with_trace
@@ -26,6 +29,7 @@ from .declarations import check_arguments, declare, discover, find, warn_if_in_s
 from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, signals
 from .handler import adapt
 from .isolation import is_testing, private_url
+from .outbox.store import DjangoOutbox
 from .results import TaskResult, build_result
 
 DEFAULT_RESULT_TTL = timedelta(days=1)
@@ -38,6 +42,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         url: the ``URL`` option, which is the queue server. The default is ``$REDIS_URL``, or else the local server.
         test_url: the ``TEST_URL`` option, which is the server that tests use instead of a private one.
         result_ttl: the ``RESULT_TTL`` option, which is how long the result of a successful task is kept.
+        outbox: the table in which ``enqueue`` writes, if the ``OUTBOX`` option is ``True`` or a database's alias.
     """
 
     supports_async_task = True
@@ -50,6 +55,10 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         self.url: str = self.options.get("URL") or os.environ.get("REDIS_URL") or DEFAULT_URL
         self.result_ttl: Duration = self.options.get("RESULT_TTL", DEFAULT_RESULT_TTL)
         self.test_url: str | None = self.options.get("TEST_URL")
+        database = self.options.get("OUTBOX")
+        self.outbox: DjangoOutbox | None = (
+            DjangoOutbox(DEFAULT_DB_ALIAS if database is True else database) if database else None
+        )
 
     @property
     def active_url(self) -> str:
@@ -70,12 +79,13 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         declare(task)
 
     def enqueue(self, task: Any, args: Sequence[object], kwargs: Mapping[str, object]) -> TaskResult:
-        """Enqueue a call now. To wait for a transaction, use ``transaction.on_commit``.
+        """Enqueue a call: in the current transaction if the backend has an outbox, and otherwise at once.
 
         Raises:
             TypeError, ValueError: the function does not accept the arguments, or they are not JSON serializable.
             NotSent, ServerRefused: the task was not enqueued.
             Uncertain: the connection was lost, so the task may have been enqueued.
+            OutboxError: the outbox table is missing.
         """
         self.validate_task(task)
         check_arguments(task, args, kwargs)
@@ -86,8 +96,16 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         adapted = adapt(find(task.module_path))
         payload = with_trace(adapted.payload(call))
         options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
-        queue = _queue(self.active_url, task.queue_name)
-        job_id, _ = queue._enqueue(lambda queue: options.send_with_retry(queue, payload, adapted.attempts))
+        if self.outbox is None:
+            queue = _queue(self.active_url, task.queue_name)
+            job_id, _ = queue._enqueue(
+                lambda queue: options.send_with_retry(queue, payload, adapted.attempts)
+            )
+        else:
+            job_id = mint("JOB")
+            self.outbox.insert(
+                Outgoing(task.queue_name, job_id, payload, options), _producer(self.active_url)
+            )
         result = build_result(task, job_id, records.Record(task.module_path, call))
         signals.task_enqueued.send(type(self), task_result=result)
         return result
@@ -101,7 +119,11 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         id = ResultId.parse(result_id)
         if id is None or (self.queues and id.queue not in self.queues):
             raise TaskResultDoesNotExist(result_id)
-        record = _producer(self.active_url).queue(id.queue).call(lambda queue: records.load(queue, id.job_id))
+        row = None if self.outbox is None else self.outbox.unsent(id.job_id)
+        if row is not None and row.queue == id.queue:
+            record = records.of_unsent(row.payload or "")
+        else:
+            record = _queue(self.active_url, id.queue).call(lambda queue: records.load(queue, id.job_id))
         if (
             record is None
             or record.call.backend != self.alias

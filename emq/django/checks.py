@@ -13,8 +13,10 @@ from ..connection.urls import parse_url
 from ..durations import to_ms
 from ..errors import EmqError
 from .calls import check_queue_name
+from .framework import task_backends
+from .outbox.store import APP_NAME
 
-OPTIONS = ("URL", "TEST_URL", "RESULT_TTL")
+OPTIONS = ("URL", "TEST_URL", "RESULT_TTL", "OUTBOX")
 
 
 def check_backend(backend: Any) -> Iterator[Any]:
@@ -35,6 +37,8 @@ def check_backend(backend: Any) -> Iterator[Any]:
             validate(value)
         except EmqError as error:
             yield checks.Error(str(error), obj=setting, id=id)
+    if backend.outbox is not None:
+        yield from _check_outbox(backend, setting)
     if not apps.is_installed("emq.django"):
         yield checks.Warning(
             "The emq_worker command is not available.",
@@ -49,4 +53,28 @@ def check_backend(backend: Any) -> Iterator[Any]:
                 hint="Set CONN_HEALTH_CHECKS to True.",
                 obj=f"DATABASES[{alias!r}]",
                 id="emq.W002",
+            )
+
+
+def _check_outbox(backend: Any, setting: str) -> Iterator[Any]:
+    database = backend.outbox.database
+    if not isinstance(database, str) or database not in settings.DATABASES:
+        yield checks.Error(
+            f"OUTBOX must be True or an alias in DATABASES, not {database!r}", obj=setting, id="emq.E005"
+        )
+    if not apps.is_installed(APP_NAME):
+        hint = f"Add {APP_NAME!r} to INSTALLED_APPS, and run migrate."
+        yield checks.Error("The OUTBOX option needs its table.", hint=hint, obj=setting, id="emq.E006")
+    for other in task_backends.all():
+        if (
+            isinstance(other, type(backend))
+            and other.outbox
+            and other.outbox.database == database
+            and other.url != backend.url
+        ):
+            yield checks.Error(
+                f"TASKS[{other.alias!r}] has the same OUTBOX but another URL, so tasks could reach the wrong server.",
+                hint="Give both the same URL, or turn off OUTBOX for one.",
+                obj=setting,
+                id="emq.E007",
             )

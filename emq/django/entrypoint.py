@@ -10,6 +10,7 @@ import django
 from django.apps import apps
 from django.conf import settings
 
+from .framework import task_backends
 from .handler import Handler
 from .schedules import schedules_of
 
@@ -26,7 +27,11 @@ def __getattr__(name: str) -> Handler:
     ):  # with DEBUG, Django's default handler would repeat the lines that the worker prints
         logger = logging.getLogger("django")
         logger.handlers = [handler for handler in logger.handlers if handler.name != "console"]
+    if not has_alias:
+        return Handler(one_at_a_time=kind == "serial_handler")
+    alias = bytes.fromhex(alias).decode()
     return Handler(
         one_at_a_time=kind == "serial_handler",
-        declarations=lambda queue: schedules_of(queue, bytes.fromhex(alias).decode()) if has_alias else None,
+        declarations=lambda queue: schedules_of(queue, alias),
+        backends=[task_backends[alias]],
     )

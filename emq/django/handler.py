@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import functools
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from django.core.exceptions import ImproperlyConfigured
 
 from ..app import Task
+from ..connection.connector import Connector
+from ..outbox.rows import KEPT_ID_MS
 from ..queue.dead_letter_log import task_name
 from ..queue.declarations import Declarations
 from ..queue.jobs import Queue
@@ -18,9 +20,10 @@ from ..queue.priorities import DJANGO_RANKS
 from ..results import Claim, Result
 from ..worker.hooks import Hooks
 from ..worker.job import HeldJob
+from ..worker.outbox_relay import OutboxRelay
 from ..worker.policy import JobPolicy
 from ..worker.tasks import tasks
-from ..worker.tasks.handler import cannot_run
+from ..worker.tasks.handler import cannot_run, is_only_worker
 from ..worker.tasks.threads import run_in_thread
 from .calls import Call
 from .declarations import check_arguments, discover, find, options_of
@@ -38,6 +41,7 @@ class Handler:
         run_blocking: runs a plain ``def`` task.
         one_at_a_time: let the workers that share this handler take turns.
         declarations: returns the schedules of a queue.
+        backends: the backends that it works for. It relays the outbox of the first that has one.
     """
 
     def __init__(
@@ -46,18 +50,37 @@ class Handler:
         *,
         one_at_a_time: bool = False,
         declarations: Callable[[Queue], Declarations | None] = lambda _: None,
+        backends: Sequence[Any] = (),
     ) -> None:
+        turn = asyncio.Lock() if one_at_a_time else None
+
+        backend = next((each for each in backends if each.outbox), None)
+        self._has_outbox, queue_names = backend is not None, backend.queue_names() if backend else []
+
+        @functools.cache
+        def outbox_relay(conn: Connector) -> OutboxRelay | None:
+            if backend is None:
+                return None
+            is_test = is_only_worker.get()  # a test's rows are visible only in its own thread
+            in_thread = run_blocking if is_test else None
+            return OutboxRelay(
+                backend.outbox, conn, queue_names, is_test=is_test, run_blocking=in_thread, turn=turn
+            )
+
         Hooks(
             refusal_for=lambda claim: Hooks.of(self._tasks).refusal_for(claim),
             ranks=DJANGO_RANKS,
             declarations=declarations,
-            turn=asyncio.Lock() if one_at_a_time else None,
+            turn=turn,
+            outbox_relay=outbox_relay,
             marks_start=True,
         ).attach(self)
         self._run_blocking = run_blocking
         self._load()
 
     async def __call__(self, job: HeldJob) -> object:
+        if self._has_outbox:
+            job.lease.kept_id_ms = KEPT_ID_MS
         return await self._tasks(job)
 
     def job_policy(self, claim: Claim) -> JobPolicy | None:

@@ -124,6 +124,14 @@ async def load(queue: Queue, job_id: str) -> Record | None:
         return None
 
 
+def of_unsent(payload: str) -> Record | None:
+    """Return the record of a job that is still in the outbox, or ``None`` if it is not a call of a Django task."""
+    try:
+        return _from_row({"payload": payload.encode(), "state": b"pending"})
+    except (Dead, LookupError, TypeError, ValueError):
+        return None
+
+
 def _from_result(result: bytes) -> Record:
     fields = json.loads(result)
     return Record(**{**fields, "call": Call(**fields["call"]), "attempts": _read_attempts(fields)})

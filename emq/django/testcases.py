@@ -46,11 +46,11 @@ def run_tasks(*, skip_delays: bool | Duration = False) -> None:
         raise ImproperlyConfigured("run_tasks needs pytest, which emq's testing extra installs")
     from ..testing import _run_queues  # deferred: it imports pytest
 
-    handler = Handler(_run_in_test_thread)
     options = WorkerOptions(concurrency=1, max_attempts=DEFAULT_ATTEMPTS, backoff=fixed(0))
     backends = [backend for backend in task_backends.all() if isinstance(backend, EmqBackend)]
     if not backends:
         raise ImproperlyConfigured("run_tasks needs 'emq.django.EmqBackend' in the TASKS setting")
+    handler = Handler(_run_in_test_thread, backends=backends)
     queues = sorted({(backend.active_url, name) for backend in backends for name in backend.queue_names()})
 
     async def drain() -> None:

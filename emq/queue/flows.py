@@ -330,6 +330,12 @@ class _LinkCall(_Call):
         return self.jobs if reply == 1 else []
 
 
+def check_flow(flow: Flow, queue: str) -> Refused | None:
+    """Return why a flow would be refused without being sent, if it would."""
+    root = _build_tree(flow, queue)
+    return root if isinstance(root, Refused) else None
+
+
 def _build_tree(flow: Flow, queue: str) -> _Job | Refused:
     """Return the root job of a flow with all its descendants, or the reason why the flow is invalid."""
     jobs: dict[str, _Job] = {}

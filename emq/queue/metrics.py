@@ -116,6 +116,15 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
     ]
 
 
+def _outbox_metrics(rows: int, oldest_ms: int | None, refused: int, now_ms: int) -> list[Metric]:
+    age_s = max(0, now_ms - (oldest_ms or now_ms)) / 1_000
+    return [
+        Metric("emq_outbox_unsent", "gauge", "Committed rows that have not been sent.", (), {(): rows}),
+        Metric("emq_outbox_oldest_seconds", "gauge", "Age of the oldest unsent row, or 0.", (), {(): age_s}),
+        Metric("emq_outbox_refused", "gauge", "Unsent rows that their queue has refused.", (), {(): refused}),
+    ]
+
+
 def _queue_metrics(queue: str, counts: Counts, ages: Ages, *, paused: bool) -> list[Metric]:
     jobs = {state: getattr(counts, state) for state in _STATES}
     oldest_age_s = {state: age / 1_000 for state in _STATES if (age := getattr(ages, state)) is not None}

@@ -66,6 +66,7 @@ class Completer:
         publisher: EventPublisher,
     ) -> None:
         self._jobs = jobs
+        self.remember_ms: int = jobs.remember_ms
         self._retries = retries
         self._on_settled = on_settled
         self._publisher = publisher

@@ -14,7 +14,6 @@ from ..errors import Gone, NotSent, ServerRefused, Stale, Uncertain
 from ..keys import Keyspace
 from ..queue.base import QueueBase
 from ..queue.dead_letter_log import log_dead_letter
-from ..queue.settling import MIN_KEPT_ID_MS
 from ..results import (
     DONE,
     Again,
@@ -131,7 +130,7 @@ async def answers_to(request: Awaitable[Sequence[Answer]], count: int) -> Sequen
 def _sender_for(jobs: QueueBase, ending: Ending) -> _Sender:
     outcome, lease = ending.outcome, ending.lease
     if outcome is DONE or isinstance(outcome, Result):
-        must_keep_id = lease is not None and lease.keeps_id and jobs.remember_ms < MIN_KEPT_ID_MS
+        must_keep_id = lease is not None and lease.kept_id_ms > jobs.remember_ms
         return _complete_and_keep_ids if must_keep_id else _complete
     return _SENDERS[outcome] if isinstance(outcome, Enum) else _settle_each
 
@@ -141,9 +140,8 @@ async def _complete(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answ
 
 
 async def _complete_and_keep_ids(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
-    return await jobs._complete_many(
-        endings, _results_of(endings), linger_ms=MIN_KEPT_ID_MS - jobs.remember_ms
-    )
+    kept_id_ms = max(ending.lease.kept_id_ms for ending in endings if ending.lease)
+    return await jobs._complete_many(endings, _results_of(endings), linger_ms=kept_id_ms - jobs.remember_ms)
 
 
 def _results_of(endings: Sequence[Ending]) -> dict[str, str | bytes]:

@@ -12,8 +12,10 @@ from .job import HeldJob
 from .options import Lifespan
 
 if TYPE_CHECKING:
+    from ..connection.connector import Connector
     from ..queue.declarations import Declarations
     from ..queue.jobs import Queue
+    from .outbox_relay import OutboxRelay
 
 # The name cannot collide with a user's attribute, and `functools.wraps` copies it to a wrapper.
 _ATTRIBUTE = "__emq_hooks__"
@@ -28,6 +30,7 @@ class Hooks:
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
         ranks: the namespace of the lanes that stand for priorities, if any.
         declarations: returns the schedules and limits that the handler declares for a queue.
+        outbox_relay: returns the relay of the application's outbox, if it has one, for the workers on a connector.
         lifespan: the lifespan to use if the worker's options have none.
         must_finish: returns whether a stopping worker waits for a job, if it does for any.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
@@ -38,6 +41,7 @@ class Hooks:
     refusal_for: Callable[[Claim], Unrunnable | None] = lambda _: None
     ranks: str = ""
     declarations: Callable[[Queue], Declarations | None] = lambda _: None
+    outbox_relay: Callable[[Connector], OutboxRelay | None] = lambda _: None
     lifespan: Lifespan | None = None
     must_finish: Callable[[HeldJob], bool] | None = None
     turn: asyncio.Lock | None = None

@@ -31,7 +31,7 @@ class Lease:
         id: the job id.
         token: the fencing token of the claim.
         cancelled: whether the lease was lost because the job was cancelled.
-        keeps_id: set for a task with a single attempt, whose id stays taken for `MIN_KEPT_ID_MS` after it completes.
+        kept_id_ms: the least time for which the id stays taken after the job completes, because it may be resent.
     """
 
     __slots__ = (
@@ -43,7 +43,7 @@ class Lease:
         "_was_notified",
         "cancelled",
         "id",
-        "keeps_id",
+        "kept_id_ms",
         "renew_at",
         "token",
     )
@@ -62,7 +62,7 @@ class Lease:
         self.id: str = id
         self.token: int = token
         self.cancelled: bool = False
-        self.keeps_id: bool = False
+        self.kept_id_ms: int = 0
         self.renew_at: float = renew_at
         self._until = until
         self._on_lost = on_lost

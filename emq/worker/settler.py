@@ -77,7 +77,11 @@ class Settler:
     def settle(self, jobs: Sequence[HeldJob], outcomes: Outcomes) -> None:
         """Settle each job with its outcome. Drop a job that has none, or whose lease is lost."""
         for job in jobs:
-            if outcomes.get(job.id) is not DONE or job.lease.keeps_id or not job.lease.held:
+            if (
+                outcomes.get(job.id) is not DONE
+                or job.lease.kept_id_ms > self._completer.remember_ms
+                or not job.lease.held
+            ):
                 self._completer.settle(self._endings(jobs, outcomes))
                 return
         self._completer.complete(jobs)

@@ -150,6 +150,7 @@ class Worker:
             policies,
         )
         self._hooks = policies.hooks
+        self._outbox_relay = self._hooks.outbox_relay(conn)
         self._declarer = Declarer(queue.name, self._hooks.declarations(queue), self._retries)
         self._has_started = False
         self._claim_reply_lost = False
@@ -217,7 +218,7 @@ class Worker:
 
         Raises:
             Closed: the connector was closed.
-            EmqError: the worker has already run.
+            EmqError: the worker has already run, or with ``until_empty``, the app's outbox cannot be read.
         """
         if self._has_started:
             raise EmqError("a worker can run only once: create a new one")
@@ -231,7 +232,10 @@ class Worker:
                         self._dispatcher.slots.serving(),
                         isolation.registered(self._dispatcher.count_unfinished),
                     ):
-                        await self._serve(until_empty)
+                        async with (
+                            self._outbox_relay.running() if self._outbox_relay else contextlib.nullcontext()
+                        ):
+                            await self._serve(until_empty)
                 finally:
                     if self._hooks.on_stop is not None:
                         await self._hooks.on_stop()
@@ -327,6 +331,8 @@ class Worker:
             if is_idle:
                 await self._maintenance.reap_now()
                 is_idle = await self._relay.deliver()
+                if self._outbox_relay is not None:
+                    is_idle &= await self._outbox_relay.drain()
                 await self._maintenance.promote_now()
             if until_empty and await self._only_stuck_handlers_remain():
                 self.stop(grace_ms=0)

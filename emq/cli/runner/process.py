@@ -18,11 +18,13 @@ from ...connection.urls import parse_url
 from ...errors import EmqError
 from ...output import print_promptly
 from ...queue.jobs import Queue
+from ...queue.metrics import Metric
 from ...results import described
 from ...worker.finishing import Finishing
 from ...worker.hooks import Hooks
 from ...worker.job import HeldJob
 from ...worker.options import Lifespan, WorkerOptions
+from ...worker.outbox_relay import OutboxRelay
 from ...worker.slots import has_busy_threads
 from ...worker.worker import Worker
 from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging
@@ -153,7 +155,9 @@ async def _serve(
     ):
         group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)
         retirement = Retirement(config, group, report, stop)
-        await ports.enter_async_context(_metrics_server(config.metrics, group))
+        await ports.enter_async_context(
+            _metrics_server(config.metrics, group, Hooks.of(handler).outbox_relay(conn))
+        )
         async with _enter_lifespan(options.lifespan) as state:
             if must_finish := _must_finish(config, handler):
                 finishing = Finishing(must_finish, group.stop_claiming, stop)
@@ -214,7 +218,12 @@ def _lifespan_error(phase: str, error: Exception) -> EmqError:
 
 
 @contextlib.asynccontextmanager
-async def _metrics_server(address: tuple[str, int] | None, group: WorkerGroup) -> AsyncIterator[None]:
+async def _metrics_server(
+    address: tuple[str, int] | None, group: WorkerGroup, relay: OutboxRelay | None
+) -> AsyncIterator[None]:
+    async def read_metrics() -> list[Metric]:
+        return await group.metrics() + (await relay.metrics() if relay else [])
+
     if address is None:
         yield
         return
@@ -222,7 +231,7 @@ async def _metrics_server(address: tuple[str, int] | None, group: WorkerGroup) -
         from ...prometheus import serving
     except ModuleNotFoundError as error:
         raise EmqError("--metrics needs prometheus-client: pip install prometheus-client") from error
-    async with serving(address[1], group.metrics, host=address[0]) as port:
+    async with serving(address[1], read_metrics, host=address[0]) as port:
         log.info(
             "serving Prometheus metrics on port %d", port, extra={"event_key": "emq.work.metrics_listening"}
         )

@@ -1,29 +1,31 @@
-"""What the tasks of an `emq.App` ask of their worker: priorities, declarations, a lifespan and time to finish."""
+"""What the tasks of an `emq.App` ask of their worker, such as priorities, declarations and a lifespan."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from functools import lru_cache
 from typing import Any
 
 from ...app import AppTask
+from ...connection.connector import Connector
 from ...errors import MalformedArgument
 from ...queue.declarations import Declaration, Declarations
 from ...queue.priorities import APP_RANKS
 from ..hooks import Hooks
+from ..outbox_relay import OutboxRelay
 
 
-def with_apps(
-    hooks: Hooks, tasks: Sequence[AppTask[..., ..., Any]], has_schedules: Callable[[], bool]
-) -> Hooks:
+def with_apps(hooks: Hooks, tasks: Sequence[AppTask[..., ..., Any]], is_test: Callable[[], bool]) -> Hooks:
     """Add what these tasks and their apps need to a handler's hooks.
 
     Args:
-        has_schedules: returns whether a new worker registers the schedules.
+        is_test: returns whether a new worker belongs to a test. It then registers no schedules, because one that
+            came due would add a job to the test.
 
     Raises:
-        MalformedArgument: a periodic task requires arguments, or the apps have different lifespans.
+        MalformedArgument: a periodic task requires arguments, or the apps have different lifespans or outboxes.
     """
     if not tasks:
         return hooks
@@ -40,15 +42,28 @@ def with_apps(
     apps = {task.app for task in tasks}
     for app in apps:
         app._check()
-    if len(lifespans := {app.lifespan for app in apps} - {None}) > 1:
-        raise MalformedArgument("the apps of one worker must have the same lifespan; run a worker for each")
+    lifespans, outboxes = {app.lifespan for app in apps} - {None}, {app.outbox for app in apps} - {None}
+    if len(lifespans) > 1 or len(outboxes) > 1:
+        raise MalformedArgument(
+            "the apps of one worker must have the same lifespan and outbox; run a worker for each"
+        )
+    outbox, queues = (
+        outboxes.pop() if outboxes else None,
+        sorted({name for app in apps for name in app.queue_names}),
+    )
+
+    @lru_cache(maxsize=1)
+    def outbox_relay(conn: Connector) -> OutboxRelay | None:
+        return None if outbox is None else OutboxRelay(outbox, conn, queues, is_test=is_test())
+
     finishing = {task.name for task in tasks if task.must_finish}
     return replace(
         hooks,
         ranks=APP_RANKS,
         declarations=lambda queue: Declarations(
-            queue, limits[queue.name] + (schedules[queue.name] if has_schedules() else [])
+            queue, limits[queue.name] + ([] if is_test() else schedules[queue.name])
         ),
+        outbox_relay=outbox_relay,
         lifespan=lifespans.pop() if lifespans else None,
         must_finish=(lambda job: job.task_name in finishing) if finishing else None,
     )

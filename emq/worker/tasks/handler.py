@@ -15,6 +15,8 @@ from ...app.definition import BaseTask
 from ...app.returns import RefusedResult
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
+from ...outbox.rows import KEPT_ID_MS
+from ...queue.settling import MIN_KEPT_ID_MS
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
 from ..handlers import EachHandler
 from ..hooks import Hooks
@@ -69,6 +71,8 @@ def tasks(
     policies = {
         name: policy for name, known_task in by_name.items() if (policy := _policy(known_task)) != JobPolicy()
     }
+    app_tasks = [known_task for known_task in by_name.values() if isinstance(known_task, AppTask)]
+    has_outbox = any(task.app.outbox for task in app_tasks)
     logged_problems: set[str] = set()
 
     def log_once(problem: str, consequence: str) -> None:
@@ -104,18 +108,16 @@ def tasks(
         name, values = read_call(job.payload)
         if name in policies:
             job = await apply_policy(job, policies[name])
-        if job.max_attempts == 1:
-            job.lease.keeps_id = True
+        if has_outbox or job.max_attempts == 1:
+            job.lease.kept_id_ms = max(job.lease.kept_id_ms, KEPT_ID_MS if has_outbox else MIN_KEPT_ID_MS)
         outcome = await runners[name].run(job, values)
         if type(outcome) is RefusedResult:
             log_once(f"cannot store a result of task {name}", f"Its job still completes: {outcome.reason}")
         return outcome
 
     # The handler is a function with attributes, not an object, so that `functools.wraps` copies them to a wrapper.
-    app_tasks = [known_task for known_task in by_name.values() if isinstance(known_task, AppTask)]
-    # A schedule that came due during a test would add a job to it.
     hooks = Hooks(on_stop=processes.close, refusal_for=refusal_for)
-    with_apps(hooks, app_tasks, has_schedules=lambda: not is_only_worker.get()).attach(handle)
+    with_apps(hooks, app_tasks, is_test=is_only_worker.get).attach(handle)
     vars(handle)["on_worker_stop"] = processes.close  # for a program that calls the handler without a worker
     if policies:
         vars(handle)["job_policy"] = _PolicyLookup(by_name, policies).policy_for

@@ -16,7 +16,7 @@ _NOT_RECORDED = {
     *("metrics:dropped", "flow:poison"),  # only after the data was damaged
     "events",  # a channel
     "codemojex.owner",  # in the game's queues; see recorders/history.py
-    "declared:<name>",  # in a Django project's queues; see recorders/django_project.py
+    "outbox:<queue>",  # a wake token, which no later release needs
     "node:<n>",  # names the recording process
     "lease_epoch",  # names one run of a server with the native module
 }

@@ -96,6 +96,33 @@ def test_a_task_runs_once_if_it_ends_before_its_enqueue_is_resent(emq_server: st
     assert outcome == {"runs": 1, "has_result": ttl == "3600"}
 
 
+@pytest.fixture
+def outbox_env(empty_database_url: str, emq_server: str) -> dict[str, str]:
+    url = make_url(empty_database_url)
+    database = url.database if url.get_backend_name() == "sqlite" else conninfo(url)
+    return {"DJANGO_SETTINGS_MODULE": "demo.outbox_settings", "DATABASE": database, "REDIS_URL": emq_server}
+
+
+def test_the_outbox_joins_the_current_transaction(outbox_env: dict[str, str]) -> None:
+    python("-m", "pytest", "-q", "test_outbox.py", PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", **outbox_env)
+
+
+def test_the_worker_command_relays_the_outbox(outbox_env: dict[str, str]) -> None:
+    python("-m", "django", "migrate", **outbox_env)
+    command = [sys.executable, "-m", "django", "emq_worker"]
+    with subprocess.Popen(command, cwd=PROJECT, env=os.environ | outbox_env) as worker:
+        try:
+            results = json.loads(python("use_worker.py", **outbox_env))
+        finally:
+            worker.terminate()
+
+    assert ([result["value"] for result in results], worker.returncode) == ([3, 3, 3], 0)
+
+
+def test_a_project_without_the_outbox_needs_no_migration() -> None:
+    assert "emq" not in python("-m", "django", "showmigrations", DJANGO_SETTINGS_MODULE="demo.settings")
+
+
 def test_sentry_gets_one_event_for_each_task_that_dies(emq_server: str) -> None:
     events = python("report_to_sentry.py", DJANGO_SETTINGS_MODULE="demo.settings", REDIS_URL=emq_server)
 

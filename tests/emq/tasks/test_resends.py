@@ -8,7 +8,7 @@ import contextlib
 import pytest
 
 import emq
-from emq.app import sender
+from emq.queue import send_options
 from emq.scripts import script
 from emq.testing import run_until_empty
 from tests.emq.core.makers import load_scripts
@@ -91,7 +91,7 @@ async def test_other_jobs_leave_no_marker_if_nothing_is_remembered(conn, queue):
 async def test_a_single_attempt_is_not_resent_once_its_id_may_be_forgotten(
     valkey_url, jobs, monkeypatch, attempts
 ):
-    monkeypatch.setattr(sender, "RESEND_WITHIN_S", 0)
+    monkeypatch.setattr(send_options, "RESEND_WITHIN_S", 0)
     await load_scripts(valkey_url)
     async with FaultProxy(valkey_url) as proxy:
         charge = emq.App(proxy.url).task(queue=jobs.name, name="charge", attempts=attempts)(lambda: None)

@@ -1,4 +1,4 @@
-"""Sends a batch of calls, whatever their queues and options, in as few requests as the queues allow."""
+"""Sends a batch of jobs, whatever their queues and options, in as few requests as the queues allow."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from typing import Any, NamedTuple
 
 from ..connection.connector import Connector
 from ..errors import NotSent, Uncertain, reason_of
-from ..queue.flows import Child, Flow
-from ..queue.jobs import Queue
 from ..results import KeyVerdict, Verdict
-from .sender import SendOptions
+from .flows import Child, Flow
+from .jobs import Queue
+from .send_options import SendOptions
 
 
 class Outgoing(NamedTuple):
@@ -24,8 +24,12 @@ class Outgoing(NamedTuple):
     children: Sequence[Child] = ()
 
 
-async def send_batch(conn: Connector, jobs: Sequence[Outgoing]) -> list[KeyVerdict]:
+async def send_batch(
+    conn: Connector, jobs: Sequence[Outgoing], remember_ms: int | None = None
+) -> list[KeyVerdict]:
     """Enqueue jobs. Return a verdict for each, in order, with the id of the job that will run.
+
+    ``remember_ms`` is how long the id of a debounced job stays taken, by default the connector's setting.
 
     Raises:
         NotSent: nothing was sent.
@@ -38,7 +42,13 @@ async def send_batch(conn: Connector, jobs: Sequence[Outgoing]) -> list[KeyVerdi
     for indexes in indexes_by_kind.values():
         alike = [jobs[index] for index in indexes]
         try:
-            answers.update(zip(indexes, await _send_alike(conn.queue(alike[0].queue), alike), strict=True))
+            answers.update(
+                zip(
+                    indexes,
+                    await _send_alike(conn.queue(alike[0].queue, remember_ms=remember_ms), alike),
+                    strict=True,
+                )
+            )
         except (NotSent, Uncertain) as error:
             if isinstance(error, NotSent) and not answers:
                 raise

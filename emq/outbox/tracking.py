@@ -1,0 +1,122 @@
+"""Follows a job that may still be in the outbox, for its handle."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
+
+from .. import sync
+from ..clock import now
+from ..errors import NotSent, Uncertain
+from ..keys import Keyspace
+from ..queue.jobs import Queue
+from ..queue.views import State
+from .rows import Row
+from .store import Store, Table
+
+T = TypeVar("T")
+
+MAX_POLL_INTERVAL_S = 0.5
+
+_PLACEHOLDER_DELAY_MS = 60_000
+
+
+class Tracker:
+    """The operations of a handle, for async code. Each asks the queue first, and the table if the job is not there."""
+
+    def __init__(self, store: Store, queue: sync.Queue, id: str) -> None:
+        self._store = store
+        self._queue = queue
+        self._id = id
+
+    async def status(self) -> State:
+        """Return the job's state, which is ``PENDING`` until it has been sent."""
+        try:
+            state = await self._call(lambda queue: queue.admin.state(self._id))
+        except (NotSent, Uncertain):
+            if await self._is_unsent():
+                return State.PENDING
+            raise
+        if state is not State.ABSENT:
+            return state
+        return (
+            State.PENDING
+            if await self._is_on_its_way()
+            else await self._call(lambda queue: queue.admin.state(self._id))
+        )
+
+    async def result(self, within_s: float | None) -> bytes:
+        """Wait until the job has been sent, and then for its stored result."""
+        started_at, interval_s = now(), 0.005
+        while await self.status() is State.PENDING and await self._is_on_its_way():
+            if within_s is not None and now() + interval_s - started_at >= within_s:
+                raise TimeoutError(
+                    f"job {self._id} was still in the outbox after {within_s} s; is a worker running?"
+                )
+            await self._sleep(interval_s)
+            interval_s = min(2 * interval_s, MAX_POLL_INTERVAL_S)
+        left_s = None if within_s is None else max(0.001, within_s - (now() - started_at))
+        return await self._call(lambda queue: queue.result(self._id, within_s=left_s))
+
+    async def cancel(self) -> None:
+        """Cancel the job, and delete its rows."""
+        row = await self._find()
+
+        async def cancel(queue: Queue) -> None:
+            # A worker may be sending the row now. Taking its id first makes that send a duplicate.
+            if row is not None and (row.sent_ms is None or not await self._is_known(queue)):
+                await queue.enqueue_in(self._id, row.payload or "", _PLACEHOLDER_DELAY_MS)
+            await queue.cancel(self._id)
+
+        def delete(table: Table) -> None:
+            while (found := table.find(self._id)) is not None:
+                table.delete([found.id])
+            table.commit()
+
+        try:
+            await self._call(cancel)
+        except NotSent:
+            if row is None or row.sent_ms is not None:
+                raise
+        if row is not None:
+            await self._query(delete)
+
+    async def _is_unsent(self) -> bool:
+        row = await self._find()
+        return row is not None and row.sent_ms is None
+
+    async def _is_on_its_way(self) -> bool:
+        """Return whether the job has not been sent, or has been lost by the server and will be sent again."""
+        row = await self._find()
+        return row is not None and (row.sent_ms is None or not await self._call(self._is_known))
+
+    async def _is_known(self, queue: Queue) -> bool:
+        return bool(await queue.conn.command("EXISTS", Keyspace(queue.name).job(self._id)))
+
+    async def _find(self) -> Row | None:
+        row = await self._query(lambda table: table.find(self._id))
+        return row if row is not None and row.queue == self._queue.name else None
+
+    async def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> T:
+        return await self._queue.acall(operation)
+
+    async def _query(self, operation: Callable[[Table], T]) -> T:
+        return await self._store._aquery(operation)
+
+    async def _sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)
+
+
+class BlockingTracker(Tracker):
+    """A tracker whose coroutines block instead of suspending. Run them with `emq.background.run_now`."""
+
+    async def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> T:
+        return self._queue.call(operation)
+
+    async def _query(self, operation: Callable[[Table], T]) -> T:
+        return self._store._query(operation)
+
+    async def _sleep(self, seconds: float) -> None:
+        time.sleep(seconds)  # noqa: ASYNC251

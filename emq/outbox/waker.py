@@ -1,0 +1,73 @@
+"""Tells the workers that a transaction may have committed rows.
+
+This only saves them the wait for their next poll. A commit hook does not prove a commit, so it must never send a job.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable
+from weakref import WeakKeyDictionary
+
+from ..background import start_task
+from ..connection.loop_thread import LoopThread
+from ..errors import EmqError
+from ..interrupts import reraise_if_interrupt
+from ..keys import SHARED_BASE
+from ..sync import Producer
+
+PAUSE_S = 0.01
+"""The commits that follow a wake within this time share the next one."""
+
+RETRY_AFTER_S = 1.0
+
+_TOKEN_TTL_MS = 60_000
+
+
+def wake_key(queue: str) -> str:
+    """Return the list that wakes a relay for a queue's rows. All are in one slot, so that one command waits for any."""
+    return f"{SHARED_BASE}outbox:{queue}"
+
+
+class _Waker:
+    """The wakes that a producer's thread has yet to send."""
+
+    def __init__(self) -> None:
+        self.queues: set[str] = set()
+        self._task: asyncio.Task[None] | None = None
+
+    def start(self, thread: LoopThread, delay_s: float) -> None:
+        if self._task is None:
+            self._task = start_task(self._send(thread, delay_s))
+
+    async def _send(self, thread: LoopThread, delay_s: float) -> None:
+        try:
+            if delay_s:
+                await asyncio.sleep(delay_s)
+            while self.queues:
+                keys, pause_s = [wake_key(self.queues.pop()) for _ in range(len(self.queues))], PAUSE_S
+                steps = (("LPUSH", 1), ("LTRIM", 0, 0), ("PEXPIRE", _TOKEN_TTL_MS))
+                try:
+                    await (await thread.conn()).pipeline(
+                        [(verb, key, *args) for key in keys for verb, *args in steps]
+                    )
+                except EmqError:
+                    pause_s = RETRY_AFTER_S
+                await asyncio.sleep(pause_s)
+        finally:
+            self._task = None
+
+
+_wakers: WeakKeyDictionary[LoopThread, _Waker] = WeakKeyDictionary()
+
+
+def wake(producer: Producer, queues: Iterable[str], delay_s: float = 0) -> None:
+    """Wake a relay from the producer's thread. This neither waits nor raises."""
+    try:
+        thread = producer.line()
+        waker = _wakers.get(thread) or _wakers.setdefault(thread, _Waker())
+        if new_queues := set(queues) - waker.queues:
+            waker.queues |= new_queues
+            thread.call_soon(lambda: waker.start(thread, delay_s))
+    except Exception as error:  # the process is exiting, or has no thread or file descriptor to spare
+        reraise_if_interrupt(error)

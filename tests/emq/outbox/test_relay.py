@@ -1,0 +1,219 @@
+"""The relay sends each committed row until the queue has it, and reruns no job that has ended."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+import sqlalchemy as sa
+
+import emq
+from emq.errors import OutboxError
+from emq.worker import outbox_relay
+from emq.worker.outbox_relay import OutboxRelay
+from tests.emq.runtime.conftest import until
+from tests.emq.runtime.working import running
+from tests.log_events import records
+
+
+async def relay_once(shop, conn) -> bool:
+    relay = OutboxRelay(shop.app.outbox, conn, [shop.note.queue_name])
+    try:
+        return await relay.drain()
+    finally:
+        await relay._stop()
+
+
+async def lose_everything(jobs: emq.Queue) -> None:
+    await jobs.admin.pause()
+    await jobs.admin.obliterate(force=True)
+
+
+@pytest.mark.core
+async def test_a_job_that_a_failover_has_lost_is_sent_again(shop, jobs):
+    handle = shop.note.async_handle(shop.commit("order").id)
+    await relay_once(shop, jobs.conn)
+    await lose_everything(jobs)
+    await shop.work(jobs.conn)
+    assert (shop.ran, await handle.status()) == ([], "pending")
+
+    shop.pass_time(31)
+    result, _ = await asyncio.gather(handle.result(), shop.work(jobs.conn))
+
+    assert (result, shop.ran, shop.rows()) == ("order", ["order"], [])
+
+
+@pytest.mark.parametrize("remember_ms", [0, 300_000])
+async def test_the_second_send_reruns_nothing(shop, valkey_url, remember_ms):
+    shop.commit("plain")
+    for label in ("holds the key", "dropped"):
+        shop.commit(label, key="unique")
+    for label in ("replaced", "debounced"):
+        shop.commit(label, key="debounced", debounce=0)
+    cancelled = shop.commit("cancelled", delay=0.001)
+    async with emq.connect(valkey_url, remember_ms=remember_ms) as conn:
+        await relay_once(shop, conn)
+        await conn.queue(shop.note.queue_name, remember_ms=300_000).cancel(cancelled.id)
+        await shop.work(conn)
+        assert len(shop.rows()) == 5
+        shop.pass_time(31)
+
+        await shop.work(conn)
+
+    assert (sorted(shop.ran), shop.rows()) == (["debounced", "holds the key", "plain"], [])
+
+
+async def test_after_a_night_sent_rows_are_only_deleted_and_unsent_ones_run(shop, jobs):
+    shop.commit("yesterday")
+    await shop.work(jobs.conn)
+    shop.commit("overnight")
+    await lose_everything(jobs)  # as the ids expire
+    shop.pass_time(8 * 3_600)
+
+    await shop.work(jobs.conn)
+
+    assert (shop.ran, len(shop.rows())) == (["yesterday", "overnight"], 1)
+
+
+async def test_a_send_that_was_not_recorded_converges(shop, conn, monkeypatch):
+    shop.commit("order")
+    with monkeypatch.context() as patch:
+        patch.setattr(outbox_relay._Changes, "record", lambda *_: 1 / 0)
+        with pytest.raises(OutboxError):
+            await relay_once(shop, conn)
+    assert (shop.rows()[0].sent_ms, shop.note.queue.counts().pending) == (None, 1)
+
+    await shop.work(conn)
+
+    assert (shop.ran, shop.rows()[0].sent_ms is None) == (["order"], False)
+
+
+async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs, monkeypatch):
+    send_batch, worker = outbox_relay.send_batch, emq.Worker(jobs, emq.tasks(shop.app))
+
+    async def stop_and_send(*args):
+        worker.stop()
+        await asyncio.sleep(0.05)
+        return await send_batch(*args)
+
+    monkeypatch.setattr(outbox_relay, "send_batch", stop_and_send)
+    monkeypatch.setattr(outbox_relay, "STOP_TIMEOUT_S", 60)
+    shop.commit("order")
+
+    await worker.run()
+
+    assert shop.rows()[0].sent_ms is not None
+
+
+@pytest.mark.parametrize(
+    "damage",
+    [{"job_id": "nonsense"}, {"queue": "a b"}, {"options": '{"later":1}'}, {"options": '{"key":""}'}],
+    ids=str,
+)
+async def test_a_refused_row_is_kept_and_blocks_no_other(shop, conn, caplog, monkeypatch, damage):
+    monkeypatch.setattr(outbox_relay, "BATCH_ROWS", 2)
+    for label in ("broken", "second", "third"):
+        shop.commit(label, key=label)
+    original = shop.rows()[0]
+    with shop.engine.begin() as connection:
+        connection.execute(sa.update(shop.table).where(shop.table.c.id == original.id).values(damage))
+
+    await shop.work(conn)
+
+    relay = OutboxRelay(shop.app.outbox, conn, [])
+    shop.pass_time(61)
+    metrics = {
+        metric.name: round(metric.samples[()] / 61 if "seconds" in metric.name else metric.samples[()])
+        for metric in await relay.metrics()
+    }
+    await relay._stop()
+    assert metrics == {"emq_outbox_unsent": 1, "emq_outbox_oldest_seconds": 1, "emq_outbox_refused": 1}
+    assert (shop.ran, len(records(caplog, "emq.outbox.refused"))) == (["second", "third"], 1)
+    with shop.engine.begin() as connection:
+        repair = {name: getattr(original, name) for name in damage}
+        connection.execute(sa.update(shop.table).where(shop.table.c.id == original.id).values(repair))
+    await shop.work(conn)
+    assert shop.ran == ["second", "third", "broken"]
+
+
+async def test_large_rows_are_sent_in_order_a_few_at_a_time(shop, conn, monkeypatch):
+    monkeypatch.setattr(outbox_relay, "BATCH_LARGE_CHARS", 15_000)
+    labels = [*(letter * 10_000 for letter in "abc"), "small \x00 ü"]
+    for label in labels:
+        shop.commit(label)
+
+    assert len(shop.app.outbox._query(lambda table: outbox_relay._take(table, 0))) == 2
+    await shop.work(conn)
+    assert shop.ran == labels
+
+
+async def test_an_unsent_job_can_be_cancelled_even_while_a_worker_sends_it(shop, jobs):
+    handle = shop.commit("order")
+    (row,) = shop.rows()
+    with pytest.raises(TimeoutError, match="outbox"):
+        handle.result(0.02)
+
+    handle.cancel()
+
+    assert (await jobs.enqueue(row.job_id, row.payload), shop.rows()) == (emq.DUPLICATE, [])
+    with pytest.raises(emq.Cancelled):
+        handle.result()
+
+
+async def test_commits_need_no_queue_server_and_the_log_shows_the_backlog(make_shop, own_real_server, caplog):
+    shop = make_shop(own_real_server.url)
+    async with emq.connect(own_real_server.url) as conn:
+        worker = emq.Worker(conn.queue(shop.note.queue_name), emq.tasks(shop.app))
+        own_real_server.stop()
+        kept, cancelled = shop.commit("kept"), shop.commit("cancelled")
+        cancelled.cancel()
+        assert kept.status() == "pending"
+
+        async with running(worker):
+            await until(lambda: records(caplog, "emq.outbox.failed"))
+            own_real_server.start()
+            await until(lambda: shop.ran)
+
+    assert shop.ran == ["kept"]
+    assert "unsent rows: 1" in records(caplog, "emq.outbox.failed")[0].getMessage()
+
+
+async def test_a_relay_that_waits_for_the_queue_blocks_neither_commits_nor_other_relays(
+    shop, conn, monkeypatch
+):
+    send_batch, is_sending, may_go_on = outbox_relay.send_batch, asyncio.Event(), asyncio.Event()
+
+    async def hang_once(*args):
+        if not is_sending.is_set():
+            is_sending.set()
+            await may_go_on.wait()
+        return await send_batch(*args)
+
+    if (
+        shop.engine.name == "sqlite"
+    ):  # SQLAlchemy's recipe for savepoints, under which a read holds a lock too
+        sa.event.listen(
+            shop.engine, "begin", lambda connection: connection.exec_driver_sql("BEGIN IMMEDIATE")
+        )
+    monkeypatch.setattr(outbox_relay, "send_batch", hang_once)
+    shop.commit("first")
+    hanging = asyncio.create_task(relay_once(shop, conn))
+    await is_sending.wait()
+
+    shop.commit("second")
+    await shop.work(conn)
+    assert "second" in shop.ran
+
+    may_go_on.set()
+    await hanging
+    await shop.work(conn)
+    assert sorted(shop.ran) == ["first", "second"]
+
+
+async def test_an_idle_poll_is_one_read(shop, conn):
+    statements = []
+    sa.event.listen(shop.engine, "before_cursor_execute", lambda _, __, text, *___: statements.append(text))
+
+    await relay_once(shop, conn)
+
+    assert [statement.split()[0] for statement in statements] == ["SELECT"]
