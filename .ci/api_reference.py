@@ -22,6 +22,8 @@ import emq
 from emq.results import KeyVerdict
 
 EXTRA_NAMES = [
+    ("emq.app.app_task", "AppSender"),
+    ("emq.errors", "OutboxError"),
     ("emq.errors", "ProcessDied"),
     ("emq.errors", "ResultError"),
     ("emq.queue.base", "QueueBase"),
@@ -39,7 +41,14 @@ EXTRA_NAMES = [
     ("emq.app.sender", "Sender"),
 ]
 """Types that public names return, expose or inherit from."""
-WHOLE_MODULES = ("emq.queue.metrics", "emq.testing", "emq.prometheus", "emq.opentelemetry", "emq.console")
+WHOLE_MODULES = (
+    "emq.queue.metrics",
+    "emq.testing",
+    "emq.prometheus",
+    "emq.opentelemetry",
+    "emq.console",
+    "emq.sqlalchemy",
+)
 
 
 def main(folder: Path) -> None:

@@ -20,6 +20,7 @@ If that module is ``letters``, ``emq work letters:app`` runs the job. An applica
 - Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`
 - Wait for a result: `emq.Died`, `emq.Cancelled`, `emq.Gone`
 - Handle errors: `emq.EmqError`, `emq.NotSent`, `emq.Uncertain`
+- Share workers fairly: `emq.group`
 
 The other names are the types that an app returns, and the low-level API for queues, raw payloads and workers.
 `emq.errors` has every exception, and `emq.testing` the pytest fixtures.
@@ -127,6 +128,7 @@ __all__ = [  # noqa: RUF022 (the API reference follows this order)
     "EmqError",
     "NotSent",
     "Uncertain",
+    "group",
     # Advanced
     "DONE",
     "DUPLICATE",
@@ -205,7 +207,6 @@ __all__ = [  # noqa: RUF022 (the API reference follows this order)
     "fixed",
     "from_thread",
     "full_jitter",
-    "group",
     "group_number",
     "is_valid",
     "lease_node",

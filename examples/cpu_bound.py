@@ -6,7 +6,6 @@ import os
 from datetime import timedelta
 
 import emq
-from emq.errors import Died
 
 app = emq.App()
 
@@ -26,7 +25,7 @@ async def main() -> None:
         for below, handle in handles.items():
             try:
                 print(f"below {below}: {await handle.result()} primes")
-            except Died as error:
+            except emq.Died as error:
                 print(f"below {below}: {error.reason}")
 
 

@@ -10,8 +10,18 @@ from sqlalchemy import Engine, create_engine, text
 
 import emq
 
+
+@asynccontextmanager
+async def database_pool() -> AsyncIterator[Engine]:
+    engine = create_engine("sqlite:///orders.sqlite3")
+    with engine.begin() as db:
+        db.execute(text("CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY, item TEXT, quantity INT)"))
+    yield engine
+    engine.dispose()
+
+
 web = FastAPI()
-app = emq.App()
+app = emq.App(lifespan=database_pool)
 
 
 class Order(BaseModel):
@@ -25,21 +35,12 @@ class Receipt(BaseModel):
 
 
 @app.task(queue="orders", attempts=3, timeout=timedelta(seconds=10))
-def place(job: emq.HeldJob, order: Order) -> Receipt:
+def place(job: emq.SyncJob, order: Order) -> Receipt:
     values = {"id": job.id, **order.model_dump()}  # with the job id as the key, a retry inserts nothing
     with job.state.begin() as db:
         db.execute(text("INSERT INTO orders VALUES (:id, :item, :quantity) ON CONFLICT DO NOTHING"), values)
         total = db.scalar(text("SELECT sum(quantity) FROM orders WHERE item = :item"), values)
     return Receipt(item=order.item, total_ordered=total)
-
-
-@asynccontextmanager
-async def database_pool() -> AsyncIterator[Engine]:
-    engine = create_engine("sqlite:///orders.sqlite3")
-    with engine.begin() as db:
-        db.execute(text("CREATE TABLE IF NOT EXISTS orders (id TEXT PRIMARY KEY, item TEXT, quantity INT)"))
-    yield engine
-    engine.dispose()
 
 
 @web.post("/orders")

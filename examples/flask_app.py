@@ -1,25 +1,60 @@
-"""A Flask app that enqueues a task, and reports its result."""
+"""A Flask app factory with a database. A letter and the job that sends it commit together."""
 
-from flask import Flask, request
+from pathlib import Path
+
+from flask import Blueprint, Flask, request
+from flask_sqlalchemy import SQLAlchemy
+from sqlalchemy.orm import Mapped, mapped_column
 
 import emq
 
-web = Flask(__name__)
+db = SQLAlchemy()
 app = emq.App()
+views = Blueprint("letters", __name__)
+
+
+class Letter(db.Model):
+    id: Mapped[int] = mapped_column(primary_key=True)
+    to: Mapped[str]
+    is_sent: Mapped[bool] = mapped_column(default=False)
 
 
 @app.task(attempts=3)
-def send(to: str) -> str:
-    return f"sent to {to}"
+def send(letter_id: int) -> None:
+    db.session.get_one(Letter, letter_id).is_sent = True
+    db.session.commit()
 
 
-@web.post("/letters")
-def create_letter() -> dict[str, str]:
-    return {"id": send.enqueue(request.form["to"]).id}
+@views.post("/letters")
+def create_letter() -> dict[str, int]:
+    letter = Letter(to=request.form["to"])
+    db.session.add(letter)
+    db.session.flush()
+    send.using(transaction=db.session).enqueue(letter.id)
+    db.session.commit()
+    return {"id": letter.id}
 
 
-@web.get("/letters/<id>")
-def show_letter(id: str) -> dict[str, str | None]:
-    handle = send.handle(id)
-    status = handle.status()
-    return {"status": status, "result": handle.result() if status == "completed" else None}
+@views.get("/letters/<int(max=2147483647):id>")
+def show_letter(id: int) -> dict[str, object]:
+    letter = db.get_or_404(Letter, id)
+    return {"to": letter.to, "is_sent": letter.is_sent}
+
+
+def create_app() -> Flask:
+    web = Flask(__name__, instance_path=str(Path.cwd()))
+    web.config["SQLALCHEMY_DATABASE_URI"] = "sqlite:///letters.sqlite3"
+    web.config.from_prefixed_env()
+    web.register_blueprint(views)
+    db.init_app(web)
+
+    app.url = web.config.get("REDIS_URL")
+    app.middleware = [lambda job: web.app_context()]  # each job gets its own database session
+    with web.app_context():
+        app.outbox = emq.sqlalchemy.Outbox(db.engine, db.metadata)
+        db.create_all()
+        db.engine.dispose()  # a server that forks must not share the connection
+    return web
+
+
+web = create_app()

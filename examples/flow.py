@@ -16,20 +16,16 @@ async def count_words(text: str) -> int:
 
 @app.task(queue="books")
 async def add_up(job: emq.HeldJob) -> int:
-    children = await job.children()
-    return sum(count_words.decode_result(result) for result in children.results.values())
+    return sum(await job.results(count_words))
 
 
 async def main() -> None:
-    async with emq.connect(app.url) as conn:
-        queue = conn.queue("books")
-        id, payload = add_up.job()
-        flow = emq.Flow((id, payload), [count_words.job(text) for text in CHAPTERS])
-        await emq.send_until_landed(queue.flows, [flow])
+    handle = await add_up.prepare().after(*map(count_words.prepare, CHAPTERS)).aenqueue()
 
-        await emq.Worker(queue, emq.tasks(app)).run(until_empty=True)
+    async with emq.connect(app.url) as conn:  # in place of `emq work flow:app --until-empty`
+        await emq.Worker(conn.queue("books"), emq.tasks(app)).run(until_empty=True)
 
-        print(await add_up.async_handle(id).result(), "words")
+    print(await handle.result(), "words")
 
 
 if __name__ == "__main__":

@@ -1,8 +1,6 @@
 """Batch enqueue is idempotent: after an interruption, send the same ids again and each job runs once."""
 
 import asyncio
-from collections import Counter
-from datetime import timedelta
 
 import emq
 
@@ -16,17 +14,19 @@ async def send_invoice(customer: int) -> None:
 
 
 async def main() -> None:
-    burst = [send_invoice.job(customer) for customer in range(1_000)]  # create the ids once, and keep them
+    burst = [
+        send_invoice.prepare(customer) for customer in range(1_000)
+    ]  # create the ids once, and keep them
     async with emq.connect(app.url) as conn:
         queue = conn.queue("invoices")
 
         # Simulate an interrupted attempt: 400 jobs arrived and ran, but the producer never learned which.
-        await emq.send_until_landed(queue, burst[:400])
+        await app.aenqueue_many(burst[:400])
         await emq.Worker(queue, emq.tasks(app)).run(until_empty=True)
 
-        # Send the whole burst again. This call also retries by itself if the connection fails.
-        verdicts = Counter(await emq.send_until_landed(queue, burst, within_s=timedelta(seconds=30)))
-        print(verdicts[emq.DUPLICATE], "duplicate,", verdicts[emq.ENQUEUED], "enqueued")
+        # Send the whole burst again.
+        duplicates = sum(handle.duplicate for handle in await app.aenqueue_many(burst))
+        print(duplicates, "duplicate,", len(burst) - duplicates, "enqueued")
 
         await emq.Worker(queue, emq.tasks(app)).run(until_empty=True)
         print(len(invoiced_customers), "invoices for", len(set(invoiced_customers)), "customers")

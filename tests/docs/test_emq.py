@@ -72,30 +72,31 @@ def test_quickstart_docstring_and_exports_agree_on_the_core_api() -> None:
 
 
 def test_examples_use_only_the_core_api() -> None:
-    pages = [*DOCS.glob("*.md"), ROOT / "packaging/emq/README.md"]
+    pages = {*DOCS.glob("*.md"), ROOT / "packaging/emq/README.md"} - {DOCS / "low-level.md"}
     programs = [block for page in pages for block in blocks(page, "python")]
-    programs += [file.read_text("utf-8") for file in (ROOT / "examples").glob("*.py")]
+    programs += [file.read_text("utf-8") for file in (ROOT / "examples").glob("*_app.py")]
 
     used = set(NAME.findall("".join(programs))) & set(emq.__all__)
-    assert {"task", "connect"} <= used <= set(core_names())
+    assert {"App", "SyncJob"} <= used <= set(core_names())
 
 
 def test_worker_options_and_flags_match_the_docs() -> None:
     options = emq.WorkerOptions()
-    flags = {
-        flag for row in rows("working.md", "`WorkerOptions`") for flag in re.findall(r"--[\w-]+", row[1])
-    }
+    flags = {flag for row in rows("working.md", "`emq work`") for flag in re.findall(r"--[\w-]+", row[0])}
     command = get_command(emq.cli.main.app).commands["work"]  # type: ignore[attr-defined]
     accepted = {name for option in command.params for name in option.opts if name.startswith("--")}
-    documented = {name: evaluate(text) for name, text in defaults("working.md", "`WorkerOptions`", 2).items()}
-    process_flags = {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
-    process_flags |= {"--remember", "--max-jobs", "--liveness", "--reload"}
+    documented = {name: evaluate(text) for name, text in defaults("low-level.md", "`WorkerOptions`").items()}
+    other_flags = {"--url", "--until-empty", "--metrics", "--json", "--processes", "--log-level"}
+    other_flags |= {"--remember", "--max-jobs", "--liveness", "--reload", "--batch"}
     manual = "".join(page.read_text("utf-8") for page in DOCS.glob("*.md"))
+    by_default, shown = parse_work(["work", "letters:app"]), defaults("working.md", "`emq work`")
 
     assert set(documented) == {field.name for field in fields(options)}
     assert repr(emq.WorkerOptions(**documented)) == repr(options)
-    assert flags == accepted - process_flags
-    assert process_flags <= set(re.findall(r"--[\w-]+", manual))
+    assert flags == accepted - other_flags
+    assert other_flags <= set(re.findall(r"--[\w-]+", manual))
+    for name in ("attempts", "backoff", "lease", "grace"):
+        assert str(by_default[name]).removesuffix(".0") == shown[f"--{name}"]
 
 
 def test_url_options_match_the_docs() -> None:
@@ -113,7 +114,7 @@ def test_url_options_match_the_docs() -> None:
 
 def test_connect_arguments_match_the_docs() -> None:
     accepted = inspect.signature(emq.connect).parameters
-    documented = {name: evaluate(text) for name, text in defaults("deployment.md", "`emq.connect`").items()}
+    documented = {name: evaluate(text) for name, text in defaults("low-level.md", "`emq.connect`").items()}
     documented["within_s"] /= timedelta(seconds=1)
     documented["remember_ms"] /= timedelta(milliseconds=1)
 
@@ -128,8 +129,13 @@ def test_deployment_commands_are_valid_and_get_time_to_shut_down() -> None:
     in_pod = parse_work(container["command"])
 
     assert [*parse_work(shlex.split(shell))["queues"]] == ["mail", "reports"]
-    assert int(service["TimeoutStopSec"]) >= parse_work(shlex.split(service["ExecStart"]))["grace"] + 10
-    assert pod["terminationGracePeriodSeconds"] >= in_pod["grace"] + 10
+    (minutes,) = re.findall(r"finish=True, timeout=timedelta\(minutes=(\d+)\)", page.read_text("utf-8"))
+    for stop_timeout, words in (
+        (int(service["TimeoutStopSec"]), shlex.split(service["ExecStart"])),
+        (pod["terminationGracePeriodSeconds"], container["command"]),
+    ):
+        assert "--grace" not in words  # it would interrupt that task
+        assert stop_timeout >= 60 * int(minutes) + parse_work(words)["grace"] + 10
     for probe in ("startupProbe", "livenessProbe"):
         request = container[probe]["httpGet"]
         assert (request["path"], f"0.0.0.0:{request['port']}") == ("/live", in_pod["liveness"])

@@ -96,19 +96,12 @@ def test_flask_under_gunicorn_enqueues_and_shows_the_result(shell: Shell) -> Non
         id = client.post("/letters", data={"to": "Ada"}).json()["id"]
         shell.run("-m", "emq", "work", "flask_app:app", "--until-empty")
 
-        assert client.get(f"/letters/{id}").json() == {"status": "completed", "result": "sent to Ada"}
+        assert client.get(f"/letters/{id}").json() == {"to": "Ada", "is_sent": True}
+        assert client.get("/letters/123").status_code == 404
 
 
 def test_fastapi_returns_the_typed_result_of_a_task(shell: Shell) -> None:
-    command = [
-        sys.executable,
-        "-m",
-        "emq",
-        "work",
-        "fastapi_app:app",
-        "--lifespan",
-        "fastapi_app:database_pool",
-    ]
+    command = [sys.executable, "-m", "emq", "work", "fastapi_app:app"]
     with subprocess.Popen(command, cwd=shell.folder, env=shell.env) as worker:
         try:
             with shell.serve("uvicorn", "fastapi_app:web", "--host", "127.0.0.1", "--port", "0") as client:
@@ -145,10 +138,11 @@ def test_django_guide_quotes_the_project() -> None:
 EXPORT_ERRORS_TEST = """
 from shop.tasks import export_emails, nightly_report
 
-def test_unknown_and_failed_exports(client, run_tasks):
+def test_unknown_and_failed_exports(db, client, run_tasks, monkeypatch):
+    monkeypatch.setattr("shop.tasks.User", None)
     for id in ("unknown", nightly_report.enqueue().id):
         assert client.get(f"/exports/{id}").status_code == 404
-    failing = export_emails.enqueue()  # this test has no database access
+    failing = export_emails.enqueue()
     run_tasks()
     assert client.get(f"/exports/{failing.id}").json() == {"status": "FAILED", "emails": None}
 """
@@ -190,8 +184,8 @@ EAGER_APP = """
 import os
 from flask_app import send, web
 
-send.enqueue("at import"), send.enqueue("again")
-web.post("/pid")(lambda: {"pid": os.getpid(), "duplicate": send.enqueue("Ada").duplicate})
+send.enqueue(1), send.enqueue(2)
+web.post("/pid")(lambda: {"pid": os.getpid(), "duplicate": send.enqueue(3).duplicate})
 """
 
 

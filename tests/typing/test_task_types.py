@@ -127,3 +127,33 @@ async def test_the_tasks_of_an_app_keep_their_types(emq_worker: Callable[[emq.Ap
         subtract.enqueue("one")  # type: ignore[arg-type]
     with pytest.raises(TypeError, match="missing"):
         await triple.using(delay=1).aenqueue()  # type: ignore[call-arg]
+
+
+@app.task(priority=10, finish=True, cron="0 9 * * *", tz="Europe/Berlin")
+def word(text: str = "a") -> str:
+    return text
+
+
+@app.task(limit=2, rate=(100, timedelta(minutes=1)))
+def sentence(job: emq.SyncJob, separator: str) -> str:
+    job.progress("joining")
+    return separator.join(assert_type(job.results(word), list[str]))
+
+
+async def test_prepared_calls_keep_their_types(emq_worker: Callable[[emq.App], emq.WorkerStats]) -> None:
+    calls = [assert_type(word.using(priority=1).prepare(text), emq.PreparedCall[str]) for text in "ab"]
+    flow = assert_type(sentence.prepare("-").after(*calls).enqueue(), emq.SyncTaskHandle[str])
+    assert_type(app.enqueue_many([word.prepare()]), list[emq.SyncTaskHandle[str]])
+    assert_type(await app.aenqueue_many([word.prepare()]), list[emq.TaskHandle[str]])
+    assert_type(word.queue.admin.paused(), bool)
+    emq_worker(app)
+
+    assert (flow.result(), assert_type(sentence(held_job(), "-"), str)) == ("a-b", "")
+    with pytest.raises((TypeError, ValueError)):
+        word.prepare(7)  # type: ignore[arg-type]
+    with pytest.raises(emq.MalformedArgument):
+        word.using(priority="high")  # type: ignore[arg-type]
+    with pytest.raises(emq.MalformedArgument):
+        sentence.prepare("-").after(calls)  # type: ignore[arg-type]
+    with pytest.raises(emq.MalformedArgument):
+        emq.App(middleware=[lambda job, call_next, extra: None])  # type: ignore[list-item]

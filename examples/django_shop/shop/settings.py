@@ -9,6 +9,8 @@ if "PGDATABASE" in os.environ:
     DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": os.environ["PGDATABASE"]}}
 else:
     DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "shop.sqlite3"}}
+    DATABASES["default"]["OPTIONS"] = {"transaction_mode": "IMMEDIATE"}
 
-INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "emq.django", "shop"]
-TASKS = {"default": {"BACKEND": "emq.django.EmqBackend"}}
+INSTALLED_APPS = ["django.contrib.auth", "django.contrib.contenttypes", "shop"]
+INSTALLED_APPS += ["emq.django", "emq.django.outbox"]
+TASKS = {"default": {"BACKEND": "emq.django.EmqBackend", "OPTIONS": {"OUTBOX": True}}}

@@ -11,7 +11,7 @@ from .tasks import export_emails, send_welcome
 @transaction.atomic
 def sign_up(request):
     user = User.objects.create_user(request.POST["email"], request.POST["email"])
-    transaction.on_commit(lambda: send_welcome.enqueue(user.pk))
+    send_welcome.enqueue(user.pk)
     return HttpResponse(status=201)
 
 

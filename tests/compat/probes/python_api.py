@@ -25,6 +25,7 @@ MODULES = (
     "emq.queue.metrics",
     "emq.queue.views",
     "emq.results",
+    "emq.sqlalchemy",
     "emq.sync",
     "emq.testing",
     "codemojex.local.telegram",
