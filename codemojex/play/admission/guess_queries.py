@@ -1,11 +1,11 @@
-"""The SQL of `Guesses`. Each function takes a whole batch, and runs at most one statement."""
+"""The SQL of `Guesses`. Each function takes a whole batch, and runs a constant number of statements."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from functools import cache
-from typing import Any
+from typing import NamedTuple
 
 from sqlalchemy import (
     ColumnElement,
@@ -20,28 +20,58 @@ from sqlalchemy import (
     update,
 )
 
-from codemojex.game.admission import TokenBucket
+from codemojex.game.admission import EarlierGuess, TokenBucket
 from codemojex.store.engine import TryAgain
 from codemojex.store.records import fetch
-from codemojex.store.schema import AnyRow, AnySelect, UtcDateTime, games, guesses, players
+from codemojex.store.schema import AnySelect, UtcDateTime, games, guesses, players
 from codemojex.store.statements import in_list, rows_from_json, upsert
 
-Rows = Sequence[Mapping[str, Any]]
+Rows = Sequence[Mapping[str, object]]
 
 
-def stored_state(tx: Connection, submitted: Rows) -> Sequence[AnyRow]:
+class StoredState(NamedTuple):
+    """The database's state for one submission, before its batch.
+
+    Attributes:
+        original: the id, number and game id of the guess that was already admitted from the same message.
+        earlier_guess: the player's first guess with the same symbols in this game.
+        bucket: the player's rate limit state.
+        daily: the date of the daily puzzle that the player is playing.
+        ordinal: the game's last ordinal, or 0.
+        number: the player's last guess number in this game, or 0.
+    """
+
+    original: tuple[str, int, int] | None
+    earlier_guess: EarlierGuess | None
+    bucket: TokenBucket
+    daily: str | None
+    ordinal: int
+    number: int
+
+
+def stored_states(tx: Connection, submitted: Rows) -> list[StoredState]:
     """Lock the players, and return the stored state of each submission's message, player and game, in order."""
-    return fetch(tx, _stored_state_query(tx.dialect.name), {"submitted": submitted})
+    rows = fetch(tx, _stored_state_query(tx.dialect.name), {"submitted": submitted})
+    ids = {id for row in rows for id in (row.first, row.tried) if id}  # usually empty
+    found = tx.execute(_SELECT_EARLIER_GUESSES, {"ids": ids}).all() if ids else []
+    originals = {row.id: (row.id, row.number, row.game_id) for row in found}
+    tried = {row.id: EarlierGuess(row.number, row.points, row.exact, row.misplaced) for row in found}
+    states = []
+    for row in rows:
+        original = originals[row.first] if row.first else None
+        bucket = TokenBucket(row.pace_tokens, row.pace_at, row.pace_told)
+        states.append(StoredState(original, tried.get(row.tried), bucket, row.daily, row.ordinal, row.number))
+    return states
 
 
-def earlier_guesses(tx: Connection, ids: Collection[str]) -> dict[str, AnyRow]:
-    """Return the earlier guesses that submissions repeat. Usually there are none."""
-    return {row.id: row for row in tx.execute(_SELECT_EARLIER_GUESSES, {"ids": ids})} if ids else {}
+def cracks(tx: Connection, submitted: Rows) -> tuple[set[tuple[int, str]], set[tuple[int, int]]]:
+    """Return the correct submissions as (game id, symbols), and the solvers so far as (game id, player id).
 
-
-def cracks(tx: Connection, submitted: Rows) -> Sequence[AnyRow]:
-    """Return whether each submission is correct, and whether its player has cracked the code, but not the secret."""
-    return tx.execute(_cracks_query(tx.dialect.name), {"submitted": submitted}).all()
+    The database compares the symbols, so the secret is not read.
+    """
+    rows = tx.execute(_cracks_query(tx.dialect.name), {"submitted": submitted}).all()
+    correct = {(row.game_id, row.symbols) for row in rows if row.cracks}
+    return correct, {(row.game_id, row.player_id) for row in rows if row.solved}
 
 
 def save_buckets(tx: Connection, buckets: Mapping[int, TokenBucket], now: datetime) -> None:
@@ -74,26 +104,21 @@ def _stored_state_query(dialect: str) -> AnySelect:
     )
     # OFFSET 0 makes SQLite parse the JSON once, instead of once per column reference.
     submission = select(*row.values()).offset(0).subquery("submitted").c
-    this_game, this_player = (
-        guesses.c.game_id == submission.game_id,
-        guesses.c.player_id == submission.player_id,
-    )
+    this_game = guesses.c.game_id == submission.game_id
+    this_player = guesses.c.player_id == submission.player_id
+    same_symbols = guesses.c.symbols == submission.symbols
     same_message_query = select(guesses.c.id).where(
         guesses.c.chat_id == submission.chat_id, guesses.c.message_id == submission.message_id
     )
     # Take the first match: older versions accepted repeated guesses, so there may be several.
-    same_symbols_query = select(guesses.c.id).where(
-        this_game, this_player, guesses.c.symbols == submission.symbols
-    )
+    same_symbols_query = select(guesses.c.id).where(this_game, this_player, same_symbols)
     same_symbols_query = same_symbols_query.order_by(guesses.c.number).limit(1)
     # Use subqueries instead of joins, because PostgreSQL estimates 100 input rows, and would scan all guesses to join
     # them.
     return (
         select(players.c.pace_tokens, players.c.pace_at, players.c.pace_told, players.c.daily)
-        .add_columns(
-            same_message_query.scalar_subquery().label("first"),
-            same_symbols_query.scalar_subquery().label("tried"),
-        )
+        .add_columns(same_message_query.scalar_subquery().label("first"))
+        .add_columns(same_symbols_query.scalar_subquery().label("tried"))
         .add_columns(_max_or_zero(guesses.c.ordinal, this_game).label("ordinal"))
         .add_columns(_max_or_zero(guesses.c.number, this_game, this_player).label("number"))
         .join_from(players, submission.place.table, players.c.id == submission.player_id)

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from sqlalchemy import Connection
 
@@ -29,11 +29,11 @@ from codemojex.game.calendar import day_in_play
 from codemojex.game.parsing import check_guess
 from codemojex.game.refusals import GuessRefused
 from codemojex.play.admission import guess_queries
+from codemojex.play.admission.guess_queries import StoredState
 from codemojex.play.outbox.outbox import Mint
 from codemojex.play.people.players import Player
 from codemojex.play.rooms.games import GameView, Limits
 from codemojex.store.locks import lock_games
-from codemojex.store.schema import AnyRow
 
 __all__ = ["GuessJob", "Guesses", "Limits", "Receipt", "Source", "Submission", "guess_job"]
 
@@ -92,30 +92,26 @@ class Guesses:
             RateLimit(self.limits.per_second, self.limits.burst),
         )
         rows = [_submission_row(place, each) for place, each in enumerate(submissions)]
-        stored_rows = guess_queries.stored_state(self.tx, rows)
-        earlier_guesses = guess_queries.earlier_guesses(
-            self.tx, {id for stored_row in stored_rows for id in (stored_row.first, stored_row.tried) if id}
-        )
-        if daily_rows := [row for row in rows if state.games[row["game_id"]].day is not None]:
-            cracks = guess_queries.cracks(self.tx, daily_rows)
-            state.solvers = {(each.game_id, each.player_id) for each in cracks if each.solved}
-            state.cracks = {(each.game_id, each.symbols) for each in cracks if each.cracks}
+        stored_states = guess_queries.stored_states(self.tx, rows)
+        daily_ids = {id for id, game in state.games.items() if game.day is not None}
+        if daily_rows := [row for row in rows if row["game_id"] in daily_ids]:
+            state.cracks, state.solvers = guess_queries.cracks(self.tx, daily_rows)
         results: list[Receipt | GuessRefused] = []
-        admitted_rows: list[dict[str, Any]] = []
-        for each, row, stored_row in zip(submissions, rows, stored_rows, strict=True):
-            if stored_row.first is not None:
-                original = earlier_guesses[stored_row.first]
-                results.append(Receipt(original.id, original.number, True, original.game_id, each.player_id))
+        admitted_rows: list[dict[str, object]] = []
+        for each, row, stored in zip(submissions, rows, stored_states, strict=True):
+            if stored.original is not None:
+                id, number, game_id = stored.original
+                results.append(Receipt(id, number, True, game_id, each.player_id))
                 continue
-            facts = state.facts(each, stored_row, earlier_guesses.get(stored_row.tried))
-            begun_day = facts.game.day if facts.guesses or stored_row.daily == facts.game.day else None
+            facts = state.facts(each, stored)
+            begun_day = facts.game.day if facts.guesses or stored.daily == facts.game.day else None
             decision = judge(facts, Guess(each.source.at, day_in_play(begun_day, each.source.at, self.tz)))
             if decision.bucket != facts.bucket:
                 state.buckets[each.player_id] = decision.bucket
             if decision.refusal is not None:
                 results.append(decision.refusal)
                 continue
-            ordinal, number = state.add(each, stored_row)
+            ordinal, number = state.add(each, stored)
             id = self.mint("JOB")
             admitted_rows.append(row | {"id": id, "ordinal": ordinal, "number": number})
             results.append(Receipt(id, number, False, each.game_id, each.player_id))
@@ -222,36 +218,28 @@ class _BatchState:
     cracks: set[tuple[int, str]] = field(default_factory=set)
     buckets: dict[int, TokenBucket] = field(default_factory=dict)
 
-    def facts(self, submission: Submission, stored_row: AnyRow, earlier_row: AnyRow | None) -> AdmissionFacts:
-        """Return the input for `judge`. ``earlier_row`` is the player's first guess with the same symbols."""
+    def facts(self, submission: Submission, stored: StoredState) -> AdmissionFacts:
+        """Return the input for `judge`. This batch's guesses take precedence over the stored state."""
         key = submission.game_id, submission.player_id
-        earlier_guess = self.earlier_guesses.get((*key, submission.symbols))
-        if earlier_guess is None and earlier_row is not None:
-            earlier_guess = EarlierGuess(
-                earlier_row.number, earlier_row.points, earlier_row.exact, earlier_row.misplaced
-            )
-        bucket = self.buckets.get(submission.player_id) or TokenBucket(
-            stored_row.pace_tokens, stored_row.pace_at, stored_row.pace_told
-        )
-        number = self.numbers.get(key, stored_row.number)
-        return AdmissionFacts(
-            self.games[submission.game_id], number, earlier_guess, key in self.solvers, bucket, self.rate
-        )
+        earlier_guess = self.earlier_guesses.get((*key, submission.symbols), stored.earlier_guess)
+        bucket = self.buckets.get(submission.player_id, stored.bucket)
+        number = self.numbers.get(key, stored.number)
+        game = self.games[submission.game_id]
+        return AdmissionFacts(game, number, earlier_guess, key in self.solvers, bucket, self.rate)
 
-    def add(self, submission: Submission, stored_row: AnyRow) -> tuple[int, int]:
+    def add(self, submission: Submission, stored: StoredState) -> tuple[int, int]:
         """Count an admitted guess, and return its ordinal and number."""
         key = submission.game_id, submission.player_id
-        ordinal = self.ordinals[submission.game_id] = (
-            self.ordinals.get(submission.game_id, stored_row.ordinal) + 1
-        )
-        number = self.numbers[key] = self.numbers.get(key, stored_row.number) + 1
+        ordinal = self.ordinals.get(submission.game_id, stored.ordinal) + 1
+        self.ordinals[submission.game_id] = ordinal
+        number = self.numbers[key] = self.numbers.get(key, stored.number) + 1
         self.earlier_guesses[*key, submission.symbols] = EarlierGuess(number)
         if (submission.game_id, submission.symbols) in self.cracks:
             self.solvers.add(key)
         return ordinal, number
 
 
-def _submission_row(index: int, submission: Submission) -> dict[str, Any]:
+def _submission_row(index: int, submission: Submission) -> dict[str, object]:
     """Return a submission as a row. ``index`` is its position in the batch."""
     return {
         "place": index,
