@@ -22,22 +22,25 @@ async def start_games(telegram: LocalTelegram, names: Sequence[str]) -> list[Per
     return people
 
 
-def wrong_guess(tx: Connection, person: Person, number: int) -> tuple[int, str]:
-    """Return the id of a person's game, and its code rotated by ``number`` places."""
-    game_id, secret = tx.execute(_SELECT_GAME, {"player": person.id}).one()
-    return game_id, secret[number:] + secret[:number]
+def game_and_code(tx: Connection, person: Person) -> tuple[int, str]:
+    """Return the id and the secret code of a person's game."""
+    game_id, code = tx.execute(_SELECT_GAME, {"player": person.id}).one()
+    return game_id, code
 
 
 async def guess_together(app: App, people: Sequence[Person], number: int) -> list[GuessJob]:
-    """Admit a guess from each person in one transaction, as the bot does for a batch of updates. Return their jobs."""
+    """Admit a guess from each person in one transaction, as the bot does for a batch of updates. Return their jobs.
+
+    Each guess is the person's code rotated by ``number`` places, so it never ends the game.
+    """
 
     def submit(tx: Connection) -> list[GuessJob]:
         now = app.clock()
         submissions = [
             # A negative message id stands for a guess that was made with buttons.
-            Submission(game_id, person.id, symbols, Source(person.id, message_id=-number, at=now))
+            Submission(game_id, person.id, code[number:] + code[:number], Source(person.id, -number, now))
             for person in people
-            for game_id, symbols in [wrong_guess(tx, person, number)]
+            for game_id, code in [game_and_code(tx, person)]
         ]
         receipts = Guesses(tx, now, emq.mint, app.limits).submit_many(submissions)
         return [receipt.item for receipt in receipts if isinstance(receipt, Receipt)]

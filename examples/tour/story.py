@@ -15,7 +15,7 @@ from sqlalchemy import text
 import emq
 from codemojex.local.telegram import Person
 
-from .players import guess_together, start_games, wrong_guess
+from .players import game_and_code, guess_together, start_games
 from .stage import Stage, kill, running, set_up
 
 T = TypeVar("T")
@@ -26,11 +26,13 @@ COUNT_SCORES_AND_RESULTS = text("SELECT count(scored_at), count(told_at) FROM gu
 
 async def one_guess(stage: Stage) -> None:
     [ada] = await start_games(stage.telegram, ["Ada"])
-    _, guess = await stage.app.store.read(lambda tx: wrong_guess(tx, ada, 1))
+    _, code = await stage.app.store.read(lambda tx: game_and_code(tx, ada))
+    guess = code[:-2] + code[-1] + code[-2]
     print(f"1. Ada sends {guess}. Guesses.submit stores it, Bursts enqueues it, and ScoreWorker scores it.")
     await ada.send(guess)
     reply = await ada.heard(guess, timeout_s=120)
     print("   The bot answers:", next(line for line in reply.text.splitlines() if guess in line))
+    print(f"   The code is {code}, so two emojis are in the right spot and two in the wrong spot.")
 
 
 async def broken_burst(stage: Stage, queue: emq.Queue, people: Sequence[Person]) -> None:
@@ -38,8 +40,11 @@ async def broken_burst(stage: Stage, queue: emq.Queue, people: Sequence[Person])
     bursts = stage.app.bursts
     stage.relay.stall_next_burst()
     bursts.add(await guess_together(stage.app, people, 1))
-    await until(queue.counts, lambda counts: counts.completed >= 1 + FIRST_CALL)
-    print(f"   {FIRST_CALL} jobs arrived, and the worker has already completed them. The bot does not know.")
+    counts = await until(queue.counts, lambda counts: counts.completed >= 1 + FIRST_CALL)
+    arrived = counts.pending + counts.active + counts.completed - 1  # without Ada's
+    print(f"   Only {arrived} of the {BURST} jobs arrived, and the worker has scored them.")
+    print("   The bot got no reply from the queue, so it cannot know which ones are missing.")
+    assert arrived == FIRST_CALL
 
     print("3. The connection is reset. enqueue_many raises Uncertain, so Bursts sends the same ids again.")
     stage.relay.reset_stalled_connection()

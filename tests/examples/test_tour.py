@@ -28,7 +28,9 @@ def test_the_tour_ends_with_every_guess_scored_once(short_folder):
 
     assert (tour.returncode, errors) == (0, ""), output
     assert len(output.splitlines()) < 25
-    for outcome in ("🟢0 🔶4", "100 duplicate, 20 enqueued", "100 refused", "221 completed jobs, 221 scores"):
+    assert "🟢2 🔶2" in output
+    assert "100 of the 120 jobs arrived" in output
+    for outcome in ("100 duplicate, 20 enqueued", "100 refused", "221 completed jobs, 221 scores"):
         assert outcome in output
 
 
