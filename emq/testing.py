@@ -216,10 +216,10 @@ async def _test_run(
 async def _run_workers(
     queue: Queue,
     handler: EachHandler | None,
-    batch: BatchHandler | None,
-    options: WorkerOptions,
-    skip_delays: bool | Duration,
-    raise_errors: bool,
+    batch: BatchHandler | None = None,
+    options: WorkerOptions | None = None,
+    skip_delays: bool | Duration = False,
+    raise_errors: bool = False,
 ) -> WorkerStats:
     """Run a worker until the queue is empty, and another after each skipped delay."""
     remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")

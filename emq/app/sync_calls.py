@@ -71,8 +71,9 @@ def call_checked(function: Callable[[], T], name: str) -> T:
         _dropped_calls.reset(token)
     for call in dropped_calls:
         method = call.rpartition(".")[2]
-        is_of_job = call.startswith("HeldJob.")
-        cure = "annotate the job as emq.SyncJob" if is_of_job else f"wrap it: emq.from_thread({method}(...))"
+        cure = f"wrap it: emq.from_thread({method}(...))"
+        if call.startswith("HeldJob."):
+            cure = f"annotate the job as emq.SyncJob, or {cure}"
         problem = (
             f"task {name} called {method}() without running it, so the call had no effect; "
             f"in a plain def task, {cure}"

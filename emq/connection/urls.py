@@ -167,6 +167,9 @@ def parse_url(url: str) -> Endpoint:
         options["username"] = unquote(user)
     if colon and password:
         options["password"] = unquote(password)
+    # As in redis-py, no host means localhost. With credentials, it is more likely a variable that was not set.
+    if kind is Kind.TCP and not credentials and not authority.partition(":")[0]:
+        authority = f"localhost{authority}"
     display_url = f"{scheme.lower()}://{authority}{parts.path}"
     if kind is Kind.UNIX:
         return _unix_endpoint(display_url, parts.path, authority, options)
@@ -203,8 +206,6 @@ def _tcp_endpoint(
     kind: Kind, tls: bool, display_url: str, authority: str, path: list[str], options: dict[str, Any]
 ) -> Endpoint:
     default_port = 26379 if kind is Kind.SENTINEL else 6379
-    if kind is Kind.TCP and not authority.partition(":")[0]:  # as in redis-py
-        authority, display_url = f"localhost{authority}", display_url.replace("://", "://localhost", 1)
     hosts = tuple(_parse_host(text, default_port) for text in authority.split(","))
     if kind is Kind.TCP and len(hosts) > 1:
         raise MalformedUrl(f"{display_url} has several hosts: use redis+cluster:// or redis+sentinel://")

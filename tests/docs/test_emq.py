@@ -162,7 +162,7 @@ def test_api_reference_lists_every_name_with_the_core_first_and_needs_no_network
 
     pages = {page.relative_to(tmp_path): page.read_text("utf-8") for page in tmp_path.rglob("*.html")}
     missing = [name for name in emq.__all__ if f'id="{name}"' not in pages[Path("emq.html")]]
-    assert missing == ["sync", "metrics"]  # modules, which have pages
+    assert missing == ["metrics", "sync"]  # modules, which have pages
     assert {Path("emq/queue/metrics.html"), Path("emq/sync.html")} <= set(pages)
     _, sidebar, _, core, _ = re.split("<h2>(?:Core|Advanced) API</h2>", pages[Path("emq.html")])
     expected = [name for name in core_names() if name not in missing]

@@ -37,7 +37,7 @@ def test_the_url_can_be_set_until_first_use(valkey_url, queue):
 
 @pytest.mark.parametrize(
     ("url", "port", "db"),
-    [("redis://", 6379, None), ("redis:///2", 6379, 2), ("rediss://:pw@:7000", 7000, None)],
+    [("redis://", 6379, None), ("redis:///2", 6379, 2), ("rediss://:7000", 7000, None)],
 )
 def test_a_url_without_a_host_means_localhost(url, port, db):
     endpoint = parse_url(emq.App(url).url)
