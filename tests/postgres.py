@@ -11,7 +11,9 @@ import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterator
+from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from sqlalchemy import URL, make_url
 
@@ -22,18 +24,42 @@ SERVER = "CODEMOJEX_TEST_POSTGRES"
 """The variable with the URL of an existing server, whose user must be allowed to create databases."""
 
 # The script reads its input until the test process closes it or dies, so even SIGKILL leaves nothing behind.
-# No test crashes the server, so it does not need to sync its files.
+# No test crashes the machine, so the server does not need to sync its files.
 _SCRIPT = """
-bin=$1 port=$2
+bin=$1 options=$2
 trap '"$bin/pg_ctl" stop -D data -m immediate >/dev/null 2>&1; rm -rf "$PWD"' EXIT
 trap '' PIPE
 {
     "$bin/initdb" -D data --username postgres --auth trust --encoding UTF8 --no-locale --no-sync &&
-    "$bin/pg_ctl" start -D data -o "-F -h 127.0.0.1 -p $port -k '' -c full_page_writes=off" </dev/null
+    "$bin/pg_ctl" start -D data -o "$options" </dev/null
 } >log 2>&1 || { cat log; exit 1; }
 exec >&-
 read -r _
 """
+
+
+@dataclass(frozen=True)
+class OwnServer:
+    """A server that its test may stop and start again at the same address."""
+
+    url: URL
+    _programs: Path
+    _options: str
+    _process_options: dict[str, Any]
+
+    def stop(self, mode: str = "fast") -> None:
+        """Stop the server. After the mode ``immediate``, the next start has to recover as from a crash."""
+        self._control("stop", "-m", mode)
+
+    def start(self) -> None:
+        """Start the server and wait until it accepts connections."""
+        self._control("start", "-l", "log", "-o", self._options)
+
+    def _control(self, *words: str) -> None:
+        command = [self._programs / "pg_ctl", *words, "-D", "data"]
+        subprocess.run(
+            command, check=True, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, **self._process_options
+        )
 
 
 @functools.cache
@@ -49,29 +75,35 @@ def postgres_server() -> URL:
 @contextlib.contextmanager
 def temporary_server() -> Iterator[URL]:
     """Start an empty server on a free loopback port and yield its URL. Then stop it and delete its files."""
+    with own_server() as server:
+        yield server.url
+
+
+@contextlib.contextmanager
+def own_server() -> Iterator[OwnServer]:
+    """Like `temporary_server`, but yield the server itself."""
     programs = _find_programs() or missing(f"PostgreSQL's server; install it, or set {SERVER}")
     folder, account = tempfile.mkdtemp(prefix="postgres-"), {}
     if os.geteuid() == 0:  # PostgreSQL refuses to run as root
         nobody = pwd.getpwnam("nobody")
         os.chown(folder, nobody.pw_uid, nobody.pw_gid)
         account = {"user": nobody.pw_uid, "group": nobody.pw_gid, "extra_groups": []}
-    with (
-        held() as port,
-        subprocess.Popen(
-            ["sh", "-c", _SCRIPT, "sh", programs, str(port)],
-            cwd=folder,
-            env={"PATH": os.defpath, "LC_ALL": "C", "TZ": "UTC"},
+    environment = {"PATH": os.defpath, "LC_ALL": "C", "TZ": "UTC"}
+    process_options = {"cwd": folder, "env": environment, "start_new_session": True, **account}
+    with held() as port:
+        options = f"-F -h 127.0.0.1 -p {port} -k '' -c full_page_writes=off"
+        with subprocess.Popen(
+            ["sh", "-c", _SCRIPT, "sh", programs, options],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
             text=True,
-            start_new_session=True,
-            **account,
-        ) as script,
-    ):
-        if log := script.stdout.read():
-            raise RuntimeError(f"PostgreSQL did not start:\n{log}")
-        yield make_url(f"postgresql://postgres@127.0.0.1:{port}/postgres")
+            **process_options,
+        ) as script:
+            if log := script.stdout.read():
+                raise RuntimeError(f"PostgreSQL did not start:\n{log}")
+            url = make_url(f"postgresql://postgres@127.0.0.1:{port}/postgres")
+            yield OwnServer(url, programs, options, process_options)
 
 
 def _find_programs() -> Path | None:

@@ -173,6 +173,7 @@ class SentinelGroup:
         self.replica = ServerProcess(
             Kind.REDIS7, folder / "r", "--port", str(replica), "--replicaof", f"127.0.0.1 {master}", *options
         )
+        self._options = options
         self.ports = {self.master: master, self.replica: replica}
         self._sentinel: subprocess.Popen[bytes] | None = None
 
@@ -200,9 +201,25 @@ class SentinelGroup:
         wait_for(lambda: self._sentinel_command("SENTINEL", "FAILOVER", "main").startswith(b"+OK"))
         named = str(self.ports[self.replica]).encode()
         wait_for(lambda: named in self._sentinel_command("SENTINEL", "MASTER", "main"))
+        if self.master.process is None:
+            return
         # The sentinel would do this too, but ten seconds later.
         self.master.command("REPLICAOF", "127.0.0.1", self.ports[self.replica])
         wait_for(self._demoted)
+
+    def swap_roles(self) -> None:
+        """After `fail_over`, exchange ``master`` and ``replica``, and start the new replica if it was killed."""
+        self.master, self.replica = self.replica, self.master
+        self.master.options = ("--port", str(self.ports[self.master]), *self._options)
+        following = ("--replicaof", f"127.0.0.1 {self.ports[self.master]}")
+        self.replica.options = ("--port", str(self.ports[self.replica]), *following, *self._options)
+        if self.replica.process is None:
+            self.replica.start()
+
+    def disable_automatic_failover(self) -> None:
+        """Make the sentinel wait for `fail_over`, even if the master is down."""
+        reply = self._sentinel_command("SENTINEL", "SET", "main", "down-after-milliseconds", "3600000")
+        assert reply.startswith(b"+OK"), reply
 
     def stop(self) -> None:
         if self._sentinel is not None:
