@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-python test-django coverage faults test-systemd soak soak-workers style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-python test-django coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
 
 # The first Python on PATH that is new enough.
 PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
@@ -108,6 +108,9 @@ soak: $(VENV)/tests ## Run simulated players under random faults for MINUTES=10.
 
 soak-workers: $(VENV)/tests ## Run emq workers on random jobs, with crashes and restarts, for MINUTES=10 from SEED=1.
 	@$(BIN)/python -m tests.faults.workers --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1) $(ARGS)
+
+soak-outbox: $(VENV)/tests ## Enqueue in transactions, with kills, outages and failovers, for MINUTES=10 from SEED=1 on DATABASE=postgres or sqlite.
+	@$(BIN)/python -m tests.faults.outbox --minutes $(or $(MINUTES),10) --seed $(or $(SEED),1) --database $(or $(DATABASE),postgres)
 
 style: $(VENV)/tests
 	@$(BIN)/ruff check .

@@ -1,0 +1,175 @@
+"""Compares the journal with the committed orders and the dead letters.
+
+The manual allows a second run of a single-attempt job in two cases. One is a server that has lost data, so a run that
+started during a failover may be repeated. The other is a send that no worker has recorded for five minutes. The fleet
+replaces a worker at once, so that case excuses nothing here.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+
+from emq.queue.views import DeadLetter
+from emq.worker.settler import INTERRUPTED_REASON
+from emq.worker.triage import LEASE_EXPIRED_REASON
+from tests.faults.outbox.fleet import LEASE_S
+from tests.faults.outbox.journal import Event
+from tests.faults.outbox.outages import DATABASE_OUTAGES, FAILOVERS
+
+START_SLACK_S = 1.0
+"""The time from the server's record of a start to the first line of the task."""
+
+
+@dataclass
+class Report:
+    totals: Counter[str] = field(default_factory=Counter)
+    violations: list[str] = field(default_factory=list)
+
+
+class Checker:
+    """Checks one soak.
+
+    Args:
+        orders: the labels in the database, which are those of the committed jobs.
+        dead: the dead letters, by the label in their payload.
+    """
+
+    def __init__(
+        self, events: Mapping[str, list[Event]], orders: set[str], dead: Mapping[str, DeadLetter]
+    ) -> None:
+        self._events = events
+        self._orders = orders
+        self._dead = dead
+        self._report = Report()
+        self._starts = _grouped(events["start"], "label")
+        self._ends = _grouped(events["end"], "label")
+        self._by_key = _grouped(events["job"], "key")
+        self._committing_at = {event.transaction: event.at for event in events["committing"]}
+        self._acknowledged = {event.transaction for event in events["committed"]}
+        self._pauses = [
+            event for event in events["signal"] if (event.role, event.name) == ("worker", "SIGSTOP")
+        ]
+        self._failovers = [event for event in events["outage"] if event.kind in FAILOVERS]
+
+    def check(self) -> Report:
+        self._count()
+        for job in self._events["job"]:
+            self._check_fate(job)
+            if job.label in self._orders:
+                self._check_committed(job)
+        for label in (self._starts.keys() | self._dead.keys()) - self._orders:
+            self._violate(f"{label} reached a worker, but was not committed")
+        for lookup in self._events["lookup"]:
+            if not lookup.is_visible:
+                self._violate(f"{lookup.label} started before its order was visible")
+        for exit in self._events["exit"]:
+            if not exit.is_expected:
+                self._violate(f"{exit.role} {exit.process} ended with the unexpected code {exit.code}")
+        return self._report
+
+    def _count(self) -> None:
+        events, totals = self._events, self._report.totals
+        totals.update(f"transactions: {event.kind}" for event in events["transaction"])
+        totals.update(f"producer errors: {event.error}" for event in events["error"])
+        totals.update(f"kills: {event.step}" for event in events["crash"])
+        totals.update(f"signals: {event.name} to a {event.role}" for event in events["signal"])
+        totals.update(f"outages: {event.kind}" for event in events["outage"])
+        totals["runs"] = len(events["start"])
+        totals["runs that looked for their order"] = len(events["lookup"])
+        totals["lost jobs that the second send restored"] = len({event.id for event in events["restored"]})
+
+    def _check_fate(self, job: Event) -> None:
+        """Check that the database did what the producer intended, since the other checks rely on the orders."""
+        is_committed, is_acknowledged = job.label in self._orders, job.transaction in self._acknowledged
+        self._report.totals[f"jobs committed: {job.shape}" if is_committed else "jobs not committed"] += 1
+        if is_committed and not is_acknowledged:
+            self._report.totals["jobs committed without the producer knowing"] += 1
+        if is_committed != job.is_kept and (is_committed or is_acknowledged):
+            self._violate(f"the order {job.label} was {'kept' if is_committed else 'lost'} against the plan")
+
+    def _check_committed(self, job: Event) -> None:
+        starts, name = self._starts.get(job.label, []), f"{job.label} ({job.id}, {job.shape})"
+        if any(start.at < self._committing_at[job.transaction] for start in starts):
+            self._violate(f"{name} started before its commit")
+        if any(start.at < job.at + job.delay_s - 0.01 for start in starts):
+            self._violate(f"{name} started before its delay had passed")
+        if job.label in self._dead:
+            self._check_dead(job, name)
+        elif job.label not in self._ends:
+            sharers = self._by_key[job.key] if job.key else []
+            if not starts and any(
+                other.label in self._ends or other.label in self._dead for other in sharers
+            ):
+                self._report.totals["jobs merged with another of their key"] += 1
+            else:
+                self._violate(f"{name} was committed, but {'never finished' if starts else 'never ran'}")
+        if len(starts) > 1 and not job.is_single:
+            self._report.totals["repeats: jobs with several attempts"] += 1
+        elif len(starts) > 1:
+            self._report.totals["repeats: single-attempt jobs"] += 1
+            if not self._is_repeat_allowed(starts):
+                self._violate(f"{name} has a single attempt, but started at {[start.at for start in starts]}")
+
+    def _check_dead(self, job: Event, name: str) -> None:
+        letter = self._dead[job.label]
+        if not job.is_single or letter.reason not in (LEASE_EXPIRED_REASON, INTERRUPTED_REASON):
+            self._violate(f"{name} is a dead letter: {letter.reason}")
+        elif not self._was_disrupted(job, letter.died_ms / 1_000):
+            self._violate(f"{name} is a dead letter, although no fault can have interrupted it")
+        elif job.label in self._ends:
+            self._report.totals["dead letters: finished, but not acknowledged"] += 1
+        elif job.label in self._starts:
+            self._report.totals["dead letters: interrupted"] += 1
+        else:
+            self._report.totals["dead letters: marked as started, but never ran"] += 1
+
+    def _was_disrupted(self, job: Event, died_at: float) -> bool:
+        """Return whether the job's worker or the queue server failed between the job's start and its death."""
+        starts = self._starts.get(job.label)
+        since = starts[0].at if starts else job.at + job.delay_s
+        exits = [event for event in self._events["exit"] if event.role == "worker"]
+        faults = [
+            *(
+                event
+                for event in exits + self._pauses
+                if not starts or event.process in {s.pid for s in starts}
+            ),
+            *(event for event in self._events["outage"] if event.kind not in DATABASE_OUTAGES),
+        ]
+        # An exit has no start time, and a stopping worker dead-letters its jobs shortly before it.
+        return any(
+            getattr(fault, "began", fault.at - LEASE_S) <= died_at and since <= fault.at + START_SLACK_S
+            for fault in faults
+        )
+
+    def _is_repeat_allowed(self, starts: list[Event]) -> bool:
+        """Return whether failovers can have lost the record of every start but one, and that one is not the earlier."""
+        recorded = [start for start in starts if not self._failover_during(start)]
+        first_failover = next(filter(None, map(self._failover_during, starts)), None)
+        return len(recorded) <= 1 and all(start.at >= first_failover.began for start in recorded)
+
+    def _failover_during(self, start: Event) -> Event | None:
+        for failover in self._failovers:
+            end = failover.at + START_SLACK_S
+            # A worker may have been frozen between the server's record and the task's first line.
+            was_frozen = any(
+                pause.process == start.pid
+                and pause.began <= end
+                and abs(start.at - pause.at) <= START_SLACK_S
+                for pause in self._pauses
+            )
+            if failover.began <= start.at and (start.at <= end or was_frozen):
+                return failover
+        return None
+
+    def _violate(self, text: str) -> None:
+        self._report.violations.append(text)
+
+
+def _grouped(events: Iterable[Event], attribute: str) -> dict[str, list[Event]]:
+    groups = defaultdict(list)
+    for event in events:
+        groups[getattr(event, attribute)].append(event)
+    return dict(groups)

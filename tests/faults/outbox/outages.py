@@ -1,0 +1,113 @@
+"""Stops the database and the queue server, and makes Sentinel fail over."""
+
+from __future__ import annotations
+
+import random
+import re
+import time
+from collections.abc import Callable
+
+import sqlalchemy as sa
+
+from emq.outbox.rows import TABLE_NAME
+from tests.emq.core.topologies import SentinelGroup, wait_for
+from tests.faults.outbox.journal import Journal
+from tests.postgres import OwnServer
+from tests.servers import ServerProcess
+
+CRASH_FAILOVER = "failover after a crash, with a lagging replica"
+LIVE_FAILOVER = "failover while the master accepts writes"
+FAILOVERS = (CRASH_FAILOVER, LIVE_FAILOVER)
+QUEUE_OUTAGES = ("queue server stopped", "queue server killed", "queue server frozen")
+DATABASE_OUTAGES = ("PostgreSQL stopped", "PostgreSQL crashed")
+
+
+class Outages:
+    """Causes one outage at a time. Only the failovers lose data: a killed server has written its append-only file."""
+
+    def __init__(
+        self, group: SentinelGroup, postgres: OwnServer | None, engine: sa.Engine, journal: Journal, seed: int
+    ) -> None:
+        self._group = group
+        self._postgres = postgres
+        self._engine = engine
+        self._journal = journal
+        self._rng = random.Random(f"{seed} outages")
+        self._last_exposed_row = 0
+
+    def run(self, until: float, gap_s: float) -> None:
+        """Cause outages, on average ``gap_s`` apart, until this time."""
+        rng, coming = self._rng, [CRASH_FAILOVER]
+        kinds = [*FAILOVERS, CRASH_FAILOVER, *QUEUE_OUTAGES, *(DATABASE_OUTAGES if self._postgres else ())]
+        while (due := time.time() + rng.uniform(0.5, 1.5) * gap_s) < until:
+            time.sleep(max(0, due - time.time()))
+            coming = coming or rng.sample(kinds, len(kinds))
+            if coming[0] in FAILOVERS and not self._may_lose_data():
+                coming.sort(key=lambda kind: kind in FAILOVERS)
+                if coming[0] in FAILOVERS:
+                    continue
+            self._cause(coming.pop(0), rng.uniform(1.5, 4))
+        time.sleep(max(0, until - time.time()))
+
+    def _may_lose_data(self) -> bool:
+        """Return whether the jobs that the last failover may have lost have all had their second send.
+
+        A job whose row has been deleted is only as durable as the server, so losing both sends would lose the job.
+        """
+        first = self._row_id("min")
+        return first is None or first > self._last_exposed_row
+
+    def _cause(self, kind: str, seconds: float) -> None:
+        master, began = self._group.master, self._wait_for_replica()
+        if kind in FAILOVERS:
+            self._fail_over(seconds if kind == CRASH_FAILOVER else None)
+        else:
+            stop, start = self._switches(kind, master)
+            stop()
+            time.sleep(seconds)
+            start()
+        self._journal.record("outage", kind=kind, began=began)
+        if kind in FAILOVERS:
+            self._group.swap_roles()
+            self._last_exposed_row = self._row_id("max") or 0
+
+    def _switches(
+        self, kind: str, master: ServerProcess
+    ) -> tuple[Callable[[], object], Callable[[], object]]:
+        if kind in DATABASE_OUTAGES:
+            mode = "fast" if kind == "PostgreSQL stopped" else "immediate"
+            return lambda: self._postgres.stop(mode), self._postgres.start
+        if kind == "queue server frozen":
+            return master.pause, master.resume
+        return master.stop if kind == "queue server stopped" else master.kill, master.start
+
+    def _fail_over(self, lag_s: float | None) -> None:
+        group = self._group
+        if lag_s is not None:
+            group.replica.pause()
+            group.master.command("CLIENT", "KILL", "TYPE", "replica")  # or the kernel would buffer the writes
+            time.sleep(lag_s)
+            group.master.kill()
+            group.replica.resume()
+        group.fail_over()
+
+    def _wait_for_replica(self) -> float:
+        """Wait until both servers have complete files, and return a time up to which the replica has every write."""
+        master, replica = self._group.master, self._group.replica
+        wait_for(lambda: _info(replica, "master_link_status") == "up")
+        busy = ("aof_rewrite_in_progress", "aof_rewrite_scheduled")
+        wait_for(lambda: all(_info(server, name) == "0" for server in (master, replica) for name in busy))
+        at, offset = time.time(), int(_info(master, "master_repl_offset"))
+        wait_for(lambda: int(_info(replica, "slave_repl_offset")) >= offset)
+        return at
+
+    def _row_id(self, aggregate: str) -> int | None:
+        self._engine.dispose()  # the database may have been restarted
+        with self._engine.connect() as connection:
+            ids = sa.table(TABLE_NAME, sa.column("id")).c.id
+            return connection.scalar(sa.select(getattr(sa.func, aggregate)(ids)))
+
+
+def _info(server: ServerProcess, name: str) -> str:
+    found = re.search(rf"^{name}:(\S+)", server.command("INFO").decode(), re.MULTILINE)
+    return found[1] if found else ""

@@ -1,0 +1,58 @@
+"""The application that the producers and the workers import. Its tasks record their runs in the journal."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import time
+import uuid
+
+import sqlalchemy as sa
+
+import emq
+from tests.faults.outbox import database
+from tests.faults.outbox.crashes import reach
+from tests.faults.outbox.journal import VARIABLE, Journal
+
+journal = Journal(os.environ[VARIABLE])
+engine = database.open_engine(os.environ[database.VARIABLE])
+app = emq.App(os.environ["REDIS_URL"], outbox=emq.sqlalchemy.Outbox(engine, database.metadata))
+
+
+def _start(label: str) -> str:
+    run = uuid.uuid4().hex
+    journal.record("start", label=label, run=run)
+    return run
+
+
+def _look_for_order(label: str) -> None:
+    with contextlib.suppress(sa.exc.DBAPIError), engine.connect() as connection:
+        found = connection.scalar(database.orders.select().where(database.orders.c.label == label))
+        journal.record("lookup", label=label, is_visible=found is not None)
+    reach("inside a job")
+
+
+@app.task(queue="mail", attempts=20, backoff=0.2)
+async def notify(label: str, seconds: float) -> None:
+    run = _start(label)
+    await asyncio.to_thread(_look_for_order, label)
+    await asyncio.sleep(seconds)
+    journal.record("end", label=label, run=run)
+
+
+def _work(label: str, seconds: float) -> None:
+    run = _start(label)
+    _look_for_order(label)
+    time.sleep(seconds)
+    journal.record("end", label=label, run=run)
+
+
+@app.task(queue="billing", attempts=20, backoff=0.2)
+def invoice(label: str, seconds: float) -> None:
+    _work(label, seconds)
+
+
+@app.task(queue="billing", attempts=1)
+def charge(label: str, seconds: float) -> None:
+    _work(label, seconds)

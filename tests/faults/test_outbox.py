@@ -1,0 +1,30 @@
+"""A short soak of the outbox on each database. `make soak-outbox` runs a long one."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.faults.lengths import SEED
+from tests.faults.outbox.outages import CRASH_FAILOVER
+from tests.faults.outbox.soak import soak
+
+
+@pytest.mark.usefixtures("at_length")
+@pytest.mark.parametrize("database", ["sqlite", "postgres"])
+def test_only_committed_jobs_run_despite_kills_outages_and_failovers(
+    database: str, short_folder: Path
+) -> None:
+    report = soak(database, 30, SEED, short_folder)
+
+    print(dict(report.totals))
+    assert not report.violations, f"seed {SEED}; `make soak-outbox` keeps the journal and logs"
+    for exercised in (
+        "transactions: aborted by an error",
+        "transactions: rolled-back savepoint",
+        "kills: before the commit",
+        "kills: after the first send",
+        f"outages: {CRASH_FAILOVER}",
+    ):
+        assert report.totals[exercised], exercised
