@@ -7,6 +7,7 @@ import contextlib
 import tempfile
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 from bench.distant import releases
@@ -14,10 +15,9 @@ from bench.everyday import roster
 from bench.everyday.measuring import Runner, empty_server, make_runner
 from bench.everyday.roster import Contender
 from bench.peers import installing
-from bench.peers.driver import DriverError
-from bench.peers.installing import NotInstalled
 from bench.records import Raw
 from bench.rig import server_name
+from bench.rounds import Rounds
 from tests.emq.core.topologies import tls_server
 from tests.relay import distant
 
@@ -91,15 +91,13 @@ async def compare(plan: Plan) -> Raw:
 
 async def compare_peers(plan: Plan) -> Raw:
     """Install and measure the contenders, and return every run. A contender that fails is listed under "absent"."""
-    runners: dict[str, DistantRunner] = {}
-    absent = {}
+    rounds = Rounds()
     async with contextlib.AsyncExitStack() as stack:
         _, url, tls_url = stack.enter_context(tls_server())
         distant_url = stack.enter_context(distant(tls_url, ROUND_TRIP_MS))
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="emq-distant-")))
         for contender in plan.contenders:
-            print(f"{contender.name} ...", flush=True)
-            try:
+            with rounds.preparing(contender.name):
                 python = installing.install_environment(
                     contender.pins, installing.interpreter_for(contender.pins)
                 )
@@ -108,22 +106,8 @@ async def compare_peers(plan: Plan) -> Raw:
                 await stack.enter_async_context(near.producer)
                 await stack.enter_async_context(far.producer)
                 await (runner := DistantRunner(near, far)).run(SMOKE)
-            except (NotInstalled, DriverError) as error:
-                absent[contender.name] = str(error)
-            else:
-                runners[contender.name] = runner
-        runs: dict[str, list[Raw]] = {}
-        for _ in range(plan.rounds):
-            for name, runner in list(runners.items()):
-                try:
-                    runs.setdefault(name, []).append(await runner.run(plan))
-                except DriverError as error:
-                    absent[name] = str(error)
-                    del runners[name], runs[name]
-        return {
+                rounds.contenders[contender.name] = partial(runner.run, plan)
+        return await rounds.run(plan.rounds) | {
             "server": await server_name(url),
             "python": installing.interpreter().version,
-            "rounds": plan.rounds,
-            "absent": absent,
-            "runs": runs,
         }

@@ -6,20 +6,23 @@ import asyncio
 import contextlib
 import os
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
+from typing import Any
 
 from bench import databases, floor
 from bench.baseline.usage import Usage
 from bench.everyday.roster import CONTENDERS, DATABASE_BACKEND, Contender
 from bench.everyday.worker import DRIVERS, Worker
 from bench.peers import installing
-from bench.peers.driver import Driver, DriverError
+from bench.peers.driver import Driver
 from bench.peers.installing import NotInstalled, Program
 from bench.peers.measuring import PAYLOAD
 from bench.records import ROOT, Raw
 from bench.rig import server_name, tcp_server
+from bench.rounds import Rounds
 from tests.servers import Kind
 
 SCRIPT_FLOOR, LIST_FLOOR = "Floor: emq's scripts", "Floor: `LPUSH` and `BLPOP`"
@@ -94,8 +97,7 @@ class Runner:
 
 async def compare(plan: Plan) -> Raw:
     """Install and measure the contenders, and return every run. A contender that fails is listed under "absent"."""
-    runners: dict[str, Runner] = {}
-    pythons, absent = {}, {}
+    rounds, pythons = Rounds(), {}
     async with contextlib.AsyncExitStack() as stack:
         url = stack.enter_context(tcp_server(Kind.VALKEY, native=False))
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="emq-everyday-")))
@@ -103,8 +105,7 @@ async def compare(plan: Plan) -> Raw:
         if any(one.backend for one in plan.contenders) and databases.POSTGRES in databases.available_kinds():
             database = stack.enter_context(databases.empty_database(databases.POSTGRES))
         for contender in plan.contenders:
-            print(f"{contender.name} ...", flush=True)
-            try:
+            with rounds.preparing(contender.name):
                 if contender is DATABASE_BACKEND and not database:
                     raise NotInstalled("it needs PostgreSQL; set CODEMOJEX_TEST_POSTGRES to a running server")
                 python = installing.interpreter_for(contender.pins)
@@ -112,29 +113,16 @@ async def compare(plan: Plan) -> Raw:
                 runner = make_runner(contender, program, url, database, folder)
                 await stack.enter_async_context(runner.producer)
                 await runner.calibrate(plan)
-            except (NotInstalled, DriverError) as error:
-                absent[contender.name] = str(error)
-            else:
-                runners[contender.name], pythons[contender.name] = runner, python.version
-        runs: dict[str, list[Raw]] = {}
-        for _ in range(plan.rounds):
-            for name, runner in list(runners.items()):
-                try:
-                    runs.setdefault(name, []).append(await runner.run(plan))
-                except DriverError as error:
-                    absent[name] = str(error)
-                    del runners[name], runs[name]
-            for name, run in _floors(url, plan).items():
-                runs.setdefault(name, []).append(run)
-        return {
+                rounds.contenders[contender.name] = partial(runner.run, plan)
+                pythons[contender.name] = python.version
+        for name, calls in ((SCRIPT_FLOOR, floor.script_calls), (LIST_FLOOR, floor.list_calls)):
+            rounds.contenders[name] = partial(_floor, calls, url, plan)
+        return await rounds.run(plan.rounds) | {
             "server": await server_name(url),
             "python": installing.interpreter().version,
             "pythons": pythons,
             "postgres": bool(database),
-            "rounds": plan.rounds,
             "payload_bytes": len(PAYLOAD),
-            "absent": absent,
-            "runs": runs,
         }
 
 
@@ -159,16 +147,13 @@ def make_runner(contender: Contender, python: str, url: str, database: str, fold
     return Runner(url, producer, Worker(worker, starts, logs.with_suffix(".worker.log")))
 
 
-def _floors(url: str, plan: Plan) -> dict[str, Raw]:
-    results = {}
-    for name, calls in ((SCRIPT_FLOOR, floor.script_calls), (LIST_FLOOR, floor.list_calls)):
-        jobs = max(_MIN_JOBS, round(_FLOOR_CALLS_PER_S * plan.seconds))
-        empty_server(url)
-        sends, receive = calls(url, "bench", jobs, PAYLOAD)
-        pickup_s = floor.pickup_s(url, sends[: plan.pickups], receive)
-        rate = floor.round_trip_rate(url, sends[plan.pickups :])
-        results[name] = {"enqueue": round(rate), "pickup_ms": round(1_000 * pickup_s, 3)}
-    return results
+async def _floor(calls: Callable[..., Any], url: str, plan: Plan) -> Raw:
+    jobs = max(_MIN_JOBS, round(_FLOOR_CALLS_PER_S * plan.seconds))
+    empty_server(url)
+    sends, receive = calls(url, "bench", jobs, PAYLOAD)
+    pickup_s = floor.pickup_s(url, sends[: plan.pickups], receive)
+    rate = floor.round_trip_rate(url, sends[plan.pickups :])
+    return {"enqueue": round(rate), "pickup_ms": round(1_000 * pickup_s, 3)}
 
 
 def empty_server(url: str) -> None:
