@@ -33,8 +33,15 @@ __all__ = ["Outbox"]
 T = TypeVar("T")
 
 _WAKES = "emq_wakes"  # the key in a connection's `info` of the queues that it has written for, by producer
+_COMMITTED_WAKES = "emq_committed_wakes"  # the same, for the last transaction that began to commit
 
 _DEFAULT_PORTS = {"postgresql": 5432}
+
+_USE_INDEXES_SQL = (
+    "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true),"
+    " set_config('plan_cache_mode', 'force_custom_plan', true)"
+)
+"""An outbox is usually empty, so PostgreSQL's statistics and cached plans would scan a whole backlog for each batch."""
 
 
 class Outbox(AppOutbox):
@@ -70,6 +77,7 @@ class Outbox(AppOutbox):
         self.table: sa.Table = _define_table(name, metadata)
         self._insert_statement = sa.insert(self.table).inline()
         self._take_statement = _take_statement(self.table)
+        self._has_backlog = False  # whether the last batch was full
 
     def __repr__(self) -> str:
         return f"<Outbox {self.table.fullname}>"
@@ -204,8 +212,11 @@ class _Table:
         self._has_taken = False
 
     def take(self, now_ms: int, limit: int) -> list[Row]:
+        self._connection = self._connection or self._connect()
+        if self._outbox._has_backlog and self._connection.dialect.name == "postgresql":
+            self._connection.exec_driver_sql(_USE_INDEXES_SQL)
         rows = self._execute(self._outbox._take_statement, now_ms=now_ms, limit=limit).all()
-        self._has_taken = bool(rows)
+        self._has_taken, self._outbox._has_backlog = bool(rows), len(rows) == limit
         return list(map(Row._make, rows))
 
     def end_reading(self) -> None:
@@ -290,11 +301,14 @@ def _display(engine: sa.Engine) -> str:
 
 def _wake_at_checkin(_dbapi_connection: object, record: Any) -> None:
     """Wake a relay when a connection returns to its pool, which is just after a session's commit."""
-    for producer, queues in record.info.pop(_WAKES, {}).items():
-        wake(producer, queues)
+    for key in (_WAKES, _COMMITTED_WAKES):
+        for producer, queues in record.info.pop(key, {}).items():
+            wake(producer, queues)
 
 
 def _wake_soon(connection: sa.Connection) -> None:
     """Wake a relay for a connection that may stay open. SQLAlchemy has no event after a connection's commit."""
-    for producer, queues in connection.info.pop(_WAKES, {}).items():
-        wake(producer, queues, PAUSE_S)
+    if wakes := connection.info.pop(_WAKES, None):
+        connection.info[_COMMITTED_WAKES] = wakes  # `engine.begin()` checks in at once, and need not wait
+        for producer, queues in wakes.items():
+            wake(producer, queues, PAUSE_S)

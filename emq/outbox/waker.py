@@ -34,16 +34,16 @@ class _Waker:
 
     def __init__(self) -> None:
         self.queues: set[str] = set()
-        self._task: asyncio.Task[None] | None = None
+        self.task: asyncio.Task[None] | None = None
 
     def start(self, thread: LoopThread, delay_s: float) -> None:
-        if self._task is None:
-            self._task = start_task(self._send(thread, delay_s))
+        if delay_s:
+            asyncio.get_running_loop().call_later(delay_s, self.start, thread, 0)
+        elif self.task is None and self.queues:
+            self.task = start_task(self._send(thread))
 
-    async def _send(self, thread: LoopThread, delay_s: float) -> None:
+    async def _send(self, thread: LoopThread) -> None:
         try:
-            if delay_s:
-                await asyncio.sleep(delay_s)
             while self.queues:
                 keys, pause_s = [wake_key(self.queues.pop()) for _ in range(len(self.queues))], PAUSE_S
                 steps = (("LPUSH", 1), ("LTRIM", 0, 0), ("PEXPIRE", _TOKEN_TTL_MS))
@@ -55,7 +55,7 @@ class _Waker:
                     pause_s = RETRY_AFTER_S
                 await asyncio.sleep(pause_s)
         finally:
-            self._task = None
+            self.task = None
 
 
 _wakers: WeakKeyDictionary[LoopThread, _Waker] = WeakKeyDictionary()
@@ -66,7 +66,8 @@ def wake(producer: Producer, queues: Iterable[str], delay_s: float = 0) -> None:
     try:
         thread = producer.line()
         waker = _wakers.get(thread) or _wakers.setdefault(thread, _Waker())
-        if new_queues := set(queues) - waker.queues:
+        new_queues = set(queues) - waker.queues
+        if new_queues or (waker.task is None and not delay_s):  # an immediate wake overtakes a delayed one
             waker.queues |= new_queues
             thread.call_soon(lambda: waker.start(thread, delay_s))
     except Exception as error:  # the process is exiting, or has no thread or file descriptor to spare
