@@ -18,6 +18,7 @@ from bench.everyday.roster import CONTENDERS
 from bench.peers import comparing
 from bench.peers.installing import NotInstalled
 from bench.records import ROOT, Raw, Record
+from bench.transactions import measuring as transactions
 from codemojex.concurrency import runtime
 from codemojex.config.errors import CommandError
 
@@ -31,6 +32,7 @@ DEFAULT_SECTIONS = (
     "queues",
     "everyday",
     "distant",
+    "transactions",
 )
 LONG_SECTIONS = ("soak", "groups")
 
@@ -115,6 +117,9 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         "everyday": lambda: runtime.run(lambda: everyday.compare(_everyday_plan(options))),
         "distant": lambda: runtime.run(
             lambda: distant.compare(distant.SMOKE if options.smoke else distant.Plan())
+        ),
+        "transactions": lambda: runtime.run(
+            lambda: transactions.compare(transactions.SMOKE if options.smoke else transactions.Plan())
         ),
         "soak": lambda: game.soak(plan),
         "groups": lambda: game.groups(plan),

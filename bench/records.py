@@ -21,9 +21,11 @@ _MEASURED_PATHS = (
     "bench/distant",
     "bench/everyday",
     "bench/peers",
+    "bench/transactions",
     "bench/floor.py",
     "bench/profile.py",
     "bench/rig.py",
+    "bench/rounds.py",
     "tests/relay.py",
 )
 

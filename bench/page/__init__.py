@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench.page import baseline, chat, cpu, distant, everyday, miniapp, queues, release, summary
+from bench.page import baseline, chat, cpu, distant, everyday, miniapp, queues, release, summary, transactions
 from bench.page.markdown import blocks
 from bench.page.summary import Headline, Standing
 from bench.records import Raw, Record
@@ -49,6 +49,7 @@ _SECTIONS = {
     "queues": _Section(queues.section, queues.TITLE, standings=queues.standings),
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),
     "distant": _Section(distant.section, distant.TITLE, standings=distant.standings),
+    "transactions": _Section(transactions.section, transactions.TITLE, standings=transactions.standings),
 }
 
 

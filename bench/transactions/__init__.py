@@ -1,0 +1,1 @@
+"""Measures enqueueing in a database transaction: emq's outbox, and the queues that live in PostgreSQL."""
