@@ -15,14 +15,27 @@ import sys
 from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, TypeVar
 
-import sqlalchemy as sa
-from sqlalchemy import event, orm
+try:
+    import sqlalchemy as sa
+    from sqlalchemy import event, orm
+except ModuleNotFoundError as missing:
+    raise ModuleNotFoundError(
+        "emq.sqlalchemy needs SQLAlchemy, which emq's sqlalchemy extra installs", name=missing.name
+    ) from None
 
 from .errors import MalformedArgument, OutboxError
 from .outbox.rows import LARGE_BYTES, TABLE_NAME, Row
-from .outbox.store import RELEASE_LOCKS_SQL, AppOutbox, Backlog, Run, RunBlocking, Table, is_missing_table
+from .outbox.store import (
+    RELEASE_LOCKS_SQL,
+    USE_INDEXES_SQL,
+    AppOutbox,
+    Backlog,
+    Run,
+    RunBlocking,
+    Table,
+    is_missing_table,
+)
 from .outbox.waker import PAUSE_S, wake
-from .results import described
 from .sync import Producer
 
 if TYPE_CHECKING:
@@ -36,12 +49,6 @@ _WAKES = "emq_wakes"  # the key in a connection's `info` of the queues that it h
 _COMMITTED_WAKES = "emq_committed_wakes"  # the same, for the last transaction that began to commit
 
 _DEFAULT_PORTS = {"postgresql": 5432}
-
-_USE_INDEXES_SQL = (
-    "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true),"
-    " set_config('plan_cache_mode', 'force_custom_plan', true)"
-)
-"""An outbox is usually empty, so PostgreSQL's statistics and cached plans would scan a whole backlog for each batch."""
 
 
 class Outbox(AppOutbox):
@@ -77,7 +84,6 @@ class Outbox(AppOutbox):
         self.table: sa.Table = _define_table(name, metadata)
         self._insert_statement = sa.insert(self.table).inline()
         self._take_statement = _take_statement(self.table)
-        self._has_backlog = False  # whether the last batch was full
 
     def __repr__(self) -> str:
         return f"<Outbox {self.table.fullname}>"
@@ -87,23 +93,23 @@ class Outbox(AppOutbox):
             engine = self._get_engine()
         except Exception as error:
             raise OutboxError(
-                "cannot get the outbox's engine. With Flask-SQLAlchemy, push an app context, as with "
-                f"create_app().app_context().push() in the worker's module. The error was {described(error):.80}"
+                f"cannot get the outbox's engine ({type(error).__name__}). With Flask-SQLAlchemy, that needs an app "
+                "context; for a worker, call create_app().app_context().push() in its module"
             ) from error
         if not isinstance(engine, sa.Engine) and not _is_async(engine, "AsyncEngine"):
             raise MalformedArgument(
-                f"engine must be an Engine or an AsyncEngine, not a {type(engine).__name__}"
+                f"engine must be an Engine or an AsyncEngine, not {type(engine).__name__}"
             )
         return engine
 
     def _insert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
         if _is_async(transaction, "AsyncSession", "async_scoped_session", "AsyncConnection"):
-            raise MalformedArgument(f"with an {type(transaction).__name__}, await aenqueue or aenqueue_many")
+            raise MalformedArgument("with an async transaction, await aenqueue or aenqueue_many")
         if isinstance(transaction, orm.Session | orm.scoped_session):
             connection = self._connection_of(transaction)
         elif not isinstance(connection := transaction, sa.Connection):
             raise MalformedArgument(
-                f"transaction must be a Session or a Connection, not a {type(transaction).__name__}"
+                f"transaction must be a Session or a Connection, not {type(transaction).__name__}"
             )
         self._require_same_database(connection.engine)
         with _explaining(self.table, connection.engine):
@@ -111,17 +117,15 @@ class Outbox(AppOutbox):
         connection.info.setdefault(_WAKES, {}).setdefault(producer, set()).update(
             row["queue"] for row in rows
         )
-        if not event.contains(connection.engine.pool, "checkin", _wake_at_checkin):
-            event.listen(connection.engine.pool, "checkin", _wake_at_checkin)
-        is_held_by_caller = connection is transaction or connection is getattr(transaction, "bind", None)
-        if is_held_by_caller and not event.contains(connection, "commit", _wake_soon):
-            event.listen(connection, "commit", _wake_soon)
+        if not event.contains(connection.engine, "commit", _wake_soon):
+            event.listen(connection.engine, "commit", _wake_soon)
+            event.listen(connection.engine, "checkin", _wake_at_checkin)
 
     async def _ainsert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
         transaction = transaction() if _is_async(transaction, "async_scoped_session") else transaction
         if not _is_async(transaction, "AsyncSession", "AsyncConnection"):
             raise MalformedArgument(
-                f"transaction must be an AsyncSession or an AsyncConnection, not a {type(transaction).__name__}; "
+                f"transaction must be an AsyncSession or an AsyncConnection, not {type(transaction).__name__}; "
                 "with a Session or a Connection, call enqueue or enqueue_many"
             )
         await transaction.run_sync(self._insert, rows, producer)
@@ -139,6 +143,14 @@ class Outbox(AppOutbox):
             raise OutboxError(
                 f"the transaction is in {_display(used)}, but workers read the outbox in {_display(own)}; "
                 "pass a session of that database, or give Outbox this engine"
+            )
+
+    def _require_any_loop(self) -> None:
+        engine = self._engine()
+        if engine.driver == "asyncpg" and not isinstance(engine.pool, sa.NullPool):
+            raise OutboxError(
+                "emq_worker has its own event loop, which cannot use asyncpg's pooled connections; "
+                "in tests, create the engine with poolclass=NullPool"
             )
 
     def _table(self) -> Table:
@@ -214,7 +226,7 @@ class _Table:
     def take(self, now_ms: int, limit: int) -> list[Row]:
         self._connection = self._connection or self._connect()
         if self._outbox._has_backlog and self._connection.dialect.name == "postgresql":
-            self._connection.exec_driver_sql(_USE_INDEXES_SQL)
+            self._connection.exec_driver_sql(USE_INDEXES_SQL)
         rows = self._execute(self._outbox._take_statement, now_ms=now_ms, limit=limit).all()
         self._has_taken, self._outbox._has_backlog = bool(rows), len(rows) == limit
         return list(map(Row._make, rows))
@@ -299,16 +311,16 @@ def _display(engine: sa.Engine) -> str:
     return engine.url.set(query={}).render_as_string(hide_password=True)
 
 
-def _wake_at_checkin(_dbapi_connection: object, record: Any) -> None:
-    """Wake a relay when a connection returns to its pool, which is just after a session's commit."""
-    for key in (_WAKES, _COMMITTED_WAKES):
-        for producer, queues in record.info.pop(key, {}).items():
-            wake(producer, queues)
-
-
 def _wake_soon(connection: sa.Connection) -> None:
-    """Wake a relay for a connection that may stay open. SQLAlchemy has no event after a connection's commit."""
-    if wakes := connection.info.pop(_WAKES, None):
-        connection.info[_COMMITTED_WAKES] = wakes  # `engine.begin()` checks in at once, and need not wait
+    """Wake a relay shortly after a commit, for a connection that stays open. SQLAlchemy's event precedes the commit."""
+    if not connection.invalidated and (wakes := connection.info.pop(_WAKES, None)):
+        connection.info[_COMMITTED_WAKES] = wakes
         for producer, queues in wakes.items():
             wake(producer, queues, PAUSE_S)
+
+
+def _wake_at_checkin(_dbapi_connection: object, record: Any) -> None:
+    """Wake a relay at once when the connection returns to its pool, as it does after a session's commit."""
+    record.info.pop(_WAKES, None)  # these were rolled back
+    for producer, queues in record.info.pop(_COMMITTED_WAKES, {}).items():
+        wake(producer, queues)

@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import math
 import sys
 from collections import Counter
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextvars import copy_context
 from dataclasses import fields, replace
 from typing import Any, TypeVar
@@ -36,13 +37,13 @@ from .connection import connector
 from .connection.connector import Connector, connect
 from .durations import Duration, to_ms
 from .embedded.temporary import empty_process_server, process_server_url, temporary_server
-from .errors import Died, EmqError, LeaseLost
+from .errors import Died, EmqError, LeaseLost, MalformedArgument
 from .ids import mint
 from .keys import Keyspace
 from .queue.admin import parse_scores
 from .queue.jobs import Queue
 from .queue.validation import encode_payload
-from .results import Again, Children, Dead, Later, described
+from .results import Again, Children, Dead, Later, Result, described
 from .worker.handlers import BatchHandler, EachHandler
 from .worker.hooks import Hooks
 from .worker.job import HeldJob, JobRecords
@@ -109,6 +110,8 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
     def run(queue: App | str | sync.Queue, /, *args: Any, **kwargs: Any) -> WorkerStats:
         async def work(conn: Connector) -> WorkerStats:
             if isinstance(queue, App):
+                if queue.outbox is not None:
+                    queue.outbox._require_any_loop()
                 return await _run_queues([*map(conn.queue, queue.queue_names)], tasks(queue), **kwargs)
             return await run_until_empty(
                 conn.queue(queue if isinstance(queue, str) else queue.name), *args, **kwargs
@@ -335,6 +338,7 @@ def held_job(
     children: Children | None = None,
     state: object = None,
     source: Queue | None = None,
+    results: Mapping[Any, Sequence[object]] | None = None,
 ) -> HeldJob:
     """Return a job for calling a handler directly, without a server.
 
@@ -345,8 +349,26 @@ def held_job(
         children: what ``job.children()`` returns.
         state: the value of ``job.state``.
         source: the value of ``job.source``, for a handler that enqueues follow-up jobs.
+        results: what ``job.results(task)`` returns for each task. This replaces ``payload`` and ``children``.
     """
+    if results is not None:
+        payload, children = _children_with(results)
+    if not isinstance(children, Children | None):
+        raise MalformedArgument(
+            "children must be an emq.results.Children; pass values as results={task: [...]}"
+        )
     id = id or mint("JOB")
     lease = Lease(id, attempt, until=now() + LEASE_S, renew_at=now() + LEASE_S, on_lost=None)
     records = LocalRecords(checkpoint, children or Children({}, {}), state, source)
     return HeldJob(id, encode_payload(payload), attempt, attempt, group, lease, max_attempts, records)
+
+
+def _children_with(results: Mapping[Any, Sequence[object]]) -> tuple[str, Children]:
+    """Return the payload and the children of a parent whose children have returned these values."""
+    ids = {task.name: [mint("JOB") for _ in values] for task, values in results.items()}
+    stored = {
+        id: outcome.value if isinstance(outcome := task.returns.outcome(value), Result) else b""
+        for task, values in results.items()
+        for id, value in zip(ids[task.name], values, strict=True)
+    }
+    return json.dumps({"children": ids}), Children(stored, {})

@@ -39,6 +39,7 @@ AppMiddleware: TypeAlias = (
     | Callable[[HeldJob], AbstractContextManager[object]]
 )
 
+_TASK_OPTIONS = ("name", "attempts", "timeout", "backoff", "process", "strict")
 _SCHEDULING_OPTIONS = ("cron", "tz", "every", "priority", "limit", "rate")
 
 # The overloads overlap on purpose: the first that matches applies, as it does at run time.
@@ -229,6 +230,9 @@ class App:
             MalformedQueue: the queue's name is invalid.
         """
         Keyspace(queue)
+        if unknown := options.keys() - {*_TASK_OPTIONS, *_SCHEDULING_OPTIONS}:
+            known = ", ".join(("queue", *_TASK_OPTIONS, "finish", *_SCHEDULING_OPTIONS))
+            raise TypeError(f"a task has no option {min(unknown)!r}; the options are {known}")
         scheduling = {name: options.pop(name) for name in _SCHEDULING_OPTIONS if name in options}
 
         def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:

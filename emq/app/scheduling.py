@@ -9,7 +9,7 @@ from ..digits import short_repr
 from ..durations import Duration, optional_ms, to_ms
 from ..errors import MalformedArgument
 from ..ids import group
-from ..queue.declarations import Declaration, Limit, Rate, Schedule
+from ..queue.declarations import TASK_LANES, Declaration, Limit, Rate, Schedule
 from ..queue.priorities import APP_RANKS, priority_lane
 from ..queue.repeats import require_cron
 
@@ -63,7 +63,7 @@ class Scheduling:
                     "a priority and a limit or rate",
                     "give the task its own queue instead of a priority",
                 )
-            lane = group("TSK", f"emq task {task}")
+            lane = group(TASK_LANES, f"emq task {task}")
         every_ms = optional_ms(every, "every", allow_zero=False)
         return cls(task, lane, cron, zone, every_ms, limit, None if rate is None else _parse_rate(rate))
 

@@ -23,9 +23,10 @@ from ..ids import is_valid
 from ..keys import Keyspace
 from ..previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
 from ..queue.admin import LOG_LINE_LIMIT, Admin
+from ..queue.declarations import tasks_of_lanes
 from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
-from ..queue.views import DeadLetter, JobRow, Rate, State
+from ..queue.views import DeadLetter, JobRow, LaneRow, Rate, State
 from ..results import Counts
 from .operate import cancel_repeat
 from .shell import (
@@ -245,14 +246,19 @@ def lanes(
 ) -> None:
     """List the lanes that have jobs, have a limit or are paused, largest backlog first."""
     end = offset + number
-    lane_rows = read_from(url, lambda conn: Admin(conn, queue).browse_lanes(end + 1))
+
+    async def read(conn: Connector) -> tuple[list[LaneRow], dict[str, str]]:
+        found = await Admin(conn, queue).browse_lanes(end + 1)
+        return found, await tasks_of_lanes(conn.queue(queue), [lane.group for lane in found[offset:end]])
+
+    lane_rows, tasks = read_from(url, read)
     if as_json:
         for lane in lane_rows[offset:end]:
             print_json(asdict(lane))
     else:
         rows = [
             (
-                lane_name(lane.group),
+                lane_name(lane.group) + (f" (task {text(tasks[lane.group])})" if lane.group in tasks else ""),
                 lane.depth,
                 lane.in_flight,
                 "1, ordered" if lane.ordered else lane.limit or "-",
@@ -275,7 +281,7 @@ def repeats(
         str | None, typer.Option(metavar="NAME", help="Delete this repeat instead of listing them.")
     ] = None,
 ) -> None:
-    """List all repeats (periodic jobs), soonest first, or cancel one."""
+    """List a queue's repeats (periodic jobs), soonest first, or cancel one."""
     if cancel is not None:
         cancel_repeat(queue, cancel, url, as_json)
         return

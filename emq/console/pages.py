@@ -171,7 +171,9 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
     )
 
 
-def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -> Html:
+def overview(
+    name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow], tasks: Mapping[str, str]
+) -> Html:
     """Render a queue's hints, charts and job counts."""
     sample = samples[-1]
     counts, ages = sample.counts, sample.ages
@@ -213,7 +215,7 @@ def overview(name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow]) -
         ("Total completed", counts.completed, None),
         ("Total failed", counts.failed, None),
     ]
-    lane_rows = [(_lane_label(lane), lane.depth, lane.in_flight) for lane in lanes]
+    lane_rows = [(_lane_label(lane, tasks.get(lane.group)), lane.depth, lane.in_flight) for lane in lanes]
     return live(
         "overview",
         [tag("p", _link_commands(name, note), class_="note") for note in _hints(name, sample)],
@@ -353,15 +355,16 @@ def failures(attempts: Sequence[Failure], traceback: str) -> Html:
     )
 
 
-def _lane_label(lane: LaneRow) -> Html:
-    return tag("span", lane_name(lane.group), tag("em", "paused") if lane.paused else None, title=lane.group)
+def _lane_label(lane: LaneRow, task: str | None) -> Html:
+    name = f"task {text(task)}" if task else lane_name(lane.group)
+    return tag("span", name, tag("em", "paused") if lane.paused else None, title=lane.group)
 
 
-def lanes(lane_rows: Sequence[LaneRow]) -> Html:
+def lanes(lane_rows: Sequence[LaneRow], tasks: Mapping[str, str]) -> Html:
     """Render the lanes that have jobs or restrictions, with pause and resume buttons."""
     rows = [
         (
-            _lane_label(lane),
+            _lane_label(lane, tasks.get(lane.group)),
             lane.depth,
             lane.in_flight,
             lane.limit,

@@ -22,6 +22,7 @@ from ..errors import (
     reason_of,
 )
 from ..previews import PAGE_LOG_BYTES, Previews
+from ..queue.declarations import tasks_of_lanes
 from ..queue.flow_children import dead_children
 from ..queue.jobs import Queue
 from ..results import Requeued
@@ -196,7 +197,8 @@ class Site:
         match tab:
             case "":
                 lanes = await queue.admin.browse_lanes(10) if sample.counts.in_lanes else []
-                return pages.overview(name, [*self.known.samples.get(name, ()), sample], lanes)
+                tasks = await tasks_of_lanes(queue, [lane.group for lane in lanes])
+                return pages.overview(name, [*self.known.samples.get(name, ()), sample], lanes, tasks)
             case "pending" | "active" | "scheduled" | "parents":
                 due_ms_by_id = await queue.admin.browse_ids(
                     tab, pages.JOBS_PER_PAGE, before=request.query.get("before", "")
@@ -211,7 +213,8 @@ class Site:
                 )
             case "lanes":
                 lanes = await queue.admin.browse_lanes(pager.end + 1)
-                return join([pages.lanes(pager.rows(lanes)), pager.links(len(lanes), exact=False)])
+                tasks = await tasks_of_lanes(queue, [lane.group for lane in pager.rows(lanes)])
+                return join([pages.lanes(pager.rows(lanes), tasks), pager.links(len(lanes), exact=False)])
             case "repeats":
                 # Sort by name, because due times can change between page loads.
                 schedule = sorted(await queue.repeats.schedule())

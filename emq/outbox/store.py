@@ -5,9 +5,12 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
 
+from ..errors import OutboxError
+from ..interrupts import reraise_if_interrupt
+from ..results import described
 from ..sync import Producer
 from .rows import Row
 
@@ -18,11 +21,30 @@ RunBlocking: TypeAlias = Callable[[Callable[[], Any]], Awaitable[Any]]
 RELEASE_LOCKS_SQL = "SET LOCAL idle_in_transaction_session_timeout = '30s'"
 """Makes PostgreSQL release the rows of a worker that has frozen or lost its network while it was sending them."""
 
+USE_INDEXES_SQL = (
+    "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true),"
+    " set_config('plan_cache_mode', 'force_custom_plan', true)"
+)
+"""An outbox is usually empty, so PostgreSQL's statistics and cached plans would scan a whole backlog for each batch."""
+
 
 def is_missing_table(error: BaseException | None) -> bool:
     """Return whether a driver's error says that a table does not exist."""
     code = getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)
     return code == "42P01" or str(error).startswith("no such table")
+
+
+@contextlib.contextmanager
+def database_errors() -> Iterator[None]:
+    """Turn any failure into an ``OutboxError``."""
+    try:
+        yield
+    except OutboxError:
+        raise
+    except Exception as error:
+        reraise_if_interrupt(error)
+        cause = getattr(error, "orig", error)  # SQLAlchemy's own message quotes the statement's parameters
+        raise OutboxError(f"the outbox's database failed: {described(cause)}") from error
 
 
 class Backlog(NamedTuple):
@@ -77,6 +99,8 @@ class Run(Protocol):
 class Store(ABC):
     """An application's outbox table."""
 
+    _has_backlog = False  # whether the last batch was full, so that the next needs `USE_INDEXES_SQL`
+
     @abstractmethod
     def _table(self) -> Table:
         """Return the table for blocking calls. One thread at a time may use it."""
@@ -116,3 +140,7 @@ class AppOutbox(Store):
     @abstractmethod
     async def _ainsert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
         """Like `_insert`, for an async transaction."""
+
+    @abstractmethod
+    def _require_any_loop(self) -> None:
+        """Raise ``OutboxError`` unless a test's worker can use the database on an event loop of its own."""

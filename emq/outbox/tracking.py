@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from typing import TypeVar
 
 from .. import sync
 from ..clock import now
-from ..errors import NotSent, Uncertain
+from ..errors import Gone, NotSent, Uncertain
 from ..keys import Keyspace
 from ..queue.jobs import Queue
 from ..queue.views import State
 from .rows import Row
-from .store import Store, Table
+from .store import Store, Table, database_errors
 
 T = TypeVar("T")
 
@@ -53,12 +54,14 @@ class Tracker:
         while await self.status() is State.PENDING and await self._is_on_its_way():
             if within_s is not None and now() + interval_s - started_at >= within_s:
                 raise TimeoutError(
-                    f"job {self._id} was still in the outbox after {within_s} s; is a worker running?"
+                    f"job {self._id} was still in the outbox after {within_s} s; "
+                    "if a worker is running, its log says why"
                 )
             await self._sleep(interval_s)
             interval_s = min(2 * interval_s, MAX_POLL_INTERVAL_S)
         left_s = None if within_s is None else max(0.001, within_s - (now() - started_at))
-        return await self._call(lambda queue: queue.result(self._id, within_s=left_s))
+        with _explaining_absence():
+            return await self._call(lambda queue: queue.result(self._id, within_s=left_s))
 
     async def cancel(self) -> None:
         """Cancel the job, and delete its rows."""
@@ -76,7 +79,8 @@ class Tracker:
             table.commit()
 
         try:
-            await self._call(cancel)
+            with _explaining_absence():
+                await self._call(cancel)
         except NotSent:
             if row is None or row.sent_ms is not None:
                 raise
@@ -103,7 +107,8 @@ class Tracker:
         return await self._queue.acall(operation)
 
     async def _query(self, operation: Callable[[Table], T]) -> T:
-        return await self._store._aquery(operation)
+        with database_errors():
+            return await self._store._aquery(operation)
 
     async def _sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
@@ -116,7 +121,19 @@ class BlockingTracker(Tracker):
         return self._queue.call(operation)
 
     async def _query(self, operation: Callable[[Table], T]) -> T:
-        return self._store._query(operation)
+        with database_errors():
+            return self._store._query(operation)
 
     async def _sleep(self, seconds: float) -> None:
         time.sleep(seconds)  # noqa: ASYNC251
+
+
+@contextlib.contextmanager
+def _explaining_absence() -> Iterator[None]:
+    try:
+        yield
+    except Gone as error:
+        error.add_note(
+            "A job is also unknown until its transaction commits, and if another job held its key."
+        )
+        raise

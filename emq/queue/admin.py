@@ -124,6 +124,7 @@ class Admin:
             time_reply,
             ring,
             resting_groups,
+            waiting_groups,
             parents,
         ) = await self._pipeline(
             ("ZRANGE", k.pending, 0, 0),
@@ -133,11 +134,15 @@ class Admin:
             ("TIME",),
             ("LRANGE", k.ring, 0, SAMPLE_SIZE - 1),
             ("ZRANGE", k.resting, 0, SAMPLE_SIZE - 1),
+            ("SRANDMEMBER", k.groups, SAMPLE_SIZE),
             ("ZRANGE", k.parents, 0, 0),
         )
         now = int(time_reply[0]) * 1_000 + int(time_reply[1]) // 1_000
         lease_deadlines, due_times = parse_scores(active_head), parse_scores(schedule_head)
         ring = [*ring, *resting_groups]
+        if held_back := [*set(waiting_groups).difference(ring)]:  # at their limit, or paused on purpose
+            are_paused = await self._conn.command("SMISMEMBER", k.paused, *held_back)
+            ring += [group for group, is_paused in zip(held_back, are_paused, strict=True) if not is_paused]
         heads: list[bytes] = []
         for start in range(0, len(ring), LANES_SLICE):
             lanes = [k.lane(group.decode()) for group in ring[start : start + LANES_SLICE]]

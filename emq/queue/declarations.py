@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
@@ -18,6 +18,9 @@ from ..keys import Keyspace
 from .jobs import Queue
 
 DECLARATION_TTL_S = 60
+
+TASK_LANES = "TSK"
+"""The namespace of the lanes of tasks that have a limit or a rate."""
 
 Log: TypeAlias = logging.Logger | logging.LoggerAdapter[Any]
 
@@ -174,3 +177,20 @@ class Declarations:
             queue.name,
             extra={"event_key": "emq.declarations.withdrawn"},
         )
+
+
+async def tasks_of_lanes(queue: Queue, lanes: Iterable[str]) -> dict[str, str]:
+    """Return the name of the task that each lane belongs to, if a running worker declares the lane's limit or rate."""
+    names = [
+        (lane, f"{kind}:{lane}")
+        for lane in lanes
+        if lane.startswith(TASK_LANES)
+        for kind in ("limit", "rate")
+    ]
+    keys = [Keyspace(queue.name).declared + name for _, name in names]
+    settings = await queue.conn.command("MGET", *keys) if keys else []
+    return {
+        lane: setting.decode(errors="replace").partition(" for task ")[2]
+        for (lane, _), setting in zip(names, settings, strict=True)
+        if setting
+    }

@@ -158,7 +158,9 @@ class Queue(Enqueueing):
                 # The job that received a debounced payload is not cancelled, because it may hold a later one by now.
                 if folded_into := await self._conn.command("HGET", k.job(id), "folded_into"):
                     raise Gone(f"debouncing passed its payload to {folded_into.decode()}; cancel that job")
-                raise Gone("there is no such job, or it was completed")
+                raise Gone(
+                    "there is no such job, or it was completed; a job in an outbox is unknown until it is sent"
+                )
         await self.events.publish("cancelled", id)
         if reply == 2:
             await finish_cancellations(self._conn, k.queue)

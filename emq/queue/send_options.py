@@ -37,7 +37,8 @@ class SendOptions:
     def __post_init__(self) -> None:
         if self.id is not None and not is_valid(self.id, "JOB"):
             raise MalformedArgument(
-                f"id must be a job id from emq.mint('JOB'), not {self.id!r:.60}; for a name of your own, use key"
+                f"id must be the id of a prepared call, or one from emq.mint('JOB'), not {self.id!r:.60}; "
+                "for a name of your own, use key"
             )
         if self.lane is not None and not is_valid(self.lane):
             raise MalformedArgument(

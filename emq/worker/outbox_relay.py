@@ -18,10 +18,10 @@ from ..backoff import OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS, exponential
 from ..clock import now
 from ..connection.connector import Connector
 from ..connection.urls import Kind, parse_url
-from ..errors import EmqError, NotSent, OutboxError, ServerRefused, Uncertain
+from ..errors import EmqError, NotSent, ServerRefused, Uncertain
 from ..ids import unix_ms
 from ..outbox.rows import KEPT_ID_MS, RESEND_AFTER_MS, RESEND_UNTIL_MS, Row
-from ..outbox.store import Backlog, RunBlocking, Store, Table
+from ..outbox.store import Backlog, RunBlocking, Store, Table, database_errors
 from ..outbox.waker import wake_key
 from ..queue.metrics import Metric, _outbox_metrics
 from ..queue.outgoing import Outgoing, send_batch
@@ -179,19 +179,12 @@ class OutboxRelay:
     async def _step(self) -> bool:
         """Send one batch of rows and record the result. Return whether there were any."""
         changes = _Changes(0)
-        try:
+        with database_errors():
             async with self._turn, self._lock, self._store._session(self._run_blocking) as run:
                 changes.started_ms = unix_ms()
                 if rows := await run(lambda table: _take(table, changes.started_ms)):
                     await self._send(rows, changes)
                     await run(changes.record)
-        except OutboxError:
-            raise
-        except Exception as error:
-            # SQLAlchemy's own message quotes the statement's parameters.
-            raise OutboxError(
-                f"the outbox's database failed: {described(getattr(error, 'orig', error))}"
-            ) from error
         if changes.outage is not None:
             raise changes.outage
         if rows and rows[0].sent_ms is None and changes.started_ms - rows[0].created_ms > LATE_MS:
@@ -259,7 +252,7 @@ class OutboxRelay:
         """Log a failure or a backlog, at most once in each `REPORT_INTERVAL_S`."""
         if now() - self._reported_at < REPORT_INTERVAL_S:
             return
-        self._reported_at, backlog = now(), "its size is unknown"
+        self._reported_at, backlog = now(), "unsent rows: unknown"
         with contextlib.suppress(Exception):
             async with self._lock:
                 rows, oldest_ms, _ = await self._backlog()

@@ -10,6 +10,7 @@ from dataclasses import replace
 from operator import attrgetter
 from typing import Any
 
+from ...background import is_async
 from ...errors import EmqError, MalformedArgument
 from ...results import described
 from ...worker.handlers import require_async
@@ -32,9 +33,13 @@ def load_handler(path: str) -> Any:
     handler = _load(path, "the handler")
     try:
         handler = tasks(handler) if isinstance(handler, App | BaseTask) else handler
-        require_async(handler, path)
     except MalformedArgument as error:
         raise LoadError(str(error)) from error
+    if not is_async(handler):
+        module = sys.modules[path.partition(":")[0]]
+        apps = [name for name, value in vars(module).items() if issubclass(type(value), App)]
+        hint = f"; did you mean {module.__name__}:{apps[0]}?" if apps else ""
+        raise LoadError(f"{path} must be an async function, a task or an emq.App, not {handler!r:.80}{hint}")
     return handler
 
 

@@ -12,7 +12,7 @@ from django.db.models import Case, Count, F, Min, When
 
 from ...errors import OutboxError
 from ...outbox.rows import LARGE_BYTES, TABLE_NAME, Row, new_row
-from ...outbox.store import RELEASE_LOCKS_SQL, Backlog, Store, Table, is_missing_table
+from ...outbox.store import RELEASE_LOCKS_SQL, USE_INDEXES_SQL, Backlog, Store, Table, is_missing_table
 from ...outbox.waker import wake
 from ...queue.outgoing import Outgoing
 from ...sync import Producer
@@ -39,11 +39,11 @@ class DjangoOutbox(Store):
 
     def unsent(self, job_id: str) -> Row | None:
         """Return a job's row if it has not been sent. The caller sees the rows of its own transaction too."""
-        row = _Table(self.database).find(job_id)
+        row = _Table(self).find(job_id)
         return row if row is not None and row.sent_ms is None else None
 
     def _table(self) -> Table:
-        return _Table(self.database)
+        return _Table(self)
 
     def _disconnect(self) -> None:
         connections[self.database].close()
@@ -52,8 +52,9 @@ class DjangoOutbox(Store):
 class _Table:
     """Implements `emq.outbox.store.Table`, on the connection of the calling thread."""
 
-    def __init__(self, database: str) -> None:
-        self._database = database
+    def __init__(self, outbox: DjangoOutbox) -> None:
+        self._outbox = outbox
+        self._database = outbox.database
         self._atomic = contextlib.ExitStack()
         self._has_taken = False
 
@@ -62,20 +63,19 @@ class _Table:
             if connections[self._database].features.has_select_for_update_skip_locked:
                 self._atomic.enter_context(transaction.atomic(self._database))
                 rows = rows.select_for_update(skip_locked=True)
+            if self._outbox._has_backlog:
+                self._configure(USE_INDEXES_SQL)
             job = [Case(When(size__lte=LARGE_BYTES, then=F(column))) for column in Row._fields[-2:]]
             due = (
                 rows.filter(due_ms__lte=now_ms).order_by("due_ms", "id").values_list(*Row._fields[:-2], *job)
             )
             taken = list(map(Row._make, due[:limit]))
-        self._has_taken = bool(taken)
+        self._has_taken, self._outbox._has_backlog = bool(taken), len(taken) == limit
         return taken
 
     def end_reading(self) -> None:
-        connection = connections[self._database]
-        # Inside a test's transaction, the timeout would apply to the rest of the test.
-        if self._has_taken and connection.vendor == "postgresql" and not connection.savepoint_ids:
-            with connection.cursor() as cursor:
-                cursor.execute(RELEASE_LOCKS_SQL)
+        if self._has_taken:
+            self._configure(RELEASE_LOCKS_SQL)
 
     def get(self, id: int) -> Row | None:
         return self._first(id=id)
@@ -110,6 +110,13 @@ class _Table:
                 connection.queries_log.clear()
                 if connection.errors_occurred:
                     connection.close()
+
+    def _configure(self, sql: str) -> None:
+        """Change PostgreSQL's settings for this transaction, unless it is a test's, which would outlast the batch."""
+        connection = connections[self._database]
+        if connection.vendor == "postgresql" and not connection.savepoint_ids:
+            with connection.cursor() as cursor:
+                cursor.execute(sql)
 
     def _first(self, **condition: object) -> Row | None:
         with _rows(self._database) as rows:

@@ -73,7 +73,11 @@ async def test_named_queues_must_be_the_apps_and_other_handlers_need_one(work: W
     assert (await work("shop:app", "--until-empty"))[:2] == (0, [])
     assert (await jobs.conn.queue(f"{jobs.name}.ship").counts()).pending == 1
     work.queues = ()
-    for words, problem in [(("shop:app", "typo"), "not 'typo'"), (("letters:send",), "name a queue")]:
+    for words, problem in [
+        (("shop:app", "typo"), "not 'typo'"),
+        (("letters:send",), "name a queue"),
+        (("shop:os",), "shop:app?"),
+    ]:
         code, _, log = await work(*words)
         assert (code, problem in log) == (2, True)
 

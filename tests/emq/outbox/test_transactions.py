@@ -186,7 +186,8 @@ def test_flask_sqlalchemy_works_with_an_app_factory(emq_worker, tmp_path, databa
 @pytest.mark.parametrize("kind", ["session", "open connection"])
 async def test_a_commit_wakes_an_idle_worker(shop, jobs, monkeypatch, kind):
     monkeypatch.setattr(outbox_relay, "POLL_INTERVAL_S", 3_600)
-    monkeypatch.setattr("emq.sqlalchemy.PAUSE_S", 0.2)  # a busy machine may take long to commit
+    # A session must not need the delayed wake. An open connection does, and a busy machine may take long to commit.
+    monkeypatch.setattr("emq.sqlalchemy.PAUSE_S", 3_600 if kind == "session" else 1)
     shop.commit("at start")
     async with running(emq.Worker(jobs, emq.tasks(shop.app))):
         await until(lambda: shop.ran and shop.rows()[0].sent_ms)
@@ -195,6 +196,13 @@ async def test_a_commit_wakes_an_idle_worker(shop, jobs, monkeypatch, kind):
             shop.note.using(transaction=transaction).enqueue("woken")
             transaction.commit()
             await until(lambda: "woken" in shop.ran)
+
+
+def test_the_fixture_refuses_a_pool_that_is_tied_to_another_event_loop(shop, emq_worker, monkeypatch):
+    monkeypatch.setattr(shop.engine.dialect, "driver", "asyncpg")
+
+    with pytest.raises(OutboxError, match="NullPool"):
+        emq_worker(shop.app)
 
 
 @pytest.mark.slow

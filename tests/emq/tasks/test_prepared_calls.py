@@ -212,7 +212,7 @@ def test_a_def_task_uses_its_job_with_plain_calls(emq_worker):
 
 
 def test_a_def_task_can_be_called_directly_with_a_test_job():
-    job = held_job(children=emq.results.Children({emq.mint("JOB"): b"4"}, {}))
+    job = held_job(results={count: [3, 1], quote: [datetime(2030, 1, 1, tzinfo=UTC)]})
 
     @emq.task
     def total(job: emq.SyncJob) -> int:
@@ -220,6 +220,15 @@ def test_a_def_task_can_be_called_directly_with_a_test_job():
         return sum(job.results(count))
 
     assert (total(job), total(job=job), job.records.progressed) == (4, 4, ["adding"] * 2)
+
+
+def test_the_parent_of_a_flow_that_lists_no_tasks_gets_every_result(emq_worker):
+    parent = count.job()
+    count.queue.flows.enqueue(emq.Flow(parent, [count.job(), count.job()]))
+
+    emq_worker(app)
+
+    assert count.handle(parent[0]).result() == 3
 
 
 def test_an_async_task_cannot_take_a_blocking_job():

@@ -9,6 +9,7 @@ from datetime import timedelta
 import pytest
 
 import emq
+from emq.queue.declarations import tasks_of_lanes
 from emq.testing import run_until_empty
 from emq.worker import declarer
 from tests.emq.runtime.conftest import until
@@ -114,6 +115,19 @@ async def test_a_limit_holds_across_workers_from_the_first_claim(jobs):
         await until(lambda: len(counts) == 20)
 
     assert max(counts) == 2
+
+
+async def test_operators_see_the_age_and_the_task_of_a_lane_that_is_at_its_limit(jobs):
+    app = app_with(jobs, limit=1)
+    task = app.tasks["work"]
+    await start_and_stop(jobs, app)
+    await app.aenqueue_many([task.prepare(), task.prepare()])
+    lane = (await jobs.lanes.claim()).group
+
+    assert (await jobs.admin.ages()).in_lanes is not None
+    assert await tasks_of_lanes(jobs, [lane, emq.group("TSK", 1)]) == {lane: "work"}
+    await jobs.lanes.pause(lane)
+    assert (await jobs.admin.ages()).in_lanes is None
 
 
 async def test_a_worker_on_a_full_server_drains_it_and_declares_later(own_real_server, monkeypatch, caplog):

@@ -17,7 +17,8 @@ def status(result):
     return result.status
 
 
-def test_only_committed_tasks_run(transactional_db, run_tasks):
+def test_only_committed_tasks_run(transactional_db, run_tasks, monkeypatch):
+    monkeypatch.setattr("emq.worker.outbox_relay.BATCH_ROWS", 1)  # so that there is a backlog
     with transaction.atomic():
         committed = tasks.add.using(priority=5).enqueue(1, 2)
         with contextlib.suppress(KeyError), transaction.atomic():
