@@ -18,9 +18,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 try:
     import sqlalchemy as sa
     from sqlalchemy import event, orm
-except ModuleNotFoundError as missing:
+except ModuleNotFoundError as _missing:
     raise ModuleNotFoundError(
-        "emq.sqlalchemy needs SQLAlchemy, which emq's sqlalchemy extra installs", name=missing.name
+        "emq.sqlalchemy needs SQLAlchemy, which emq's sqlalchemy extra installs", name=_missing.name
     ) from None
 
 from .errors import MalformedArgument, OutboxError
@@ -271,6 +271,8 @@ class _Table:
         return next(map(Row._make, found.all()), None)
 
     def _among(self, ids: Sequence[int]) -> sa.ColumnElement[bool]:
+        if max(ids) - min(ids) < len(ids):  # they are consecutive, as in most backlogs
+            return self._table.c.id.between(min(ids), max(ids))
         # Drivers take several times longer for a thousand parameters than for the same numbers in the statement.
         return self._table.c.id.in_(sa.bindparam("ids", ids, expanding=True, literal_execute=True))
 

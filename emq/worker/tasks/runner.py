@@ -9,6 +9,7 @@ from typing import Any, cast
 
 from ...app import AppTask
 from ...app.definition import BaseTask
+from ...app.standard_types import Parameters
 from ...app.sync_calls import call_checked
 from ...background import is_async
 from ...results import DONE, Again, Later
@@ -32,7 +33,7 @@ class Runner:
     """
 
     def __init__(self, task: BaseTask[..., ..., Any], processes: ProcessPool) -> None:
-        self.parameters = task.parameters
+        self.parameters: Parameters = task.parameters
         self._task = task
         self._returns = task.returns
         self._processes = processes

@@ -1,5 +1,7 @@
 """Create the outbox table."""
 
+from typing import Any
+
 from django.db import migrations, models
 
 
@@ -8,7 +10,7 @@ class Migration(migrations.Migration):  # type: ignore[misc]
 
     initial = True
 
-    operations = (
+    operations: Any = (
         migrations.CreateModel(
             name="OutboxRow",
             fields=[
