@@ -63,10 +63,10 @@ def apply_app(config: Config) -> Config:
     return replace(config, queues=config.queues or tuple(app.queue_names), url=url)
 
 
-def load_options(config: Config, hooks: Hooks) -> WorkerOptions:
+def load_options(config: Config, handler: object = None) -> WorkerOptions:
     """Return the workers' options, with the middleware and lifespan imported. The flag replaces an app's lifespan."""
     middleware = [_load(path, "--middleware") for path in config.middleware]
-    lifespan = hooks.lifespan if config.lifespan is None else _load(config.lifespan, "--lifespan")
+    lifespan = Hooks.of(handler).lifespan if config.lifespan is None else _load(config.lifespan, "--lifespan")
     try:
         for path, function in zip(config.middleware, middleware, strict=True):
             require_async(function, f"--middleware {path}")

@@ -54,7 +54,7 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
     print_promptly()
     handler = load_handler(config.handler)
-    options, config = load_options(config, Hooks.of(handler)), apply_app(config)
+    options, config = load_options(config, handler), apply_app(config)
     start_worker_logging(config.log_level, supervised=config.supervised)
     if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:
         jobs_log.setLevel(logging.DEBUG)
