@@ -50,18 +50,24 @@ class Tracker:
 
     async def result(self, within_s: float | None) -> bytes:
         """Wait until the job has been sent, and then for its stored result."""
-        started_at, interval_s = now(), 0.005
-        while await self.status() is State.PENDING and await self._is_on_its_way():
-            if within_s is not None and now() + interval_s - started_at >= within_s:
+        deadline, interval_s = None if within_s is None else now() + within_s, 0.005
+
+        def wait(queue: Queue) -> Awaitable[bytes]:
+            return queue.result(self._id, within_s=deadline and round(max(0.001, deadline - now()), 3))
+
+        while True:
+            with contextlib.suppress(Gone, NotSent, Uncertain):
+                return await self._call(wait)
+            if not await self._is_on_its_way():
+                with _explaining_absence():  # it may have been sent just now
+                    return await self._call(wait)
+            if deadline is not None and now() + interval_s >= deadline:
                 raise TimeoutError(
                     f"job {self._id} was still in the outbox after {within_s} s; "
                     "if a worker is running, its log says why"
                 )
             await self._sleep(interval_s)
             interval_s = min(2 * interval_s, MAX_POLL_INTERVAL_S)
-        left_s = None if within_s is None else max(0.001, within_s - (now() - started_at))
-        with _explaining_absence():
-            return await self._call(lambda queue: queue.result(self._id, within_s=left_s))
 
     async def cancel(self) -> None:
         """Cancel the job, and delete its rows."""

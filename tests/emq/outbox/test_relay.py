@@ -43,6 +43,22 @@ async def test_a_job_that_a_failover_has_lost_is_sent_again(shop, jobs):
     assert (result, shop.ran, shop.rows()) == ("order", ["order"], [])
 
 
+async def test_a_caller_keeps_waiting_if_the_server_loses_the_job_meanwhile(shop, jobs, monkeypatch):
+    monkeypatch.setattr("emq.queue.result_waiter.POLL_INTERVAL_S", 0.01)
+    handle = shop.note.async_handle(shop.commit("order").id)
+    await relay_once(shop, jobs.conn)
+    waiting = asyncio.create_task(handle.result())
+    while not await jobs.events.heard():
+        await asyncio.sleep(0.002)
+
+    await lose_everything(jobs)
+    await asyncio.wait([waiting], timeout=0.1)
+    shop.pass_time(31)
+    await shop.work(jobs.conn)
+
+    assert await waiting == "order"
+
+
 @pytest.mark.parametrize("remember_ms", [0, 300_000])
 async def test_the_second_send_reruns_nothing(shop, valkey_url, remember_ms):
     shop.commit("plain")
@@ -150,7 +166,7 @@ async def test_large_rows_are_sent_in_order_a_few_at_a_time(shop, conn, monkeypa
 async def test_an_unsent_job_can_be_cancelled_even_while_a_worker_sends_it(shop, jobs):
     handle = shop.commit("order")
     (row,) = shop.rows()
-    with pytest.raises(TimeoutError, match="outbox"):
+    with pytest.raises(TimeoutError):
         handle.result(0.02)
 
     handle.cancel()
