@@ -79,12 +79,6 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
     return [
         counter("emq_worker_jobs", "Jobs handled by this worker, by outcome.", jobs_by_outcome, "outcome"),
         counter(
-            "emq_task_failures",
-            "Failed attempts, by task. A task appears at its first failure.",
-            stats.task_failures,
-            "task",
-        ),
-        counter(
             "emq_worker_moved",
             "Jobs reaped after their lease expired, or promoted when due.",
             jobs_by_move,
@@ -113,7 +107,13 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
         counter("emq_leases_extended", "Individual lease extensions.", {"": leases.extended}),
         counter("emq_leases_lost", "Leases lost while the worker held their job.", {"": leases.lost}),
         gauge("emq_leases_held", "Leases currently being extended.", {"": leases.tracked}),
+        *(_task_metrics(queue, stats.task_failures) if stats.task_failures else ()),
     ]
+
+
+def _task_metrics(queue: str, failures: Mapping[str, int]) -> list[Metric]:
+    help = "Failed attempts, by task. A task appears at its first failure."
+    return [_MetricFactory(queue, "counter")("emq_task_failures", help, failures, "task")]
 
 
 def _outbox_metrics(rows: int, oldest_ms: int | None, refused: int, now_ms: int) -> list[Metric]:

@@ -6,15 +6,19 @@ import re
 from collections.abc import AsyncIterator
 from pathlib import Path
 
+import httpx
 import pytest
 from prometheus_client.metrics_core import Metric
 from prometheus_client.parser import text_string_to_metric_families
 
 from tests.databases import sqlite_url  # noqa: F401  a fixture by import
+from tests.emq.control.work_command import work_command
 from tests.system.deployment import Deployment
 from tests.system.operator import operator
 
-PAGE = (Path(__file__).parents[2] / "docs/reference/metrics.md").read_text("utf-8")
+PAGE, _, APP_PAGE = (
+    (Path(__file__).parents[2] / "docs/reference/metrics.md").read_text("utf-8").partition("## emq tasks")
+)
 ROW = re.compile(r"^\| `(\w+)` \| (\w+) \|([^|]*)\|([^|]*)\|$", re.MULTILINE)
 CODE = re.compile(r"`([^`]+)`")
 
@@ -53,6 +57,37 @@ async def test_exported_metrics_match_the_reference(families):
         assert family.type == kind, name
         assert labels <= set(CODE.findall(label)), name
         assert values <= set(CODE.findall(description)), name
+
+
+SHOP = """
+import emq, sqlalchemy
+engine, metadata = sqlalchemy.create_engine("sqlite:///shop.sqlite3"), sqlalchemy.MetaData()
+app = emq.App(outbox=emq.sqlalchemy.Outbox(engine, metadata))
+broken = app.task(queue={queue!r}, name="broken", attempts=1)(lambda: 1 / 0)
+metadata.create_all(engine)
+with engine.begin() as connection:
+    broken.using(transaction=connection).enqueue()
+"""
+
+
+@pytest.mark.slow
+async def test_emq_work_exports_the_metrics_of_tasks_and_of_an_outbox(tmp_path, valkey_url, queue):
+    (tmp_path / "shop.py").write_text(SHOP.format(queue=queue))
+    async with (
+        work_command(tmp_path, valkey_url, queue) as work,
+        httpx.AsyncClient(trust_env=False) as client,
+    ):
+        running = await work.start("shop:app", "--metrics", "127.0.0.1:0")
+        port, text = (await running.logged("metrics on port")).split()[-1], ""
+        await running.logged("dead-lettered")
+        while 'task="broken"' not in text:
+            text = (await client.get(f"http://127.0.0.1:{port}/metrics")).text
+
+    exported = {_name(family): family.type for family in text_string_to_metric_families(text)}
+    documented = {name: kind for name, kind, *_ in ROW.findall(APP_PAGE)}
+    assert {
+        name: kind for name, kind in exported.items() if re.match("emq_(task|outbox)", name)
+    } == documented
 
 
 def _name(family: Metric) -> str:

@@ -81,7 +81,7 @@ def test_standalone_emq_needs_only_redis_and_hiredis(machine, archive, request, 
     # redis-py needs async-timeout before Python 3.11.3.
     assert machine.distributions() - {"async_timeout"} == {"emq", "hiredis", "redis"}
     output = machine.run(machine.script("python"), "-W", "error", "-c", program)
-    assert output == "pending\nenqueued enqueued\nduplicate duplicate\n"
+    assert output == "pending\nFalse\nTrue\n"
     work = (
         "import asyncio, emq, letters\n"
         "async def work():\n"

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import fields
 
 from codemojex.monitoring import metric_definitions as definitions
-from emq.queue.metrics import Metric, _outbox_metrics, _queue_metrics, of_worker
+from emq.queue.metrics import Metric, _outbox_metrics, _queue_metrics, _task_metrics, of_worker
 from emq.queue.views import Ages
 from emq.results import Counts
 from emq.worker.options import WorkerStats
@@ -56,6 +56,9 @@ def render() -> str:
         "## emq workers",
         "These metrics also have a `queue` label.",
         _emq_table(of_worker("", WorkerStats())),
+        "## emq tasks",
+        "The game has no tasks and no outbox, so only `emq work` exports the remaining metrics.",
+        _emq_table(_task_metrics("", {})),
         "## emq outbox",
         "A worker with an [outbox](../emq/transactions.md) reads these from the database. Aggregate with `max`.",
         _emq_table(_outbox_metrics(0, None, 0, 0)),
