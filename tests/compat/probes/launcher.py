@@ -21,8 +21,7 @@ MAINS = {name: entry_points(group="console_scripts")[name].load() for name in ("
 def load():
     for name in MAINS:
         for module in pkgutil.walk_packages(import_module(name).__path__, f"{name}.", onerror=lambda _: None):
-            # Only a configured Django can import a model.
-            if not module.name.startswith((f"{name}.testing", "emq.django.outbox.models")):
+            if not module.name.startswith(f"{name}.testing"):
                 with contextlib.suppress(ImportError):  # it needs an optional extra
                     import_module(module.name)
         with contextlib.redirect_stdout(io.StringIO()):

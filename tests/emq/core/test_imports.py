@@ -61,7 +61,6 @@ from emq.connection.urls import parse_url
 from emq.embedded.server import EmbeddedServer
 # fakeredis_server is a separate program, started only on systems with Unix sockets.
 names = {{found.name for found in pkgutil.walk_packages(emq.__path__, "emq.")}} - {{"emq.embedded.fakeredis_server"}}
-names.remove("emq.django.outbox.models")  # only a configured Django can import a model
 for name in names:
     importlib.import_module(name)
 print(len(names))
