@@ -12,9 +12,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 from unittest.mock import patch
 
+from codemojex.game import calendar
 from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.play.daily import daily
-from codemojex.play.lifecycle import settlement
 from codemojex.process.wiring import Overrides
 from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store
@@ -72,7 +72,7 @@ def main() -> None:
         patch.object(Store, "_commit", timed_commit),
         patch.object(member, "Overrides", overrides),
         patch.object(daily, "GRACE_PERIOD", GRACE_PERIOD),
-        patch.object(settlement, "GRACE_PERIOD", GRACE_PERIOD),
+        patch.object(calendar, "GRACE_PERIOD", GRACE_PERIOD),
     ):
         member.main()
 
