@@ -11,9 +11,11 @@ import emq
 from emq.errors import OutboxError
 from emq.worker import outbox_relay
 from emq.worker.outbox_relay import OutboxRelay
+from tests.emq.core.topologies import wait_for
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
 from tests.log_events import records
+from tests.servers import in_matrix
 
 
 async def relay_once(shop, conn) -> bool:
@@ -233,3 +235,27 @@ async def test_an_idle_poll_is_one_read(shop, conn):
     await relay_once(shop, conn)
 
     assert [statement.split()[0] for statement in statements] == ["SELECT"]
+
+
+@pytest.mark.parametrize("empty_database_url", [in_matrix("postgres")], indirect=True)
+async def test_a_backlog_without_statistics_is_not_scanned_for_each_batch(shop, conn):
+    def rows_scanned() -> int:
+        shop.engine.dispose()  # a connection reports its counts when it closes
+        with shop.engine.connect().execution_options(isolation_level="AUTOCOMMIT") as connection:
+            others = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() OFFSET 1"
+            wait_for(lambda: not connection.exec_driver_sql(others).all())
+            return connection.exec_driver_sql(
+                "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'emq_outbox'"
+            ).scalar_one()
+
+    with shop.engine.begin() as connection:
+        connection.exec_driver_sql("ALTER TABLE emq_outbox SET (autovacuum_enabled = false)")
+        sender = shop.note.using(transaction=connection)
+        shop.app.enqueue_many([sender.prepare("order") for _ in range(8_000)])
+
+    await relay_once(shop, conn)
+
+    assert shop.note.queue.counts().pending == 8_000
+    assert (
+        rows_scanned() < 4 * 8_000
+    )  # the first batch may scan; then a row is read to take it and to update it
