@@ -9,6 +9,7 @@ from collections.abc import Awaitable
 from typing import TypeVar
 
 from ..backoff import Outage
+from ..errors import NotSent, Uncertain
 
 T = TypeVar("T")
 
@@ -23,11 +24,20 @@ class Retries(Outage):
     Args:
         queue: the name of the worker's queue.
         stopping: set when the worker is stopping.
+
+    Attributes:
+        connection_failures: how many requests have not reached the server or have lost their reply.
     """
 
     def __init__(self, queue: str, stopping: asyncio.Event) -> None:
         super().__init__(f"the worker of {queue}", log)
         self._stopping = stopping
+        self.connection_failures: int = 0
+
+    def failed(self, verb: str, error: Exception) -> float:
+        """Record that the operation ``verb`` failed, and return the seconds to wait before retrying."""
+        self.connection_failures += isinstance(error, NotSent | Uncertain)
+        return super().failed(verb, error)
 
     async def attempt(self, verb: str, request: Awaitable[T], fallback: T) -> T:
         """Return the result of a request. If it fails, return ``fallback`` once it is time to try again."""

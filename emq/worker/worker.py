@@ -323,6 +323,9 @@ class Worker:
         await self._declarer.ready.wait()
         was_woken = False
         while not self._stopping.is_set():
+            if self._declarer.is_stale:
+                await self._declarer.renew()
+                continue
             self._dispatcher.changed.clear()
             # Decide whether the worker is idle before claiming. A job that fails while the claim is in flight may be
             # due for retry immediately, so an empty claim alone does not prove that no work remains.

@@ -12,7 +12,7 @@ import emq
 from emq.queue.declarations import tasks_of_lanes
 from emq.testing import run_until_empty
 from emq.worker import declarer
-from tests.emq.runtime.conftest import until
+from tests.emq.runtime.conftest import until, until_idle
 from tests.emq.runtime.working import running
 from tests.log_events import records
 
@@ -115,6 +115,30 @@ async def test_a_limit_holds_across_workers_from_the_first_claim(jobs):
         await until(lambda: len(counts) == 20)
 
     assert max(counts) == 2
+
+
+@pytest.mark.slow
+async def test_a_limit_holds_from_the_first_claim_after_the_server_has_lost_its_data(
+    own_real_server, monkeypatch, caplog
+):
+    monkeypatch.setattr(declarer, "SYNC_INTERVAL_S", 600)
+    limits = []
+
+    async def call_partner() -> None:
+        limits.append((await settings(jobs))[1])
+
+    async with emq.connect(own_real_server.url) as conn:
+        jobs = conn.queue("partner")
+        app = app_with(jobs, call_partner, limit=1)
+        async with running(emq.Worker(jobs, emq.tasks(app))) as worker:
+            await until_idle(worker)
+            own_real_server.kill()
+            await until(lambda: records(caplog, "emq.server.unavailable"))
+            own_real_server.restart(forget=True)
+            await app.tasks["work"].aenqueue()
+            await until(lambda: limits)
+
+    assert limits == [[b"1"]]
 
 
 async def test_operators_see_the_age_and_the_task_of_a_lane_that_is_at_its_limit(jobs):
