@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import ssl
 import time
 from collections.abc import Iterator
 from typing import Any
@@ -146,12 +147,12 @@ class Server:
                 remember_tls_buffers(connection.ssl_context.get())
             await self._pool.ensure_connection(connection)
         except (redis_errors.RedisError, OSError, ValueError) as error:
-            raise self._connect_error(error) from error
+            raise self._connect_error(connection, error) from error
         if task and task.cancelling() > cancel_count:
             # Python 3.11's wait_for, which redis-py sends its handshake with, may swallow a cancellation.
             raise asyncio.CancelledError
 
-    def _connect_error(self, error: BaseException) -> NotSent:
+    def _connect_error(self, connection: AbstractConnection, error: BaseException) -> NotSent:
         for cause in _causes(error):
             if reply := getattr(cause, "reply", None):
                 code, _, message = reply.partition(" ")
@@ -162,6 +163,10 @@ class Server:
         advice = "Check that it is running and that the address is correct"
         if _was_reset(error):  # a full server cannot say so before the TLS handshake
             advice = "It closed the connection, so it may have reached its limit of clients"
+            if not isinstance(connection, SSLConnection):
+                advice += ", or may require TLS, which a rediss:// URL selects"
+        elif any(isinstance(cause, ssl.SSLCertVerificationError) for cause in _causes(error)):
+            advice = "Check the host's name, or add ?ssl_ca_certs=FILE to the URL to trust the certificate's issuer"
         return Unreachable(
             f"cannot connect to the queue server at {self.address}: {reason}. {advice}. Nothing was sent."
         )

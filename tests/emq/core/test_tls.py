@@ -58,7 +58,7 @@ async def test_untrusted_certificate_is_refused_unless_verification_is_off(
     tls: tuple[str, Path],
 ) -> None:
     url, _ = tls
-    with pytest.raises(Unreachable, match=r"(?i)certificate"):
+    with pytest.raises(Unreachable, match=r"certificate verify failed.*ssl_ca_certs"):
         await emq.connect(url)
 
     async with await emq.connect(f"{url}?ssl_cert_reqs=none") as conn:
@@ -67,7 +67,7 @@ async def test_untrusted_certificate_is_refused_unless_verification_is_off(
 
 async def test_plain_connection_to_a_tls_port_raises_not_sent(tls: tuple[str, Path]) -> None:
     url, _ = tls
-    with pytest.raises(emq.NotSent):
+    with pytest.raises(emq.NotSent, match="rediss://"):
         await emq.connect(url.replace("rediss", "redis") + "?socket_timeout=2")
 
 
