@@ -252,7 +252,10 @@ class Game:
         if self._unanswered_presses:
             self._collect_answers()
             if self._unanswered_presses:
-                return "a button press is unanswered"
+                bot = self.app.watched.bot
+                has_failed = bot is not None and bot.answers.failed
+                cause = "; an answer failed or timed out, and answers are not retried" if has_failed else ""
+                return f"a button press is unanswered{cause}"
         if description := await self.app.store.read(self._check_database):
             return description
         # The database is not enough: after marking a message as sent, the notifier still updates metrics, writes logs,
