@@ -79,6 +79,8 @@ def _emq_table(metrics: Iterable[Metric]) -> str:
     rows = []
     for metric in metrics:
         label = "".join(metric.labels[1:])
-        values = f" Values: {code(*(sample[1] for sample in metric.samples))}." if label else ""
+        values = (
+            f" Values: {code(*(sample[1] for sample in metric.samples))}." if label and metric.samples else ""
+        )
         rows.append(_row(metric.name, metric.kind, label, metric.help + values))
     return table(COLUMNS, rows)

@@ -43,7 +43,7 @@ def deploy(
 
     The settings and data stay where they are. Run it without sudo; it calls sudo itself.
     It shows its plan first, and undoes its changes if a step fails.
-    Run it again after changing settings or installing a new version. It then backs up and migrates the database.
+    Run it again after changing settings or installing a new version. A new schema is migrated after a backup.
     """
     from codemojex.cli.doctor.findings import Level
     from emq.cli.shell import print_json
