@@ -7,7 +7,7 @@ ROOT = Path(__file__).parents[2]
 FOLDER = Path(__file__).with_name("releases")
 RELEASES = sorted(path.name for path in FOLDER.iterdir() if path.is_dir())
 
-PREVIOUS_COMMIT, PREVIOUS_VERSION = "a21040f7", "0.4.0"
+PREVIOUS_COMMIT, PREVIOUS_VERSION = "3a2e30e3", "0.5.0"
 """The latest release: the only one that the working tree must be able to run beside."""
 
 SEAL = "COMMIT"

@@ -22,14 +22,14 @@ from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION, OLDEST_COM
 from tests.cli.deploy.conftest import Server
 from tests.cli.deploy.test_command import PUBLIC, UNIT
 from tests.commands import run_codemojex
-from tests.compat.frozen import PREVIOUS_VERSION
 from tests.monitoring.makers import heartbeat
 from tests.store.backups.support import add_player, connected
 
 pytestmark = pytest.mark.slow
 
 NEW = Build.current()
-OLD = Build(Path("/opt/old/bin/python"), PREVIOUS_VERSION, revision.RELEASE_REVISIONS[PREVIOUS_VERSION], ())
+NEED_A_MIGRATION = [each for each in revision.RELEASE_REVISIONS.items() if each[1] < revision.head()]
+OLD = Build(Path("/opt/old/bin/python"), *NEED_A_MIGRATION[-1], ())
 NEXT = replace(NEW, python=Path("/opt/next/bin/python"))
 LOSS = "every player's hat"
 

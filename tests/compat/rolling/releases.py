@@ -31,9 +31,11 @@ class Release:
 NEW = Release("new", emq.__version__, ROOT.resolve())
 _UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
 OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
+VERSION_0_4 = Release("0.4.0", "0.4.0", _UNPACKED / "a21040f7")
 VERSION_0_3 = Release("0.3.0", "0.3.0", _UNPACKED / "e6a05434")
 VERSION_0_2 = Release("0.2.0", "0.2.0", _UNPACKED / "71dd5f3e")
-"""These two are for the tests of their open Mini App pages, and of the refusal to upgrade while 0.2.0 runs."""
+EARLIER = (OLD, VERSION_0_4, VERSION_0_3, VERSION_0_2)
+"""Each release whose Mini App page a player may still have open."""
 
 
 def has_history(release: Release) -> bool:
@@ -86,7 +88,7 @@ def _missing_pins(release: Release) -> list[str]:
 
 
 if __name__ == "__main__":
-    for earlier in (OLD, VERSION_0_3, VERSION_0_2):
+    for earlier in EARLIER:
         if has_history(earlier):
             prepare(earlier)
         elif reason := unavailable(earlier):

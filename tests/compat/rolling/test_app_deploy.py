@@ -1,4 +1,4 @@
-"""An app gains schedules, limits and priorities in a rolling deploy, beside a worker of the previous release."""
+"""An app gains schedules, limits and priorities in a rolling deploy, beside a worker of 0.4.0, which has none."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ declarations.DECLARATION_TTL_S, declarer.SYNC_INTERVAL_S = 2, 0.2
 
 @pytest.fixture
 def start(tmp_path, emq_server):
-    releases.require()
+    releases.require(releases.VERSION_0_4)
     (tmp_path / "notes").touch()
     (tmp_path / "old.py").write_text(TASKS)
     (tmp_path / "new.py").write_text(TASKS + HURRY)
@@ -61,7 +61,7 @@ def start(tmp_path, emq_server):
     @contextlib.contextmanager
     def start(release, has_options=False):
         env = {"PYTHONPATH": str(release.root), "REDIS_URL": emq_server, "HAS_OPTIONS": "1" * has_options}
-        command = [sys.executable, "-m", "emq", "work", f"{release.name}:app"]
+        command = [sys.executable, "-m", "emq", "work", "new:app" if release is releases.NEW else "old:app"]
         with subprocess.Popen(command, cwd=tmp_path, env=os.environ | env) as worker:
             try:
                 yield
@@ -97,8 +97,8 @@ def test_new_options_hold_beside_an_old_worker_and_end_when_they_are_removed(
         )
         return len(versions) == 2
 
-    with start(releases.OLD):
-        assert urgent.prepare().after(urgent.prepare()).enqueue().result(60) == releases.OLD.version
+    with start(releases.VERSION_0_4):
+        assert urgent.prepare().after(urgent.prepare()).enqueue().result(60) == releases.VERSION_0_4.version
         with start(releases.NEW, has_options=True):
             eventually(lambda: settings() == [1, 1, 1])
             eventually(both_have_called_the_partner)

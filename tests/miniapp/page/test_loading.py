@@ -169,9 +169,7 @@ async def test_a_page_whose_version_is_gone_reloads_once(game, gateway, visitor,
     assert len(loads) == 2
 
 
-@pytest.mark.parametrize(
-    "release", [releases.OLD, releases.VERSION_0_3, releases.VERSION_0_2], ids=lambda release: release.version
-)
+@pytest.mark.parametrize("release", releases.EARLIER, ids=lambda release: release.version)
 async def test_an_open_page_survives_upgrades_with_its_draft(
     game, gateway, visitor, tmp_path, monkeypatch, release
 ):
