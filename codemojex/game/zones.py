@@ -40,7 +40,8 @@ def load(zone: str) -> tzinfo:
 @cache
 def zone_names() -> frozenset[str]:
     """Return the names in the tz database."""
-    return frozenset(available_timezones() - {"localtime", "Factory"})
+    # Zone names are capitalized. Installations add other files, such as "localtime" and "build/etc/localtime".
+    return frozenset(name for name in available_timezones() if name[0].isupper() and name != "Factory")
 
 
 def is_valid(zone: str) -> bool:
