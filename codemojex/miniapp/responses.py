@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from types import MappingProxyType
 
-import orjson
 from aiohttp import web
+
+from codemojex.fast_json import dumps
 
 DEFAULT_HEADERS = MappingProxyType(
     {
@@ -16,11 +17,6 @@ DEFAULT_HEADERS = MappingProxyType(
     }
 )
 """The default headers. Static files override Cache-Control, and the page also overrides Content-Security-Policy."""
-
-
-def dumps(value: object) -> bytes:
-    """Encode a value as JSON, with times in ISO 8601 UTC."""
-    return orjson.dumps(value, option=orjson.OPT_UTC_Z | orjson.OPT_NAIVE_UTC)
 
 
 def json_response(value: object, status: int = 200) -> web.Response:

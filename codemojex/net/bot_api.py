@@ -19,11 +19,11 @@ from typing import Any
 from urllib.parse import quote, urlsplit
 
 import aiohttp
-import orjson
 from telegram._utils.types import ODVInput
 from telegram.error import InvalidToken, NetworkError, RetryAfter, TelegramError, TimedOut
 from telegram.request import BaseRequest, RequestData
 
+from codemojex import fast_json
 from codemojex.concurrency.retry import Retry
 from codemojex.config.proxy import Proxy
 
@@ -247,7 +247,7 @@ class AiohttpRequest(BaseRequest):
 
 def _parse_json(payload: bytes) -> Any:
     try:
-        return orjson.loads(payload)
+        return fast_json.loads(payload)
     except ValueError:  # retry leniently, because a UTF-8 sequence may be truncated
         return json.loads(payload.decode(errors="replace"))
 
@@ -339,7 +339,7 @@ def _encode_body(data: RequestData | None) -> tuple[bytes | aiohttp.FormData | N
     if data is None:
         return None, {}
     if not data.contains_files:
-        return orjson.dumps(data.json_parameters), _JSON_HEADERS
+        return fast_json.dumps(data.json_parameters), _JSON_HEADERS
     form = aiohttp.FormData(default_to_multipart=True)
     for name, value in data.json_parameters.items():
         form.add_field(name, value)

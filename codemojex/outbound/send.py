@@ -19,7 +19,6 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, cast
 
-import orjson
 import structlog
 from telegram import Bot, InputFile, ReplyParameters
 from telegram.constants import ParseMode
@@ -35,6 +34,7 @@ from telegram.error import (
 )
 from telegram.request import RequestData
 
+from codemojex import fast_json
 from codemojex.net.bot_api import (
     NOT_SENT_ERRORS,
     GatewayError,
@@ -115,7 +115,7 @@ async def request(
     if markup:
         form["parse_mode"] = ParseMode.HTML
     if message.markup:
-        form["reply_markup"] = orjson.dumps(message.markup).decode()
+        form["reply_markup"] = fast_json.dumps(message.markup).decode()
     if message.edits is None:
         method = "sendMessage"
         form |= _thread_and_reply(message)

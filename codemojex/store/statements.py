@@ -11,7 +11,6 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Any, TypeVar
 
-import orjson
 from sqlalchemy import (
     Boolean,
     Column,
@@ -30,6 +29,8 @@ from sqlalchemy.ext.compiler import compiles
 from sqlalchemy.sql.functions import FunctionElement
 from sqlalchemy.sql.operators import OperatorType
 from sqlalchemy.types import TypeDecorator, TypeEngine
+
+from codemojex import fast_json
 
 
 def in_list(column: ColumnElement[Any], name: str) -> ColumnElement[bool]:
@@ -67,7 +68,7 @@ class _ValueList(TypeDecorator[Collection[Any]]):
 
     def process_bind_param(self, value: Collection[Any] | None, dialect: Dialect) -> Any:
         members = list(value or ())
-        return orjson.dumps(members).decode() if dialect.name == "sqlite" else members
+        return fast_json.dumps(members).decode() if dialect.name == "sqlite" else members
 
 
 class _Pairs(TypeDecorator[Collection[tuple[int, int]]]):
@@ -81,7 +82,7 @@ class _Pairs(TypeDecorator[Collection[tuple[int, int]]]):
 
     def process_bind_param(self, value: Collection[tuple[int, int]] | None, dialect: Dialect) -> Any:
         pairs = list(value or ())
-        return orjson.dumps(pairs).decode() if dialect.name == "sqlite" else pairs
+        return fast_json.dumps(pairs).decode() if dialect.name == "sqlite" else pairs
 
 
 class _Membership(FunctionElement[bool]):
@@ -215,7 +216,7 @@ def _dump_for_postgres(rows: Any) -> str:
 
 
 def _dump_json(rows: Any, default: Callable[[Any], str]) -> str:
-    return orjson.dumps(rows, default, orjson.OPT_PASSTHROUGH_DATETIME).decode()
+    return fast_json.dumps(rows, default).decode()
 
 
 def upsert(dialect: str, table: Table) -> Any:

@@ -16,10 +16,10 @@ from datetime import UTC, datetime
 from typing import Any
 from urllib.parse import parse_qsl
 
-import orjson
 from aiohttp import web
 from aiohttp.web_request import BaseRequest
 
+from codemojex import fast_json
 from codemojex.local.telegram import (
     account_methods,
     chat_methods,
@@ -322,9 +322,9 @@ class BotApi:
 
 
 def _to_json(value: Any) -> bytes:
-    """Serialize to JSON. Falls back to `json` for what orjson rejects, like lone surrogates and huge integers."""
+    """Serialize to JSON. Falls back to `json` for what `fast_json` rejects, like lone surrogates and huge integers."""
     try:
-        return orjson.dumps(value)
+        return fast_json.dumps(value)
     except TypeError:
         return json.dumps(value).encode()
 
@@ -377,7 +377,7 @@ def _parse_upload(value: web.FileField | bytearray | bytes) -> Upload:
 
 def _parse_json_object(body: bytes) -> Raw:
     try:
-        payload = orjson.loads(body or b"{}")
+        payload = fast_json.loads(body or b"{}")
     except ValueError:
         payload = None
     if not isinstance(payload, dict):

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-import orjson
-
+from codemojex import fast_json
 from codemojex.local.telegram.refusals import Refusal, bad_request
 
 Reader = Callable[[str, Any], Any]
@@ -55,7 +54,7 @@ def json_value(name: str, value: Any) -> Any:
     if not isinstance(value, str):
         return value
     try:
-        return orjson.loads(value)
+        return fast_json.loads(value)
     except ValueError:
         raise bad_request(f"can't parse {name.replace('_', ' ')} JSON object") from None
 

@@ -12,13 +12,13 @@ second process therefore cannot skip or repeat a batch.
 
 from __future__ import annotations
 
+import json
 from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from datetime import datetime, timedelta
 from enum import StrEnum
 from typing import NamedTuple, Self
 
-import orjson
 from sqlalchemy import Connection, bindparam, func, literal_column, select, update
 
 from codemojex.game.calendar import day_end
@@ -71,7 +71,7 @@ class _Progress:
 
     @classmethod
     def load(cls, text: str) -> Self:
-        data = orjson.loads(text)
+        data = json.loads(text)
         counted, recorded = (
             Counter({int(points): count for points, count in data[name].items()})
             for name in ("counted", "recorded")
@@ -81,7 +81,7 @@ class _Progress:
     def dump(self) -> str | None:
         if self.phase is Phase.DONE:
             return None
-        return orjson.dumps(self, option=orjson.OPT_NON_STR_KEYS).decode()
+        return json.dumps({each.name: getattr(self, each.name) for each in fields(self)})
 
     @property
     def has_unrecorded_results(self) -> bool:

@@ -25,9 +25,6 @@ import emq
 from emq.errors import MalformedArgument, ResultError
 from emq.testing import held_job
 
-# On Python 3.14, Hypothesis cannot find the owner of its random generator among the objects frozen after collection.
-pytestmark = pytest.mark.filterwarnings("ignore:It looks like `register_random` was passed")
-
 
 class Size(Enum):
     SMALL = "s"

@@ -49,10 +49,7 @@ _EXPECTED_UPDATE_KINDS = {
 @pytest.fixture(scope="session")
 def aiogram() -> Any:
     """The aiogram package, imported lazily because it takes seconds to load."""
-    import aiogram.methods
-    import aiogram.types
-
-    return aiogram
+    return pytest.importorskip("aiogram", reason="aiogram does not support this Python")
 
 
 def _assert_no_extra_fields(value: Any, where: str = "") -> None:
