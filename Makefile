@@ -1,11 +1,15 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-python test-django coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs reference bench bench-peers bench-growth audit-deps clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-python test-django coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
 
-# The first Python on PATH that is new enough.
-PYTHON ?= $(shell for p in python3.11 python3 python3.12 python3.13 python3.14; do \
-	$$p -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1 && echo $$p && break; done)
+SUPPORTED_PYTHONS := $(shell sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
+IS_USABLE := -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
+IS_SUPPORTED := -c 'import sys; sys.exit("%d.%d" % sys.version_info[:2] not in sys.argv)' $(SUPPORTED_PYTHONS)
+
+# The first supported Python on PATH, or else python3, which may be newer than this release.
+PYTHON ?= $(shell for p in python3.11 python3 $(SUPPORTED_PYTHONS:%=python%); do \
+	$$p $(IS_USABLE) && $$p $(IS_SUPPORTED) && echo $$p && exit; done; echo python3)
 VENV := .venv
 BIN := $(VENV)/bin
 # Quick tests are mostly CPU-bound; the others mostly wait for processes.
@@ -14,13 +18,27 @@ CORES := $(shell getconf _NPROCESSORS_ONLN)
 help: ## List the targets.
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-15s %s\n", $$1, $$2 }' Makefile
 
-HAVE_PYTHON = test -n "$(PYTHON)" || { echo "Python 3.11 or later with venv was not found. Install one (on Debian: python3.11 python3.11-venv), or name yours: make PYTHON=/path/to/python3.11" >&2; exit 1; }
+HAVE_PYTHON = $(PYTHON) $(IS_USABLE) || { echo "$(PYTHON) must be Python 3.11 or later, with venv. Install one (on Debian: sudo apt install python3-venv), or name yours: make $(MAKECMDGOALS) PYTHON=/path/to/python3" >&2; exit 1; }
+
+# The environment is kept if its interpreter still runs, and the user has not set PYTHON to another one.
+IDENTIFY := -c 'import os, sys; print(os.path.realpath(sys.base_prefix), sys.version)' 2>/dev/null
+KEEP_VENV := $(shell current=$$($(BIN)/python $(IDENTIFY)) \
+	$(if $(filter file,$(origin PYTHON)),,&& test "$$current" = "$$($(PYTHON) $(IDENTIFY))") && echo yes)
+.PHONY: $(if $(KEEP_VENV),,$(VENV)/made)
 
 # `uv run` may have created the environment already, with its own choice of Python and without pip.
 $(VENV)/made:
+ifeq ($(KEEP_VENV),yes)
+	@$(BIN)/python -m ensurepip >/dev/null
+else
 	@$(HAVE_PYTHON)
-	@if test -x $(BIN)/python; then $(BIN)/python -m ensurepip >/dev/null; else $(PYTHON) -m venv $(VENV); fi
+	@test ! -d $(VENV) || echo "Rebuilding $(VENV) with $(PYTHON) ..." >&2
+	@$(PYTHON) -m venv --clear $(VENV)
+endif
 	@touch $@
+
+# If packaging/install.py fails, it names the command to repeat with another Python.
+export INSTALL_GOALS = $(strip $(MAKECMDGOALS) $(foreach name,PREFIX EXTRAS,$(if $(filter command,$(origin $(name))),$(name)='$($(name))')))
 
 # Installation writes to stderr, so that stdout of `make play` contains only the game.
 # Python 3.11's bundled pip takes a minute to resolve dependencies, so it is upgraded first.
@@ -81,8 +99,8 @@ test-lowest: $(VENV)/tests ## Run the quick tests and flows on the lowest depend
 	@$(UV) pip install --python build/$@ --resolution lowest-direct -r pyproject.toml --all-extras -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) --deselect $(PINS_TEST) $(ARGS)
 
-test-python: $(VENV)/tests ## Run the quick tests and flows on another Python: WITH=3.14, or the path of an interpreter.
-	@$(UV) venv --clear --python $(or $(WITH),3.14) build/$@
+test-python: $(VENV)/tests ## Run the quick tests and flows on the newest supported Python, or WITH=VERSION or the path of an interpreter.
+	@$(UV) venv --clear --python $(or $(WITH),$(lastword $(SUPPORTED_PYTHONS))) build/$@
 	@$(UV) pip install --python build/$@ -r requirements-dev.txt -e .
 	@build/$@/bin/python $(QUICK_TESTS_AND_FLOWS) $(ARGS)
 
@@ -135,6 +153,9 @@ reference: $(VENV)/tests ## Write emq's API reference to build/reference/index.h
 
 audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabilities.
 	@$(BIN)/python .ci/audit_deps.py requirements.txt requirements-dev.txt
+
+check-wheels: $(VENV)/tests ## Check that the pins are complete and have wheels for each supported Python, on Linux and Apple silicon.
+	@$(BIN)/python .ci/check_wheels.py requirements.txt requirements-dev.txt --python $(SUPPORTED_PYTHONS)
 
 freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
