@@ -378,4 +378,5 @@ def _merge(
         markup=markup,
         reply_to=None,
         celebrates=message.celebrates or _is_win(notice),
+        silent=message.silent and notice.data.get("silent", False),
     )

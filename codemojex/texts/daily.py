@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import date
 from typing import Any
 
@@ -13,9 +14,10 @@ from codemojex.play.outbox import payloads
 from codemojex.texts import friends, scores
 from codemojex.texts.buttons import menu
 from codemojex.texts.daily_chart import render_chart
-from codemojex.texts.endings import par_lines
+from codemojex.texts.endings import Button, par_lines
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
+from codemojex.texts.steps import today_button
 
 _SQUARES = {Mark.DONE: "✅", Mark.LOST: "❌", Mark.MISSED: "⬜", Mark.FROZEN: "🧊", Mark.OPEN: "🔲"}
 # A future day, or one before the player's first. A narrower symbol would misalign the columns.
@@ -49,22 +51,24 @@ class DailyTexts(TextsMixin):
         return self._say("daily-in-group", link=link)
 
     def daily_done_buttons(self, data: payloads.DailyDone) -> dict[str, Any]:
-        """Return the buttons of a ``daily_done`` notice: Share, and at most two others."""
+        """Return the buttons of a ``daily_done`` notice: Share, at most two others, and today's puzzle."""
         news = news_of(data) or News()
         share_button = self._say("share-button"), f"/share {data['day']}" if "day" in data else "/share"
         offers = (
             [] if data.get("reminded", True) else [(self._say("button-remind-me"), "/daily remind usual")]
         )
         friends_button = self._say("friends-button"), "/friends"
-        play_button = self._say("button-play-on"), "/new"
+        practice_button = self._say("button-play-on"), "/new"
+        button_rows: tuple[Sequence[Button], ...]
         if news.invitation is not None:
             key = "friends-button-result" if data.get("cracked") else "friends-button-add"
-            return menu(
-                [friends.accept_button(self._language, news.invitation, key)], [share_button, *offers]
-            )
-        if offers:
-            return menu([share_button, *offers], [friends_button if news.requests else play_button])
-        return menu([share_button], [friends_button, play_button])
+            accept_button = friends.accept_button(self._language, news.invitation, key)
+            button_rows = [accept_button], [share_button, *offers]
+        elif offers:
+            button_rows = [share_button, *offers], [friends_button if news.requests else practice_button]
+        else:
+            button_rows = [share_button], [friends_button, practice_button]
+        return menu(*button_rows, [today_button(self._language)])
 
     def share_not_yet(self) -> Html:
         """Say that there is nothing to share until today's puzzle is finished."""

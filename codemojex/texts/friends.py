@@ -19,6 +19,7 @@ from codemojex.texts.cards import name_for_list
 from codemojex.texts.deep_links import daily_payload
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
+from codemojex.texts.steps import today_button
 
 _MAX_ENTRIES_PER_LINE = 5
 _SEPARATOR = " · "
@@ -75,9 +76,9 @@ class FriendTexts(TextsMixin):
             rows(*request_lines(language, view.received), *waiting_lines),
         )
         if view.distribution is None:
-            first_button = say("step-daily"), "/daily"
+            first_button, last_row = (say("step-daily"), "/daily"), []
         else:
-            first_button = say("share-button"), f"/share {view.day}"
+            first_button, last_row = (say("share-button"), f"/share {view.day}"), [today_button(language)]
         add_rows = [
             [_add_button(language, contact, f"/friends add {view.keys[contact.player_id]}")]
             for contact in (*view.received, *view.suggestions)
@@ -85,7 +86,7 @@ class FriendTexts(TextsMixin):
         can_remove = view.results or view.received or view.sent
         edit_buttons = [(say("friends-button-edit"), "/friends edit")] if can_remove else []
         invite_button = say("friends-button-invite"), "/friends invite"
-        return text, menu(*add_rows, [first_button], [invite_button, *edit_buttons])
+        return text, menu(*add_rows, [first_button], [invite_button, *edit_buttons], last_row)
 
     def edit_friends_menu(self, view: FriendsView, removed_contact: Contact | None = None) -> Menu:
         """Show a button that removes each friend or request, and confirm the removal of ``removed_contact``."""
@@ -191,11 +192,13 @@ def render_report(language: Language, data: payloads.FriendReport) -> Html:
 
 
 def report_buttons(language: Language, data: payloads.FriendReport) -> dict[str, Any]:
-    """Return the buttons of a ``friend_report`` notice: the next step, and the one that turns reports off."""
+    """Return the buttons of a ``friend_report`` notice: the next steps, and the one that turns reports off."""
     has_finished = _reader(news_of(data) or News()).progress.is_finished
     key, command = ("friends-button", "/friends") if has_finished else ("button-daily", "/daily")
     return menu(
-        [(language.say(key), command)], [(language.say("report-stop"), f"/settings {reports.SETTING} off")]
+        [(language.say(key), command)],
+        [today_button(language)] if has_finished else [],
+        [(language.say("report-stop"), f"/settings {reports.SETTING} off")],
     )
 
 
@@ -212,9 +215,9 @@ def _outcome(language: Language, friend: FriendResult, reader: FriendResult) -> 
     theirs, yours = _score(language, friend), _score(language, reader)
     if friend.cost == reader.cost:
         return language.say("report-tied", theirs=theirs)
-    return language.say(
-        "report-beat-you" if friend.cost < reader.cost else "report-lost", theirs=theirs, yours=yours
-    )
+    if friend.cost < reader.cost:
+        return language.say("report-beat-you", theirs=theirs, yours=yours)
+    return language.say("report-lost", theirs=_guess_count(language, friend), yours=yours)
 
 
 def _verdict(language: Language, results: Sequence[FriendResult], friend_id: int) -> list[Html]:

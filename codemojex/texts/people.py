@@ -43,7 +43,7 @@ class PeopleTexts(TextsMixin):
         )
         if not (view.games or view.group_games or view.totals.games or view.duels.played):
             return rows(heading, self._say("stats-none"), *streak_lines)
-        lines = self._rating(view)
+        lines = [] if view.plays_only_dailies else self._rating(view)
         if view.games:
             percent = round(100 * view.cracked / view.games)
             lines.append(self._say("stats-cracked", view.cracked, games=view.games, percent=percent))
@@ -205,11 +205,14 @@ class PeopleTexts(TextsMixin):
     def _totals(self, view: StatsView) -> str:
         if not view.totals.games:
             return ""
-        lines = [self._say("stats-totals", **asdict(view.totals), average=view.totals.average)]
+        lines = []
         if view.fastest is not None:
             guesses, level = view.fastest
             lines.append(self._say("stats-fastest", guesses, level=options.name(self._language, level)))
-        return collapsed_quote(rows(*lines))
+        if view.plays_only_dailies:  # the daily is scored in guesses, so they have never seen points
+            return rows(*lines)
+        totals = self._say("stats-totals", **asdict(view.totals), average=view.totals.average)
+        return collapsed_quote(rows(totals, *lines))
 
     def _rating(self, view: StatsView) -> list[Html]:
         if view.rating is None or view.games_until_ranked:

@@ -14,3 +14,8 @@ def step_button(language: Language, name: str) -> tuple[str, str]:
     if name == "play":
         return language.say("step-new"), PLAY_COMMAND
     return language.say(f"step-{name}"), f"/{name}"
+
+
+def today_button(language: Language) -> tuple[str, str]:
+    """Return the button for a message that may be the last of a day, so that the player finds it there tomorrow."""
+    return language.say("button-today"), "/daily"

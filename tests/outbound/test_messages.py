@@ -51,6 +51,14 @@ def test_compose_sends_only_an_unmerged_notice_as_a_reply() -> None:
     assert (alone.reply_to, merged.reply_to) == (9, None)
 
 
+@pytest.mark.parametrize("flags", [(True, True), (True, False), (False, True)])
+def test_a_merged_message_is_silent_only_if_all_its_notices_are(flags: tuple[bool, bool]) -> None:
+    merged = compose([notice(n, data={"silent": flag}) for n, flag in enumerate(flags)], TEXTS).message
+
+    assert merged is not None
+    assert (len(merged.ids), merged.silent) == (2, all(flags))
+
+
 def test_compose_includes_identical_texts_once_and_delivers_all_their_notices() -> None:
     """This happens when many guesses are refused for one reason, or when ten people start a game at once."""
     composed = compose([notice(1), notice(2, "other"), notice(3), notice(4, "other")], TEXTS)

@@ -6,7 +6,7 @@ get nothing: they have seen the code, and their cards have no buttons left.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection
 from datetime import datetime
 
 from sqlalchemy import Connection, bindparam, select
@@ -25,12 +25,9 @@ from codemojex.store.statements import pair_in_list_by_index
 
 
 def write_page(
-    tx: Connection, game: AnyRow, ranked_count: int, after: int, max_notices: int, now: datetime, mint: Mint
+    tx: Connection, game: AnyRow, after: int, max_notices: int, now: datetime, mint: Mint
 ) -> tuple[list[NoticeRef], int | None]:
     """Write the notices for the chats that follow the chat id ``after``. Every result must have been recorded.
-
-    Args:
-        ranked_count: the number of players who have a rank.
 
     Returns:
         The notices, and the id of the last chat that was examined, or None if there are no more.
@@ -49,8 +46,7 @@ def write_page(
         results = [row for row in results if row.chat_id <= last_chat_id]
 
     finisher_ids = {row.chat_id for row in results if row.cracked or row.guesses >= game.guess_limit}
-    ranks = {row.chat_id: row.rank for row in results if row.chat_id not in finisher_ids}
-    endings = _endings(tx, game, ranks, ranked_count)
+    endings = _endings(tx, game, {row.chat_id for row in results} - finisher_ids)
     # Cards come first, so that an ending appears below a card that has not been sent yet.
     refs = cards.retire_in_bulk(
         tx, mint, now, [row.id for row in card_rows if row.chat_id not in finisher_ids]
@@ -58,25 +54,26 @@ def write_page(
     return refs + outbox.write_many(tx, mint, now, endings), last_chat_id
 
 
-def _endings(
-    tx: Connection, game: AnyRow, ranks: Mapping[int, int | None], ranked_count: int
-) -> list[NewNotice]:
-    """Return the endings for the players in ``ranks``. The winner is not named, because they are a stranger."""
-    if not ranks:
+def _endings(tx: Connection, game: AnyRow, player_ids: Collection[int]) -> list[NewNotice]:
+    """Return the endings for players who did not finish. They are silent, because it may be night for the player.
+
+    They give no rank for an abandoned game, and do not name the winner, who is a stranger.
+    """
+    if not player_ids:
         return []
     outcome = ending_notices.outcome(game, EndReason(game.closed_reason))
-    seats = [(game.id, player_id) for player_id in ranks]
+    seats = [(game.id, player_id) for player_id in player_ids]
     topics = {row.player_id: row.thread_id for row in tx.execute(_SELECT_TOPICS, {"seats": seats})}
     return [
         kinds.ENDED.to(
             player_id,
-            {**outcome, **ending_notices.own_result(standing._replace(rank=ranks[player_id]), ranked_count)},
+            {**outcome, **ending_notices.own_result(standing._replace(rank=None), 0), "silent": True},
             thread_id=topics.get(player_id, 0),
             game_id=game.id,
             priority=Priority.BULK,
         )
-        for _, standing in best_guesses.lock_for_players(tx, game, ranks)
-        if (player_id := standing.player_id) in ranks  # or they have just been forgotten
+        for _, standing in best_guesses.lock_for_players(tx, game, player_ids)
+        if (player_id := standing.player_id) in player_ids  # or they have just been forgotten
     ]
 
 
@@ -87,7 +84,7 @@ _SELECT_CARDS = _CARDS.order_by(cards_.c.chat_id).limit(bindparam("limit"))
 _SELECT_CARDS_UNTIL = _CARDS.where(cards_.c.chat_id <= bindparam("until"))
 # Telegram gives a private chat the id of the person in it.
 _SELECT_RESULTS = (
-    select(finishes.c.player_id.label("chat_id"), finishes.c.rank, finishes.c.cracked, finishes.c.guesses)
+    select(finishes.c.player_id.label("chat_id"), finishes.c.cracked, finishes.c.guesses)
     .where(finishes.c.game_id == bindparam("game"), finishes.c.player_id > bindparam("after"))
     .order_by(finishes.c.player_id)
     .limit(bindparam("limit"))

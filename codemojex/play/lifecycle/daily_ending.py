@@ -232,9 +232,7 @@ def _announce(
     capacity = outbox.bulk_capacity(tx)
     if capacity < _MIN_BULK_CAPACITY:
         return None
-    refs, last_chat_id = daily_announcements.write_page(
-        tx, game, progress.players_above(0), progress.after, capacity, now, mint
-    )
+    refs, last_chat_id = daily_announcements.write_page(tx, game, progress.after, capacity, now, mint)
     if last_chat_id is None:
         progress.phase = Phase.DONE
     else:

@@ -95,7 +95,7 @@ def _write_reports(
     counts = {
         player.id: count + 1
         for player in recipients
-        if (count := _count_ignored(player, finishes, tz)) < MAX_IGNORED_REPORTS
+        if (count := _count_ignored(player, finishes)) < MAX_IGNORED_REPORTS
     }
     drafts = [
         kinds.FRIEND_REPORT.to(
@@ -119,13 +119,10 @@ def _write_reports(
     return refs
 
 
-def _count_ignored(player: AnyRow, finishes: Sequence[Finish], tz: str) -> int:
-    """Return how many reports in a row a player has ignored. Going on to finish that day's daily answers a report."""
+def _count_ignored(player: AnyRow, finishes: Sequence[Finish]) -> int:
+    """Return how many reports in a row a player has ignored. Finishing any daily answers all earlier reports."""
     has_answered = player.reported_at is not None and any(
-        finish.player_id == player.id
-        and finish.at > player.reported_at
-        and finish.day == local_date(player.reported_at, tz)
-        for finish in finishes
+        finish.player_id == player.id and finish.at > player.reported_at for finish in finishes
     )
     return 0 if has_answered else int(player.reports_ignored)
 

@@ -137,7 +137,9 @@ class OwnResult(RatingChange):
 
 
 class Ending(GameOutcome, OwnResult):
-    """The complete payload of a game-over notice."""
+    """The complete payload of a game-over notice. If ``silent`` is true, it is sent without a sound."""
+
+    silent: NotRequired[bool]
 
 
 class Hint(TypedDict):

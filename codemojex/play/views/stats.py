@@ -99,6 +99,11 @@ class StatsView:
         return self.games - self.unrated
 
     @property
+    def plays_only_dailies(self) -> bool:
+        """Whether the player has finished a daily, but no rated game, group game or challenge."""
+        return self.streak.best > 0 and not (self.rated or self.group_games or self.duels.played)
+
+    @property
     def cracked(self) -> int:
         """The number of games in ``levels`` in which the code was cracked."""
         return self.games - sum(each.missed for each in self.levels)

@@ -133,8 +133,8 @@ async def test_crashes_and_a_second_process_leave_each_result_and_message_once(c
 
     assert {row.priority for row in messages} == {Priority.BULK}
     endings = [(row.chat_id, json.loads(row.data)) for row in messages if row.kind == "ended"]
-    assert sorted((id, data["rank"], data["best"], data["of"]) for id, data in endings) == sorted(
-        (id, each.rank, each.best, expected.ranked_count) for id, each in unfinished.items()
+    assert sorted((id, data["rank"], data["best"]) for id, data in endings) == sorted(
+        (id, None, each.best) for id, each in unfinished.items()
     )
     assert {(data["winner"], data["winner_id"]) for _, data in endings} == {(None, None)}
     post_chat_ids = [row.chat_id for row in await rows(crowd, schema.cards, kind="post")]

@@ -45,7 +45,8 @@ button-daily = ▶️ Play
 button-in-chat = 💬 Play in chat
 button-daily-in-chat = 💬 Daily in chat
 button-resume-daily = 📅 Resume the daily puzzle
-button-play-on = ▶️ New game
+button-play-on = 🎲 Practice
+button-today = 📅 Today's puzzle
 
 ## A group's daily post.
 

@@ -38,7 +38,7 @@ report-joined = 🤝 <b>{ $name }</b> joined through your link!
 report-joined-and-finished = 🤝 <b>{ $name }</b> joined, and { $outcome }.
 report-finished = 📅 <b>{ $name }</b> { $outcome }.
 report-beat-you = beat you { $theirs } to { $yours }
-report-lost = lost to you { $theirs } to { $yours }
+report-lost = needed { $theirs }, so you win with { $yours }
 report-tied = tied with you at { $theirs }
 report-cracked = cracked today's code in { $result }
 report-missed = couldn't crack today's code
@@ -48,7 +48,7 @@ report-more-joined =
         [1] One more friend joined today.
        *[other] { $n } more friends joined today.
     }
-report-last = I'll pause these messages until you next share a result or open /friends.
+report-last = I'll pause these messages until you finish another daily puzzle or open /friends.
 report-stop = 🔕 Turn these off
 
 ## Adding and removing friends.

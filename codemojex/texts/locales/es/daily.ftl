@@ -44,7 +44,8 @@ button-daily = ▶️ Jugar
 button-in-chat = 💬 Jugar en el chat
 button-daily-in-chat = 💬 Reto en el chat
 button-resume-daily = 📅 Retomar el reto diario
-button-play-on = ▶️ Otra partida
+button-play-on = 🎲 Practicar
+button-today = 📅 Reto de hoy
 
 ## La publicación diaria de un grupo.
 

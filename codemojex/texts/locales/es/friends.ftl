@@ -38,7 +38,7 @@ report-joined = 🤝 ¡<b>{ $name }</b> se unió con tu enlace!
 report-joined-and-finished = 🤝 <b>{ $name }</b> se unió y { $outcome }.
 report-finished = 📅 <b>{ $name }</b> { $outcome }.
 report-beat-you = te ganó: { $theirs } contra { $yours }
-report-lost = quedó detrás de ti: { $theirs } contra { $yours }
+report-lost = necesitó { $theirs }, así que ganas tú con { $yours }
 report-tied = empató contigo a { $theirs }
 report-cracked = descifró el código de hoy en { $result }
 report-missed = no pudo descifrar el código de hoy
@@ -48,7 +48,7 @@ report-more-joined =
         [1] Hoy se unió una persona más.
        *[other] Hoy se unieron { $n } personas más.
     }
-report-last = Pausaré estos avisos hasta que vuelvas a compartir un resultado o abras /friends.
+report-last = Pausaré estos avisos hasta que termines otro reto diario o abras /friends.
 report-stop = 🔕 Desactivar estos avisos
 
 ## Añadir y quitar amigos.

@@ -45,7 +45,8 @@ button-daily = ▶️ Jogar
 button-in-chat = 💬 Jogar no chat
 button-daily-in-chat = 💬 Enigma no chat
 button-resume-daily = 📅 Continuar o enigma do dia
-button-play-on = ▶️ Nova partida
+button-play-on = 🎲 Treinar
+button-today = 📅 Enigma de hoje
 
 ## A group's daily post.
 

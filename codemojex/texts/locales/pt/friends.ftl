@@ -38,7 +38,7 @@ report-joined = 🤝 <b>{ $name }</b> entrou pelo seu link!
 report-joined-and-finished = 🤝 <b>{ $name }</b> entrou e { $outcome }.
 report-finished = 📅 <b>{ $name }</b> { $outcome }.
 report-beat-you = venceu você: { $theirs } contra { $yours }
-report-lost = ficou atrás de você: { $theirs } contra { $yours }
+report-lost = precisou de { $theirs }, então você venceu com { $yours }
 report-tied = empatou com você em { $theirs }
 report-cracked = decifrou o código de hoje com { $result }
 report-missed = não conseguiu decifrar o código de hoje
@@ -48,7 +48,7 @@ report-more-joined =
         [1] Mais uma pessoa entrou hoje.
        *[other] Mais { $n } pessoas entraram hoje.
     }
-report-last = Vou pausar estes avisos até você compartilhar um resultado ou abrir /friends.
+report-last = Vou pausar estes avisos até você terminar outro enigma do dia ou abrir /friends.
 report-stop = 🔕 Desativar estes avisos
 
 ## Adding and removing friends.

@@ -56,7 +56,8 @@ button-daily = ▶️ Играть
 button-in-chat = 💬 Играть в чате
 button-daily-in-chat = 💬 Загадка в чате
 button-resume-daily = 📅 Продолжить загадку дня
-button-play-on = ▶️ Новая игра
+button-play-on = 🎲 Тренировка
+button-today = 📅 Сегодняшняя загадка
 
 ## Загадка дня в группе.
 

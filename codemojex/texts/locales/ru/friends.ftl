@@ -39,7 +39,7 @@ report-joined = 🤝 <b>{ $name }</b> принимает твоё приглаш
 report-joined-and-finished = 🤝 <b>{ $name }</b> принимает твоё приглашение и { $outcome }.
 report-finished = 📅 <b>{ $name }</b> { $outcome }.
 report-beat-you = выигрывает у тебя: { $theirs } против { $yours }
-report-lost = уступает тебе: { $theirs } против { $yours }
+report-lost = уступает тебе: { $theirs }, а у тебя всего { $yours }
 report-tied = играет с тобой вничью: у вас по { $theirs }
 report-cracked = уже знает код дня. Результат: { $result }
 report-missed = заканчивает игру, так и не разгадав код
@@ -50,7 +50,7 @@ report-more-joined =
         [few] Сегодня по твоей ссылке пришли ещё { $n } друга.
        *[other] Сегодня по твоей ссылке пришли ещё { $n } друзей.
     }
-report-last = Я приостановлю эти сообщения, пока ты не поделишься результатом или не откроешь /friends.
+report-last = Я приостановлю эти сообщения, пока ты снова не пройдёшь загадку дня или не откроешь /friends.
 report-stop = 🔕 Не сообщать о друзьях
 
 ## Добавление и удаление друзей.
