@@ -13,11 +13,12 @@ VisibleResult = tuple[Sequence[str], Feedback]
 
 
 class Contradiction(NamedTuple):
-    """An earlier guess, its 0-based index, and the result that it would have had if the draft were the code."""
+    """An earlier guess, its 0-based index, its result if the draft were the code, and the result that it has."""
 
     row: int
     guess: Sequence[str]
     would_score: Feedback
+    seen: Feedback
 
 
 class DraftCheck(NamedTuple):
@@ -43,5 +44,5 @@ def find_contradiction(code: Sequence[str], results: Sequence[VisibleResult]) ->
             None if seen.misplaced is None else result.misplaced,
         )
         if would_score != seen:
-            return Contradiction(row, guess, would_score)
+            return Contradiction(row, guess, would_score, seen)
     return None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
+from datetime import datetime
 
 from codemojex.game.scoring import HINT_COST, max_points
 from codemojex.play.rooms.games import GameView
@@ -66,14 +66,10 @@ def row(
     return Html(_SEPARATOR.join([heading, *score, *details]))
 
 
-def time_left(language: Language, remaining_time: timedelta) -> Html:
-    """Describe the time that remains."""
-    if remaining_time <= timedelta(0):
+def _deadline(language: Language, closes_at: datetime, now: datetime) -> Html:
+    if closes_at <= now:
         return language.say("board-time-up")
-    if remaining_time < timedelta(minutes=1):
-        return language.say("board-under-a-minute")
-    # Rounded up: a 15-minute game shows 15 until its first minute has passed.
-    return language.say("board-minutes", -(-remaining_time // timedelta(minutes=1)))
+    return language.say("board-until", time=language.deadline(closes_at, now))
 
 
 def _rank_label(language: Language, row: BoardRow, game: GameView) -> Html:
@@ -104,7 +100,7 @@ def _score(language: Language, row: BoardRow, game: GameView, *, short: bool) ->
 
 
 def _open_footer(language: Language, view: BoardView, now: datetime) -> Html:
-    parts = [] if view.game.closes_at is None else [time_left(language, view.game.closes_at - now)]
+    parts = [] if view.game.closes_at is None else [_deadline(language, view.game.closes_at, now)]
     if not view.game.mode.spec.live_ranking:
         parts.append(language.say("board-blind"))
     own_row = view.mine

@@ -17,13 +17,13 @@ from codemojex.game.secret import fingerprint
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import BoardRow, FeedLine
 from codemojex.play.views.cards import CardView
-from codemojex.texts import boards, options, symbols
+from codemojex.texts import boards, options, scores, symbols
 from codemojex.texts.card_keys import keys
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.marks import describe_marks, format_counts
 from codemojex.texts.markup import Html, collapsed_quote, fits_in_message, looks_blank, short_name
 from codemojex.texts.results import render_points_bar
-from codemojex.texts.tutorial import CONTRADICTION_MARK, tip
+from codemojex.texts.tutorial import mark_row, tip
 
 PAGE_SIZE = 12
 """The number of guesses on a group's card. The card shows more if that is needed to include all new results."""
@@ -33,7 +33,6 @@ MAX_FEED_LINES = 50
 _MAX_ROWS = 30
 _BAR_CELLS = 5
 _SEPARATOR = " · "
-_MINUTE = timedelta(minutes=1)
 _COUNTDOWN = timedelta(hours=1)  # a daily's board shows the time left from this long before it closes
 
 
@@ -86,8 +85,8 @@ def _player_card(language: Language, view: CardView, now: datetime) -> Html:
     if view.shows_menu:
         header.append(_fingerprint(language, game))
     guesses = [render_guess_line(language, guess, game) for guess in view.guesses]
-    if (check := view.draft_check) is not None and check.contradiction is not None:
-        guesses[check.contradiction.row] = Html(f"{guesses[check.contradiction.row]} {CONTRADICTION_MARK}")
+    if (contradiction := view.contradiction) is not None:
+        guesses[contradiction.row] = mark_row(language, guesses[contradiction.row], contradiction.row)
     del guesses[:-MAX_FEED_LINES]
     middle_lines = _rules(language, view) if before_first_guess else [*guesses, *_explanation(language, view)]
     advice = tip(language, view)
@@ -119,7 +118,7 @@ def _screen_reader_card(language: Language, view: CardView, now: datetime) -> Ht
 
 
 def _header(language: Language, view: CardView, now: datetime) -> Html:
-    """Return the heading: which game, its level, and the guesses and time that remain."""
+    """Return the heading: which game, its level, the guesses that remain and the deadline."""
     game, say = view.game, language.say
     parts = [_title(language, view)]
     if game.secret is not None:
@@ -133,13 +132,22 @@ def _header(language: Language, view: CardView, now: datetime) -> Html:
             guesses_left = game.guess_limit - view.used
             parts.append(say("result-left", guesses_left) if guesses_left > 0 else say("result-none-left"))
         if game.closes_at is not None:
-            # Rounded up: a 15-minute game shows 15 until its first minute has passed.
-            parts.append(say("card-minutes", max(0, -(-(game.closes_at - now) // _MINUTE))))
-    lines = [_SEPARATOR.join(parts)]
+            parts.append(say("card-until", time=language.deadline(game.closes_at, now)))
+    lines = [_SEPARATOR.join(parts), *_daily_goals(language, view)]
     if view.playing and view.day_closes_at is not None and view.day_closes_at - now <= _COUNTDOWN:
         time_left = language.time_left(int(view.day_closes_at.timestamp()), int(now.timestamp()))
         lines.append(say("card-closes", left=time_left))
     return rows(*lines)
+
+
+def _daily_goals(language: Language, view: CardView) -> list[str]:
+    """Return a line with the player's streak and the friend to beat, if they have either."""
+    parts = [language.say("card-streak", view.streak)] if view.streak else []
+    if (friend := view.friend_to_beat) is not None:
+        name = name_for_list(language, friend.contact.name, friend.contact.player_id)
+        result = scores.in_words(language, friend.result.guesses, friend.result.hints)
+        parts.append(language.say("card-to-beat", name=name, result=result))
+    return [_SEPARATOR.join(parts)] if parts else []
 
 
 def _title(language: Language, view: CardView) -> Html:

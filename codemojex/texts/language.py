@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import UTC, date, datetime
+from datetime import UTC, date, datetime, timedelta
 from functools import cache, cached_property
 
 import babel
@@ -65,6 +65,14 @@ class Language:
         """Format a Unix time as a time of day. Telegram shows it in the reader's time zone; older clients show UTC."""
         clock = datetime.fromtimestamp(timestamp, UTC).strftime("%H:%M")
         return Html(f'<tg-time unix="{timestamp}" format="t">{clock} UTC</tg-time>')
+
+    def deadline(self, moment: datetime, now: datetime) -> Html:
+        """Format a UTC time so that it stays true in a message that is not edited. A distant one gets its date."""
+        timestamp = int(moment.timestamp())
+        if moment - now < timedelta(hours=12):
+            return self.time_of_day(timestamp)
+        text = f"{self.day(moment.date())}, {moment:%H:%M} UTC"
+        return Html(f'<tg-time unix="{timestamp}" format="dt">{text}</tg-time>')
 
     def time_left(self, timestamp: int, now: int) -> Html:
         """Format the time until ``timestamp`` as a countdown that Telegram updates by itself."""

@@ -1,39 +1,78 @@
-"""The one-line tips on a board: those of a first game, the offer of a hint, and the check of a draft."""
+"""The one-line tips on a board: those of a first game, the offer of a hint, and the check of a guess."""
 
 from __future__ import annotations
 
-from codemojex.game.consistency import DraftCheck
+from codemojex.game.consistency import Contradiction, DraftCheck
 from codemojex.game.hints import should_offer_hint
-from codemojex.game.modes import MARKS
+from codemojex.game.modes import MARKS, Feedback
 from codemojex.game.tutorial import ScoredGuess, choose_advice
 from codemojex.play.views.cards import CardView
-from codemojex.texts.language import Language
+from codemojex.texts.language import Language, rows
 from codemojex.texts.marks import format_counts
 from codemojex.texts.markup import Html
 
-CONTRADICTION_MARK = "🔎"
-"""Marks both the row that a draft contradicts and the line that says why."""
+_CONTRADICTION_MARK = "🔎"  # on both the contradicted row and the line that explains it
+# By whether the row has any emojis to keep, and any to move.
+_ADVICE_KEYS = {
+    (True, True): "check-keep-move",
+    (True, False): "check-keep",
+    (False, True): "check-move",
+    (False, False): "check-none",
+}
 
 
 def describe_check(language: Language, check: DraftCheck, *, by_number: bool = True) -> Html:
     """Say that a draft fits, or which guess it contradicts. A group's guesses have no numbers, so are spelled out."""
     if check.contradiction is None:
         return language.say("check-fits")
-    row, guess, (points, exact, misplaced) = check.contradiction
-    key = "check-contradicts" if by_number else "check-contradicts-symbols"
-    result = str(points) if exact is None else format_counts(exact, misplaced)
-    return Html(f"{CONTRADICTION_MARK} {language.say(key, row + 1, symbols=''.join(guess), result=result)}")
+    return _describe_contradiction(language, "check-draft", check.contradiction, by_number=by_number)
+
+
+def mark_row(language: Language, line: Html, row: int) -> Html:
+    """Add the mark to a contradicted row, with the number by which the check refers to it."""
+    return Html(f"{line} {language.say('check-row', row + 1)} {_CONTRADICTION_MARK}")
+
+
+def _describe_contradiction(
+    language: Language, conclusion_key: str, contradiction: Contradiction, *, by_number: bool = True
+) -> Html:
+    """State the conclusion, and then what the earlier result requires of the code."""
+    row, guess, would_score, seen = contradiction
+    if seen.exact is not None and seen.misplaced is not None:
+        key = "check-marks" if by_number else "check-marks-symbols"
+        advice_key = _ADVICE_KEYS[seen.exact > 0, seen.misplaced > 0]
+        values = {"advice": language.say(advice_key, keep=seen.exact, move=seen.misplaced)}
+    else:
+        key = "check-score" if by_number else "check-score-symbols"
+        values = {"result": _score(would_score), "seen": _score(seen)}
+    reason = language.say(key, row + 1, symbols="".join(guess), **values)
+    return Html(f"{_CONTRADICTION_MARK} {language.say(conclusion_key)} {reason}")
+
+
+def _score(result: Feedback) -> Html:
+    return Html(str(result.points) if result.exact is None else format_counts(result.exact, result.misplaced))
 
 
 def tip(language: Language, view: CardView) -> Html | None:
-    """Comment on a complete draft, or suggest the next move to a player who is new or stuck; otherwise return None."""
-    game = view.game
+    """Check a complete draft or a typed guess, or suggest a move to a new or stuck player; otherwise return None."""
     if not view.playing:
         return None
     if (check := view.draft_check) is not None:
         return describe_check(language, check)
-    if not view.hints and should_offer_hint(view.results):
-        return language.say("guide-stuck")
+    offer = [language.say("guide-stuck")] if not view.hints and should_offer_hint(view.results) else []
+    lesson, contradiction = _lesson(language, view), view.contradiction
+    if contradiction is None:
+        return offer[0] if offer else lesson
+    if lesson is not None:  # it already says what to keep and move, and two such instructions would confuse
+        return rows(
+            Html(f"{_CONTRADICTION_MARK} {language.say('check-brief', contradiction.row + 1)}"), lesson
+        )
+    return rows(_describe_contradiction(language, "check-typed", contradiction), *offer)
+
+
+def _lesson(language: Language, view: CardView) -> Html | None:
+    """Suggest the next move, at the start of a player's first game."""
+    game = view.game
     if not view.learning:
         return None
     if not view.guesses:

@@ -157,3 +157,14 @@ async def test_the_readme_transcript_matches_a_real_game(game):
     ada = await playing(game, "/new", *re.findall(r"^(\S{4}) +[🟢🎉]", transcript, re.MULTILINE))
 
     assert "\n\n".join(ada.chat.texts) == transcript
+
+
+async def test_the_deadline_on_an_idle_board_stays_true(game):
+    group = await game.group("Fruit", "Ada")
+    for ada in (group.ada, group.ada.alone):
+        await ada.says("/new 15")
+        await game.pass_time(minutes=14, seconds=20)
+
+        [time] = [each for each in ada.chat.messages[-1].entities if each["type"] == "date_time"]
+        assert 0 < time["unix_time"] - game.clock().timestamp() <= 40
+        assert time["date_time_format"] == "t"

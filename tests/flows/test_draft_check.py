@@ -1,16 +1,19 @@
-"""The board says which earlier result a complete draft contradicts."""
+"""The board says which earlier result a complete draft or a typed guess contradicts."""
 
 from __future__ import annotations
+
+from itertools import islice, permutations
 
 import pytest
 
 from codemojex.testing.leaks import LeakScan
-from tests.wording import has_message
+from tests.wording import has_message, message_text
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
 SWAPPED, ROTATED = "🍌🍎🍇🍓🍒🍍", "🍌🍇🍎🍓🍒🍍"
 LAST_SWAPPED = "🍎🍌🍇🍓🍍🍒"
 MARK = "🔎"
+KEEP_4_MOVE_2 = "keep 4 in place and move 2"
 
 pytestmark = pytest.mark.game(usual="hard pegs")
 
@@ -24,6 +27,10 @@ def is_checked(text: str) -> bool:
     return MARK in text or has_message(text, "check-fits")
 
 
+def marked_guesses(board: str) -> list[str]:
+    return [line.split()[0] for line in board.splitlines() if line.endswith(MARK)]
+
+
 @pytest.mark.core
 async def test_a_complete_draft_marks_the_row_that_it_contradicts_without_a_message(game):
     ada = await game.person("Ada")
@@ -35,12 +42,93 @@ async def test_a_complete_draft_marks_the_row_that_it_contradicts_without_a_mess
     assert not is_checked(ada.last)
     await draft(ada, "🍒")
 
-    assert has_message(ada.last, "check-contradicts", n=2, result="🟢2 🔶4")
-    assert [line[:6] for line in ada.last.splitlines() if line.endswith(MARK)] == [ROTATED]
+    assert "🔎 Can't be the code. From guess 2, keep 3 in place and move 3." in ada.last
+    assert marked_guesses(ada.last) == [ROTATED]
     assert len(ada.chat.messages) == message_count
     await ada.presses("✅")
     assert len(await ada.chat.guessed()) == 3
     assert not is_checked(ada.last)
+
+
+async def test_a_typed_guess_is_checked_on_the_board_until_the_next_guess_is_complete(game):
+    ada = await game.person("Ada")
+    await ada.says("/skip", "/new")
+    await ada.guesses(SWAPPED)
+    message_count = len(ada.chat.messages)
+
+    await ada.guesses(LAST_SWAPPED)
+    await draft(ada, SECRET[:-1])
+
+    assert has_message(ada.last, "check-typed")
+    assert has_message(ada.last, "check-marks", n=1, advice=KEEP_4_MOVE_2)
+    assert marked_guesses(ada.last) == [SWAPPED]
+    assert f"{message_text('check-row', n=1)} {MARK}" in ada.last
+    assert len(ada.chat.messages) == message_count
+    await draft(ada, SECRET[-1])
+    assert MARK not in ada.last
+
+
+async def test_the_check_of_a_typed_guess_leaves_room_for_a_first_games_tips_and_the_offer_of_a_hint(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+
+    await ada.guesses(SWAPPED, LAST_SWAPPED)
+    assert marked_guesses(ada.last) == [SWAPPED]
+    assert has_message(ada.last, "check-brief", n=1)
+    assert has_message(ada.last, "guide-swap")
+
+    await ada.guesses("fedcba", "fedcab")
+    assert has_message(ada.last, "check-marks")
+    assert has_message(ada.last, "guide-stuck")
+
+
+async def test_a_typed_guess_that_fits_or_that_ends_the_game_gets_no_comment(game):
+    ada = await game.person("Ada")
+    await ada.says("/new")
+    await ada.guesses(SWAPPED, ROTATED)
+    assert not is_checked(ada.last)
+
+    await ada.guesses(*map("".join, islice(permutations(SECRET), 1, 11)))
+
+    assert has_message(ada.last, "ended-out-of-guesses")
+    assert not any(map(is_checked, ada.chat.texts))
+
+
+@pytest.mark.parametrize(
+    ("first_guess", "advice"),
+    [("abgh", "check-keep"), ("bagh", "check-move"), ("acgh", "check-keep-move"), ("klgh", "check-none")],
+)
+@pytest.mark.parametrize("reader", ["on", "off"])
+async def test_the_advice_never_asks_to_keep_or_move_zero_emojis(game, first_guess, advice, reader):
+    ada = await game.person("Ada")
+    await ada.says(f"/settings reader {reader}", "/skip", "/new")
+
+    await ada.guesses(f"{first_guess}ij", f"{first_guess}ji")
+
+    [line] = [line for line in ada.last.splitlines() if line.startswith(MARK)]
+    assert has_message(line, advice)
+    assert "0" not in line
+
+
+@pytest.mark.parametrize("mode", ["points", "blind"])
+async def test_a_typed_guess_is_checked_only_against_what_the_mode_shows(game, mode):
+    ada = await game.person("Ada")
+    await ada.says(f"/new {mode}")
+
+    await ada.guesses(SWAPPED, LAST_SWAPPED)
+
+    assert has_message(ada.last, "check-score", n=1, result=520, seen=560) == (mode == "points")
+    assert is_checked(ada.last) == (mode == "points")
+
+
+async def test_a_typed_guess_is_not_corrected_in_front_of_a_group(game):
+    group = await game.group("Fruit", "Ada")
+    await group.ada.says("/new")
+
+    await group.ada.guesses(SWAPPED, LAST_SWAPPED)
+
+    assert group.saw(LAST_SWAPPED)
+    assert not group.saw(MARK)
 
 
 async def test_the_code_gets_the_same_answer_as_any_other_draft_that_fits(game):
@@ -64,7 +152,7 @@ async def test_pins_complete_the_draft(game):
 
     await draft(ada, LAST_SWAPPED[1:])
 
-    assert has_message(ada.last, "check-contradicts", n=1, result="🟢2 🔶4")
+    assert has_message(ada.last, "check-marks", n=1, advice=KEEP_4_MOVE_2)
 
 
 async def test_a_group_checks_against_everyones_rows_in_the_pop_up(game):
@@ -75,7 +163,7 @@ async def test_a_group_checks_against_everyones_rows_in_the_pop_up(game):
 
     toast = await draft(group.bo, LAST_SWAPPED)
 
-    assert has_message(toast, "check-contradicts-symbols", symbols=SWAPPED, result="🟢2 🔶4")
+    assert has_message(toast, "check-marks-symbols", symbols=SWAPPED, advice=KEEP_4_MOVE_2)
     assert group.texts == texts
 
 
@@ -100,10 +188,13 @@ async def test_one_setting_turns_it_off_everywhere(game):
         await ada.guesses(SWAPPED)
         assert await draft(ada, LAST_SWAPPED) == LAST_SWAPPED
         assert not is_checked(ada.last)
+        await ada.presses("🗑")
+        await ada.guesses(LAST_SWAPPED)
+        assert not is_checked(ada.last)
 
 
 @pytest.mark.game(secret=None, dice=71)
-@pytest.mark.parametrize(("mode", "shown"), [("pegs", "🟢"), ("classic", "scored"), ("blind", None)])
+@pytest.mark.parametrize(("mode", "shown"), [("pegs", "in place"), ("classic", "scored"), ("blind", None)])
 async def test_the_check_leaks_nothing_in_any_mode(game, mode, shown):
     scan = LeakScan(game)
     group = await game.group("Fruit", "Ada")
@@ -119,6 +210,6 @@ async def test_the_check_leaks_nothing_in_any_mode(game, mode, shown):
         if shown is None:
             assert not is_checked(toast + ada.last)
         else:
-            assert [(shown in line, "🟢" in line) for line in lines] == [(True, mode == "pegs")]
+            assert [(shown in line, "in place" in line) for line in lines] == [(True, mode == "pegs")]
 
     assert await scan.look() == []

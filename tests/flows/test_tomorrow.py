@@ -8,7 +8,7 @@ from tests.flows.test_daily import start_daily, wrong_guesses
 from tests.flows.test_friend_reports import reports_of, shared_daily
 from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily
 from tests.flows.test_second_day import friends_on_their_second_day, lose_daily
-from tests.wording import has_message
+from tests.wording import has_message, message_text
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")
 
@@ -92,3 +92,28 @@ async def test_stats_mention_points_and_the_rating_only_after_a_game_other_than_
     await ada.says("/stats")
     assert has_message(ada.last, "stats-provisional", n=9)
     assert has_message(ada.last, "stats-totals")
+
+
+async def test_the_board_shows_the_streak_and_the_friend_to_beat_until_the_player_finishes(game):
+    ada, hinted, best, loser = await friends_on_their_second_day(game, "Bo", "<b>Cy", "Di")
+    for player in (ada, hinted):
+        await crack_daily(game, player, 1)
+    await game.pass_time(days=1)
+    await crack_daily(game, await game.person("Stranger"), 1)
+    await lose_daily(loser)
+    await ada.says("/daily")
+    assert ada.last.splitlines()[1] == message_text("card-streak", n=1)
+
+    await hinted.says("/daily", "/hint", "/hint")
+    await crack_daily(game, hinted, 1)
+    await crack_daily(game, best, 2)
+    await ada.says("/board")
+    assert has_message(ada.last, "card-to-beat", name="<b>Cy", result="2 guesses")
+
+    await best.says("/friends edit")
+    await best.presses("/friends remove")
+    await ada.says("/board")
+    assert has_message(ada.last, "card-to-beat", name="Bo", result="1 guess + 2 hints")
+
+    await ada.guesses(ada.chat.secret)
+    assert not any(has_message(text, "card-to-beat") for text in ada.chat.texts)

@@ -22,7 +22,7 @@ def test_check_draft_returns_the_latest_contradicted_row_and_what_it_would_have_
     results = [(guess, Feedback(exact=2, misplaced=2)) for guess in ("bacd", "abdc", "dcab", "acbd")]
 
     assert check_draft("abcd", results) == DraftCheck(
-        Contradiction(2, "dcab", Feedback(exact=0, misplaced=4))
+        Contradiction(2, "dcab", Feedback(exact=0, misplaced=4), Feedback(exact=2, misplaced=2))
     )
     assert check_draft("abcd", results[:2]) == DraftCheck(None)
     assert check_draft("abcd", []) is None
@@ -39,7 +39,7 @@ def test_a_row_is_marked_exactly_when_the_draft_contradicts_a_visible_result(mod
         draft = rng.choice([draft, draft, secret, guesses[0], [secret[1], secret[0], *secret[2:]]])
         results = [(guess, visible_result(mode, secret, guess)) for guess in guesses]
         contradictions = [
-            Contradiction(index, guess, would_score)
+            Contradiction(index, guess, would_score, seen)
             for index, (guess, seen) in enumerate(results)
             if (would_score := visible_result(mode, draft, guess)) != seen
         ]

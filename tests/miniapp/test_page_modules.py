@@ -20,7 +20,9 @@ from codemojex.miniapp.site import STATIC_DIR
 from codemojex.texts import miniapp
 from codemojex.texts.catalog import Catalog
 from codemojex.texts.language import language
+from codemojex.texts.markup import to_plain_text
 from codemojex.texts.miniapp import export_strings
+from codemojex.texts.tutorial import describe_check
 
 pytestmark = pytest.mark.slow
 
@@ -178,7 +180,8 @@ async def test_the_board_marks_a_row_exactly_when_the_draft_contradicts_a_visibl
 ) -> None:
     rng = random.Random(3)
     boards = [random_board(rng, mode) for _ in range(1000)]
-    script = """async (m, boards) => {
+    script = """async (m, [boards, strings]) => {
+        (await import("/i18n.js")).setStrings(strings);
         const [{ patch }, { update }] = [await import("/ui/dom.js"), await import("/state.js")];
         return boards.map(([slots, game]) => {
             update({ draft: { slots, selected: null } });
@@ -186,21 +189,25 @@ async def test_the_board_marks_a_row_exactly_when_the_draft_contradicts_a_visibl
             const all = (selector) => [...document.querySelectorAll(selector)];
             return [
                 all("li .row").flatMap((row, index) => (row.matches(".contradicted") ? [index] : [])),
-                all(".check .sign, .check .score > :is(.mark, b)").map((each) => each.textContent),
+                all(".check > *").map((each) => each.textContent),
             ];
         });
     }"""
 
-    def expected(draft: list[str], results: list[VisibleResult]) -> list[list[object]]:
+    def expected(draft: list[str], results: list[VisibleResult], game: dict[str, Any]) -> list[list[object]]:
         if (check := check_draft(draft, results)) is None:
             return [[], []]
+        sentence = to_plain_text(describe_check(language("en"), check)).partition(" ")[2]  # as in chat
         if (found := check.contradiction) is None:
-            return [[], ["✓"]]
-        scores = *found.would_score, *results[found.row][1]
-        return [[found.row], ["≠", *(str(each) for each in scores if each is not None)]]
+            return [[], ["✓", sentence]]
+        if game["kind"] == "group":
+            sentence = sentence.replace(f"guess {found.row + 1}", "the marked guess")
+            sentence = sentence.replace(f"Guess {found.row + 1}", "The marked guess")
+        return [[found.row], ["≠", sentence]]
 
-    shown = await run("views/history.js", script, [[draft, game] for draft, _, game in boards])
-    assert shown == [expected(draft, results) for draft, results, _ in boards]
+    drafts = [[draft, game] for draft, _, game in boards]
+    shown = await run("views/history.js", script, [drafts, export_strings("en")])
+    assert shown == [expected(*board) for board in boards]
     assert {sign for _, texts in shown for sign in texts[:1]} == ({"✓", "≠"} if mode.spec.reveals else set())
 
 

@@ -45,7 +45,7 @@ def test_a_solo_card_has_a_status_line_and_a_row_for_each_guess() -> None:
     text = card_text(makers.card(makers.game(minutes=15), *guesses, draft=("🍎",)), minutes=3)
 
     assert text == (
-        "🔐 Hard level · 9 guesses left · ⏳ 12 min\n"
+        "🔐 Hard level · 9 guesses left · ⏳ until 12:15 UTC\n"
         "\n"
         f"{GUESS} ▰▰▰▱▱ 420\n"
         f"{GUESS} ▰▰▰▰▱ 560\n"
@@ -61,7 +61,7 @@ def test_a_group_card_shows_the_time_standings_guesses_and_instructions() -> Non
     card = makers.card(makers.game(minutes=15), makers.line("Bob"), player_id=None, players=players)
 
     assert card_text(card, minutes=3) == (
-        "🔐 Hard level · ⏳ 12 min\n"
+        "🔐 Hard level · ⏳ until 12:15 UTC\n"
         f"{TEXTS.say('card-legend-classic')}\n"
         "\n"
         "1. Ada · 480/600 · 💡 −60 · 3 guesses\n"

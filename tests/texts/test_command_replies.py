@@ -46,16 +46,14 @@ def test_board_with_thousands_of_players_fits_three_messages_and_ends_with_the_v
 @pytest.mark.parametrize(
     ("seconds", "expected"),
     [
-        (0, "⏳ 15 minutes left."),
-        (1, "⏳ 15 minutes left."),
-        (14 * 60, "⏳ 1 minute left."),
-        (14 * 60 + 1, "⏳ Less than a minute left!"),
-        (15 * 60 - 0.001, "⏳ Less than a minute left!"),
+        (0, "⏳ Open until 12:15 UTC."),
+        (14 * 60 + 1, "⏳ Open until 12:15 UTC."),
+        (15 * 60 - 0.001, "⏳ Open until 12:15 UTC."),
         (15 * 60, "⏰ Time's up!"),
         (16 * 60, "⏰ Time's up!"),
     ],
 )
-def test_the_board_of_a_timed_game_shows_the_time_left(seconds: float, expected: str) -> None:
+def test_the_board_of_a_timed_game_shows_its_deadline(seconds: float, expected: str) -> None:
     [board] = TEXTS.board(
         makers.board(makers.game(minutes=15), makers.row("Ada")), makers.NOON + timedelta(seconds=seconds)
     )
@@ -104,9 +102,9 @@ def test_help_lists_every_theme_and_the_range_of_time_limits() -> None:
 
 @pytest.mark.parametrize(
     ("minutes", "expected"),
-    [(1, "⏳ 1 min"), (2, "⏳ 2 min"), (1_440, "⏳ 1440 min")],
+    [(1, "⏳ until 12:01 UTC"), (719, "⏳ until 23:59 UTC"), (1_440, "⏳ until November 30, 12:00 UTC")],
 )
-def test_the_card_of_a_timed_game_shows_the_time_left(minutes: int, expected: str) -> None:
+def test_the_card_of_a_timed_game_shows_its_deadline(minutes: int, expected: str) -> None:
     timed, endless = (makers.card(makers.game(minutes=each)) for each in (minutes, None))
     assert expected in visible_text(TEXTS.card(timed, makers.NOON).text)
     assert "⏳" not in visible_text(TEXTS.card(endless, makers.NOON).text)

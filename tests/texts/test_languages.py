@@ -205,7 +205,7 @@ def test_guesses_left_use_russian_plurals(n: int, expected: str) -> None:
         ("result-left", "попытка", "попытки", "попыток"),
         ("ended-you-won", "попытку!</b>", "попытки!</b>", "попыток!</b>"),
         ("board-guesses", "попытка", "попытки", "попыток"),
-        ("board-minutes", "минута.", "минуты.", "минут."),
+        ("card-streak", "день", "дня", "дней"),
         ("board-more", "игрок", "игрока", "игроков"),
         ("played-cracked", "попытка", "попытки", "попыток"),
         ("daily-cracked", "попытку!</b>", "попытки!</b>", "попыток!</b>"),

@@ -46,6 +46,33 @@ class FriendResult:
         return self.guesses + self.hints
 
 
+@dataclass(frozen=True, slots=True)
+class FriendToBeat:
+    """The friend with the best result in a daily so far."""
+
+    contact: Contact
+    result: DuelResult
+
+
+def friends_to_beat(tx: Connection, player_ids: Collection[int], day: str) -> dict[int, FriendToBeat]:
+    """Return each player's friend to beat on ``day``, if one has cracked the code, in at most two statements."""
+    friends = friendships.friends_by_player(tx, player_ids)
+    friend_ids = {contact.player_id for contacts in friends.values() for contact in contacts}
+    rows = (
+        tx.execute(_SELECT_RESULTS, {"players": friend_ids, "since": day, "day": day}) if friend_ids else ()
+    )
+    wins = {row.player_id: DuelResult(True, row.guesses, row.hints) for row in rows if row.guesses}
+    return {
+        player_id: min(rivals, key=lambda rival: rival.result.cost)
+        for player_id, contacts in friends.items()
+        if (
+            rivals := [
+                FriendToBeat(each, wins[each.player_id]) for each in contacts if each.player_id in wins
+            ]
+        )
+    }
+
+
 def compare(tx: Connection, player_id: int, day: str) -> list[FriendResult]:
     """Return the rows of a player and their friends for ``day``, best first. The list is empty without friends."""
     friends = friendships.friends_of(tx, player_id)
@@ -97,7 +124,7 @@ def _load_week(
     last_day = date.fromisoformat(day)
     monday = last_day - timedelta(days=last_day.weekday())
     results: defaultdict[str, dict[int, DuelResult]] = defaultdict(dict)
-    for row in tx.execute(_SELECT_WEEK, {"players": player_ids, "monday": monday.isoformat(), "day": day}):
+    for row in tx.execute(_SELECT_RESULTS, {"players": player_ids, "since": monday.isoformat(), "day": day}):
         results[row.day][row.player_id] = DuelResult(row.guesses > 0, row.guesses, row.hints)
     return results
 
@@ -109,8 +136,8 @@ _HINT_COUNT = select(func.count()).where(
     hints.c.game_id == _select_game_id.where(rooms.c.day == days.c.day).correlate(days).scalar_subquery(),
     hints.c.player_id == days.c.player_id,
 )
-_SELECT_WEEK = select(days.c.player_id, days.c.day, days.c.guesses, _HINT_COUNT.label("hints")).where(
-    in_list(days.c.player_id, "players"), days.c.day.between(bindparam("monday"), bindparam("day"))
+_SELECT_RESULTS = select(days.c.player_id, days.c.day, days.c.guesses, _HINT_COUNT.label("hints")).where(
+    in_list(days.c.player_id, "players"), days.c.day.between(bindparam("since"), bindparam("day"))
 )
 _SELECT_STARTED = select(players.c.id).where(
     in_list(players.c.id, "players"),

@@ -98,7 +98,15 @@ def are_friends(tx: Connection, player_id: int, other_id: int) -> bool:
 
 def friends_of(tx: Connection, player_id: int) -> list[Contact]:
     """Return a player's friends."""
-    return [as_contact(row) for row in tx.execute(_SELECT_FRIENDS, {"player": player_id})]
+    return friends_by_player(tx, [player_id]).get(player_id, [])
+
+
+def friends_by_player(tx: Connection, player_ids: Collection[int]) -> dict[int, list[Contact]]:
+    """Return the friends of each of these players who has any, in one statement."""
+    friends: dict[int, list[Contact]] = {}
+    for row in tx.execute(_SELECT_FRIENDS, {"players": player_ids}):
+        friends.setdefault(row.player_id, []).append(as_contact(row))
+    return friends
 
 
 def sent_requests(tx: Connection, player_id: int) -> list[Contact]:
@@ -188,11 +196,16 @@ _SELECT_CONTACTS = select(players.c.id, players.c.first_name, players.c.last_nam
 )
 # The foreign keys make these outer joins equal to inner ones, but the planner cannot start them from `players`.
 # Without statistics, PostgreSQL would expect few players to be unbanned, and read them all.
-_SELECT_AGREEMENTS = _SELECT_CONTACTS.select_from(
+_SELECT_OTHERS = _SELECT_CONTACTS.select_from(
     friendships.outerjoin(players, players.c.id == friendships.c.friend_id)
-).where(_IS_OWN, friendships.c.agreed)
+)
+_SELECT_AGREEMENTS = _SELECT_OTHERS.where(_IS_OWN, friendships.c.agreed)
 _COUNT_AGREEMENTS = select(func.count()).select_from(_SELECT_AGREEMENTS.subquery())
-_SELECT_FRIENDS = _SELECT_AGREEMENTS.where(_IS_MUTUAL).order_by(friendships.c.friend_id)
+_SELECT_FRIENDS = (
+    _SELECT_OTHERS.add_columns(friendships.c.player_id)
+    .where(in_list(friendships.c.player_id, "players"), ARE_FRIENDS)
+    .order_by(friendships.c.friend_id)
+)
 _SELECT_SENT_REQUESTS = (
     _SELECT_AGREEMENTS.with_only_columns(players.c.id, *VISIBLE_NAMES)
     .where(~_IS_MUTUAL)

@@ -193,6 +193,7 @@ class FeedLine(NamedTuple):
         total, exact, misplaced: None if the mode hides them.
         late: it was admitted after the winning guess, and does not count.
         ordinal: its position among all guesses of the game.
+        typed: it was sent as a message, not composed with buttons or in the Mini App.
     """
 
     name: str
@@ -203,6 +204,7 @@ class FeedLine(NamedTuple):
     misplaced: int | None
     late: bool
     ordinal: int
+    typed: bool = False
 
 
 class Feed(NamedTuple):
@@ -255,7 +257,7 @@ def delivered_guesses(tx: Connection, game: GameView, player_id: int) -> list[Fe
 # The columns that `_feed_line` needs. Timestamps are left out, because they are slow to convert.
 _LINE_COLUMNS = (
     *(guesses.c.id, guesses.c.player_id, guesses.c.symbols, guesses.c.late, guesses.c.ordinal),
-    *(guesses.c.points, guesses.c.exact, guesses.c.misplaced),
+    *(guesses.c.points, guesses.c.exact, guesses.c.misplaced, guesses.c.message_id),
     *(players.c.first_name, players.c.last_name),
 )
 # Select only guesses that have a notice. A guess without one may be correct, and must stay hidden until the game is
@@ -296,4 +298,6 @@ _SELECT_FEED_PAGE = _page_query()
 def _feed_line(row: AnyRow, game: GameView) -> FeedLine:
     visible_score = feedback(game.mode, row.points, row.exact, row.misplaced, over=not game.open)
     name = full_name(row.first_name, row.last_name)
-    return FeedLine(name, row.player_id, row.symbols, *visible_score, row.late, row.ordinal)
+    return FeedLine(
+        name, row.player_id, row.symbols, *visible_score, row.late, row.ordinal, row.message_id > 0
+    )

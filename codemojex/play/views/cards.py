@@ -2,19 +2,28 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 from typing import NamedTuple
 
 from sqlalchemy import ColumnElement, Connection, FromClause, and_, bindparam, exists, func, select
 
-from codemojex.game.consistency import DraftCheck, VisibleResult, check_draft
+from codemojex.game.consistency import (
+    Contradiction,
+    DraftCheck,
+    VisibleResult,
+    check_draft,
+    find_contradiction,
+)
 from codemojex.game.hints import RevealedSymbol
 from codemojex.game.modes import Feedback
 from codemojex.game.pins import Slots, no_pins, with_hints
 from codemojex.play.aids.drafts import complete_draft, load_pins
 from codemojex.play.aids.hints import hint_columns, hints_in_row
+from codemojex.play.friends.comparison import FriendToBeat, friends_to_beat
 from codemojex.play.lifecycle import votes
+from codemojex.play.lifecycle.progress import load_daily_progress
 from codemojex.play.lifecycle.votes import Vote
 from codemojex.play.outbox.cards import Card
 from codemojex.play.outbox.once import NO_TIPS_SUBJECT
@@ -71,6 +80,7 @@ class CardView(NamedTuple):
         checks_draft: the player has not turned off the check of their draft.
         app_link: a URL that opens the game in the Mini App; None if the app is unavailable.
         day_closes_at: when a daily stops taking guesses.
+        streak, friend_to_beat: the streak that a daily extends and the best result among friends, while ``playing``.
     """
 
     game: GameView
@@ -97,6 +107,8 @@ class CardView(NamedTuple):
     checks_draft: bool = True
     app_link: str | None = None
     day_closes_at: datetime | None = None
+    streak: int = 0
+    friend_to_beat: FriendToBeat | None = None
 
     @property
     def shared(self) -> bool:
@@ -118,6 +130,15 @@ class CardView(NamedTuple):
         """The check of a complete draft against `results`, if there is one to show."""
         draft = complete_draft(self.draft, self.fixed_slots) if self.playing and self.checks_draft else None
         return None if draft is None else check_draft(draft, self.results)
+
+    @property
+    def contradiction(self) -> Contradiction | None:
+        """The row to mark: the one that rules out a complete draft, or else the last guess if that was typed."""
+        if (check := self.draft_check) is not None:
+            return check.contradiction
+        if self.playing and self.checks_draft and self.guesses and self.guesses[-1].typed:
+            return find_contradiction(self.guesses[-1].symbols, self.results[:-1])
+        return None
 
     @property
     def shows_menu(self) -> bool:
@@ -167,7 +188,23 @@ def card_views(tx: Connection, requested_cards: Collection[Card]) -> dict[int, C
             challenge=row.challenge,
             checks_draft=checks_drafts(row.settings),
         )
+    _add_daily_goals(tx, views)
     return views
+
+
+def _add_daily_goals(tx: Connection, views: dict[int, CardView]) -> None:
+    """Set the streak and the friend to beat in the views of unfinished dailies."""
+    cards_by_day: defaultdict[str, dict[int, int]] = defaultdict(dict)
+    for card_id, view in views.items():
+        if view.day is not None and view.player_id is not None and view.playing:
+            cards_by_day[view.day][view.player_id] = card_id
+    for day, card_by_player in cards_by_day.items():
+        progress = load_daily_progress(tx, card_by_player.keys(), day)
+        friends = friends_to_beat(tx, card_by_player.keys(), day)
+        for player_id, card_id in card_by_player.items():
+            views[card_id] = views[card_id]._replace(
+                streak=progress[player_id].streak, friend_to_beat=friends.get(player_id)
+            )
 
 
 def is_learning(tx: Connection, player_id: int, game_id: int | None) -> bool:

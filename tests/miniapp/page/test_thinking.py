@@ -35,11 +35,9 @@ async def test_a_complete_draft_marks_the_row_that_it_contradicts_and_can_still_
     await expect(app.draft_check).to_have_text("")
     await app.composes("🍎")
     await expect(app.marked_rows).to_contain_text([NEAR])
-    await expect(app.draft_check).to_contain_text(message_text("app-check-numbered", number=2))
-    await expect(app.draft_check.locator(".mark")).to_have_text(["3", "0", "2", "1"])
-    await expect(app.marked_rows).to_have_accessible_description(
-        re.compile(message_text("app-result-marks", exact=3, misplaced=0))
-    )
+    sentence = "Can't be the code. From guess 2, keep 2 in place and move 1."
+    await expect(app.draft_check).to_contain_text(sentence)
+    await expect(app.marked_rows).to_have_accessible_description(re.compile(sentence))
     assert await app.slots.first.bounding_box() == draft_box
     await app.check("check-1-contradicted")
 
@@ -112,7 +110,7 @@ async def test_in_a_group_the_marked_guess_may_be_another_players_and_is_scrolle
 
     await expect(app.marked_rows).to_contain_text(["🍌🍎🍇🍒"])
     await expect(app.marked_rows).to_be_in_viewport(ratio=0.95)
-    await expect(app.draft_check).to_contain_text(message_text("app-check-marked"))
+    await expect(app.draft_check).to_contain_text("From the marked guess, ")
 
 
 @on(LARGE_LIGHT)

@@ -26,7 +26,7 @@ export function help() {
     h(
       "ul.bullets",
       {},
-      [t("help-swap"), t("help-reuse"), t("help-notes")].map((text) => h("li", {}, text)),
+      [t("help-swap"), t("help-reuse"), t("help-check"), t("help-notes")].map((text) => h("li", {}, text)),
     ),
     h("div.keyboard-only", {}, h("h3", {}, t("help-keyboard")), h("p", {}, t("help-shortcuts"))),
     game && h("h3", {}, t("fingerprint")),

@@ -7,9 +7,8 @@ import { completed } from "../logic/draft.js";
 import { ownGuesses, scored } from "../logic/snapshots.js";
 import { state } from "../state.js";
 import { h } from "../ui/dom.js";
-import { describeScore, explainResults } from "../wording.js";
-import { iconButton, spoken } from "./controls.js";
-import { score } from "./score.js";
+import { explainResults } from "../wording.js";
+import { iconButton } from "./controls.js";
 
 /** @import { Game, Score } from "../types.js" */
 /** @import { Row } from "./history.js" */
@@ -17,25 +16,42 @@ import { score } from "./score.js";
 /**
  * Return the line that says whether the draft fits the results, and the row to mark. The line keeps its space while it
  * is empty, so that the draft does not move.
- * @param {Game} game
  * @param {Row[]} rows
  */
-export function checkDraft(game, rows) {
+export function checkDraft(rows) {
   const hasResult = rows.some(({ exact, points }) => exact !== null || points !== null);
   if (!hasResult || state.session?.checks_drafts === false) return {};
   const draft = completed(state.draft);
   const marked = draft && findContradiction(draft, rows);
-  /** @param {Score} result */
-  const show = (result) => h("span", {}, score(result, game), spoken(describeScore(result, game)));
-  const reason = marked && [
-    `${marked.number ? t("check-numbered", { number: marked.number }) : t("check-marked")} `,
-    show(rescore(draft, marked)),
-    `, ${t("check-not")} `,
-    show(marked),
-  ];
+  const reason = marked && [h("b", {}, t("check-draft")), ` ${explainContradiction(draft, marked)}`];
   const sign = h("b.sign", { "aria-hidden": true }, marked ? "≠" : "✓");
   const verdict = draft && [sign, h("span", {}, reason ?? t("check-fits"))];
   return { marked, line: h("p.check", { id: "draft-check", "aria-live": "polite" }, verdict) };
+}
+
+/**
+ * Say what a row's result requires of the code.
+ * @param {string[]} draft
+ * @param {Row} row
+ */
+function explainContradiction(draft, row) {
+  const { number = 0, exact: keep, misplaced: move } = row;
+  if (keep !== null && move !== null) {
+    const advice = advise(keep, move);
+    return number ? t("check-marks", { number, advice }) : t("check-marks-marked", { advice });
+  }
+  const show = (/** @type {Score} */ { exact, points }) => String(points ?? exact);
+  const [result, seen] = [show(rescore(draft, row)), show(row)];
+  return number ? t("check-score", { number, result, seen }) : t("check-score-marked", { result, seen });
+}
+
+/**
+ * @param {number} keep
+ * @param {number} move
+ */
+function advise(keep, move) {
+  if (keep) return move ? t("check-keep-move", { keep, move }) : t("check-keep", { keep });
+  return move ? t("check-move", { move }) : t("check-none");
 }
 
 /**

@@ -22,12 +22,7 @@ board-left =
        *[other] You have { $n } guesses left.
     }
 board-none-left = You're out of guesses.
-board-minutes =
-    { $n ->
-        [one] ⏳ { $n } minute left.
-       *[other] ⏳ { $n } minutes left.
-    }
-board-under-a-minute = ⏳ Less than a minute left!
+board-until = ⏳ Open until { $time }.
 board-time-up = ⏰ Time's up! Revealing the code…
 board-guesses =
     { $n ->

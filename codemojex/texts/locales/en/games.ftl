@@ -48,8 +48,19 @@ composer-copied = { $slots } Tap a highlighted emoji to take it out.
 composer-pins = 📌 { $places }
 composer-pin = { $symbol } in spot { $position }
 check-fits = 👌 This fits every result so far.
-check-contradicts = If this were the code, guess { $n } would have scored { $result }.
-check-contradicts-symbols = If this were the code, { $symbols } would have scored { $result }.
+check-draft = Can't be the code.
+check-typed = That couldn't be the code.
+check-brief = Guess { $n } had already ruled that out.
+check-row = ← #{ $n }
+# $advice is one of the four phrases from check-keep-move to check-none.
+check-marks = From guess { $n }, { $advice }.
+check-marks-symbols = From { $symbols }, { $advice }.
+check-keep-move = keep { $keep } in place and move { $move }
+check-keep = keep { $keep } in place and replace the rest
+check-move = move { $move } and keep none in place
+check-none = replace every emoji
+check-score = Guess { $n } would have scored { $result }, not { $seen }.
+check-score-symbols = { $symbols } would have scored { $result }, not { $seen }.
 pins = 📌 Pinned: { $slots }
 pins-rest =
     { $n ->

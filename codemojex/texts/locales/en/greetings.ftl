@@ -67,6 +67,8 @@ help-playing =
 
     Stuck? /hint reveals an emoji and its spot, and counts as one guess.
     Sure of a spot? /pin 3 🍌 keeps 🍌 in spot 3 of your next guesses.
+
+    🔎 marks an earlier guess that rules out your new one. “Keep 1 in place and move 2” means: reuse exactly three of its emojis, only one in the same spot.
 help-levels =
     <b>Levels</b>
     { $levels }

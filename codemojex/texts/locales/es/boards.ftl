@@ -22,12 +22,7 @@ board-left =
        *[other] Te quedan { $n } intentos.
     }
 board-none-left = No te quedan intentos.
-board-minutes =
-    { $n ->
-        [one] ⏳ Queda { $n } minuto.
-       *[other] ⏳ Quedan { $n } minutos.
-    }
-board-under-a-minute = ⏳ ¡Queda menos de un minuto!
+board-until = ⏳ Fin de la partida: { $time }.
 board-time-up = ⏰ ¡Se acabó el tiempo! Veamos el código…
 board-guesses =
     { $n ->

@@ -7,8 +7,14 @@ card-day = 📅 <b>Reto diario</b>, { $day } · { $level }
 card-room = 👥 <b>Sala { $code }</b> · nivel { $level }
 card-challenge = ⚔️ <b>Duelo</b> · nivel { $level }
 card-over = El código era { $symbols }
-card-minutes = ⏳ { $n } min
+card-until = ⏳ fin: { $time }
 card-closes = ⏳ Este reto se cierra { $left }.
+card-streak =
+    { $n ->
+        [one] 🔥 Racha de { $n } día
+       *[other] 🔥 Racha de { $n } días
+    }
+card-to-beat = ⚔️ Supera a { $name }: { $result }
 card-fingerprint = 🔒 Sello del código: { $fingerprint }
 card-weekend = 🌶️ El reto del fin de semana es mucho más difícil que los demás. ¡Ve con calma!
 card-hint-spot = { $symbol } en el lugar { $position }

@@ -75,6 +75,8 @@ help-playing =
 
     ¿No sabes cómo seguir? /hint revela un emoji y su lugar, y cuenta como un intento.
     ¿Tienes claro un lugar? /pin 3 🍌 deja 🍌 en el lugar 3 de tus próximos intentos.
+
+    🔎 marca un intento anterior que descarta el nuevo. «Deja 1 en su lugar y mueve 2» significa: repite justo tres de sus emojis, solo uno en el mismo lugar.
 help-levels =
     <b>Niveles</b>
     { $levels }

@@ -22,12 +22,7 @@ board-left =
        *[other] Você ainda tem { $n } palpites.
     }
 board-none-left = Seus palpites acabaram.
-board-minutes =
-    { $n ->
-        [1] ⏳ Falta { $n } minuto.
-       *[other] ⏳ Faltam { $n } minutos.
-    }
-board-under-a-minute = ⏳ Falta menos de um minuto!
+board-until = ⏳ A partida vai até { $time }.
 board-time-up = ⏰ Acabou o tempo! Revelando o código…
 board-guesses =
     { $n ->

@@ -7,8 +7,14 @@ card-day = 📅 <b>Enigma do dia</b>, { $day } · { $level }
 card-room = 👥 <b>Sala { $code }</b> · Nível { $level }
 card-challenge = ⚔️ <b>Desafio</b> · Nível { $level }
 card-over = O código era { $symbols }
-card-minutes = ⏳ { $n } min
+card-until = ⏳ até { $time }
 card-closes = ⏳ Este enigma fecha { $left }.
+card-streak =
+    { $n ->
+        [one] 🔥 Sequência de { $n } dia
+       *[other] 🔥 Sequência de { $n } dias
+    }
+card-to-beat = ⚔️ Supere { $name }: { $result }
 card-fingerprint = 🔒 Lacre do código: { $fingerprint }
 card-weekend = 🌶️ No fim de semana, o enigma é bem mais difícil. Vá com calma!
 card-hint-spot = { $symbol } na posição { $position }

@@ -75,6 +75,8 @@ help-playing =
 
     Travou? /hint revela um emoji e sua posição, e conta como um palpite.
     Tem certeza de uma posição? /pin 3 🍌 mantém 🍌 na posição 3 nos próximos palpites.
+
+    🔎 marca um palpite anterior que descarta o novo. “Mantenha 1 na posição e mova 2” quer dizer: repita exatamente três emojis dele, só um na mesma posição.
 help-levels =
     <b>Níveis</b>
     { $levels }

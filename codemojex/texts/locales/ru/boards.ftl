@@ -23,13 +23,7 @@ board-left =
        *[many] У тебя осталось { $n } попыток.
     }
 board-none-left = Попытки закончились.
-board-minutes =
-    { $n ->
-        [one] ⏳ Осталась { $n } минута.
-        [few] ⏳ Осталось { $n } минуты.
-       *[many] ⏳ Осталось { $n } минут.
-    }
-board-under-a-minute = ⏳ Осталось меньше минуты!
+board-until = ⏳ Игра идёт до { $time }.
 board-time-up = ⏰ Время вышло! Сейчас покажу код.
 board-guesses =
     { $n ->

@@ -7,8 +7,15 @@ card-day = 📅 <b>Загадка дня</b>, { $day } · { $level }
 card-room = 👥 <b>Комната { $code }</b> · { $level }
 card-challenge = ⚔️ <b>Вызов</b> · { $level }
 card-over = Код: { $symbols }
-card-minutes = ⏳ { $n } мин
+card-until = ⏳ до { $time }
 card-closes = ⏳ Эта загадка закроется { $left }.
+card-streak =
+    { $n ->
+        [one] 🔥 Серия: { $n } день
+        [few] 🔥 Серия: { $n } дня
+       *[other] 🔥 Серия: { $n } дней
+    }
+card-to-beat = ⚔️ Лидирует { $name }: { $result }
 card-fingerprint = 🔒 Печать кода: { $fingerprint }
 card-weekend = 🌶️ В выходные загадка намного сложнее, чем в будни. Не спеши!
 card-hint-spot = { $symbol } на месте { $position }
