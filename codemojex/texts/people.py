@@ -8,6 +8,7 @@ from datetime import date
 from typing import Any
 
 from codemojex.game.keyboards import Level
+from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import FeedLine
 from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period, ViewerStatus
@@ -145,7 +146,8 @@ class PeopleTexts(TextsMixin):
             sections.append(rows(self._say("top-by-points"), *points_ranking))
         if viewer is not None and viewer.games_until_ranked:
             sections.reverse()
-            notes.insert(0, self._say("stats-provisional", viewer.games_until_ranked))
+            if viewer.games_until_ranked < PROVISIONAL_GAMES:  # they have played a rated game
+                notes.insert(0, self._say("stats-provisional", viewer.games_until_ranked))
         first_section, *other_sections = sections or [
             self._say("top-no-points" if group is None else "top-none-here")
         ]

@@ -106,7 +106,7 @@ async def test_a_player_of_the_daily_alone_is_on_the_points_leaderboard_and_can_
     await bo.says("/top all")
 
     assert f"1. Ada · {message_text('top-points', n=500)}" in anonymous_board
-    assert has_message(anonymous_board, "stats-provisional", n=10)
+    assert not has_message(anonymous_board, "stats-provisional")
     assert has_message(anonymous_board, "top-you-anonymous")
     assert not has_message(ada.last, "top-you-anonymous")
     assert "1. Ada" in bo.last
