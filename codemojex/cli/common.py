@@ -48,7 +48,7 @@ def load_settings(**overrides: object) -> Settings:
             event_key="settings.database_overlooked",
             folder=str(folder),
         )
-    _warn_about_ignored_file_entries(settings)
+    _warn_about_ignored_values(settings)
     return settings
 
 
@@ -96,12 +96,16 @@ def _warn_about_default_database(settings: Settings) -> None:
         )
 
 
-def _warn_about_ignored_file_entries(settings: Settings) -> None:
+def _warn_about_ignored_values(settings: Settings) -> None:
     file = current_file()
-    if file is None:
-        return
     for name, source in find_sources(SETTING_NAMES, file).items():
-        if source.line and file.entries[name].blank_reference:
+        if source.is_comment:
+            log.warning(
+                "setting has a # comment for a value; using its default",
+                event_key="settings.comment_ignored",
+                name=name,
+            )
+        if file and source.line and file.entries[name].blank_reference:
             log.warning(
                 "setting refers to an unset variable; using its default",
                 event_key="settings.unset_reference",
@@ -111,7 +115,7 @@ def _warn_about_ignored_file_entries(settings: Settings) -> None:
     listener = (
         "webhook_listen" if settings.webhook_url else "miniapp_listen" if settings.miniapp_url else None
     )
-    if "PORT" in file.entries and listener and listener not in settings.model_fields_set:
+    if file and "PORT" in file.entries and listener and listener not in settings.model_fields_set:
         log.warning(
             "PORT is read only from the environment; set WEBHOOK_LISTEN or MINIAPP_LISTEN",
             event_key="settings.port_ignored",

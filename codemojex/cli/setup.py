@@ -23,6 +23,7 @@ from codemojex.cli.common import Json
 from codemojex.cli.output import show_json
 from codemojex.cli.redaction import redact_url
 from codemojex.concurrency import runtime
+from codemojex.config.comments import is_comment
 from codemojex.config.env_file import EnvFile, EnvFileError
 from codemojex.config.errors import CommandError
 from codemojex.config.secret_files import FILE_VARIABLES
@@ -158,7 +159,11 @@ def _changes_from_environment(
     file: EnvFile, saved_values: Mapping[str, str], token: str | None, replace: bool
 ) -> dict[str, str]:
     """Return the token and the exported settings that the file lacks. Ask before replacing a saved value."""
-    new_values = {name: value for name in VARIABLE_NAMES if (value := os.environ.get(name, "").strip("\r\n"))}
+    new_values = {
+        name: value
+        for name in VARIABLE_NAMES
+        if (value := os.environ.get(name, "").strip("\r\n")) and not is_comment(name, value)
+    }
     if token:
         new_values["TELEGRAM_TOKEN"] = token
     for name, variable in FILE_VARIABLES.items():

@@ -19,6 +19,7 @@ from pathlib import Path
 from dotenv.parser import Binding, parse_stream
 from dotenv.variables import parse_variables
 
+from codemojex.config.comments import is_comment
 from codemojex.config.text_files import detect_encoding
 
 MAX_BYTES = 2**20
@@ -28,6 +29,7 @@ _NEWLINE = re.compile(r"\r\n?|\n")
 # Byte order marks and zero-width spaces at the start of a line, and the end-of-file mark of Windows' `copy`.
 _INVISIBLE_CHARACTERS = re.compile(r"^[\ufeff\u200b]+|\x1a\Z", re.MULTILINE)
 _UNDECODED_BYTES = re.compile(r"[\udc80-\udcff]")
+_UNQUOTED_NUMBER_SIGN = re.compile(r"[^=]+=#")
 # An assignment in any common syntax: dotenv, cmd, PowerShell, Dockerfile, YAML, JSON or a pasted table.
 _ASSIGNMENT_PATTERN = re.compile(
     r"""[\s{"'-]*(?i:(?:export|setx?|env|declare\ -x)\s+"?|\$env:)?(?P<name>\w+)["']?(?:\s*[=:]|\s+[^\s\#])""",
@@ -47,6 +49,7 @@ class Entry:
         value: the value, with ``${NAME}`` references expanded.
         problem: why the line is invalid; None if it is valid.
         blank_reference: whether the value consists only of ``${NAME}`` references that expanded to nothing.
+        is_comment: whether the value is empty because a comment directly follows the equals sign.
     """
 
     name: str
@@ -54,6 +57,7 @@ class Entry:
     value: str = ""
     problem: str | None = None
     blank_reference: bool = False
+    is_comment: bool = False
 
 
 class EnvFile:
@@ -143,7 +147,13 @@ class EnvFile:
                 value += part
             if binding.key:
                 variables[binding.key] = value
-            if binding.key and binding.key.isidentifier():
+            if (
+                binding.key
+                and _UNQUOTED_NUMBER_SIGN.match(lines[0])
+                and is_comment(binding.key.upper(), value)
+            ):
+                yield Entry(binding.key, first_line_number, is_comment=True)
+            elif binding.key and binding.key.isidentifier():
                 raw = binding.value or ""
                 yield Entry(
                     binding.key,

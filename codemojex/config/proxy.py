@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from urllib.parse import unquote, urlsplit
 
+from codemojex.config.comments import is_comment
 from codemojex.config.env_file import EnvFile
 
 STANDARD_PROXY_VARIABLES = ("HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY", "NO_PROXY")
@@ -68,6 +69,7 @@ def standard_variables(file: EnvFile | None) -> dict[str, str]:
         file.check(names)
         variables = {name: file.entries[name].value for name in names}
     variables |= {f"{scheme.upper()}_PROXY": url for scheme, url in urllib.request.getproxies().items()}
+    variables = {name: value for name, value in variables.items() if not is_comment(name, value)}
     return {name: value for name in STANDARD_PROXY_VARIABLES if (value := variables.get(name, "").strip())}
 
 

@@ -7,6 +7,7 @@ import re
 from functools import cache
 from pathlib import Path
 
+from codemojex.config.comments import is_comment
 from codemojex.config.env_file import EnvFileError
 from codemojex.config.text_files import decode_text
 
@@ -60,6 +61,8 @@ def _problem(name: str, data: bytes, value: str) -> str | None:
         return "is empty"
     if "\n" in value or re.match(rf"(export\s+)?{name}\s*=", value):
         return f"must contain only the value, on one line and without {name}="
+    if is_comment(name, value):
+        return "must contain the value, not a # comment"
     if name != "CONSOLE_TOKEN" and not value.startswith("sqlite") and re.search(r"\s#", value):
         return "must contain only the value, without a # comment after it"
     return None

@@ -539,7 +539,9 @@ def unknown_names() -> list[UnknownName]:
     return [
         UnknownName(entry.name, _closest_setting(name))
         for name, entry in entries
-        if name not in known_names and entry.value
+        if name not in known_names
+        and entry.value
+        and not name.startswith("COMPOSE_")  # Compose reads this file too
     ]
 
 

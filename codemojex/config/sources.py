@@ -11,6 +11,7 @@ from functools import cache
 from pathlib import Path
 from typing import Literal
 
+from codemojex.config.comments import is_comment
 from codemojex.config.env_file import EnvFile, EnvFileError
 from codemojex.config.secret_files import FILE_VARIABLES, read_secret
 
@@ -20,12 +21,13 @@ _read_cached = cache(EnvFile.read)
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """The unvalidated value of a setting and its origin. An empty value selects the default."""
+    """The unvalidated value of a setting and its origin. An empty value selects the default, as does a comment."""
 
     kind: Literal["environment", "file", "secret_file", "PORT", "default"]
     value: str = field(default="", repr=False)
     line: int | None = None
     secret_file: Path | None = None
+    is_comment: bool = False
 
 
 @contextlib.contextmanager
@@ -106,10 +108,12 @@ def _find_setting(name: str, environment: Mapping[str, str], file: EnvFile | Non
 
 def _find_variable(name: str, environment: Mapping[str, str], file: EnvFile | None) -> Source:
     if name in environment:
+        if is_comment(name, environment[name]):
+            return Source("environment", is_comment=True)
         return Source("environment", environment[name])
     if file and (entry := file.entries.get(name)):
         file.check([name])
-        return Source("file", entry.value, entry.line)
+        return Source("file", entry.value, entry.line, is_comment=entry.is_comment)
     return Source("default")
 
 
