@@ -1,8 +1,9 @@
 # The bot in one container; see docs/operating/container.md. Put TELEGRAM_TOKEN and any other settings in .env, then:
 #
-#   docker compose up -d
+#   docker compose up -d --wait
 #
 # The project's name also names its image and volume, which keeps them apart from those of deploy/compose.yaml.
+# Every checkout has this name, so a second bot on the machine needs its own COMPOSE_PROJECT_NAME in .env.
 name: codemojex-single
 
 services:
@@ -14,7 +15,7 @@ services:
     env_file: .env
     # These override .env, whose paths and addresses may have been written for a bot outside a container.
     environment:
-      TELEGRAM_TOKEN: ${TELEGRAM_TOKEN:?ask @BotFather for one and put it in .env}
+      TELEGRAM_TOKEN: ${TELEGRAM_TOKEN:-} # empty with TELEGRAM_TOKEN_FILE
       CODEMOJEX_HOME: /data
       BACKUP_DIR: /data/backups
       OPS_LISTEN: 0.0.0.0:9100

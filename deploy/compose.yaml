@@ -1,7 +1,7 @@
 # A process for each role, with PostgreSQL and Valkey; see docs/operating/deploy.md. Most bots need only ../compose.yaml.
 # Put TELEGRAM_TOKEN, POSTGRES_PASSWORD (letters and digits) and any other settings in deploy/.env. Then, in this folder:
 #
-#   docker compose up -d --build
+#   docker compose up -d --build --wait
 #   docker compose up -d --scale worker=4
 #   docker compose run --rm cli doctor
 #   docker compose cp bot:/backups .   # the daily backups
@@ -13,11 +13,14 @@
 #   docker compose run --rm cli backup --replace /backups/game.backup
 #   docker compose run --rm -T --entrypoint cat cli /backups/game.backup > game.backup
 #
-# To upgrade, back up, pull the new source and run `up -d --build`. To restore:
+# To upgrade, back up, pull the new source and run `up -d --build --wait`. To restore:
 #
 #   docker compose stop bot worker notifier console
 #   docker compose run --rm cli restore --replace /backups/game.backup
-#   docker compose up -d
+#   docker compose up -d --wait
+#
+# Every checkout shares this file's containers, volumes and image, so run a test bot with ../compose.yaml instead.
+# In .env, give each comment its own line, and put single quotes around a value that contains $.
 name: codemojex
 
 x-codemojex: &codemojex
@@ -33,7 +36,7 @@ x-codemojex: &codemojex
   security_opt: ["no-new-privileges:true"]
   env_file: [{path: .env, required: false}]
   environment: &environment
-    TELEGRAM_TOKEN: ${TELEGRAM_TOKEN:?ask @BotFather for one}
+    TELEGRAM_TOKEN: ${TELEGRAM_TOKEN:-} # empty with TELEGRAM_TOKEN_FILE
     DATABASE_URL: postgresql+psycopg://codemojex:${POSTGRES_PASSWORD:?choose one of letters and digits}@postgres/codemojex
     REDIS_URL: redis://valkey:6379/0
     BACKUP_DIR: /backups

@@ -17,6 +17,7 @@ from codemojex.cli import echo
 from codemojex.cli.bot_api import call_telegram
 from codemojex.cli.common import Json, load_admin_settings
 from codemojex.cli.output import show_result
+from codemojex.config.advice import RESTART_ADVICE
 from codemojex.config.env_file import EnvFile, EnvFileError
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings
@@ -43,7 +44,9 @@ def alerts(as_json: Json = False) -> None:
     settings, file = load_admin_settings(), current_file()
     chat_id = call_telegram(settings, partial(choose_chat, settings))
     path = _save(chat_id, file)
-    next_step = "Restart the bot if it is running; for a service, run `codemojex deploy`."
+    # A saved file is read at any restart, whereas Compose's `up -d` would see no change.
+    restart = "restart the bot" if path else RESTART_ADVICE
+    next_step = f"To apply it, run `codemojex deploy` for a service, or else {restart}."
     message = f"{_describe_result(chat_id, path)}\n{next_step}"
     show_result(as_json, message, chat_id=chat_id, file=path)
 

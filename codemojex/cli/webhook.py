@@ -11,6 +11,7 @@ from codemojex.cli.bot_api import call_telegram
 from codemojex.cli.common import Json
 from codemojex.cli.output import show_json, show_result
 from codemojex.concurrency import runtime
+from codemojex.config.advice import RESTART_ADVICE
 from codemojex.config.settings import BadSettings, read_settings
 
 if TYPE_CHECKING:
@@ -90,5 +91,5 @@ def delete_webhook(drop_waiting: DropWaiting = False, as_json: Json = False) -> 
     pending_count = call_telegram(settings, delete)
     message = f"Webhook deleted. Pending updates {'discarded' if drop_waiting else 'kept'}: {pending_count}."
     if settings.webhook_url is not None:
-        message += "\nA running bot sets it again within 20 seconds. To poll, unset WEBHOOK_URL and restart."
+        message += f"\nA running bot sets it again within 20 seconds. To poll, unset WEBHOOK_URL and {RESTART_ADVICE}."
     show_result(as_json, message, waiting=pending_count, dropped=drop_waiting)

@@ -35,6 +35,7 @@ from telegram.error import (
 from telegram.request import RequestData
 
 from codemojex import fast_json
+from codemojex.config.advice import RESTART_ADVICE
 from codemojex.net.bot_api import (
     NOT_SENT_ERRORS,
     GatewayError,
@@ -213,7 +214,7 @@ class TokenRefused(InvalidToken):
     def __init__(self) -> None:
         super().__init__(
             "Telegram rejected the bot's token. Set TELEGRAM_TOKEN to the one @BotFather shows for this bot "
-            "(it may have been revoked), check TELEGRAM_API_URL, and restart. Pending messages are kept."
+            f"(it may have been revoked), check TELEGRAM_API_URL, and {RESTART_ADVICE}. Pending messages are kept."
         )
 
 

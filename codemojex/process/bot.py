@@ -22,6 +22,7 @@ from codemojex.bot.profile import ProfileMonitor, publish_profile
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.coach.requests import CoachRequests
 from codemojex.concurrency.retry import Retry, should_log
+from codemojex.config.advice import OTHER_BOT_ADVICE
 from codemojex.config.settings import BadSettings, Settings
 from codemojex.monitoring.parts import BotParts, OutboundParts
 from codemojex.net.bot_api import describe_error, retry_delay_s
@@ -100,8 +101,7 @@ async def check_owner(store: Store, bot: Bot) -> None:
     if owner != bot.id:
         raise BadSettings(
             f"TELEGRAM_TOKEN: the database at {store.name} belongs to bot {owner}, but this token to bot {bot.id} "
-            f"(@{bot.username}). Use the database's own token, or set DATABASE_URL to "
-            "another database."
+            f"(@{bot.username}). To fix this, {OTHER_BOT_ADVICE}."
         )
 
 

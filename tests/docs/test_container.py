@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -57,3 +58,14 @@ def test_split_deployment_builds_its_image_once_and_never_pulls_it(profile):
 
     assert sum("build" in service for service in started) == 1
     assert {service["pull_policy"] for service in started} == {"never"}
+
+
+@pytest.mark.parametrize("service", [BOT, SPLIT["services"]["bot"]], ids=["single", "split"])
+def test_compose_accepts_a_token_that_is_only_in_a_file(service, tmp_path, monkeypatch):
+    (tmp_path / "token").write_text("1:a")
+    monkeypatch.setenv("TELEGRAM_TOKEN_FILE", str(tmp_path / "token"))
+    # Compose's interpolation is a subset of the shell's.
+    script = f'printf %s "{service["environment"]["TELEGRAM_TOKEN"]}"'
+    monkeypatch.setenv("TELEGRAM_TOKEN", subprocess.check_output(["sh", "-uc", script], env={}, text=True))
+
+    assert read_settings(_env_file=None).token() == "1:a"

@@ -10,7 +10,8 @@ from tests.reference.markdown import ROOT, code, page, table
 INTRO = """\
 Set these in the environment, in `.env`, or in a file given with `codemojex --env-file FILE`. The environment takes
 precedence. `codemojex settings --effective` shows the values in use and their sources. Restart a process to apply a
-change. A name that ends in `_FILE` [reads the value from a file](../operating/settings.md#secrets-from-files)."""
+change; with Compose, run `docker compose up -d`.
+A name that ends in `_FILE` [reads the value from a file](../operating/settings.md#secrets-from-files)."""
 
 
 def render() -> str:

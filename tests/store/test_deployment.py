@@ -26,7 +26,9 @@ async def test_check_owner_accepts_the_first_bot_and_rejects_another(store):
 
     # The same bot may start again, but another may not.
     await check_owner(store, bot(7))
-    with pytest.raises(BadSettings, match=r"belongs to bot 7, .* to bot 8 \(@the_8_bot\).*DATABASE_URL"):
+    with pytest.raises(
+        BadSettings, match=r"belongs to bot 7, .* to bot 8 \(@the_8_bot\).*DATABASE_URL.*COMPOSE_PROJECT_NAME"
+    ):
         await check_owner(store, bot(8))
     assert [(row.bot_id, row.written_at) for row in await rows(store, schema.deployment)] == [(7, T0)]
 

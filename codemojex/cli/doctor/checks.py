@@ -22,6 +22,7 @@ from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
 from codemojex.cli.doctor.storage import check_data, check_previous_database
 from codemojex.cli.doctor.support import check_queue_version, check_support
 from codemojex.cli.doctor.system import system_finding
+from codemojex.config.advice import OTHER_BOT_ADVICE
 from codemojex.config.settings import (
     BadSettings,
     Settings,
@@ -108,13 +109,12 @@ async def _check_database(settings: Settings) -> list[Finding]:
     if free_connections is not None:
         findings.append(connections_finding(free_connections))
     if owner is not None and settings.bot_id not in (None, owner):
-        fix = "use the token of the database's bot, or set DATABASE_URL to another database"
         findings.append(
             Finding(
                 "owner",
                 Level.FAILED,
                 f"the database belongs to bot {owner}, but the token to bot {settings.bot_id}",
-                fix,
+                OTHER_BOT_ADVICE,
             )
         )
     return findings

@@ -15,6 +15,7 @@ from http import HTTPStatus
 import aiohttp
 from sqlalchemy import Connection
 
+from codemojex.config.advice import RESTART_ADVICE
 from codemojex.config.settings import WEBHOOK_SECRET_PATTERN, Settings
 from codemojex.monitoring.checks import https
 from codemojex.monitoring.checks.https import Failure
@@ -48,7 +49,7 @@ async def send_challenge(http: aiohttp.ClientSession, url: str, settings: Settin
     if status == HTTPStatus.UNAUTHORIZED:
         return Failure("requests arrive without the secret", f"make the proxy forward {SECRET_HEADER}")
     if status == HTTPStatus.FORBIDDEN and secret:
-        fix = "give every bot process the same WEBHOOK_SECRET, and restart them"
+        fix = f"give every bot process the same WEBHOOK_SECRET, and {RESTART_ADVICE}"
         return Failure("the bot at WEBHOOK_URL has another secret", fix)
     return None
 
