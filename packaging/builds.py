@@ -54,9 +54,13 @@ def main() -> None:
     )  # another run would remove a partial build
     previous = find_previous(command, newest)
     build = Path(f"{newest}-{checkout_version()}-{datetime.now(UTC):%Y%m%dT%H%M%S.%f}"[:-3])
-    say(f"Installing codemojex in {build}; it takes a minute or two ...")
+    commit = checkout_commit()
+    say(
+        f"Installing {f'commit {commit}' if commit else 'codemojex'} in {build}; it takes a minute or two ..."
+    )
     try:
         install(build, previous, extras)
+        (build / "commit").write_text(f"{commit}\n", "utf-8")  # `codemojex deploy` shows it
         if previous == newest:
             previous = copy_original_environment(newest)
     except BaseException:
@@ -194,6 +198,21 @@ def project_name(requirement: str) -> str:
 def checkout_version() -> str:
     """Return the version that this checkout installs."""
     return (ROOT / "emq/__init__.py").read_text("utf-8").partition('\n__version__ = "')[2].partition('"')[0]
+
+
+def checkout_commit() -> str:
+    """Return this checkout's commit, with "-dirty" if a tracked file has changed, or "" if Git cannot tell."""
+    if not (ROOT / ".git").exists():  # an unpacked archive may be inside another repository
+        return ""
+    git = ("git", "-C", ROOT, "--no-optional-locks")  # under sudo, root must not rewrite the index
+    try:
+        commit, changes = (
+            subprocess.check_output([*git, *words], stderr=subprocess.DEVNULL)
+            for words in (("rev-parse", "--short", "HEAD"), ("status", "--porcelain", "--untracked-files=no"))
+        )
+    except (OSError, subprocess.CalledProcessError):
+        return ""
+    return commit.decode().strip() + ("-dirty" if changes else "")
 
 
 def link_or_copy(source: str, target: str) -> None:

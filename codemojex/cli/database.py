@@ -14,6 +14,7 @@ import typer
 
 from codemojex.cli import echo
 from codemojex.cli.common import Json, command_line, load_admin_settings
+from codemojex.cli.deploy.handover import hand_over_to_service_build
 from codemojex.concurrency import runtime
 from codemojex.config.settings import Settings, settings_file
 
@@ -130,6 +131,7 @@ def db_copy(
     """
     if context.args:
         context.fail("Give only the target URL; DATABASE_URL names the source")
+    hand_over_to_service_build()
     settings = load_admin_settings()
     from codemojex.audit import audit
     from codemojex.store import backups, revision

@@ -34,6 +34,7 @@ from codemojex.cli import (
 )
 from codemojex.cli.common import Json, load_admin_settings, load_settings
 from codemojex.cli.deploy.command import deploy
+from codemojex.cli.deploy.handover import hand_over_to_service_build
 from codemojex.cli.settings import settings as show_settings
 from codemojex.concurrency import runtime
 from codemojex.config.env_file import EnvFileError
@@ -168,6 +169,8 @@ _SECTIONS = {
     "Load test": ("swarm",),
 }
 _SECTION_BY_COMMAND = {name: section for section, names in _SECTIONS.items() for name in names}
+# These work on the running bot. The others start a bot or take part in an upgrade, so they use the newest build.
+_SERVICE_BUILD_COMMANDS = {*_SECTIONS["Monitor and diagnose"], *_SECTIONS["Administer"]} - {"settings"}
 
 
 class _SectionedGroup(TyperGroup):
@@ -241,8 +244,13 @@ def _options(
     ] = False,
 ) -> None:
     """Run and administer codemojex, a Mastermind-style Telegram game."""
-    if env_file is None:
-        return
+    if env_file is not None:
+        _use_settings_file(context, env_file)
+    if context.invoked_subcommand in _SERVICE_BUILD_COMMANDS:
+        hand_over_to_service_build()
+
+
+def _use_settings_file(context: typer.Context, env_file: Path) -> None:
     if context.invoked_subcommand in ("play", "swarm"):
         context.fail(
             f"--env-file cannot be used with {context.invoked_subcommand}, which reads no settings file"

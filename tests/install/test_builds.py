@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 import emq
+from codemojex.cli.deploy.build import Build
 from tests.compat.frozen import PREVIOUS_COMMIT, PREVIOUS_VERSION
 from tests.install.machine import UV, Machine
 from tests.install.test_upgrades import INSTALL_SOURCES, unpack
@@ -88,6 +89,20 @@ def test_the_link_stays_while_a_process_imports_through_it(machine, checkout, pr
         second = install(machine, checkout)
 
     assert machine.venv.resolve() == first != second
+
+
+def test_each_build_knows_its_commit(machine, checkout, prefix):
+    git = ("git", "-C", checkout, "-c", "user.name=Test", "-c", "user.email=test@example.org")
+    for words in (("init",), ("add", "README.md"), ("commit", "-m", "First")):
+        machine.run(*git, *words)
+    commit = machine.run(*git, "rev-parse", "--short", "HEAD").strip()
+
+    clean = install(machine, checkout)
+    (checkout / "README.md").write_text("Changed")
+    changed = Build.at(install(machine, checkout) / "bin/python")
+
+    assert changed.commit == f"{commit}-dirty"
+    assert [(each.folder, each.commit) for each in changed.earlier_builds()] == [(clean, commit)]
 
 
 def test_a_build_that_fails_changes_nothing(machine, checkout, prefix):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 import re
 from pathlib import Path
 
@@ -18,8 +19,6 @@ _OLD_SCHEMA, _NEW_SCHEMA = revision.RELEASE_REVISIONS[PREVIOUS_VERSION], revisio
 _DISK = Path("/run/disk")
 _WITH_DISK = f"--bind={_DISK}:/mnt/disk"
 _DROP_IN = "/etc/systemd/system/codemojex.service.d/override.conf"
-# Version 0.4.0 cannot start as root on Debian 13 without the first two lines.
-_OLD_SERVICE_OVERRIDES = "[Service]\nProtectHome=no\nTemporaryFileSystem=/root:ro /home:ro\nWatchdogSec=0\n"
 _DEPLOY_STEPS = (
     r"\[reload\]",
     "Backing up",
@@ -50,6 +49,7 @@ class Scenario:
             self.hang_up_at_each_step,
             self.kill_at_each_step,
             self.upgrade,
+            self.roll_back_twice_and_then_further,
             self.reboot,
             self.boot_without_the_backup_disk,
             self.make_a_typo,
@@ -62,7 +62,7 @@ class Scenario:
         _DISK.mkdir()
         await self.server.prepare(_WITH_DISK)
         self._old_build = await self.server.install(PREVIOUS_COMMIT)
-        self.server.guest.write(_DROP_IN, _OLD_SERVICE_OVERRIDES)
+        self.server.guest.write(_DROP_IN, "[Service]\nWatchdogSec=0\n")  # the next step pauses the bot
         await self.server.run(
             f"{self._old_build}/bin/pip install --quiet sentry-sdk\n"
             f"OPERATOR_CHAT_ID={self._operator.id} BACKUP_DIR=/mnt/disk/backups {self._init_command}\n"
@@ -79,8 +79,7 @@ class Scenario:
         await server.guest.run(f"kill -CONT {pid}")
 
         await self._game_goes_on(self._old_build, _OLD_SCHEMA)
-        await self._doctor_says("ok     backups:", "audit: no violations", program=self._old_command)
-        assert "Run `codemojex deploy`" in await server.run("codemojex doctor", status=1)
+        await self._doctor_says("ok     backups:", "audit: no violations")
         assert await server.service("MainPID") == pid
 
     async def fail_to_upgrade(self) -> None:
@@ -89,6 +88,7 @@ class Scenario:
         assert ("RuntimeError" in output, "All changes were undone" in output) == (True, True), output
         await self._game_goes_on(self._old_build, _OLD_SCHEMA)
         await self._is_alerted("RuntimeError", "resolved")
+        await self._commands_work_on_the_previous_release()
         await self.server.guest.run(f"rm {_DROP_IN}")
         self._new_build = await self.server.install("next")
 
@@ -112,13 +112,27 @@ class Scenario:
         output = await self.server.run_in_terminal("codemojex deploy --rollback")
 
         assert re.search(r"which deletes.*Continue\?", output, re.DOTALL), output
-        assert f"{self._old_command} COMMAND" in output, output
         await self._game_goes_on(self._old_build, _OLD_SCHEMA)
+        await self._commands_work_on_the_previous_release()
         await self.server.run(
-            f"{self._old_command} backup game.backup; sudo systemctl stop codemojex\n"
-            f"{self._old_command} restore --replace game.backup; sudo systemctl start codemojex"
+            "codemojex backup game.backup; sudo systemctl stop codemojex\n"
+            "codemojex restore --replace game.backup; sudo systemctl start codemojex"
         )
         await self._game_goes_on(self._old_build, _OLD_SCHEMA)
+
+    async def roll_back_twice_and_then_further(self) -> None:
+        server, first_build = self.server, self._new_build
+        self._new_build = await server.install("next")
+        commit = (await server.run("git -C /srv/codemojex rev-parse --short next")).strip()
+        await server.run("codemojex deploy --yes; codemojex deploy --rollback --yes")
+
+        output = await server.run("codemojex deploy --rollback --yes")
+
+        assert f"stayed on version {emq.__version__} (commit {commit}) in {first_build}" in output, output
+        [offer] = re.findall("codemojex deploy --rollback --to .*", output)
+        await server.run_in_terminal(offer)
+        await self._game_goes_on(self._old_build, _OLD_SCHEMA)
+        await self.upgrade()
 
     async def reboot(self) -> None:
         await self.server.guest.shut_down()
@@ -202,9 +216,17 @@ class Scenario:
     def _init_command(self) -> str:
         return f"TELEGRAM_API_URL={self._telegram.url} codemojex init --token {self._telegram.token}"
 
-    @property
-    def _old_command(self) -> str:
-        return f"{self._old_build}/bin/python -Pm codemojex"
+    async def _commands_work_on_the_previous_release(self) -> None:
+        """The command on PATH is still the new build."""
+        run = self.server.run
+        assert await run("codemojex --version") == f"{emq.__version__}\n"
+        assert f"bot: running; 1 instance, version {PREVIOUS_VERSION}" in await run("codemojex doctor")
+        stats = json.loads(await run("cd /; codemojex --env-file ~/mybot/.env stats --json 2>/dev/null"))
+        assert stats["guesses"] == self._guess_count, stats
+        for command, count in (("ban", 1), ("unban", 0)):
+            await run(f"codemojex player {command} {self._player.id}")
+            assert self.server.query("SELECT count(banned_at) FROM players") == [(count,)]
+        assert (await self.server.running_build(), self._schema) == (self._old_build, _OLD_SCHEMA)
 
     async def _interrupt_each_step(self, interruption: str) -> None:
         server = self.server
@@ -252,9 +274,9 @@ class Scenario:
         await until(new_games, "a new game is open")
         [self._open_game] = await new_games()
 
-    async def _doctor_says(self, *lines: str, program: str = "codemojex") -> None:
+    async def _doctor_says(self, *lines: str) -> None:
         async def says() -> bool:
-            output = await self.server.run(f"{program} doctor", status=None)
+            output = await self.server.run("codemojex doctor", status=None)
             return all(line in output for line in lines)
 
         await until(says, f"doctor says {lines}")

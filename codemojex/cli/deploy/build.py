@@ -10,8 +10,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import codemojex
-import emq
-from codemojex.store import revision
 
 # Another build runs this, so it uses only names that every release with `deploy` has.
 _DESCRIBE_SCRIPT = """
@@ -27,16 +25,21 @@ class Build:
     Attributes:
         revision: the schema that it needs. It may run on a newer one, but cannot fully back that up or restore it.
         folders: the folders of the interpreter and the packages.
+        commit: the commit that `make install` recorded, which it has done since 0.6.0; otherwise "".
     """
 
     python: Path
     version: str
     revision: str
     folders: tuple[Path, ...]
+    commit: str = ""
 
     @classmethod
     def current(cls) -> Build:
         """Return the build that is running this command."""
+        import emq  # deferred, because most commands import this module before their first output
+        from codemojex.store import revision
+
         folders = [
             sys.prefix,
             sys.base_prefix,
@@ -45,7 +48,7 @@ class Build:
         if site.getusersitepackages() in sys.path:
             folders.append(site.getusersitepackages())
         python = pinned(Path(sys.executable))
-        return cls(python, emq.__version__, revision.head(), tuple(map(Path, folders)))
+        return cls(python, emq.__version__, revision.head(), tuple(map(Path, folders)), _read_commit(python))
 
     @classmethod
     def at(cls, python: Path) -> Build | None:
@@ -55,12 +58,46 @@ class Build:
         except (OSError, subprocess.CalledProcessError):
             return None
         version, head, *folders = json.loads(output)
-        return cls(pinned(python), version, head, tuple(filter(Path.exists, map(Path, folders))))
+        return cls(
+            pinned(python),
+            version,
+            head,
+            tuple(filter(Path.exists, map(Path, folders))),
+            _read_commit(python),
+        )
+
+    @property
+    def folder(self) -> Path:
+        """The virtual environment."""
+        return self.python.parents[1]
+
+    @property
+    def label(self) -> str:
+        """The version and, if it is known, the commit."""
+        return f"version {self.version} (commit {self.commit})" if self.commit else f"version {self.version}"
+
+    def earlier_builds(self) -> list[Build]:
+        """Return the builds that `make install` made before this one and has kept, newest first."""
+        folders = sorted(self.folder.parent.glob("codemojex-[0-9]*"), key=_installed_at, reverse=True)
+        earlier = (folder for folder in folders if _installed_at(folder) < _installed_at(self.folder))
+        return [build for folder in earlier if (build := Build.at(folder / "bin/python"))]
 
     def __str__(self) -> str:
-        return f"version {self.version} in {self.python.parents[1]}"
+        return f"{self.label} in {self.folder}"
 
 
 def pinned(python: Path) -> Path:
     """Resolve the links to an interpreter's folder, which the next installation moves."""
     return python.parent.resolve() / python.name
+
+
+def _installed_at(folder: Path) -> str:
+    """Return the TIME of a folder named codemojex-VERSION-TIME. The builds of 0.4.0 and earlier have none."""
+    return "".join(folder.name.split("-")[2:])
+
+
+def _read_commit(python: Path) -> str:
+    try:
+        return (python.parents[1] / "commit").read_text("utf-8").strip()
+    except OSError:
+        return ""

@@ -38,6 +38,9 @@ def deploy(
         bool,
         typer.Option("--rollback", help="Return to the previous build and its schema."),
     ] = False,
+    to: Annotated[
+        Path | None, typer.Option(metavar="DIR", help="With --rollback, return to the build in DIR instead.")
+    ] = None,
 ) -> None:
     """Install the bot in this folder as a systemd service, with HTTPS if a domain is given.
 
@@ -50,14 +53,17 @@ def deploy(
 
     if rollback and root:
         raise typer.BadParameter("cannot be used with --root", param_hint="--rollback")
+    if to and not rollback:
+        raise typer.BadParameter("must be used with --rollback", param_hint="--to")
     with contextlib.redirect_stdout(sys.stderr if as_json else sys.stdout):
-        plan, findings = _deploy(domain, root, yes=yes, rollback=rollback)
+        plan, findings = _deploy(domain, root, yes=yes, rollback=rollback, to=to)
     ok = all(finding.level is not Level.FAILED for finding in findings)
     if as_json:
         print_json(
             {
                 "ok": ok,
                 "service": plan.service,
+                "build": plan.switch.target.folder,
                 "started": root is None,
                 "domain": plan.site.domain if plan.site else None,
                 "findings": [asdict(finding) for finding in findings],
@@ -68,7 +74,7 @@ def deploy(
 
 
 def _deploy(
-    domain: str | None, root: Path | None, *, yes: bool, rollback: bool
+    domain: str | None, root: Path | None, *, yes: bool, rollback: bool, to: Path | None
 ) -> tuple[Plan, list[Finding]]:
     """Deploy, printing the plan and the outcome. Return the plan and the doctor's findings."""
     from codemojex.cli.deploy import bot, report
@@ -88,7 +94,7 @@ def _deploy(
                 machine.require_systemd()
                 echo("Checking the bot and this machine …")
                 machine.require_root_access()
-            plan = make_plan(machine, file, domain, rollback=rollback)
+            plan = make_plan(machine, file, domain, rollback=rollback, to=to and to.expanduser().resolve())
             if root is None:
                 echo("\n".join(["", *report.describe_plan(plan), ""]))
                 _confirm(plan, yes)

@@ -80,8 +80,10 @@ class Plan:
         return unit_path(self.service)
 
 
-def make_plan(machine: Machine, file: EnvFile, domain: str | None, *, rollback: bool = False) -> Plan:
-    """Return the plan for the bot that ``file`` configures.
+def make_plan(
+    machine: Machine, file: EnvFile, domain: str | None, *, rollback: bool = False, to: Path | None = None
+) -> Plan:
+    """Return the plan for the bot that ``file`` configures. ``to`` is the folder of a rollback's build.
 
     Raises:
         CommandError: a prerequisite is not met.
@@ -96,7 +98,7 @@ def make_plan(machine: Machine, file: EnvFile, domain: str | None, *, rollback: 
     switch, database, schema = Switch(Build.current()), None, None
     if machine.root is None:
         schema = revision.revision_at(current.store_url)
-        switch = plan_rollback(old_unit, state, schema) if rollback else plan_switch(old_unit, state)
+        switch = plan_rollback(old_unit, state, schema, to) if rollback else plan_switch(old_unit, state)
         database = plan_database_change(current, switch, schema, deployed_version(old_unit))
         if not rollback:  # these checks belong to the build that a rollback leaves
             bot.require_working_bot(current, will_migrate=database is not None and database.migrates)

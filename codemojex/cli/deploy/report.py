@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-import shlex
 from collections.abc import Iterator
 from pathlib import Path
 
 from codemojex.cli.common import command_line
+from codemojex.cli.deploy.build import Build
 from codemojex.cli.deploy.caddy import CADDYFILE
 from codemojex.cli.deploy.machine import Machine
 from codemojex.cli.deploy.plan import Plan
@@ -47,12 +47,15 @@ def describe_written_files(machine: Machine, plan: Plan) -> Iterator[str]:
 
 def describe_next_steps(plan: Plan) -> Iterator[str]:
     """Yield how to operate and remove the service."""
+    if plan.switch.stays:
+        yield f"It stayed on {plan.switch.target}."
+        yield from _describe_earlier_builds(plan.switch.target)
+    else:
+        yield f"Build:    {plan.switch.target}"
     yield f"Log:      sudo journalctl -fu {plan.service}"
     if plan.switch.is_rollback:
         yield "Update:   codemojex deploy --rollback, after a change of settings"
-        yield "Upgrade:  codemojex deploy, which returns to the newest build"
-        # The `codemojex` beside that interpreter may be a link to a newer build.
-        yield f"Commands: {shlex.quote(str(plan.switch.target.python))} -Pm codemojex COMMAND"
+        yield f"Upgrade:  codemojex deploy, which returns to {Build.current().label}"
     else:
         yield "Update:   codemojex deploy, after an upgrade or a change of settings"
     if plan.switch.previous and not plan.switch.is_rollback:
@@ -79,7 +82,9 @@ def describe_failure(plan: Plan, undo_errors: list[str], *, has_started: bool) -
 
 def _describe_switch(plan: Plan) -> Iterator[str]:
     switch, change = plan.switch, plan.database
-    if switch.fallback or switch.is_rollback:
+    if switch.stays:
+        yield f"- Keep the service on {switch.target}, which it runs already."
+    elif switch.fallback or switch.is_rollback:
         yield f"- Switch the service to {switch.target}."
     if change:
         yield f"- Back up the database to {change.backup_file}"
@@ -91,6 +96,15 @@ def _describe_switch(plan: Plan) -> Iterator[str]:
         yield f"- If the service does not start, switch back to {switch.fallback}."
     if change and change.undo_revision:
         yield from _describe_downgrade("  Then downgrade", change.new_revision, change.undo_revision)
+
+
+def _describe_earlier_builds(build: Build) -> Iterator[str]:
+    if earlier_builds := build.earlier_builds():
+        yield "To go further back, choose a build:"
+        for each in earlier_builds:
+            yield f"    {command_line('deploy', '--rollback', '--to', each.folder)}  # {each.label}"
+    else:
+        yield "No earlier build is left. To add one with `make install`, see docs/operating/upgrade.md."
 
 
 def _describe_downgrade(verb: str, current_revision: str, target_revision: str) -> Iterator[str]:

@@ -18,12 +18,14 @@ class Switch:
     Attributes:
         fallback: the last build with which the service started, if that is not ``target`` and still exists.
         previous: the interpreter that a later rollback returns to.
+        stays: this is a rollback to the build that the service runs already.
     """
 
     target: Build
     fallback: Build | None = None
     previous: Path | None = None
     is_rollback: bool = False
+    stays: bool = False
 
 
 def plan_switch(unit_text: str, state: UnitState) -> Switch:
@@ -35,21 +37,41 @@ def plan_switch(unit_text: str, state: UnitState) -> Switch:
     return Switch(target, fallback, fallback.python if fallback else None)
 
 
-def plan_rollback(unit_text: str, state: UnitState, database_revision: str | None) -> Switch:
-    """Return the switch to the previous build, or the rest of a switch back that was not completed.
+def plan_rollback(
+    unit_text: str, state: UnitState, database_revision: str | None, folder: Path | None
+) -> Switch:
+    """Return the switch to the build in ``folder``, or else to the previous build.
+
+    A repeated rollback goes no further back, because it also completes an interrupted one and applies settings.
 
     Raises:
-        CommandError: there is no earlier build.
+        CommandError: there is no such build, or it needs a newer schema.
     """
     working_python, previous = _working_and_previous(unit_text, state)
     working = Build.at(working_python) if working_python else None
     is_another_build = working is not None and working.python != Build.current().python
-    if working and is_another_build and (previous is None or working.revision < (database_revision or "")):
-        return Switch(working, previous=previous, is_rollback=True)
-    if previous is None or (target := Build.at(previous)) is None:
-        cause = f"{previous} cannot run codemojex" if previous else "the service has no earlier build"
+    if folder:
+        target = _require_build(folder / "bin/python")
+    elif working and is_another_build and (previous is None or working.revision < (database_revision or "")):
+        target = working
+    else:
+        target = _require_build(previous)
+    if database_revision and database_revision < target.revision:
+        raise CommandError(
+            f"Cannot roll back to {target}: it needs revision {target.revision}, but the database is at "
+            f"{database_revision}. To upgrade to it, run its own `deploy`."
+        )
+    running = state.program or read_builds(unit_text).deployed
+    fallback = working if working and working.folder != target.folder else None
+    stays = running is not None and pinned(running).parent == target.python.parent
+    return Switch(target, fallback, is_rollback=True, stays=stays)
+
+
+def _require_build(python: Path | None) -> Build:
+    if python is None or (build := Build.at(python)) is None:
+        cause = f"{python} cannot run codemojex" if python else "the service has no earlier build"
         raise CommandError(f"Cannot roll back: {cause}. See docs/operating/upgrade.md for other ways.")
-    return Switch(target, working, is_rollback=True)
+    return build
 
 
 def _working_and_previous(unit_text: str, state: UnitState) -> tuple[Path | None, Path | None]:

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable
 from importlib.resources import files
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
-from codemojex.cli.deploy.build import Build
-from codemojex.cli.deploy.sandbox import Sandbox
 from codemojex.config.errors import CommandError
+
+if TYPE_CHECKING:
+    from codemojex.cli.deploy.build import Build
+    from codemojex.cli.deploy.sandbox import Sandbox
 
 UNIT_FOLDER = Path("/etc/systemd/system")
 
@@ -108,6 +111,12 @@ def is_unit_of(text: str, bot_id: int, settings_file: Path) -> bool:
     """Return whether `deploy` wrote a unit for this bot or this settings file. Either may have changed since."""
     owner, location = _OWNER_LINE.search(text), _SETTINGS_FILE_LINE.search(text)
     return bool(owner and location and (int(owner[1]) == bot_id or location[1] == _escape(settings_file)))
+
+
+def reads_settings_from(text: str, file: Path) -> bool:
+    """Return whether `deploy` wrote a unit for this settings file, by any of its paths."""
+    line = _SETTINGS_FILE_LINE.search(text)
+    return line is not None and os.path.realpath(line[1].replace("%%", "%")) == os.path.realpath(file)
 
 
 def is_written_by_deploy(text: str) -> bool:

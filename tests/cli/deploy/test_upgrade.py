@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 import signal
 import sys
 from dataclasses import dataclass, replace
@@ -318,6 +319,58 @@ def test_a_rollback_does_not_depend_on_the_certificate(service, monkeypatch):
     assert (service.runs(OLD), service.server.text(CADDYFILE)) == (True, caddyfile)
 
 
+def test_a_second_rollback_says_that_it_stays_and_how_to_reach_an_earlier_build(deploy_old, tmp_path):
+    good, bad, worse = (
+        replace(build, python=tmp_path / f"codemojex-{name}/bin/python", commit=commit)
+        for build, name, commit in (
+            (OLD, "0.9.0-20260101T000000.000", "aaaaaaa"),
+            (NEW, "0.10.0-20260102T000000.000", "bbbbbbb"),
+            (NEW, "0.10.0-20260103T000000.000", "ccccccc"),
+        )
+    )
+    service = deploy_old(build=good)
+    for build in (good, bad, worse):
+        build.python.parent.mkdir(parents=True)
+        service.installed[build.python] = build
+        service.deploy("--yes", build=build)
+
+    first, second = (service.deploy("--yes", "--rollback", build=worse) for _ in range(2))
+
+    assert (f"Switch the service to {bad}" in first, "stayed" in first) == (True, False)
+    assert (f"stayed on {bad}" in second, "Switch" in second) == (True, False)
+    [offer] = (line for line in second.splitlines() if "--to " in line)
+    assert (str(good.folder) in offer, good.commit in offer, bad.commit in second) == (True, True, True)
+
+    result = service.deploy("--yes", "--json", "--rollback", "--to", str(good.folder), build=worse)
+    assert (service.runs(good), json.loads(result)["build"]) == (True, str(good.folder))
+    assert "make install" in service.deploy("--yes", "--rollback", build=worse)
+    assert service.runs(good)
+
+
+def test_a_rollback_refuses_a_folder_without_a_build_and_a_build_that_needs_a_migration(service):
+    assert "/opt/none" in service.deploy("--yes", "--rollback", "--to", "/opt/none", code=1)
+    assert NEXT.revision in service.deploy("--yes", "--rollback", "--to", str(NEXT.folder), code=1)
+    assert "--rollback" in service.deploy("--yes", "--to", str(OLD.folder), code=2)
+    assert service.runs(OLD)
+
+
+def test_applying_settings_after_a_completed_rollback_does_not_switch_builds(service):
+    service.deploy("--yes")
+    service.deploy("--yes", build=OLD)  # its previous build is now the newer one
+
+    for _ in range(2):
+        service.deploy("--yes", "--rollback")
+        assert service.runs(OLD)
+
+
+@pytest.mark.parametrize("last_command", ["daemon-reload", "restart"])
+def test_a_rollback_after_a_kill_says_whether_the_running_build_changes(service, last_command):
+    service.deploy("--yes")
+    assert service.kill_deploy("--rollback", after=last_command)
+
+    assert ("stayed" in service.deploy("--yes", "--rollback")) == (last_command == "restart")
+
+
 def test_a_rollback_that_fails_leaves_the_new_build_and_its_schema(service):
     service.deploy("--yes")
     service.server.machine.broken_programs.add(OLD.python)
@@ -363,7 +416,7 @@ def test_an_older_builds_own_deploy_points_to_the_rollback(service):
 
 
 @pytest.mark.parametrize("command", ["doctor", "stats", "db copy sqlite:///copy"])
-def test_between_installing_and_deploying_commands_advise_deploy(service, command):
+def test_commands_advise_deploy_if_the_services_build_has_been_deleted(service, command):
     folder = service.server.folder
     service.server.configure(TELEGRAM_API_URL="http://127.0.0.1:9")
 
