@@ -26,6 +26,7 @@ from telegram.request import BaseRequest, RequestData
 from codemojex import fast_json
 from codemojex.concurrency.retry import Retry
 from codemojex.config.proxy import Proxy
+from codemojex.net import tls
 
 # These errors prove that the request was not sent.
 NOT_SENT_ERRORS = (
@@ -297,6 +298,8 @@ def _describe_cause(error: Exception) -> str:
     if isinstance(error, aiohttp.ClientResponseError):
         return "invalid HTTP response"
     cause = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
+    if isinstance(cause, ssl.SSLCertVerificationError):
+        return f"TLS: {cause.reason} ({cause.verify_message}; SSL_CERT_FILE sets the trusted authorities)"
     if isinstance(cause, ssl.SSLError):
         return f"TLS: {cause.reason or type(cause).__name__}"
     if isinstance(cause, socket.gaierror):
@@ -309,6 +312,8 @@ def _describe_cause(error: Exception) -> str:
 
 
 def _make_connector(proxy: Proxy | None, **options: Any) -> aiohttp.TCPConnector:
+    if tls.needs_certifi():  # otherwise aiohttp's own context saves loading the authorities again
+        options["ssl"] = tls.client_context()
     if proxy is None or not proxy.is_socks:
         return aiohttp.TCPConnector(**options)
     from codemojex.net.socks import SocksConnector

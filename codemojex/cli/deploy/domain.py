@@ -5,12 +5,12 @@ from __future__ import annotations
 import contextlib
 import re
 import socket
-import ssl
 from urllib.parse import urlsplit
 
 import idna
 
 from codemojex.config.errors import CommandError
+from codemojex.net import tls
 
 HTTP_PORT, HTTPS_PORT = 80, 443
 
@@ -67,7 +67,7 @@ def has_certificate(domain: str) -> bool:
 
     It tries loopback first, because a machine behind NAT may be unable to reach its own public address.
     """
-    context = ssl.create_default_context()
+    context = tls.client_context()
     for host in ("127.0.0.1", *filter(is_own_address, resolve(domain))):
         with (
             contextlib.suppress(OSError),

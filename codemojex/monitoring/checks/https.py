@@ -6,13 +6,13 @@ import asyncio
 import ssl
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from functools import lru_cache
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
 import aiohttp
 
 from codemojex.monitoring.findings import EarlyWarning, Finding, Level
+from codemojex.net import tls
 from emq.display import format_age
 
 TIMEOUT_S = 5.0
@@ -44,20 +44,10 @@ class Failure(NamedTuple):
 
 
 def open_session() -> aiohttp.ClientSession:
-    """Return a client that trusts the system's certificate authorities, or those in SSL_CERT_FILE."""
+    """Return a client that trusts the same certificate authorities as the bot."""
     return aiohttp.ClientSession(
-        connector=aiohttp.TCPConnector(ssl=_tls_context()), cookie_jar=aiohttp.DummyCookieJar()
+        connector=aiohttp.TCPConnector(ssl=tls.client_context()), cookie_jar=aiohttp.DummyCookieJar()
     )
-
-
-def _tls_context() -> ssl.SSLContext:
-    return _load_tls_context(ssl.get_default_verify_paths())
-
-
-@lru_cache(maxsize=1)
-def _load_tls_context(_paths: ssl.DefaultVerifyPaths) -> ssl.SSLContext:
-    """Load the trusted certificates, which is slow. OpenSSL finds the paths itself; they only key the cache."""
-    return ssl.create_default_context()
 
 
 def explain(error: Exception, setting: str) -> Failure:
@@ -112,7 +102,7 @@ async def fetch_certificate(host: str, port: int) -> Certificate | None:
     """Return a host's certificate, or None if it is unreachable or invalid. The request checks explain those cases."""
     try:
         async with asyncio.timeout(TIMEOUT_S):
-            _, writer = await asyncio.open_connection(host, port, ssl=_tls_context())
+            _, writer = await asyncio.open_connection(host, port, ssl=tls.client_context())
     except REQUEST_ERRORS:
         return None
     fields = writer.get_extra_info("peercert")
