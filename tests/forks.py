@@ -23,7 +23,6 @@ from pathlib import Path
 import psycopg  # noqa: F401
 import sqlalchemy.dialects.postgresql
 import sqlalchemy.ext.asyncio  # noqa: F401
-import uvloop  # noqa: F401
 
 import codemojex.local.telegram.server
 import codemojex.monitoring.checks.public
@@ -35,6 +34,7 @@ from codemojex.bot.handlers import command_table
 from codemojex.cli import main as cli
 from codemojex.config.locales import LANGUAGES
 from codemojex.texts import texts_in
+from tests.emq.runtime.processes import stopped
 
 for _language in LANGUAGES:
     texts_in(_language)  # parses its catalog
@@ -44,7 +44,7 @@ cli._cached_command(cli.app)  # builds the command line's parser
 _PR_SET_PDEATHSIG = 1
 
 _FORKS = get_context("forkserver")
-_FORKS.set_forkserver_preload([__name__])
+_FORKS.set_forkserver_preload([__name__, "uvloop"])  # a missing module is ignored
 
 
 @dataclass(frozen=True)
@@ -78,8 +78,7 @@ class Program:
     @property
     def is_stopped(self) -> bool:
         """Whether all its threads are stopped. False once it has exited."""
-        threads = list(Path(f"/proc/{self.pid}/task").glob("*/stat"))
-        return bool(threads) and all(_state(each) in "Tt" for each in threads)
+        return stopped(self.pid)
 
     @property
     def output(self) -> str:
@@ -125,16 +124,10 @@ class Program:
             os.kill(self.pid, number)
 
 
-def _state(stat: Path) -> str:
-    try:
-        return stat.read_text().rpartition(") ")[2][:1]
-    except OSError:  # it ended
-        return "X"
-
-
 def _run(words: Sequence[str], environment: Mapping[str, str], folder: Path, log: Path) -> None:
     """In the child, detach from the parent, except for dying with it, and run the program."""
-    ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
+    if sys.platform == "linux":
+        ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
     gc.freeze()  # collecting the inherited objects would copy all their memory pages
     os.setsid()
     out = os.open(log, os.O_WRONLY | os.O_APPEND)

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import os
 import shutil
+import sys
 from typing import NoReturn
 
 import pytest
+
+needs_proc = pytest.mark.skipif(sys.platform != "linux", reason="reads Linux's /proc")
 
 
 def missing(what: str) -> NoReturn:

@@ -161,6 +161,7 @@ def test_django_project_passes_its_own_tests(shop: Shell) -> None:
 
 
 def test_django_enqueues_on_commit_under_each_gunicorn_worker_class(shop: Shell) -> None:
+    pytest.importorskip("gevent")
     shop.run("manage.py", "migrate")
     addresses = []
 

@@ -17,6 +17,7 @@ from tests.faults.delivery_checks import findings, wait_until_delivered
 from tests.faults.harms import busy
 from tests.faults.lengths import LONG, SEED
 from tests.faults.stage import Stage
+from tests.requirements import needs_proc
 from tests.system.deployment import until
 
 pytestmark = pytest.mark.asyncio(loop_scope="session")
@@ -56,6 +57,7 @@ async def received_texts(player: Player) -> list[str]:
 
 
 @pytest.mark.timeout(400)
+@needs_proc
 async def test_guesses_survive_a_queue_outage_with_a_delay_notice_and_are_scored_in_order(stage):
     # Keep one worker, because two could score a player's guesses out of order.
     await asyncio.to_thread(stage.actors["worker2"].now.stop)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import runpy
 import subprocess
 import sys
 import threading
@@ -26,6 +27,7 @@ ROOT = Path(__file__).parents[2]
 FILES = [ROOT / "requirements.txt", ROOT / "requirements-dev.txt"]
 # Packaging tools and the packages under test, which are not pinned.
 UNPINNED = {"pip", "setuptools", "wheel", "codemojex", "emq"}
+OPTIONAL = runpy.run_path(str(ROOT / "packaging/install.py"))["OPTIONAL"].keys()
 PROJECTS = [ROOT / "pyproject.toml", ROOT / "packaging/emq/pyproject.toml"]
 
 
@@ -48,6 +50,8 @@ def test_installed_packages_match_the_pins():
     }
 
     found = {canonicalize_name(each.metadata["Name"]): f"=={each.version}" for each in distributions()}
+    if os.environ.get("CI") != "true":  # the installer leaves these out where they have no wheel
+        pinned = {name: version for name, version in pinned.items() if name in found or name not in OPTIONAL}
 
     assert {name: version for name, version in found.items() if name not in UNPINNED} == pinned
 
@@ -55,12 +59,11 @@ def test_installed_packages_match_the_pins():
 @pytest.mark.parametrize("file", PROJECTS, ids=lambda file: file.parent.name)
 def test_every_project_dependency_is_satisfied_by_a_pin(file):
     project = tomllib.loads(file.read_text())["project"]
-    pins = {canonicalize_name(pin.name): str(pin.specifier).removeprefix("==") for pin in _pins()}
+    pins = [*_pins(), Requirement(f"emq=={emq.__version__}")]
     for line in chain(project["dependencies"], *project["optional-dependencies"].values()):
         asked = Requirement(line)
-        assert asked.specifier.contains((pins | {"emq": emq.__version__})[canonicalize_name(asked.name)]), (
-            line
-        )
+        its_pins = [pin for pin in pins if canonicalize_name(pin.name) == canonicalize_name(asked.name)]
+        assert {str(pin.specifier).removeprefix("==") in asked.specifier for pin in its_pins} == {True}, line
 
 
 @contextmanager

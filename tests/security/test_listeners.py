@@ -9,7 +9,6 @@ import inspect
 import socket
 
 import pytest
-import uvloop
 from aiohttp import web
 
 from codemojex.net.http_listener import Budget, HttpListener, read_body
@@ -84,10 +83,9 @@ def served(connections=LIMIT):
                 stack.push_async_callback(echo.server.close)
                 await test(echo, *fixtures)
 
-        @pytest.mark.parametrize(
-            "new_loop", [asyncio.SelectorEventLoop, uvloop.new_event_loop], ids=["asyncio", "uvloop"]
-        )
-        def run(new_loop, request):
+        @pytest.mark.parametrize("loop", ["asyncio", "uvloop"])
+        def run(loop, request):
+            new_loop = pytest.importorskip(loop).new_event_loop
             _, *names = inspect.signature(test).parameters
             with asyncio.Runner(loop_factory=new_loop) as runner:
                 runner.run(serve([request.getfixturevalue(name) for name in names]))

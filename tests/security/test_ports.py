@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from tests.emq.runtime.processes import children
+from tests.requirements import needs_proc
 from tests.resp import packed
 
 TCP_LISTEN = "0A"
@@ -104,6 +105,7 @@ def play_pid(short_folder: Path, request: pytest.FixtureRequest) -> Iterator[int
     ids=["terminal", "page"],
     indirect=["play_pid"],
 )
+@needs_proc
 def test_ports_of_local_play_reject_unauthenticated_requests(
     play_pid: int, listening: int, mini_apps: int
 ) -> None:

@@ -9,7 +9,6 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 import pytest
-import uvloop
 
 import emq
 from emq.connection.wire import Wire
@@ -115,7 +114,7 @@ def _asyncio_run(work: Coroutine[Any, Any, None]) -> None:
 
 
 def _uvloop_run(work: Coroutine[Any, Any, None]) -> None:
-    uvloop.run(work)
+    pytest.importorskip("uvloop").run(work)
 
 
 @pytest.mark.parametrize("run", [_asyncio_run, _uvloop_run], ids=["asyncio", "uvloop"])
@@ -137,6 +136,7 @@ def test_connectors_in_separate_threads_are_independent(valkey_url: str, queue: 
                 outcomes.append((await jobs.enqueue_many(burst)).count(emq.ENQUEUED))
             assert [claim.id for claim in await jobs.claim_batch(200)] == [id for id, _ in burst]
 
+    uvloop = pytest.importorskip("uvloop")
     runs = [(uvloop.run if number % 2 else asyncio.run, number) for number in range(6)]
     threads = [threading.Thread(target=lambda run=run, n=n: run(work(n))) for run, n in runs]
 

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
 import shutil
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-import uvloop
 
 import emq
 from emq.errors import Unreachable
@@ -42,7 +40,7 @@ def tls() -> Iterator[tuple[str, Path]]:
 @pytest.mark.parametrize("protocol", [2, 3])
 def test_job_methods_work_over_tls(tls: tuple[str, Path], queue: str, loop: str, protocol: int) -> None:
     url, certificate = tls
-    run = asyncio.run if loop == "asyncio" else uvloop.run
+    run = pytest.importorskip(loop).run
 
     run(exercise_job_methods(f"{url}?ssl_ca_certs={certificate}&protocol={protocol}", queue))
 

@@ -23,6 +23,7 @@ from emq.errors import NoServer
 from tests.emq.runtime.host import Host, owned
 from tests.emq.runtime.processes import alive, children, eventually
 from tests.log_events import records
+from tests.requirements import needs_proc
 from tests.resp import packed
 from tests.servers import LAUNCHER, REAL_KINDS, Kind, binary_of, require_server
 
@@ -449,6 +450,7 @@ async def test_start_reports_a_clear_error_if_the_log_cannot_be_opened(short_fol
     assert "\n" not in str(refusal.value)
 
 
+@needs_proc
 async def test_start_falls_back_to_the_next_binary_if_one_cannot_run(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path, binary: str
 ) -> None:
@@ -501,6 +503,7 @@ def test_fakeredis_waits_for_a_slow_reader(fakeredis_url: str) -> None:
     assert received == pong * many
 
 
+@needs_proc
 async def test_start_refuses_a_server_that_is_too_old_and_stops_it(
     monkeypatch: pytest.MonkeyPatch, short_folder: Path
 ) -> None:
@@ -587,6 +590,7 @@ def test_launcher_in_watch_mode_stops_the_server_when_the_parent_dies() -> None:
     eventually(lambda: not alive(server) and not alive(watcher))
 
 
+@needs_proc
 def test_emq_server_variable_selects_the_binary(short_folder: Path) -> None:
     require_server(Kind.REDIS7)
     with Host(short_folder, environment={"EMQ_SERVER": "redis-server"}) as host:

@@ -450,7 +450,7 @@ def test_process_frozen_for_longer_than_a_lease_detects_the_loss_on_resuming(
             before = process.stdout.readline().strip()
 
             os.kill(process.pid, signal.SIGSTOP)
-            os.waitid(os.P_PID, process.pid, os.WSTOPPED)  # wait until every thread has stopped
+            os.waitpid(process.pid, os.WUNTRACED)  # wait until every thread has stopped
             time.sleep(0.7)
             os.kill(process.pid, signal.SIGCONT)
 

@@ -18,6 +18,7 @@ from emq.errors import Closed
 from tests.emq.core.makers import ids, pairs
 from tests.emq.runtime.conftest import until
 from tests.proxy import FaultProxy
+from tests.requirements import needs_proc
 
 
 @pytest.fixture
@@ -296,9 +297,11 @@ print(left_open.queue(queue).counts().pending)
 
 @pytest.mark.slow
 @pytest.mark.parametrize("patch", ["first", "after the import", "after the fork"])
+@needs_proc
 def test_under_gevent_the_event_loop_stays_hidden_and_greenlets_do_not_block_each_other(
     valkey_url: str, queue: str, patch: str
 ) -> None:
+    pytest.importorskip("gevent")
     command = [sys.executable, "-W", "ignore", "-c", GEVENT, valkey_url, queue, patch]
 
     run = subprocess.run(command, capture_output=True, text=True, timeout=100, check=False)

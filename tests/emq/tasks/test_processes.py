@@ -41,7 +41,8 @@ async def test_child_process_is_reused_and_exits_with_the_worker(jobs: emq.Queue
     ((pid, day, padding),) = {await handle.result() for handle in handles}
     assert (day, padding) == (DAY, large)
     assert pid != os.getpid()
-    assert not Path(f"/proc/{pid}").exists()
+    with pytest.raises(ProcessLookupError):
+        os.kill(pid, 0)
 
 
 async def test_each_failure_fails_only_its_own_job(jobs: emq.Queue) -> None:

@@ -59,7 +59,7 @@ def _wait_for(url, words):
         texts = [message["text"] for chat in _get(f"{url}state")["chats"] for message in chat["messages"]]
         if any(words in text for text in texts):
             return
-        signal.sigtimedwait([], 0.05)
+        time.sleep(0.05)
     raise AssertionError(f"no message contains {words!r}: {texts}")
 
 

@@ -21,6 +21,7 @@ from codemojex.store import backups
 from codemojex.upkeep.backups import scheduler
 from codemojex.upkeep.backups.status import read_status
 from tests.commands import run_codemojex
+from tests.requirements import needs_proc
 from tests.store.backups.support import add_player, contents
 
 
@@ -68,6 +69,7 @@ async def test_backup_stops_when_the_disk_runs_low(start, sqlite_url, monkeypatc
 
 
 @pytest.mark.slow
+@needs_proc
 async def test_stop_kills_a_backup_that_hangs(children, start, sqlite_url, monkeypatch):
     monkeypatch.setattr(scheduler, "STARTUP_DELAY_S", 0)
     bot = start(database_url=sqlite_url)
