@@ -17,6 +17,33 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  # The README's commands, on the oldest and the newest supported Python. macos-15 is Apple silicon.
+  quick:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, macos-15]
+        python: ["3.11", "3.15"]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    env:
+      PYTHON: python${{ matrix.python }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+
+      - uses: actions/setup-python@v5
+        with:
+          python-version: ${{ matrix.python }}
+
+      - name: Win a round
+        shell: bash # sets pipefail
+        run: printf '/new\n🍎🍌🍇🍓\n' | make play ARGS="--secret 🍎🍌🍇🍓" | grep 🏆
+
+      - run: make test
+
   ci:
     runs-on: ubuntu-24.04
     # Debian packages Chromium without snap, and .ci/run installs it when it runs as root.
