@@ -100,6 +100,7 @@ def install(build: Path, previous: Path | None, extras: Iterable[str]) -> None:
 
     # Packages are not shared between two versions of Python, so the extras among them are installed again.
     lost_names = versions(previous).keys() - versions(build).keys() if previous else set()
+    lost_names.discard("pillow")  # install.py leaves it out only if it has no wheel
     requirements = {
         requirement
         for extra, its_requirements in EXTRAS.items()
