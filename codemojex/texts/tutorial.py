@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from codemojex.game.consistency import Contradiction, DraftCheck
 from codemojex.game.hints import should_offer_hint
 from codemojex.game.modes import MARKS, Feedback
@@ -12,13 +14,8 @@ from codemojex.texts.marks import format_counts
 from codemojex.texts.markup import Html
 
 _CONTRADICTION_MARK = "🔎"  # on both the contradicted row and the line that explains it
-# By whether the row has any emojis to keep, and any to move.
-_ADVICE_KEYS = {
-    (True, True): "check-keep-move",
-    (True, False): "check-keep",
-    (False, True): "check-move",
-    (False, False): "check-none",
-}
+ROW_MARK_PATTERN = re.compile(f" ← .+ {_CONTRADICTION_MARK}$", re.MULTILINE)
+"""Matches what `mark_row` adds to a row."""
 
 
 def describe_check(language: Language, check: DraftCheck, *, by_number: bool = True) -> Html:
@@ -30,7 +27,7 @@ def describe_check(language: Language, check: DraftCheck, *, by_number: bool = T
 
 def mark_row(language: Language, line: Html, row: int) -> Html:
     """Add the mark to a contradicted row, with the number by which the check refers to it."""
-    return Html(f"{line} {language.say('check-row', row + 1)} {_CONTRADICTION_MARK}")
+    return Html(f"{line} ← {language.say('check-row', row + 1)} {_CONTRADICTION_MARK}")
 
 
 def _describe_contradiction(
@@ -40,13 +37,20 @@ def _describe_contradiction(
     row, guess, would_score, seen = contradiction
     if seen.exact is not None and seen.misplaced is not None:
         key = "check-marks" if by_number else "check-marks-symbols"
-        advice_key = _ADVICE_KEYS[seen.exact > 0, seen.misplaced > 0]
-        values = {"advice": language.say(advice_key, keep=seen.exact, move=seen.misplaced)}
+        values = {"advice": _advise(language, seen.exact, seen.misplaced, len(guess))}
     else:
         key = "check-score" if by_number else "check-score-symbols"
         values = {"result": _score(would_score), "seen": _score(seen)}
     reason = language.say(key, row + 1, symbols="".join(guess), **values)
     return Html(f"{_CONTRADICTION_MARK} {language.say(conclusion_key)} {reason}")
+
+
+def _advise(language: Language, keep: int, move: int, places: int) -> Html:
+    if keep:
+        return language.say("check-keep-move" if move else "check-keep", keep=keep, move=move)
+    if move == places:
+        return language.say("check-move-all")
+    return language.say("check-move" if move else "check-none", move=move)
 
 
 def _score(result: Feedback) -> Html:

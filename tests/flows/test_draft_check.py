@@ -96,14 +96,20 @@ async def test_a_typed_guess_that_fits_or_that_ends_the_game_gets_no_comment(gam
 
 @pytest.mark.parametrize(
     ("first_guess", "advice"),
-    [("abgh", "check-keep"), ("bagh", "check-move"), ("acgh", "check-keep-move"), ("klgh", "check-none")],
+    [
+        ("abghij", "check-keep"),
+        ("baghij", "check-move"),
+        ("bcdefa", "check-move-all"),
+        ("acghij", "check-keep-move"),
+        ("klghij", "check-none"),
+    ],
 )
 @pytest.mark.parametrize("reader", ["on", "off"])
 async def test_the_advice_never_asks_to_keep_or_move_zero_emojis(game, first_guess, advice, reader):
     ada = await game.person("Ada")
     await ada.says(f"/settings reader {reader}", "/skip", "/new")
 
-    await ada.guesses(f"{first_guess}ij", f"{first_guess}ji")
+    await ada.guesses(first_guess, first_guess[1::-1] + first_guess[2:])
 
     [line] = [line for line in ada.last.splitlines() if line.startswith(MARK)]
     assert has_message(line, advice)
@@ -194,7 +200,7 @@ async def test_one_setting_turns_it_off_everywhere(game):
 
 
 @pytest.mark.game(secret=None, dice=71)
-@pytest.mark.parametrize(("mode", "shown"), [("pegs", "in place"), ("classic", "scored"), ("blind", None)])
+@pytest.mark.parametrize(("mode", "shown"), [("pegs", "move"), ("classic", "scored"), ("blind", None)])
 async def test_the_check_leaks_nothing_in_any_mode(game, mode, shown):
     scan = LeakScan(game)
     group = await game.group("Fruit", "Ada")
@@ -210,6 +216,6 @@ async def test_the_check_leaks_nothing_in_any_mode(game, mode, shown):
         if shown is None:
             assert not is_checked(toast + ada.last)
         else:
-            assert [(shown in line, "in place" in line) for line in lines] == [(True, mode == "pegs")]
+            assert [(shown in line, "move" in line) for line in lines] == [(True, mode == "pegs")]
 
     assert await scan.look() == []

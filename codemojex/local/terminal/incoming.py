@@ -14,6 +14,7 @@ from codemojex.local.telegram import Event, EventKind, Message, Person
 from codemojex.local.terminal.buttons import Buttons
 from codemojex.local.terminal.letters import Letters
 from codemojex.texts.symbols import DRAFT_PREFIX, is_empty_draft
+from codemojex.texts.tutorial import ROW_MARK_PATTERN
 
 
 def save_file(folder: Path, name: str, content: bytes) -> Path:
@@ -159,13 +160,17 @@ class InboxReader:
         """Return the indexes of a game card's new lines above the draft. The draft is shown at the prompt instead.
 
         The lines below a new guess explain its result, so they are included even if the edit did not change them.
+        So is the row that it contradicts. A row that has only lost that mark is not new.
         """
         lines = new_text.split("\n")
         end = next((index for index, line in enumerate(lines) if line.startswith(DRAFT_PREFIX)), len(lines))
-        new_lines = {index for index in changed_lines(old_text, new_text) if index < end}
+        unmarked_texts = (ROW_MARK_PATTERN.sub("", text) for text in (old_text, new_text))
+        new_lines = {index for index in changed_lines(*unmarked_texts) if index < end}
         last_guess_index = max(
             (index for index in new_lines if self._letters.is_symbol(lines[index][0])), default=end
         )
+        if last_guess_index < end:
+            new_lines |= {index for index, line in enumerate(lines) if ROW_MARK_PATTERN.search(line)}
         return frozenset(new_lines | {index for index in range(last_guess_index, end) if lines[index]})
 
 

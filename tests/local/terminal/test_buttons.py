@@ -11,6 +11,9 @@ from codemojex.local.terminal.buttons import Buttons, press
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.texts.console import console
+from codemojex.texts.language import language
+from codemojex.texts.markup import Html
+from codemojex.texts.tutorial import mark_row
 from tests.local.telegram.conftest import client
 from tests.local.terminal.conftest import KEYS, EchoBot, buttons
 from tests.local.terminal.test_pipe import chat_over_pipe
@@ -117,6 +120,23 @@ async def test_an_edited_or_reposted_card_shows_only_its_new_lines(echo: EchoBot
     assert typed == []
     assert edited == [(["left: 8", "two"], True)]
     assert new_lines() == [(["left: 7", "three"], False)]
+
+
+async def test_a_new_guess_is_shown_with_the_row_that_it_contradicts(echo: EchoBot, you: Person) -> None:
+    reader, keys = InboxReader(you, Letters(KEYS)), buttons("🍎", "✅")
+    marked = mark_row(language("en"), Html("🍎 1"), 0)
+    await you.send("hello")
+    await echo.settled()
+    shown = []
+
+    async with client(echo.tg) as bot:
+        card = await bot.send_message(you.id, "🍎 1", reply_markup=keys)
+        list(reader.read_new())
+        for text in (f"{marked}\n🍎 2", f"{marked}\n🍎 2\n🍎 3", "🍎 1\n🍎 2\n🍎 3\n🍎 4"):
+            await card.edit_text(text, reply_markup=keys)
+            shown += [each.lines for each in reader.read_new()]
+
+    assert shown == [{0, 1}, {0, 2}, {3}]
 
 
 async def test_only_the_last_of_several_unread_edits_is_shown(echo: EchoBot, you: Person) -> None:

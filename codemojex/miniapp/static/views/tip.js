@@ -37,7 +37,7 @@ export function checkDraft(rows) {
 function explainContradiction(draft, row) {
   const { number = 0, exact: keep, misplaced: move } = row;
   if (keep !== null && move !== null) {
-    const advice = advise(keep, move);
+    const advice = advise(keep, move, draft.length);
     return number ? t("check-marks", { number, advice }) : t("check-marks-marked", { advice });
   }
   const show = (/** @type {Score} */ { exact, points }) => String(points ?? exact);
@@ -48,9 +48,11 @@ function explainContradiction(draft, row) {
 /**
  * @param {number} keep
  * @param {number} move
+ * @param {number} places
  */
-function advise(keep, move) {
+function advise(keep, move, places) {
   if (keep) return move ? t("check-keep-move", { keep, move }) : t("check-keep", { keep });
+  if (move === places) return t("check-move-all");
   return move ? t("check-move", { move }) : t("check-none");
 }
 

@@ -51,13 +51,14 @@ check-fits = 👌 This fits every result so far.
 check-draft = Can't be the code.
 check-typed = That couldn't be the code.
 check-brief = Guess { $n } had already ruled that out.
-check-row = ← #{ $n }
-# $advice is one of the four phrases from check-keep-move to check-none.
+check-row = #{ $n }
+# $advice is one of the phrases from check-keep-move to check-none.
 check-marks = From guess { $n }, { $advice }.
 check-marks-symbols = From { $symbols }, { $advice }.
 check-keep-move = keep { $keep } in place and move { $move }
 check-keep = keep { $keep } in place and replace the rest
-check-move = move { $move } and keep none in place
+check-move = move { $move } and replace the rest
+check-move-all = move every emoji
 check-none = replace every emoji
 check-score = Guess { $n } would have scored { $result }, not { $seen }.
 check-score-symbols = { $symbols } would have scored { $result }, not { $seen }.
