@@ -270,6 +270,19 @@ def _insert_todays_daily(tx: Connection, population: Population) -> None:
     insert_rows(tx, schema.cards, has_group, position == 0, **post, **message)
     entrant = {"card_id": post["id"], "player_id": n + FIRST_PLAYER_ID, "entered_at": population.earlier_at}
     insert_rows(tx, schema.entrants, has_group, position < MEMBERS_PER_GROUP, plays, **entrant)
+    # The same players are in the group's contest, and they all won it yesterday.
+    cards, rooms, entrants = schema.cards, schema.rooms, schema.entrants
+    has_post = (cards.c.game_id == game_id) & (cards.c.chat_id == rooms.c.chat_id) & (cards.c.kind == "post")
+    today, yesterday = population.today, population.yesterday
+    insert_rows(tx, schema.contests, has_post, room_id=rooms.c.id, posted_day=today, open_day=today)
+    is_listed = has_post & (entrants.c.card_id == cards.c.id)
+    member = {"room_id": rooms.c.id, "player_id": entrants.c.player_id}
+    insert_rows(
+        tx, schema.contestants, is_listed, **member, joined_day=yesterday, seen_at=population.earlier_at
+    )
+    insert_rows(
+        tx, schema.contest_wins, is_listed, **member, day=yesterday, guesses=_SHORT_GAME_GUESSES, hints=0
+    )
 
 
 def _insert_daily(tx: Connection, day: str, **columns: Any) -> int:

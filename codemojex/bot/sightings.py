@@ -12,6 +12,7 @@ from operator import itemgetter
 
 from codemojex.bot.raw_updates import GROUP_TYPES, RawUpdate, chat_of, is_id, part
 from codemojex.play.context import Session
+from codemojex.play.daily import contestants
 from codemojex.play.people import sightings
 from codemojex.play.people.sightings import Presence, Sighting
 
@@ -20,23 +21,26 @@ _CHAT_INSTANCE = re.compile(r"[!-~]{1,64}")
 
 def record_sightings(session: Session, batch: Sequence[RawUpdate]) -> None:
     """Store what ``batch`` shows about the members of groups. Malformed parts of an update are ignored."""
-    if session.rules.app_url is None:  # only the Mini App needs sightings
-        return
-    observed: list[Sighting] = []
+    observed: list[tuple[int, int, Presence, int]] = []
     instances: dict[int, str] = {}
     for raw in sorted(batch, key=itemgetter("update_id")):
         chat = chat_of(raw)
         if chat.get("type") not in GROUP_TYPES or not is_id(chat_id := chat.get("id")):
             continue
         observed += [
-            Sighting(session.rules.mark(user["id"]), chat_id, presence, raw["update_id"])
+            (user["id"], chat_id, presence, raw["update_id"])
             for user, presence in _users(raw)
             if isinstance(user, dict) and is_id(user.get("id")) and not user.get("is_bot")
         ]
         instance = part(raw, "callback_query").get("chat_instance")
         if isinstance(instance, str) and _CHAT_INSTANCE.fullmatch(instance):
             instances[chat_id] = instance
-    sightings.record(session.tx, observed, instances, session.now)
+    tx, now, rules = session.tx, session.now, session.rules
+    presences = {(user_id, chat_id): presence for user_id, chat_id, presence, _ in observed}
+    session.effects.notices += contestants.observe(tx, rules.mint, now, presences)
+    if rules.app_url is not None:  # only the Mini App needs to know about people who are not in a contest
+        marked = [Sighting(rules.mark(each[0]), *each[1:]) for each in observed]
+        sightings.record(tx, marked, instances, now)
 
 
 def _users(raw: RawUpdate) -> Iterator[tuple[object, Presence]]:

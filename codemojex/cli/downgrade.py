@@ -15,6 +15,10 @@ from codemojex.store.revision import RELEASE_REVISIONS
 from codemojex.store.urls import database_url
 
 LOSSES = {
+    "0041": (
+        "the groups' weekly contests: their members, days won, streaks and unsent messages",
+        "the pauses of daily posts",
+    ),
     "0040": (),
     "0039": (),
     "0038": ("the state of the messages about friends' results", "the names stored with friend requests"),

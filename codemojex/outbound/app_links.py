@@ -6,10 +6,10 @@ from dataclasses import dataclass
 
 from telegram import Bot
 
-from codemojex.play.outbox.cards import Card
+from codemojex.play.outbox.cards import Card, CardKind
 from codemojex.play.rooms import group_links
 from codemojex.texts.app_buttons import app_address
-from codemojex.texts.deep_links import game_payload
+from codemojex.texts.deep_links import daily_link, game_payload
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +29,8 @@ class AppLinks:
             return app_address(self.url, game_payload(card.game_id))
         if not self.bot.bot.has_main_web_app:
             return None
+        if card.kind is CardKind.POST:
+            return daily_link(self.bot, app=True)
         return group_app_link(self.bot.username, self.bot.token, card.chat_id, card.thread_id)
 
 

@@ -117,7 +117,7 @@ def _render_post(
     if card.message_id is None and not view.game.open:
         return None
     should_repost = view.game.open and any(map(card_queries.asks_to_repost, pending))
-    rendered_post = texts.post(post_view(tx, card, view.game, view.day or ""))
+    rendered_post = texts.post(post_view(tx, card, view.game, view.day or ""), view.app_link)
     return Outgoing(
         chat_id=card.chat_id,
         thread_id=card.thread_id,

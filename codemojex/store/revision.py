@@ -65,7 +65,7 @@ __all__ = [
 ]
 
 # The newest migration. It is repeated here so that startup need not load the migrations.
-_HEAD = "0040"
+_HEAD = "0041"
 
 RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030", "0.3.0": "0037", "0.4.0": "0039", "0.5.0": "0040"}
 """The versions that `downgrade` can return to, with their revisions."""

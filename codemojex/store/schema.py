@@ -403,13 +403,55 @@ cards = Table(
     Index(None, "player_id"),
 )
 
-# Players who joined a daily from a group's post and are listed on it; see play/daily/posts.py.
+# Players who pressed Play on a group's post and are listed on it; see play/daily/posts.py.
 entrants = Table(
     "entrants",
     metadata,
     Column("card_id", RowId, ForeignKey("cards.id"), primary_key=True),
     Column("player_id", TelegramId, ForeignKey("players.id"), primary_key=True),
     Column("entered_at", UtcDateTime, nullable=False),
+    Index(None, "player_id"),
+)
+
+# The weekly contest of each group or topic that has had a daily post; see play/daily/contests.py.
+contests = Table(
+    "contests",
+    metadata,
+    Column(
+        "room_id", RowId, ForeignKey("rooms.id", ondelete="CASCADE"), primary_key=True, autoincrement=False
+    ),
+    Column("posted_day", String(10), nullable=False),  # the day of the last post or tap
+    Column("open_day", String(10)),  # the first day not yet counted; null: no members and no recent post
+    # Scheduled posts since the last tap or member's result.
+    Column("idle_posts", Integer, nullable=False, server_default=text("0")),
+    # As of the last day counted: the days in a row with a result, and how many players finished and cracked it.
+    Column("streak", Integer, nullable=False, server_default=text("0")),
+    Column("finished", Integer, nullable=False, server_default=text("0")),
+    Column("cracked", Integer, nullable=False, server_default=text("0")),
+    Index(None, "open_day"),
+)
+
+# Players who have joined a contest, and are listed on each of its posts; see play/daily/contestants.py.
+contestants = Table(
+    "contestants",
+    metadata,
+    Column("room_id", RowId, ForeignKey("rooms.id", ondelete="CASCADE"), primary_key=True),
+    Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
+    Column("joined_day", String(10), nullable=False),
+    Column("seen_at", UtcDateTime, nullable=False),  # when the bot last saw them in the group
+    Index(None, "player_id"),
+    Index(None, "seen_at"),
+)
+
+# The winners of each contest's last seven days, whether or not they are members.
+contest_wins = Table(
+    "contest_wins",
+    metadata,
+    Column("room_id", RowId, ForeignKey("rooms.id", ondelete="CASCADE"), primary_key=True),
+    Column("day", String(10), primary_key=True),
+    Column("player_id", TelegramId, ForeignKey("players.id", ondelete="CASCADE"), primary_key=True),
+    Column("guesses", Integer, nullable=False),
+    Column("hints", Integer, nullable=False),
     Index(None, "player_id"),
 )
 

@@ -10,7 +10,7 @@ from codemojex.local.telegram.world import is_service_message
 from codemojex.testing.facts import StoredGame, StoredGuess
 from codemojex.testing.host import Host
 from codemojex.testing.transcript import Transcript as Transcript
-from codemojex.texts.deep_links import pasted_payload
+from codemojex.texts.deep_links import parse_group_token, pasted_payload
 
 
 class Chat:
@@ -72,7 +72,7 @@ class Chat:
 
     @property
     def app_link(self) -> str:
-        """The link on the newest button that opens the Mini App.
+        """The link on the newest button that opens the Mini App. A group's board takes precedence over its daily post.
 
         Raises:
             CannotDo: there is none.
@@ -83,7 +83,8 @@ class Chat:
         app_links = [link for link in links if "?startapp" in link]
         if not app_links:
             raise CannotDo(f"no message in {self.title} links to the Mini App; there are {self.buttons}")
-        return app_links[-1]
+        board_links = [link for link in app_links if parse_group_token(pasted_payload(link) or "")]
+        return (board_links or app_links)[-1]
 
     @property
     def shared_link(self) -> str:

@@ -11,7 +11,7 @@ from codemojex.play.daily.daily import level_of
 from codemojex.play.daily.streaks import CALENDAR_WEEKS, Mark
 from codemojex.play.friends.news import News, news_of
 from codemojex.play.outbox import payloads
-from codemojex.texts import friends, scores
+from codemojex.texts import contests, friends, scores
 from codemojex.texts.buttons import menu
 from codemojex.texts.daily_chart import render_chart
 from codemojex.texts.endings import Button, par_lines
@@ -51,7 +51,7 @@ class DailyTexts(TextsMixin):
         return self._say("daily-in-group", link=link)
 
     def daily_done_buttons(self, data: payloads.DailyDone) -> dict[str, Any]:
-        """Return the buttons of a ``daily_done`` notice: Share, at most two others, and today's puzzle."""
+        """Return the buttons of a ``daily_done`` notice: Share, at most two others, any groups and today's puzzle."""
         news = news_of(data) or News()
         share_button = self._say("share-button"), f"/share {data['day']}" if "day" in data else "/share"
         offers = (
@@ -68,7 +68,8 @@ class DailyTexts(TextsMixin):
             button_rows = [share_button, *offers], [friends_button if news.requests else practice_button]
         else:
             button_rows = [share_button], [friends_button, practice_button]
-        return menu(*button_rows, [today_button(self._language)])
+        groups = [(self._say("contest-groups"), "/daily leave")] if news.groups else []
+        return menu(*button_rows, [*groups, today_button(self._language)])
 
     def share_not_yet(self) -> Html:
         """Say that there is nothing to share until today's puzzle is finished."""
@@ -109,6 +110,7 @@ def render_result(language: Language, data: payloads.DailyDone) -> Html:
     return join_paragraphs(
         rows(*heading_lines),
         "" if news is None else rows(*friends.result_lines(language, news)),
+        "" if news is None else rows(*contests.membership_lines(language, news.groups)),
         "" if news is None else render_chart(language, news.distribution, guess_count),
         rows(*streak_lines, *calendar_lines),
         _next_puzzle(language, data),

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from datetime import UTC, date, datetime, timedelta
 from functools import cache, cached_property
 
 import babel
 from babel.core import get_global
 from babel.dates import format_skeleton
+from babel.lists import format_list
 from babel.numbers import format_decimal
 
 from codemojex.config.locales import DEFAULT, LANGUAGES, LOCALES_DIR
@@ -60,6 +62,10 @@ class Language:
     def number(self, number: int) -> str:
         """Format a number with digit grouping, as in "13,366,080"."""
         return format_decimal(number, locale=self._locale)
+
+    def listing(self, items: Sequence[str]) -> Html:
+        """Join pieces of markup, as in "Ada, Bo, and Cy"."""
+        return Html(format_list(items, locale=self._locale))
 
     def time_of_day(self, timestamp: int) -> Html:
         """Format a Unix time as a time of day. Telegram shows it in the reader's time zone; older clients show UTC."""

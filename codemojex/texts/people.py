@@ -13,8 +13,9 @@ from codemojex.play.rooms.games import GameView
 from codemojex.play.views.boards import FeedLine
 from codemojex.play.views.leaderboards import MAX_RANK, Leader, LeaderBoard, Period, ViewerStatus
 from codemojex.play.views.points import PointsBoard, PointsRow
+from codemojex.play.views.posts import Week
 from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView
-from codemojex.texts import cards, daily, options
+from codemojex.texts import cards, contests, daily, options
 from codemojex.texts.buttons import menu
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html, collapsed_quote, fits_in_message
@@ -121,6 +122,7 @@ class PeopleTexts(TextsMixin):
         period: Period,
         points: PointsBoard = _NO_POINTS,
         viewer: ViewerStatus | None = None,
+        week: Week | None = None,
     ) -> Html:
         """Render the leaderboards of a period: by rating (if the period has ratings) and by points.
 
@@ -129,13 +131,19 @@ class PeopleTexts(TextsMixin):
         Args:
             group: the title of the group whose players are ranked; None for the global leaderboard.
             viewer: the reader's own state, in their private chat.
+            week: the table of the group's weekly contest, which comes first.
         """
+        contest = Html("") if week is None else contests.table(self._language, week)
+        if contest and not (ratings.rows or points.rows):
+            return join_paragraphs(contest, self._say("contest-no-races"))
         scope = self._say("top-leaderboard") if group is None else self._language.title(group)
         title = self._say("top-title", scope=scope, period=self._say(f"top-{period}"))
         points_ranking = self._ranking(points)
         notes = [self._say("top-you-anonymous")] if points_ranking and viewer and viewer.is_anonymous else []
         if not period.has_ratings:
-            return join_paragraphs(rows(title, *points_ranking or [self._say("top-no-points")]), rows(*notes))
+            return join_paragraphs(
+                contest, rows(title, *points_ranking or [self._say("top-no-points")]), rows(*notes)
+            )
         sections = []
         if ratings.rows:
             has_rating = any(row.rating is not None for row in ratings.rows)
@@ -151,9 +159,11 @@ class PeopleTexts(TextsMixin):
         first_section, *other_sections = sections or [
             self._say("top-no-points" if group is None else "top-none-here")
         ]
-        text = join_paragraphs(title, first_section, *map(collapsed_quote, other_sections), rows(*notes))
+        text = join_paragraphs(
+            contest, title, first_section, *map(collapsed_quote, other_sections), rows(*notes)
+        )
         if points.rows and not fits_in_message(text):  # with long names, the two lists can exceed one message
-            return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]), viewer)
+            return self.top(ratings, group, period, replace(points, rows=points.rows[:-1]), viewer, week)
         return text
 
     def top_buttons(

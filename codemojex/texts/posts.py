@@ -4,42 +4,46 @@ from __future__ import annotations
 
 from datetime import date
 
-from codemojex.play.views.posts import Entrant, PostView
-from codemojex.texts import daily, scores
+from codemojex.play.daily.contests import Entrant
+from codemojex.play.views.posts import PostView
+from codemojex.texts import contests, daily, scores
 from codemojex.texts.buttons import menu
 from codemojex.texts.cards import CardMessage, name_for_list
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
-_MAX_NAMES = 40
+_MAX_NAMES = 15
 
 
 class PostTexts(TextsMixin):
     """The daily post that a group receives at its chosen hour."""
 
-    def post(self, view: PostView) -> CardMessage:
-        """Render the post as one message, with a button to play while the puzzle is open."""
-        say, game, day = self._language.say, view.game, date.fromisoformat(view.day)
+    def post(self, view: PostView, app_link: str | None = None) -> CardMessage:
+        """Render the post as one message. It has buttons while the puzzle is open, or if they would end a pause."""
+        language, say, game, day = self._language, self._say, view.game, date.fromisoformat(view.day)
         finishers = [entrant for entrant in view.entrants if entrant.guesses is not None]
-        lines = [_row(self._language, entrant) for entrant in finishers[:_MAX_NAMES]]
+        lines = [_row(language, entrant) for entrant in finishers[:_MAX_NAMES]]
         if len(finishers) > _MAX_NAMES:
             lines.append(say("board-more", len(finishers) - _MAX_NAMES))
+        pause = say("contest-paused") if view.is_last else ""
+        play_button = say("button-daily"), "/daily"
         if game.secret is not None:
-            code = "".join(game.secret)
+            heading = say("post-over", day=language.day(day), symbols="".join(game.secret))
             return CardMessage(
-                join_paragraphs(say("post-over", day=self._language.day(day), symbols=code), rows(*lines)),
-                None,
+                join_paragraphs(heading, rows(*lines), pause), menu([play_button]) if pause else None
             )
         if playing_count := len(view.entrants) - len(finishers):
             lines.append(say("post-playing", playing_count))
-        heading_lines = [daily.title(self._language, day, game.places)]
-        if view.yesterday is not None:
-            yesterday = view.yesterday
-            heading_lines.append(
-                say("post-yesterday", yesterday.players, symbols=yesterday.code, cracked=yesterday.cracked)
-            )
-        text = join_paragraphs(rows(*heading_lines), rows(*lines) if lines else say("post-how"))
-        return CardMessage(text, menu([(say("button-daily"), "/daily")]))
+        recap = [] if view.yesterday is None else contests.yesterday_lines(language, view.yesterday)
+        recap += [] if view.week is None else contests.week_lines(language, view.week)
+        text = join_paragraphs(
+            rows(*recap),
+            rows(daily.title(language, day, game.places), *lines or [say("post-how")]),
+            say("contest-invitation", view.members),
+            pause,
+        )
+        app_row = [] if app_link is None else [(say("open-app"), app_link)]
+        return CardMessage(text, menu([play_button, (say("contest-join"), "/daily join")], app_row))
 
 
 def _row(language: Language, entrant: Entrant) -> Html:

@@ -16,6 +16,7 @@ from codemojex.texts.cards import CardTexts
 from codemojex.texts.challenges import ChallengeTexts
 from codemojex.texts.coach import CoachTexts
 from codemojex.texts.commands import describe_commands
+from codemojex.texts.contests import ContestTexts
 from codemojex.texts.friends import FriendTexts
 from codemojex.texts.games import GameTexts
 from codemojex.texts.greetings import GreetingTexts
@@ -53,6 +54,7 @@ class Texts(
     PostTexts,
     ProofTexts,
     ReminderTexts,
+    ContestTexts,
     RoomTexts,
     FriendTexts,
     CoachTexts,
@@ -98,6 +100,9 @@ class Texts(
                 _for_kind(kinds.REMIND_ASK, lambda data: self.remind_ask(data["at"])),
                 _for_kind(kinds.REMINDER, lambda data: reminders.reminder(lang, data)),
                 _for_kind(kinds.FRIEND_REPORT, lambda data: friends.render_report(lang, data)),
+                _for_kind(
+                    kinds.LAPSED, lambda data: lang.say("contest-lapsed", group=lang.title(data["title"]))
+                ),
                 _for_kind(kinds.RANKED, lambda _: self.ranked()),
                 _for_kind(
                     kinds.DOCUMENT, lambda data: self.exported(data.get("part"), more=data.get("more", False))

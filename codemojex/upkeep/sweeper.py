@@ -25,7 +25,7 @@ from codemojex.concurrency.outages import OutageLog
 from codemojex.concurrency.retry import sleep_unless_stopped
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.play.daily import reminders
+from codemojex.play.daily import contestants, contests, posts, reminders
 from codemojex.play.lifecycle import daily_ending, friend_reports, schedules, settlement
 from codemojex.play.lifecycle.schedules import AutoStartConfig, ScheduledStart
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK, NoticeRef
@@ -46,6 +46,7 @@ from emq import mint
 log = structlog.get_logger(__name__)
 
 _BATCH_SIZE = 1_000
+_CONTEST_BATCH_SIZE = 100
 _RESCHEDULE_BATCH_SIZE = 100  # rows per transaction; kept small because some rows need their own statement
 _MAX_BULK_BATCHES = 20  # per sweep, so that the other steps are not delayed
 # Every process that admits or scores guesses also sweeps, so few guesses are newer than the last sweep.
@@ -127,11 +128,13 @@ class Sweeper:
             (self._reschedule, _INFREQUENT_STEP_INTERVAL),
             (self._settle, None),
             (self._settle_after_new_guesses, None),
+            (self._count_contests, None),
             (self._start_scheduled, None),
             (self._write_missing_notices, None),
             (self._restore_unreadable, None),
             (self._remind, None),
             (self._report_friends, None),
+            (self._end_lapsed_memberships, None),
             (self._broadcast, None),
             (reconciler.repair_notices, _INFREQUENT_STEP_INTERVAL),
             (UnregisteredPeople(store).forget_some, None),
@@ -261,6 +264,10 @@ class Sweeper:
         )
         await self._fill_outbox(partial(friend_reports.any_due, now=now), report)
 
+    async def _end_lapsed_memberships(self, now: datetime) -> None:
+        end = partial(contestants.end_lapsed, mint=mint, now=now)
+        await self._fill_outbox(partial(contestants.any_lapsed, now=now), end)
+
     async def _broadcast(self, now: datetime) -> None:
         """Queue the next messages of the running broadcast. It waits for a daily's closing messages, which expire."""
 
@@ -356,6 +363,19 @@ class Sweeper:
                 self._announce(result.notices)
 
         await self._for_each(game_ids, settle)
+
+    async def _count_contests(self, now: datetime) -> None:
+        """Decide the winners of the day that has closed, in a batch of groups."""
+        tz = self._intervals.tz
+
+        async def count(room_id: int) -> None:
+            self._announce(
+                await self._store.transact(lambda tx: posts.add_yesterday(tx, room_id, mint, now, tz))
+            )
+
+        await self._for_each(
+            await self._store.read(lambda tx: contests.find_due(tx, now, tz, _CONTEST_BATCH_SIZE)), count
+        )
 
     async def _start_scheduled(self, now: datetime) -> None:
         """Start the scheduled games and posts that are due."""

@@ -225,6 +225,22 @@ async def group(stage: Stage) -> None:
 
     stage.scene = "group"
     await stage.tap(chat.kim, "/daily")
+    await stage.tap(chat.kim, "/daily join")
+    await stage.tap(chat.lou, "/daily join")
     await stage.say(chat.kim.alone, "/daily", CODE)
+
+    stage.scene = "contest"  # yesterday is counted again with two of its players, and Lou's membership lapses
+    room_id = await stage.value("SELECT id FROM rooms WHERE chat_id = :chat", chat=chat.id)
+    for statement in (
+        "INSERT INTO contestants SELECT :room, player_id, day, finished_at FROM days ORDER BY day, player_id LIMIT 2",
+        "UPDATE contests SET open_day = (SELECT min(day) FROM days) WHERE room_id = :room",
+        "UPDATE contestants SET seen_at = '2020-01-01 00:00:00' WHERE room_id = :room AND player_id = :lou",
+    ):
+        await stage.execute(statement, room=room_id, lou=chat.lou.id)
+    await _sweep(stage)
+    await stage.say(chat.kim, "/top")
+    await stage.say(chat.kim.alone, f"/daily leave {chat.id}")
+
+    stage.scene = "group"
     supergroup = await stage.do("become a supergroup", chat.upgrades())
     await stage.do("remove the bot", _now(supergroup.group.remove_bot))

@@ -144,9 +144,10 @@ def test_backup_of_an_upgraded_database_made_by_version_0_2_can_be_restored(
 
 @pytest.mark.slow
 def test_backup_that_lacks_only_one_of_the_newer_tables_is_refused(
-    tables_of_0_2, postgres_url, empty_postgres_url, tmp_path
+    postgres_url, empty_postgres_url, tmp_path
 ):
-    pg_archives.dump(database_url(postgres_url), [*tables_of_0_2, "friend_links"], tmp_path / "backup")
+    names = sorted(set(schema_at(revision.head()).tables) - {"friendships"})
+    pg_archives.dump(database_url(postgres_url), names, tmp_path / "backup")
 
     with pytest.raises(DamagedBackup, match="friendships"):
         backups.restore(empty_postgres_url, tmp_path / "backup")

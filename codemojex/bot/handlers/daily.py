@@ -3,34 +3,19 @@
 from __future__ import annotations
 
 from codemojex.bot.commands import Menu, command
+from codemojex.bot.handlers import contests
 from codemojex.bot.turn import Turn
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions import daily
 from codemojex.play.actions.daily import DailyAlreadyFinished
 from codemojex.texts import times, zones
-from codemojex.texts.deep_links import daily_link
-
-
-def _answer_in_group(turn: Turn) -> None:
-    """Answer ``/daily`` with the group's daily post, whose button lists the player and leads to the private chat.
-
-    Reminders are private, and a channel's comments cannot hold a post, so those get only a link.
-    """
-    link = daily_link(turn.bot)
-    if turn.pressed is not None:
-        daily.enter_post(turn.ctx, turn.pressed.message_id)
-        turn.toast(link=link)
-    elif turn.args or turn.ctx.actor.post_id:
-        turn.reply(turn.texts.daily_in_group(link))
-    else:
-        daily.post(turn.ctx)
 
 
 @command(
     "daily",
     menu=Menu.EVERYWHERE,
     order=20,
-    in_groups=_answer_in_group,
+    in_groups=contests.answer_in_group,
     players_only=True,
     registers=True,
     completions={"": (("remind", "zone", "clock"),), "remind": (("usual", "off"),)},
@@ -41,6 +26,8 @@ def daily_(turn: Turn) -> None:
     match times.translate_keywords(turn.args):
         case []:
             play(turn)
+        case ["leave", *words]:
+            contests.leave(turn, " ".join(words))
         case ["remind"]:
             turn.show(*texts.reminder_menu(daily.reminder(ctx)))
         case ["remind", "off"] | ["off"]:

@@ -20,9 +20,10 @@ from codemojex.bot.filters import (
 )
 from codemojex.bot.handlers import friend_rooms, greetings
 from codemojex.bot.turn import Turn
+from codemojex.game.keyboards import CODE_LENGTHS
 from codemojex.game.overheard import may_contain_guess
-from codemojex.game.parsing import looks_like_guess
-from codemojex.game.refusals import NoSuchRoom, WrongLength
+from codemojex.game.parsing import extract_emojis, looks_like_guess
+from codemojex.game.refusals import NoGame, NoSuchRoom, WrongLength
 from codemojex.play.actions import guesses
 from codemojex.play.actions.guesses import NotAGuess, TypedText
 from codemojex.texts.deep_links import pasted_code, pasted_payload
@@ -57,7 +58,11 @@ def handle_group_text(turn: Turn) -> None:
     text, is_reply = without_bot_mention(turn.message), is_reply_to_bot(turn.message)
     typed_text = replace(_typed_input(turn), text=text)
     if looks_like_guess(text) and (is_reply or text != turn.text):
-        guesses.submit(turn.ctx, typed_text)
+        try:
+            guesses.submit(turn.ctx, typed_text)
+        except NoGame:
+            if len(set(extract_emojis(text))) in CODE_LENGTHS:  # anything else is small talk, such as 👏👏
+                raise
         return
     try:
         was_submitted = (
@@ -124,8 +129,8 @@ def _submit_words(turn: Turn) -> None:
         case NotAGuess(suggestion=None) if offer := texts.suggest_command(turn.text, turn.menu):
             turn.reply(*offer)
         case NotAGuess(game=None):
-            steps = ("play", "help") if turn.private else ("new", "daily", "help")
-            turn.reply(texts.not_a_guess(None), texts.step_buttons(*steps))
+            if turn.private:  # in a group, it is small talk about a post or a finished game
+                turn.reply(texts.not_a_guess(None), texts.step_buttons("play", "help"))
         case NotAGuess(suggestion=suggestion) if suggestion is not None:
             turn.reply(*texts.confirm_guess(suggestion))
         case NotAGuess(game=game, unknown_symbols=foreign):

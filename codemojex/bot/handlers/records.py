@@ -62,7 +62,7 @@ def top(turn: Turn) -> None:
             raise UnknownArgument(turn.command, argument, (*Period, _CHAT, _GLOBAL))
     leaders = records.leaderboard(turn.ctx, period, of_chat=is_chat_only, name=name)
     group = turn.message.chat.title if is_chat_only else None
-    text = turn.texts.top(leaders.ratings, group, period, leaders.points, leaders.viewer)
+    text = turn.texts.top(leaders.ratings, group, period, leaders.points, leaders.viewer, leaders.week)
     buttons = turn.texts.top_buttons(
         period, in_group=in_group, group_only=is_chat_only, viewer=leaders.viewer
     )

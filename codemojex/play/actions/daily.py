@@ -10,7 +10,7 @@ from codemojex.game import zones
 from codemojex.game.refusals import UnknownArgument
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
-from codemojex.play.daily import daily, posts, reminders
+from codemojex.play.daily import daily, reminders
 from codemojex.play.daily.reminders import Reminder
 from codemojex.play.outbox import payloads
 from codemojex.play.rooms.games import GameView
@@ -47,22 +47,6 @@ def start(ctx: Context) -> GameView | DailyAlreadyFinished:
     daily.begin(ctx.tx, player, day)
     ctx.send_card(game, player.id)
     return game
-
-
-@action()
-def post(ctx: Context) -> None:
-    """Post today's daily in the actor's group or topic, or move the post down if it is already there."""
-    player, rules = ctx.register(), ctx.rules
-    ctx.announce(
-        *posts.publish(ctx.tx, ctx.room(), player, ctx.now, rules.mint, rules.rng, rules.tz, requested=True)
-    )
-
-
-@action()
-def enter_post(ctx: Context, message_id: int) -> None:
-    """List the player on the group's daily post. Does nothing if the message is not such a post."""
-    player = ctx.register()
-    ctx.announce(*posts.enter(ctx.tx, ctx.rules.mint, ctx.now, ctx.actor.chat.id, message_id, player.id))
 
 
 @action(private_only=True)

@@ -16,6 +16,7 @@ from codemojex.play.views import leaderboards, stats
 from codemojex.play.views.boards import FeedLine
 from codemojex.play.views.leaderboards import LeaderBoard, Period, ViewerStatus
 from codemojex.play.views.points import PointsBoard, points_board
+from codemojex.play.views.posts import Week, current_week
 from codemojex.play.views.stats import PlayedGame, StatsView
 
 _MAX_PAGE = 1_000
@@ -37,11 +38,13 @@ class Leaders:
 
     Attributes:
         viewer: None unless the actor is in their private chat.
+        week: the table of the group's weekly contest, if it has one.
     """
 
     ratings: LeaderBoard
     points: PointsBoard
     viewer: ViewerStatus | None
+    week: Week | None = None
 
 
 @action()
@@ -91,4 +94,5 @@ def leaderboard(ctx: Context, period: Period, *, of_chat: bool = False, name: st
         ratings = leaderboards.global_leaderboard(ctx.tx, period, ctx.at, tz, actor.id)
     scope = actor.chat.id if of_chat else GLOBAL_SCOPE
     viewer = leaderboards.viewer_status(ctx.tx, actor.id) if actor.private else None
-    return Leaders(ratings, points_board(ctx.tx, scope, period, ctx.today, actor.id), viewer)
+    week = current_week(ctx.tx, actor.chat.id, actor.thread_id) if of_chat else None
+    return Leaders(ratings, points_board(ctx.tx, scope, period, ctx.today, actor.id), viewer, week)

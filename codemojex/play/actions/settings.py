@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from codemojex.game.calendar import read_clock
 from codemojex.game.refusals import AdminsOnly, NotASetting
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
@@ -63,12 +64,23 @@ def change(ctx: Context, name: str, value: str) -> ChangedSettings:
         raise NotASetting
     preferences.choose(ctx.tx, chat_id, setting, word, ctx.actor.thread_id)
     if setting.name == "daily":
-        schedules.plan_daily(ctx.tx, ctx.room(), ctx.now, ctx.rules.tz)
+        _plan_daily_post(ctx, read_clock(word))
     elif setting.name == reports.SETTING:
         reports.record_interest(ctx.tx, chat_id)
     return ChangedSettings(
         _current_settings(ctx, chat_id), addressees.languages_by_chat(ctx.tx, [chat_id])[chat_id]
     )
+
+
+def _plan_daily_post(ctx: Context, minute: int | None) -> None:
+    room, rules = ctx.room(), ctx.rules
+    schedules.plan_daily(ctx.tx, room, ctx.now, rules.tz)
+    if minute is not None:
+        ctx.after_reply(
+            lambda: ctx.announce(
+                *schedules.turn_on_daily(ctx.tx, room, minute, ctx.now, rules.mint, rules.rng, rules.tz)
+            )
+        )
 
 
 def _chat_id(ctx: Context) -> int:

@@ -1,7 +1,8 @@
 """A group's daily post: sent on request or at the hour its admins chose, and updated as players finish.
 
-The post lists only players who pressed its button that day. Listing everyone who ever played in the group would reveal
-their private activity. A unique row limits a group to one post per day and topic, even if the hour changes.
+The post lists only the members of the group's contest, and players who pressed Play that day. Listing everyone who ever
+played in the group would reveal their private activity. A unique row limits a group to one post per day and topic, even
+if the hour changes.
 """
 
 from __future__ import annotations
@@ -10,22 +11,33 @@ import secrets
 from collections.abc import Collection
 from datetime import datetime
 from functools import cache
-from typing import Any
+from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, bindparam, select
+from sqlalchemy import Connection, bindparam, select, union
 
+from codemojex.game.calendar import day_before, local_day
 from codemojex.game.refusals import DayOver
 from codemojex.game.secret import RandomSource
-from codemojex.play.daily import daily
+from codemojex.play.daily import contestants, contests, daily
+from codemojex.play.daily.contests import IS_POST_IN_ROOM
 from codemojex.play.outbox import cards
-from codemojex.play.outbox.cards import CardKind
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.players import Player
-from codemojex.play.rooms.rooms import Room
+from codemojex.play.rooms.rooms import COLUMNS, Room, as_room
 from codemojex.store.schema import cards as cards_
-from codemojex.store.schema import entrants
+from codemojex.store.schema import contestants as contestants_
+from codemojex.store.schema import entrants, rooms
 from codemojex.store.statements import in_list, pair_in_list, upsert
+
+MAX_IDLE_POSTS = 7
+
+
+class PostRef(NamedTuple):
+    """A post's card, and the group or topic that it is in."""
+
+    card_id: int
+    room: Room
 
 
 def publish(
@@ -38,6 +50,7 @@ def publish(
     tz: str,
     *,
     requested: bool = False,
+    priority: Priority = Priority.REPLY,
 ) -> list[NoticeRef]:
     """Post today's daily in a group or topic, unless it is already posted there.
 
@@ -53,26 +66,50 @@ def publish(
     except DayOver:  # DAILY_TZ was changed today
         return []
     post = cards.get_or_create_post(tx, game.id, room.chat_id, room.thread_id)
+    if post.message_id is None:  # the sweep may not have reached this room yet
+        contests.count_closed_days(tx, room.id, now, tz)
     if requested:
         notice = cards.repost(tx, mint, now, post.id)
     else:
-        notice = cards.refresh(tx, mint, now, post.id, Priority.BULK) if post.message_id is None else None
+        notice = cards.refresh(tx, mint, now, post.id, priority) if post.message_id is None else None
     return [] if notice is None else [notice]
 
 
-def enter(
-    tx: Connection, mint: Mint, now: datetime, chat_id: int, message_id: int, player_id: int
+def publish_scheduled(
+    tx: Connection, room: Room, opener: Player, now: datetime, mint: Mint, rng: RandomSource, tz: str
 ) -> list[NoticeRef]:
-    """Add a player to a group's daily post. Do nothing if the message is not a post or already lists them."""
-    params = {"chat": chat_id, "message": message_id}
-    card_id = tx.execute(_SELECT_POST, params).scalar_one_or_none()
-    if card_id is None:
+    """Like `publish`, but post nothing after `MAX_IDLE_POSTS` posts without a tap or a member's result."""
+    contest, today = contests.lock(tx, room.id), local_day(now, tz)
+    if contest is not None and contest.posted_day == today:  # today is already accounted for
+        idle_posts = contest.idle_posts
+    elif contest is None or contestants.any_finished_since(tx, room.id, day_before(today)):
+        idle_posts = 1
+    else:
+        idle_posts = contest.idle_posts + 1
+    if idle_posts > MAX_IDLE_POSTS:
         return []
+    contests.activate(tx, room.id, now, tz, idle_posts)
+    return publish(tx, room, opener, now, mint, rng, tz, priority=Priority.BULK)
+
+
+def find(tx: Connection, chat_id: int, message_id: int) -> PostRef | None:
+    """Return the post that a message shows, if any."""
+    row = tx.execute(_SELECT_POST, {"chat": chat_id, "message": message_id}).one_or_none()
+    return None if row is None else PostRef(row.card_id, as_room(row))
+
+
+def enter(tx: Connection, card_id: int, player_id: int, now: datetime) -> bool:
+    """List a player on one post. Return False if they had entered it before."""
     values = {"card_id": card_id, "player_id": player_id, "entered_at": now}
-    if tx.execute(_insert_entrant(tx.dialect.name), values).one_or_none() is None:
+    return tx.execute(_insert_entrant(tx.dialect.name), values).one_or_none() is not None
+
+
+def add_yesterday(tx: Connection, room_id: int, mint: Mint, now: datetime, tz: str) -> list[NoticeRef]:
+    """Count a contest's closed days, and edit their outcome into a post that was sent before they closed."""
+    if not contests.count_closed_days(tx, room_id, now, tz):
         return []
-    notice = cards.refresh(tx, mint, now, card_id)
-    return [] if notice is None else [notice]
+    post_ids = contestants.open_post_ids(tx, [room_id])
+    return [ref for id in post_ids if (ref := cards.refresh(tx, mint, now, id, Priority.BULK))]
 
 
 def refresh(
@@ -85,20 +122,27 @@ def refresh(
     """
     if not finishers:
         return []
-    params = {"finished": finishers, "players": {player_id for player_id, _ in finishers}}
+    player_ids, game_ids = map(set, zip(*finishers, strict=True))
+    params = {"finished": finishers, "players": player_ids, "games": game_ids}
     ids = list(tx.execute(_SELECT_POSTS_OF_FINISHERS, params).scalars())
     return cards.refresh_all(tx, mint, now, ids) if ids else []
 
 
 # With a join instead of this subquery, the database might start from all the cards of the daily.
 _POST_GAME_ID = select(cards_.c.game_id).where(cards_.c.id == entrants.c.card_id).scalar_subquery()
-_SELECT_POSTS_OF_FINISHERS = select(entrants.c.card_id).where(
+_POSTS_OF_ENTRANTS = select(entrants.c.card_id).where(
     in_list(entrants.c.player_id, "players"), pair_in_list(entrants.c.player_id, _POST_GAME_ID, "finished")
 )
-_SELECT_POST = select(cards_.c.id).where(
-    cards_.c.kind == CardKind.POST,
-    cards_.c.chat_id == bindparam("chat"),
-    cards_.c.message_id == bindparam("message"),
+_POSTS_OF_MEMBERS = (
+    select(cards_.c.id)
+    .select_from(contestants_.join(rooms).join(cards_, IS_POST_IN_ROOM))
+    .where(in_list(contestants_.c.player_id, "players"), in_list(cards_.c.game_id, "games"))
+)
+_SELECT_POSTS_OF_FINISHERS = union(_POSTS_OF_ENTRANTS, _POSTS_OF_MEMBERS)
+_SELECT_POST = (
+    select(cards_.c.id.label("card_id"), *COLUMNS)
+    .join_from(cards_, rooms, IS_POST_IN_ROOM)
+    .where(cards_.c.chat_id == bindparam("chat"), cards_.c.message_id == bindparam("message"))
 )
 
 

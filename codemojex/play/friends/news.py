@@ -14,6 +14,7 @@ from sqlalchemy import Connection
 
 from codemojex.game.calendar import day_before
 from codemojex.game.friends import Progress
+from codemojex.play.daily.contestants import Membership, memberships
 from codemojex.play.friends import comparison, friendships, links
 from codemojex.play.friends.comparison import FriendResult
 from codemojex.play.friends.friendships import Contact
@@ -33,6 +34,7 @@ class News:
         requests: the players who have asked to compare with the recipient.
         invitation: the link that brought the recipient to this daily, if they have not answered it.
         joined_ids: the friends who accepted the recipient's link on that day.
+        groups: the groups whose contests list the recipient.
     """
 
     results: Sequence[FriendResult] = ()
@@ -41,6 +43,7 @@ class News:
     requests: Sequence[Contact] = ()
     invitation: Invitation | None = None
     joined_ids: Collection[int] = ()
+    groups: Sequence[Membership] = ()
 
     @property
     def newsmakers(self) -> list[FriendResult]:
@@ -83,6 +86,7 @@ def _result_news(tx: Connection, player_id: int, day: str, now: datetime) -> New
         distribution=comparison.distribution(tx, day),
         requests=friendships.received_requests(tx, player_id),
         invitation=links.open_invitation(tx, player_id, day, now),
+        groups=memberships(tx, player_id, now),
     )
 
 

@@ -24,6 +24,10 @@ from codemojex.store.predicates import IS_OPEN, is_still_open
 from codemojex.store.schema import (
     cards,
     chats,
+    contest_wins,
+    contestants,
+    contests,
+    entrants,
     games,
     notices,
     points,
@@ -76,9 +80,10 @@ def move_chat(
         _merge_rooms(tx, new_room, old_room)
     move_results += [_move_scope(tx, table, old_id, new_id) for table in (seasons, points, sums)]
     move_results += [_move_missing_rows(tx, table, old_id, new_id) for table in (told_once, sightings)]
+    merged_post_ids = _merge_posts(tx, old_id, new_id)
     refs += _move_notices(tx, old_id, new_id)
-    open_card_ids = _move_cards(tx, old_id, new_id)
-    refs += [ref for card in open_card_ids if (ref := cards_.refresh(tx, mint, now, card)) is not None]
+    card_ids = merged_post_ids + _move_cards(tx, old_id, new_id)
+    refs += [ref for card in card_ids if (ref := cards_.refresh(tx, mint, now, card)) is not None]
     return MovedChat(refs) if old_rooms or refs or any(move_results) else None
 
 
@@ -99,6 +104,8 @@ def _conflicting_game(tx: Connection, old_room: Room, new_room: Room) -> int | N
 def _merge_rooms(tx: Connection, new_room: Room, old_room: Room) -> None:
     """Merge ``new_room`` into ``old_room``. The old room is kept and receives the new chat id."""
     tx.execute(update(games).where(games.c.room_id == new_room.id).values(room_id=old_room.id))
+    for table in (contests, contestants, contest_wins):
+        _move_missing_rows(tx, table, new_room.id, old_room.id, "room_id")
     tx.execute(delete(schedules).where(schedules.c.room_id == new_room.id))
     tx.execute(delete(rooms).where(rooms.c.id == new_room.id))
     tx.execute(update(rooms).where(rooms.c.id == old_room.id).values(chat_id=new_room.chat_id))
@@ -127,10 +134,27 @@ def _move_scope(tx: Connection, table: Table, old_id: int, new_id: int) -> bool:
     return tx.execute(delete(table).where(table.c.scope == old_id)).rowcount > 0
 
 
-def _move_missing_rows(tx: Connection, table: Table, old_id: int, new_id: int) -> bool:
-    """Move a chat's rows. Where both chats have a row, the new chat's is kept."""
-    tx.execute(_copy_missing_rows(tx.dialect.name, table), {"old": old_id, "new": new_id})
-    return tx.execute(delete(table).where(table.c.chat_id == old_id)).rowcount > 0
+def _move_missing_rows(tx: Connection, table: Table, old_id: int, new_id: int, key: str = "chat_id") -> bool:
+    """Move the rows whose ``key`` is ``old_id``. Where ``new_id`` has the same row, that one is kept."""
+    tx.execute(_copy_missing_rows(tx.dialect.name, table, key), {"old": old_id, "new": new_id})
+    return tx.execute(delete(table).where(table.c[key] == old_id)).rowcount > 0
+
+
+def _merge_posts(tx: Connection, old_id: int, new_id: int) -> list[int]:
+    """Where both chats have a post about the same daily, keep the new chat's. Return the ids of those posts."""
+    old, new = cards.alias(), cards.alias()
+    query = select(old.c.id, new.c.id).where(
+        old.c.kind == CardKind.POST,
+        old.c.chat_id == old_id,
+        new.c.chat_id == new_id,
+        *(old.c[name] == new.c[name] for name in ("kind", "thread_id", "game_id")),
+    )
+    pairs = tx.execute(query).all()
+    for old_post_id, new_post_id in pairs:
+        _move_missing_rows(tx, entrants, old_post_id, new_post_id, "card_id")
+        tx.execute(delete(notices).where(notices.c.card_id == old_post_id))
+        tx.execute(delete(cards).where(cards.c.id == old_post_id))
+    return [new_post_id for _, new_post_id in pairs]
 
 
 def _move_notices(tx: Connection, old_id: int, new_id: int) -> list[NoticeRef]:
@@ -170,8 +194,8 @@ def _merge_sums(dialect: str, table: Table) -> Any:
 
 
 @cache
-def _copy_missing_rows(dialect: str, table: Table) -> Any:
-    return _copy_rows(dialect, table, "chat_id").on_conflict_do_nothing()
+def _copy_missing_rows(dialect: str, table: Table, key: str) -> Any:
+    return _copy_rows(dialect, table, key).on_conflict_do_nothing()
 
 
 def _copy_rows(dialect: str, table: Table, key: str) -> Any:

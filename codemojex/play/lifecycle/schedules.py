@@ -19,7 +19,8 @@ from sqlalchemy import Connection, bindparam, delete, select
 
 from codemojex.game.calendar import local_day, next_at, read_clock
 from codemojex.game.refusals import GameRunning
-from codemojex.play.daily import posts
+from codemojex.game.secret import RandomSource
+from codemojex.play.daily import contests, posts
 from codemojex.play.outbox import cards, outbox
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.people import preferences, pseudonyms
@@ -115,6 +116,16 @@ def plan_daily(tx: Connection, room: Room, now: datetime, tz: str) -> None:
         _schedule(tx, room.id, ScheduleKind.DAILY, next_at(minute, now, tz))
 
 
+def turn_on_daily(
+    tx: Connection, room: Room, minute: int, now: datetime, mint: Mint, rng: RandomSource, tz: str
+) -> list[NoticeRef]:
+    """End any pause of a room's daily posts, and post today's at once unless ``minute`` is still to come."""
+    contests.activate(tx, room.id, now, tz, idle_posts=1)  # today's post is the first
+    if local_day(next_at(minute, now, tz), tz) == local_day(now, tz):
+        return []
+    return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, rng, tz)
+
+
 def run_scheduled(
     tx: Connection, start: ScheduledStart, now: datetime, mint: Mint, config: AutoStartConfig, tz: str
 ) -> list[NoticeRef]:
@@ -137,7 +148,7 @@ def run_scheduled(
     if start.kind is ScheduleKind.DAILY:
         if local_day(start.due_at, tz) != local_day(now, tz):
             return []
-        return posts.publish(tx, room, _placeholder_player(tx, now), now, mint, config.rng, tz)
+        return posts.publish_scheduled(tx, room, _placeholder_player(tx, now), now, mint, config.rng, tz)
     if now - start.due_at > _MAX_DELAY:
         return []
     return _open_next_round(tx, room, room.chat_id, now, mint, config)

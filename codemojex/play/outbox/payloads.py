@@ -317,6 +317,13 @@ class FriendReport(Replacing):
     updates: NotRequired[str]
 
 
+class Lapsed(TypedDict):
+    """The title of the group in whose contest the player's membership has lapsed."""
+
+    title: str
+    silent: bool
+
+
 class Ranked(TypedDict):
     """The rating with which a player enters the leaderboard."""
 

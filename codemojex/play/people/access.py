@@ -9,7 +9,7 @@ from datetime import datetime
 from sqlalchemy import Connection, delete, select, update
 
 from codemojex.store.deployment import maintenance_at
-from codemojex.store.schema import bans, players
+from codemojex.store.schema import bans, contestants, players
 from codemojex.store.statements import upsert
 
 
@@ -42,9 +42,13 @@ def load_gate(tx: Connection) -> Gate:
 
 
 def ban(tx: Connection, player_id: int, mark: str, now: datetime) -> bool:
-    """Ban a player. The ban survives the deletion of their data. Return False if they were already banned."""
+    """Ban a player, and end their contest memberships. Return False if they were already banned.
+
+    The ban survives the deletion of their data.
+    """
     conditions = players.c.id == player_id, players.c.banned_at.is_(None)
     tx.execute(update(players).where(*conditions).values(banned_at=now))
+    tx.execute(delete(contestants).where(contestants.c.player_id == player_id))
     statement = upsert(tx.dialect.name, bans).values(mark=mark, banned_at=now).on_conflict_do_nothing()
     return tx.execute(statement.returning(bans.c.mark)).first() is not None
 

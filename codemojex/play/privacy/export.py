@@ -36,6 +36,8 @@ from codemojex.store.schema import (
     UtcDateTime,
     challenges,
     coachings,
+    contest_wins,
+    contestants,
     days,
     drafts,
     entrants,
@@ -158,6 +160,14 @@ def _table_subject(table: Any, *order: ColumnElement[Any]) -> _Subject:
     columns = [column for column in table.c if column.name not in ("player_id", "counted")]
     key = order or [column for column in table.primary_key.columns if column.name != "player_id"]
     return _Subject(table.name, key, _for_player(select(*columns), table.c.player_id))
+
+
+def _contest_subject(table: Any) -> _Subject:
+    """Like `_table_subject`, with each row's group and topic."""
+    columns = [column for column in table.c if column.name != "player_id"]
+    query = select(*columns, *rooms.c["chat_id", "thread_id", "title"]).join_from(table, rooms)
+    key = [column for column in columns if column.primary_key]
+    return _Subject(table.name, key, _for_player(query, table.c.player_id))
 
 
 _IS_GAME_CLOSED = games.c.state == IS_CLOSED
@@ -346,4 +356,5 @@ _SUBJECTS = (
         ),
         by_mark=True,
     ),
+    *map(_contest_subject, (contestants, contest_wins)),
 )

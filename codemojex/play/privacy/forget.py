@@ -31,6 +31,7 @@ from sqlalchemy import (
     update,
 )
 
+from codemojex.play.daily import contestants
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.outbox import kinds, once, outbox
 from codemojex.play.outbox.outbox import PENDING, Mint, NoticeRef, dump_data
@@ -232,6 +233,7 @@ def forget(tx: Connection, player: Player, mark: str, now: datetime, mint: Mint,
     plan_each_call(tx)
     lock_player(tx, player.id)
     refs = _finish_games(tx, player, now, mint, tz)
+    refs += contestants.leave(tx, mint, now, player.id, contestants.rooms_listing(tx, player.id))
     _refresh_live_views(tx, player.id)
     pseudonym_id = pseudonyms.new_pseudonym()
     tx.execute(players.insert().values(id=pseudonym_id, first_name="", created_at=now, seen_at=now))

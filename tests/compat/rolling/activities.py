@@ -132,6 +132,26 @@ async def compare_the_daily_with_a_friend(crowd: Crowd) -> None:
 
 
 @activity
+async def join_a_contest_and_lapse(crowd: Crowd) -> None:
+    """Both bots handle a tap on Join, whichever release has sent the post."""
+    ada = await crowd.player()
+    group = crowd.group(ada)
+    await ada.say("/daily", group)
+    post = await ada.sees("the post", lambda each: "/daily" in callback_data(each), group)
+    with_join = {"inline_keyboard": [[{"text": "Join", "callback_data": "/daily join"}]]}
+    await ada.press(post, "/daily", group)  # the previous release lists only those who pressed Play
+    for _ in BOTS:
+        await ada.press(Message(post.raw | {"reply_markup": with_join}), "/daily join", group)
+    await ada.say("/daily")
+    await ada.win()
+    await ada.sees("the result on the post", lambda each: ada.name in each.text, group)
+    if "worker" in crowd.observer.cluster.slots_of(NEW) and await crowd.observer.rows(
+        "UPDATE contestants SET seen_at = now() - interval '31 days' WHERE player_id = %s RETURNING 1", ada.id
+    ):
+        await ada.sees("the lapse", lambda each: "30 days" in each.text)
+
+
+@activity
 async def play_in_the_mini_app(crowd: Crowd) -> None:
     ada = await crowd.player()
     app = ada.open_app()

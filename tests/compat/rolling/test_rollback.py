@@ -5,9 +5,13 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import signal
+from datetime import UTC, datetime
+
+from sqlalchemy import NullPool, create_engine, select
 
 from codemojex.local.telegram import LocalTelegram
-from codemojex.store import revision
+from codemojex.store import revision, schema
+from codemojex.store.urls import database_url
 from tests.compat.rolling import releases
 from tests.compat.rolling.processes import Launcher
 from tests.compat.rolling.releases import OLD
@@ -47,6 +51,7 @@ async def test_after_a_downgrade_under_its_bot_the_previous_release_backs_up_and
         await play("🍎🍌🍇🍓")
         await asyncio.to_thread(revision.upgrade, url)
         await play("🍌🍇🍓🍎")
+        await _forget_a_contest_winner(telegram, url)
         await asyncio.to_thread(revision.downgrade, url, to=old_revision)
         await play("🍇🍓🍎🍌")
 
@@ -55,3 +60,25 @@ async def test_after_a_downgrade_under_its_bot_the_previous_release_backs_up_and
         await bot.succeeds()
         await start("restore", "--replace", file).succeeds()
         await start("audit", "--all").succeeds()
+
+
+async def _forget_a_contest_winner(telegram, url):
+    """Check that the running release deletes a player's rows in the contests' tables, even if it does not know them."""
+    ada, engine = telegram.person("Ada"), create_engine(database_url(url), poolclass=NullPool)
+    await ada.send("/start")
+    await ada.wait_for(lambda each: "Ada" in each.text, timeout_s=60)
+    with engine.begin() as tx:
+        now = datetime.now(UTC)
+        room = tx.execute(schema.rooms.insert().values(kind="group", chat_id=-1, title="", created_at=now))
+        key = {"room_id": room.inserted_primary_key.id, "player_id": ada.id}
+        tx.execute(schema.contestants.insert().values(**key, joined_day="2026-11-30", seen_at=now))
+        tx.execute(schema.contest_wins.insert().values(**key, day="2026-11-30", guesses=3, hints=0))
+
+    await ada.send("/privacy forget yes")
+    await ada.wait_for(lambda each: "has been deleted" in each.text, timeout_s=60)
+
+    with engine.begin() as tx:
+        assert [tx.execute(select(table)).all() for table in (schema.contestants, schema.contest_wins)] == [
+            [],
+            [],
+        ]

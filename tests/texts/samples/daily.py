@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from codemojex.game.keyboards import Level
-from codemojex.play.views.posts import DayResult, Entrant, PostView
+from codemojex.play.daily.contests import Entrant
+from codemojex.play.views.posts import DayResult, PostView
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
 from tests.texts import makers

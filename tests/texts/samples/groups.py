@@ -2,9 +2,36 @@
 
 from __future__ import annotations
 
+from codemojex.play.daily.contestants import Membership
+from codemojex.play.daily.contests import Entrant
+from codemojex.play.friends.news import News
+from codemojex.play.views.leaderboards import LeaderBoard, Period
+from codemojex.play.views.posts import DayResult, PostView, Week, WeekRow
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
+from tests.texts import makers
 
 
 def samples(texts: Texts, name: str) -> list[Html]:
-    return [texts.board_moved()]
+    return [
+        texts.board_moved(),
+        texts.notice("lapsed", {"title": name}),
+        *map(texts.say, ("contest-joined", "contest-not-member")),
+        *(text for size in (0, 1, 2_000) for text in _contest(texts, name, size)),
+    ]
+
+
+def _contest(texts: Texts, name: str, size: int) -> list[Html]:
+    tied = [Entrant(n, name, 10 + n % 2, 2 - n % 2) for n in range(size)]
+    yesterday, game = DayResult("🍎" * 5, size, size, tied), makers.game()
+    weeks = [Week([WeekRow(n, name, 6) for n in range(size)], is_over, size) for is_over in (False, True)]
+    groups = [Membership(-n, name, lapses_soon=True) for n in range(size)]
+    return [
+        *(
+            texts.post(PostView(game, "2026-11-29", tied, yesterday, week, size, not size)).text
+            for week in weeks
+        ),
+        *(texts.top(LeaderBoard(()), name, Period.MONTH, week=week) for week in weeks),
+        texts.contest_menu(groups, has_left=True)[0],
+        texts.notice("daily_done", makers.finished(news=News(groups=groups))),
+    ]

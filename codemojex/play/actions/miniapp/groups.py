@@ -5,6 +5,7 @@ from __future__ import annotations
 from codemojex.play.actions.action import action
 from codemojex.play.context import Context
 from codemojex.play.context.rate_limits import RateLimitKind
+from codemojex.play.daily import contestants
 from codemojex.play.people import sightings
 from codemojex.play.people.sightings import Evidence, Presence, Sighting
 from codemojex.play.rooms import group_links
@@ -28,3 +29,4 @@ def find(ctx: Context, token: str) -> tuple[ChatRef, Evidence] | None:
 def record_presence(ctx: Context, group_id: int, presence: Presence) -> None:
     """Store Telegram's answer about the actor's membership of a group."""
     sightings.record(ctx.tx, [Sighting(ctx.rules.mark(ctx.actor.id), group_id, presence)], {}, ctx.now)
+    ctx.announce(*contestants.observe(ctx.tx, ctx.rules.mint, ctx.now, {(ctx.actor.id, group_id): presence}))

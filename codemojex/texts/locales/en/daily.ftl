@@ -61,7 +61,9 @@ post-yesterday =
         [0] Yesterday's code: { $symbols }
        *[other] Yesterday's code: { $symbols } ({ $cracked } of { $n } cracked it)
     }
-post-over = 📅 <b>The daily puzzle for { $day } has ended.</b> The code was { $symbols }
+post-over =
+    📅 <b>The daily puzzle for { $day } has ended.</b>
+    The code was { $symbols }
 
 ## The time left until an event.
 

@@ -102,6 +102,7 @@ help-groups =
     <b>In a group</b>
     Add me to a group, and everyone works on the same code. The first to crack it wins.
     Guess with the buttons, with /guess, or by replying to the board. I ignore other messages.
+    Send /daily there for a weekly contest: the fewest guesses win the day, and the most days win the week.
 help-commands =
     <b>All commands</b>
     { $commands }

@@ -1,2 +1,43 @@
 # Replaces a group's board when it is sent again further down. It may stay pinned.
 board-moved = ⬇️ The board is now further down the chat. Tap /board to see it.
+
+## The weekly contest.
+
+contest-join = 🏅 Join the contest
+contest-invitation =
+    { $n ->
+        [0] Join the weekly contest to share your result here every day. The fewest guesses win!
+       *[other] 👥 { NUMBER($n) } in the weekly contest. Join, and your result shows up here every day.
+    }
+# Shown in a dialog, which holds 200 characters.
+contest-joined = 🏅 You're in! Each day this group sees your name and how many guesses and hints you used, wherever you play. A hint counts as a guess. To stop, send <code>/daily leave</code>.
+contest-day-won =
+    { $n ->
+        [1] 👑 <b>{ $names }</b> won yesterday with { $score }.
+       *[other] 👑 <b>{ $names }</b> won yesterday with { $score }.
+    }
+contest-with-hints = { $score }, counting hints
+contest-week-won =
+    { $n ->
+        [1] 🏆 Last week's champion: <b>{ $names }</b>, with { $wins }!
+       *[other] 🏆 Last week's champions: <b>{ $names }</b>, with { $wins } each!
+    }
+contest-streak =
+    { $n ->
+        [one] 🔥 Group streak: { $n } day
+       *[other] 🔥 Group streak: { $n } days
+    }
+contest-more = { $names } and { NUMBER($n) } more
+contest-paused = 💤 It's been a quiet week, so I'm pausing these posts. Tap Play or send /daily to bring them back.
+contest-title = 🏅 <b>Daily puzzle contest · this week</b>
+contest-no-wins = No wins yet: each day counts once it's over. Join and play with /daily.
+contest-no-races = 🏁 Want to race each other right now? Send /new.
+contest-listed = 👥 Your result is on the daily post in { $groups }.
+contest-lapsing = ⏳ Still in { $groups }? Tap Play on the daily post there to stay in the contest.
+contest-groups = 👥 My groups
+contest-menu = 👥 These groups see your daily result. If you leave a contest, you lose your wins in it, but stay in the group.
+contest-leave = Leave contest: { $group }
+contest-left = You've left the contest. The group no longer sees your results.
+contest-not-member = You're not in this group's contest.
+contest-none = You're not in any group's contest. To join one, send /daily in the group.
+contest-lapsed = 👥 I haven't seen you in <b>{ $group }</b> for 30 days, so I've stopped sharing your results there. To come back, tap Join on its daily post.

@@ -93,6 +93,7 @@ privacy =
     • Your games, guesses, hints, pins, notes and votes
     • Your settings, time zone, streak, points and rankings
     • The rooms you've joined, your friends and your friend links
+    • The group contests you've joined, and your recent wins. Those groups see your daily results
     • Which groups I've seen you in, or seen you leave, in the last 30 days. A record that you left or were muted stays that long even if you delete your data
     • Messages I've sent you or am about to send
     • Messages I couldn't process

@@ -60,7 +60,9 @@ post-yesterday =
         [0] El código de ayer: { $symbols }
        *[other] El código de ayer: { $symbols } (descifrado por { $cracked } de { $n })
     }
-post-over = 📅 <b>Terminó el reto del { $day }.</b> El código era { $symbols }
+post-over =
+    📅 <b>Terminó el reto del { $day }.</b>
+    El código era { $symbols }
 
 ## El tiempo que falta para algo.
 

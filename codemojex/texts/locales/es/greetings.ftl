@@ -110,6 +110,7 @@ help-groups =
     <b>En un grupo</b>
     Añádeme a un grupo y todo el mundo jugará con el mismo código. Gana quien lo descifre primero.
     Envía tus intentos con los botones, con /guess o respondiendo al tablero. Ignoro los demás mensajes.
+    Envía allí /daily para el torneo semanal: gana el día quien use menos intentos, y la semana quien gane más días.
 help-commands =
     <b>Todos los comandos</b>
     { $commands }

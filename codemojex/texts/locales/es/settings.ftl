@@ -93,6 +93,7 @@ privacy =
     • Tus partidas, intentos, pistas, emojis fijados, notas y votos
     • Tus ajustes, zona horaria, racha, puntos y clasificaciones
     • Las salas a las que te uniste, tus amigos y tus enlaces para amigos
+    • Los torneos de grupo a los que te uniste y tus victorias recientes. Esos grupos ven tus resultados diarios
     • En qué grupos te vi, o de cuáles saliste, en los últimos 30 días. Si saliste o te silenciaron, lo recuerdo ese tiempo aunque elimines tus datos
     • Los mensajes que te envié o estoy por enviarte
     • Los mensajes que no pude procesar

@@ -61,7 +61,9 @@ post-yesterday =
         [0] Código de ontem: { $symbols }
        *[other] Código de ontem: { $symbols } (decifrado por { $cracked } de { $n })
     }
-post-over = 📅 <b>O enigma de { $day } acabou.</b> O código era { $symbols }
+post-over =
+    📅 <b>O enigma de { $day } acabou.</b>
+    O código era { $symbols }
 
 ## The time left until an event.
 

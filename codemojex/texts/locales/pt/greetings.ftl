@@ -110,6 +110,7 @@ help-groups =
     <b>Em grupo</b>
     Me adicione a um grupo, e todo mundo tenta o mesmo código. Vence quem decifrar primeiro.
     Dê palpites pelos botões, com /guess ou respondendo ao tabuleiro. Eu ignoro as outras mensagens.
+    Mande /daily lá para o torneio semanal: vence o dia quem usar menos palpites, e a semana quem vencer mais dias.
 help-commands =
     <b>Todos os comandos</b>
     { $commands }

@@ -1,2 +1,42 @@
 # Replaces a group's board when it is sent again further down. It may stay pinned.
 board-moved = ⬇️ O tabuleiro agora está mais abaixo no chat. Toque em /board para ver.
+
+## The weekly contest.
+
+contest-join = 🏅 Entrar no torneio
+contest-invitation =
+    { $n ->
+        [0] Entre no torneio semanal para mostrar aqui todo dia quantos palpites e dicas você usou. Vence o dia quem usar menos.
+       *[other] 👥 { NUMBER($n) } no torneio semanal. Entre para mostrar aqui todo dia quantos palpites e dicas você usou.
+    }
+contest-joined = 🏅 Você entrou! Todo dia este grupo vê seu nome e quantos palpites e dicas você usou, onde quer que jogue. Uma dica conta como um palpite. Para sair, mande <code>/daily leave</code>.
+contest-day-won =
+    { $n ->
+        [1] 👑 <b>{ $names }</b> venceu ontem com { $score }.
+       *[other] 👑 <b>{ $names }</b> venceram ontem com { $score }.
+    }
+contest-with-hints = { $score }, contando as dicas
+contest-week-won =
+    { $n ->
+        [1] 🏆 <b>{ $names }</b> venceu a semana com { $wins }!
+       *[other] 🏆 <b>{ $names }</b> venceram a semana com { $wins } cada!
+    }
+contest-streak =
+    { $n ->
+        [one] 🔥 Sequência do grupo: { $n } dia
+       *[other] 🔥 Sequência do grupo: { $n } dias
+    }
+contest-more = { $names } e mais { NUMBER($n) }
+contest-paused = 💤 Faz uma semana que ninguém joga, então vou pausar estes posts. Toque em Jogar ou mande /daily para retomar.
+contest-title = 🏅 <b>Torneio do enigma do dia · esta semana</b>
+contest-no-wins = Ainda não há vitórias: cada dia conta quando termina. Entre e jogue com /daily.
+contest-no-races = 🏁 Que tal uma corrida agora? Mande /new.
+contest-listed = 👥 Seu resultado é compartilhado com { $groups }.
+contest-lapsing = ⏳ Ainda está em { $groups }? Toque em Jogar no post diário de lá para continuar no torneio.
+contest-groups = 👥 Meus grupos
+contest-menu = 👥 Estes grupos veem seu resultado diário. Se sair de um torneio, você perde as vitórias nele, mas continua no grupo.
+contest-leave = Sair do torneio: { $group }
+contest-left = Você saiu do torneio. O grupo não vê mais seus resultados.
+contest-not-member = Você não está no torneio deste grupo.
+contest-none = Você não está em nenhum torneio. Para entrar em um, mande /daily no grupo.
+contest-lapsed = 👥 Faz 30 dias que não vejo você em <b>{ $group }</b>, então parei de mostrar seus resultados lá. Para voltar, toque em Entrar no post diário do grupo.

@@ -93,6 +93,7 @@ privacy =
     • Suas partidas, palpites, dicas, emojis fixados, notas e votos
     • Seus ajustes, fuso horário, sequência, pontos e colocações no ranking
     • As salas em que você entrou, seus amigos e seus links de amizade
+    • Os torneios de grupo em que você entrou e suas vitórias recentes. Esses grupos veem seus resultados diários
     • Em quais grupos vi você, ou de quais você saiu, nos últimos 30 dias. Se você saiu ou teve as mensagens bloqueadas, guardo isso por esse prazo mesmo que apague seus dados
     • As mensagens que mandei ou vou mandar para você
     • As mensagens que não consegui processar

@@ -28,7 +28,7 @@ from codemojex.testing.setup import Servers, Setup, running_game
 
 from .in_flight import InFlight
 from .mini_app import MiniAppScenes
-from .stage import QUEUE, Stage, miss
+from .stage import HAS_CONTESTS, QUEUE, Stage, miss
 
 END = datetime(2026, 6, 11, 10, tzinfo=UTC)
 PLAYERS = {"Ada": 7001, "Bo": 7002, "Вера": 7003, "Dee": 7004, "Eli": 7005, "Fay": 7006}
@@ -74,6 +74,8 @@ class History(Stage):
                 await self.visit_the_group()
             elif days_ago == 1:
                 await self.play_in_the_forum()
+                if HAS_CONTESTS:
+                    await self.win_a_contest()
         await self.leave_games_open()
         await app.leave_games_open(self.vera, self.group.ada)
         return await self.report() | app.report
@@ -246,6 +248,17 @@ class History(Stage):
         async with self.game.paused():
             await self.guess(self.topic.bo, played.secret)
             await self.guess(self.topic.eli, miss(played))
+
+    async def win_a_contest(self) -> None:
+        """Xan joins a topic's contest and wins the day with a hint. Nobody taps the post that Bo then turns on."""
+        xan = await self.game.person("Xan", id=7904)
+        self.topic.group.join(xan.person)
+        await self.topic.add(xan).says("/daily join")
+        await xan.says("/daily")
+        await self.guess(xan, miss(await self.daily()))
+        await xan.says("/hint")
+        await self.guess(xan, (await self.daily()).secret)
+        await self.topic.bo.says("/settings daily 08:00")
 
     async def leave_games_open(self) -> None:
         solo = await self.new(self.ada, "normal classic")

@@ -1,0 +1,165 @@
+"""The members of a group's weekly contest, who have agreed to be listed on each of its daily posts.
+
+Telegram often does not tell a bot that someone has left a group. A membership therefore lapses unless the bot sees the
+player there, and their private result names the groups that list them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from datetime import datetime, timedelta
+from typing import NamedTuple
+
+from sqlalchemy import Connection, bindparam, delete, func, select, union, update
+
+from codemojex.play.daily.contests import IS_POST_IN_ROOM
+from codemojex.play.outbox import cards, kinds, outbox
+from codemojex.play.outbox.outbox import Mint, NoticeRef
+from codemojex.play.outbox.priority import Priority
+from codemojex.play.people.sightings import LIFETIME, Presence
+from codemojex.play.rooms.rooms import has_private_chat, supergroup_ids
+from codemojex.store.predicates import any_row, is_still_open
+from codemojex.store.schema import cards as cards_
+from codemojex.store.schema import chats, contest_wins, contestants, days, entrants, games, players, rooms
+from codemojex.store.statements import in_list, upsert
+
+_REFRESH_INTERVAL = timedelta(hours=1)  # a member's `seen_at` is rewritten at most this often
+_LAPSE_WARNING = timedelta(days=3)
+_MAX_LAPSES_PER_BATCH = 20
+
+
+class Membership(NamedTuple):
+    """A group that lists a player, in any of its topics. ``title`` is untrusted text."""
+
+    chat_id: int
+    title: str
+    lapses_soon: bool = False
+
+
+def join(tx: Connection, room_id: int, player_id: int, day: str, now: datetime) -> None:
+    """Make a player a member from ``day`` on, unless they already are one."""
+    values = {"room_id": room_id, "player_id": player_id, "joined_day": day, "seen_at": now}
+    tx.execute(upsert(tx.dialect.name, contestants).on_conflict_do_nothing(), values)
+
+
+def leave(
+    tx: Connection, mint: Mint, now: datetime, player_id: int, room_ids: Collection[int]
+) -> list[NoticeRef]:
+    """End a player's memberships in these rooms, delete their wins there, and take them off the open posts."""
+    if not room_ids:
+        return []
+    for table in (contestants, contest_wins):
+        tx.execute(delete(table).where(table.c.player_id == player_id, table.c.room_id.in_(room_ids)))
+    post_ids = open_post_ids(tx, room_ids)
+    tx.execute(delete(entrants).where(entrants.c.player_id == player_id, entrants.c.card_id.in_(post_ids)))
+    return cards.refresh_all(tx, mint, now, post_ids)
+
+
+def open_post_ids(tx: Connection, room_ids: Collection[int]) -> list[int]:
+    """Return the card ids of the posts in these rooms whose daily is open."""
+    return list(tx.scalars(_SELECT_OPEN_POSTS, {"rooms": room_ids}))
+
+
+def rooms_listing(tx: Connection, player_id: int, chat_id: int | None = None) -> list[int]:
+    """Return the ids of the rooms that may show a player, as a member or for a day, in one group or in all."""
+    if chat_id is not None:
+        chat_id = supergroup_ids(tx, [chat_id]).get(chat_id, chat_id)
+    rows = tx.execute(_SELECT_LISTING_ROOMS, {"player": player_id})
+    return [row.id for row in rows if chat_id in (None, row.chat_id)]
+
+
+def memberships(tx: Connection, player_id: int, now: datetime) -> list[Membership]:
+    """Return a player's groups by title, except those that have removed the bot."""
+    return [
+        Membership(row.id, row.title, now > row.seen_at + LIFETIME - _LAPSE_WARNING)
+        for row in tx.execute(_SELECT_GROUPS, {"player": player_id})
+    ]
+
+
+def any_finished_since(tx: Connection, room_id: int, day: str) -> bool:
+    """Return whether a member has finished the daily of ``day`` or a later one."""
+    return tx.execute(_SELECT_A_FINISHER, {"room": room_id, "day": day}).first() is not None
+
+
+def observe(
+    tx: Connection, mint: Mint, now: datetime, presences: Mapping[tuple[int, int], Presence]
+) -> list[NoticeRef]:
+    """Renew or end memberships, given the presence of people by (user id, group's chat id)."""
+    if not presences:
+        return []
+    params = {"players": {player_id for player_id, _ in presences}, "before": now - _REFRESH_INTERVAL}
+    renewals = [
+        {"room": row.room_id, "player": row.player_id, "now": now}
+        for row in tx.execute(_SELECT_STALE, params)
+        if (row.player_id, row.chat_id) in presences
+    ]
+    if renewals:
+        tx.execute(_RENEW, renewals)
+    refs = []
+    for (player_id, chat_id), presence in presences.items():
+        if presence is Presence.ABSENT:
+            refs += leave(tx, mint, now, player_id, rooms_listing(tx, player_id, chat_id))
+    return refs
+
+
+def any_lapsed(tx: Connection, now: datetime) -> bool:
+    """Return whether a membership has lapsed, and the outbox has room for the message about it."""
+    row = tx.execute(_SELECT_LAPSED, {"before": now - LIFETIME, "limit": 1}).first()
+    return row is not None and outbox.bulk_capacity(tx) >= _MAX_LAPSES_PER_BATCH
+
+
+def end_lapsed(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
+    """End a batch of lapsed memberships, and tell each player, without a sound."""
+    params = {"before": now - LIFETIME, "limit": _MAX_LAPSES_PER_BATCH}
+    refs, messages = [], {}
+    for room_id, player_id in tx.execute(_SELECT_LAPSED.with_for_update(skip_locked=True), params).all():
+        group = tx.execute(_SELECT_GROUPS.where(rooms.c.id == room_id), {"player": player_id}).first()
+        refs += leave(tx, mint, now, player_id, [room_id])
+        if group is not None and has_private_chat(tx, player_id):
+            messages[player_id, group.id] = kinds.LAPSED.to(
+                player_id, {"title": group.title, "silent": True}, player_id=player_id, priority=Priority.BULK
+            )
+    return refs + outbox.write_many(tx, mint, now, list(messages.values()))
+
+
+_IS_OPEN_POST = any_row(games.c.id, games.c.id == cards_.c.game_id, is_still_open())
+_SELECT_OPEN_POSTS = (
+    select(cards_.c.id).join(rooms, IS_POST_IN_ROOM).where(in_list(rooms.c.id, "rooms"), _IS_OPEN_POST)
+)
+_ROOMS = select(rooms.c.id, rooms.c.chat_id)
+_SELECT_LISTING_ROOMS = union(
+    _ROOMS.join(contestants).where(contestants.c.player_id == bindparam("player")),
+    _ROOMS.join(contest_wins).where(contest_wins.c.player_id == bindparam("player")),
+    _ROOMS.join(cards_, IS_POST_IN_ROOM)
+    .join(entrants)
+    .where(entrants.c.player_id == bindparam("player"), _IS_OPEN_POST),
+)
+_SELECT_GROUPS = (
+    select(chats.c.id, chats.c.title, func.min(contestants.c.seen_at).label("seen_at"))
+    .select_from(contestants.join(players).join(rooms).join(chats, chats.c.id == rooms.c.chat_id))
+    .where(players.c.id == bindparam("player"), players.c.banned_at.is_(None))
+    .where(chats.c.unreachable_at.is_(None))
+    .group_by(chats.c.title, chats.c.id)
+    .order_by(chats.c.title, chats.c.id)
+)
+_SELECT_A_FINISHER = (
+    select(contestants.c.player_id)
+    .where(contestants.c.room_id == bindparam("room"))
+    .where(any_row(days.c.day, days.c.player_id == contestants.c.player_id, days.c.day >= bindparam("day")))
+    .limit(1)
+)
+_KEY = contestants.c["room_id", "player_id"]
+_IS_UNSEEN = contestants.c.seen_at < bindparam("before")
+# `IS TRUE` hides the index on `seen_at`, which most members match.
+_SELECT_STALE = (
+    select(*_KEY, rooms.c.chat_id)
+    .join_from(contestants, rooms)
+    .where(in_list(contestants.c.player_id, "players"), _IS_UNSEEN.is_(True))
+    .order_by(contestants.c.player_id, contestants.c.room_id)
+)
+_RENEW = (
+    update(contestants)
+    .where(contestants.c.room_id == bindparam("room"), contestants.c.player_id == bindparam("player"))
+    .values(seen_at=bindparam("now"))
+)
+_SELECT_LAPSED = select(*_KEY).where(_IS_UNSEEN).order_by(contestants.c.seen_at).limit(bindparam("limit"))

@@ -1,0 +1,274 @@
+"""A group's weekly contest: the winners that its posts name, and when those posts appear."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC, datetime
+
+import pytest
+
+from codemojex.local.telegram import EventKind
+from codemojex.testing.leaks import LeakScan
+from tests.flows.test_daily import wrong_guesses
+from tests.wording import has_message, message_text, saw_message
+
+MONDAY = datetime(2026, 11, 30, 9, 20, tzinfo=UTC)
+PLAY, JOIN = "/daily", "/daily join"
+
+pytestmark = pytest.mark.game(at=MONDAY, secret=None, usual="", privacy=True)
+
+
+async def contest(game, *members, hour="09:00"):
+    """Return a group of Ada, Bo and Cy with a daily post, on which ``members`` have pressed Join."""
+    group = await game.group("Fruit", "Bo", "Cy", admins=["Ada"])
+    await group.ada.says(f"/settings daily {hour}")
+    for name in members:
+        await group[name].presses(JOIN)
+    return group
+
+
+async def finish(player, guesses, hints=0):
+    """Crack the daily that the player has opened, or with 0 ``guesses`` fail a weekday's."""
+    chat = player.alone.chat
+    misses = wrong_guesses(chat.played, guesses - 1 if guesses else 10)
+    await player.alone.guesses(*misses)
+    await player.alone.says(*["/hint"] * hints)
+    await player.alone.guesses(*[chat.secret] * bool(guesses))
+
+
+async def play(player, guesses=1, hints=0):
+    await player.alone.says("/daily")
+    await finish(player, guesses, hints)
+
+
+def listed(post):
+    return re.findall(r"^[🎉🏁] (\w+) ·", post, re.MULTILINE)
+
+
+def line(post, emoji):
+    return next((each for each in post.splitlines() if each.startswith(emoji)), "")
+
+
+def winners(post, emoji="👑"):
+    return " ".join(sorted(re.findall(r"\b(?:Ada|Bo|Cy|Di|Ed)\b", line(post, emoji))))
+
+
+def days_won(post):
+    return line(post, "🏅").partition(": ")[2].replace(" ·", ",")
+
+
+def sent_count(chat):
+    return sum(event.kind is EventKind.MESSAGE for event in chat.events)
+
+
+# The guesses and hints of Ada, Bo, Cy and Di; then the winners and the table on the next day's post.
+FIFTEEN_DAYS = [
+    ("2 3 3 3", "Ada", "Ada 1"),
+    ("3 2 2 3", "Bo Cy", "Ada 1, Bo 1, Cy 1"),
+    ("2+2 3 4 4", "Bo", "Bo 2, Ada 1, Cy 1"),
+    ("2+1 4 4 3", "Ada Di", "Ada 2, Bo 2, Cy 1, Di 1"),
+    ("0 2 3 3", "Bo", "Bo 3, Ada 2, Cy 1, Di 1"),
+    ("2 2 2 2", "Ada Bo Cy Di", "Bo 4, Ada 3, Cy 2, Di 2"),
+    ("3 3 2 3", "Cy", ""),
+    ("3 3 3 2", "Di", "Di 1"),
+    ("2 3 3 3", "Ada", "Ada 1, Di 1"),
+    ("3 3 1+1 3", "Cy", "Ada 1, Cy 1, Di 1"),
+    ("3 3 3 2", "Di", "Di 2, Ada 1, Cy 1"),
+    ("2 3 3 2", "Ada Di", "Di 3, Ada 2, Cy 1"),
+    ("3 2 3 3", "Bo", "Di 3, Ada 2, Bo 1, Cy 1"),
+    ("2 3 3 3", "Ada", ""),
+    ("3 2 3 3", "Bo", "Bo 1"),
+]
+CHAMPIONS = {7: "Bo", 14: "Ada Di"}
+
+
+async def test_five_people_keep_their_habits_for_fifteen_days(game):
+    group = await game.group("Fruit", "Bo", "Cy", "Di", "Ed", admins=["Ada"])
+    ada, bo, cy, di, ed = group.participants.values()
+    await ada.presses(message_text("greet-daily"))
+    for member in (ada, bo, di):
+        assert await member.presses(JOIN) == message_text("contest-joined")
+    await cy.says(JOIN)
+    await bo.alone.says("/daily remind 18:00 UTC")
+    sent_before = sent_count(group)
+
+    for number, (results, day_winners, _) in enumerate(FIFTEEN_DAYS, start=1):
+        scores = {
+            who: map(int, each.split("+"))
+            for who, each in zip((ada, bo, cy, di), results.split(), strict=True)
+        }
+        await play(ada, *scores[ada])  # always first: after day 1, even before the post
+        await ada.alone.presses("/share")
+        await game.pass_time(hours=0 if number == 1 else 2)
+        await play(cy, *scores[cy])  # only types
+        await cy.alone.says("/share")
+        await di.presses(PLAY)  # never shares
+        await di.alone.starts(di.link)
+        await finish(di, *scores[di])
+        await play(ed, 1)  # never joins, and would win every day
+        await game.pass_time(hours=9)
+        await bo.alone.presses(PLAY, on=bo.alone.chat.messages[-1])  # the reminder
+        await finish(bo, *scores[bo])
+
+        post = next(text for text in reversed(group.texts) if listed(text))
+        assert sorted(listed(post)) == ["Ada", "Bo", "Cy", "Di"]
+        assert " ".join(sorted(listed(post)[: len(day_winners.split())])) == day_winners
+        assert sent_count(group) == sent_before + number - 1
+        await game.pass_time(hours=13)
+    await game.pass_time(hours=2)
+
+    posts = [event.text for event in group.events if event.kind is EventKind.MESSAGE][sent_before:]
+    for number, (post, (_, day_winners, table)) in enumerate(zip(posts, FIFTEEN_DAYS, strict=True), start=1):
+        assert post.startswith("👑")
+        assert (winners(post), days_won(post)) == (day_winners, table)
+        assert winners(post, "🏆") == CHAMPIONS.get(number, "")
+        assert has_message(post, "contest-streak", n=number)
+    assert has_message(posts[3], "contest-with-hints", score="3 guesses")
+    assert "1 guess + 1 hint" in line(posts[9], "👑")
+    assert has_message(posts[4], "post-yesterday", cracked=3, n=4)
+    await ed.says("/top")
+    assert "1. Bo · 1 win" in group.last
+    assert not group.saw("Ed")
+    assert not saw_message(ed.alone, "contest-listed")
+    assert not [
+        each for post in group.messages for each in post.raw.get("entities", ()) if "mention" in each["type"]
+    ]
+    assert await LeakScan(game).look() == []
+
+
+@pytest.mark.core
+async def test_play_lasts_one_day_and_the_week_counts_only_days_since_joining(game):
+    group = await contest(game, "Ada")
+    await group.bo.presses(PLAY)
+    await play(group.bo, 1)
+    await play(group.ada, 2)
+    await game.pass_time(days=1)
+    await play(group.bo, 1)
+    assert (winners(group.last), days_won(group.last), listed(group.last)) == ("Bo", "", [])
+
+    await group.bo.presses(JOIN)
+    assert (days_won(group.last), listed(group.last)) == ("", ["Bo"])
+    await game.pass_time(days=1)
+    await group.bo.presses(JOIN)
+    assert days_won(group.last) == "Bo 1"
+
+
+@pytest.mark.game(games_kept_days=1)
+async def test_top_shows_days_without_a_post_beside_the_races_even_after_retention(game):
+    group = await game.group("Fruit", "Ada", "Bo", "Cy")
+    for member in group.participants.values():
+        await member.says(JOIN)
+    await group.ada.says("/top")
+    assert has_message(group.last, "contest-no-wins")
+    for _ in range(2):
+        await play(group.ada, 1, hints=2)
+        await play(group.bo, 2)
+        await play(group.cy, 2)
+        await game.pass_time(days=1)
+    await game.pass_time(days=2)
+
+    await group.ada.says("/new")
+    await group.ada.says(f"/guess {group.secret}", "/top")
+    table, _, races = group.last.partition("\n\n")
+    assert table.splitlines()[1:] == ["1. Bo · 2 wins", "1. Cy · 2 wins"]
+    assert "Ada" in races
+    await group.ada.says("/top global")
+    assert not has_message(group.last, "contest-title")
+
+
+async def test_a_failed_daily_keeps_the_streak_and_a_day_without_a_result_ends_it(game):
+    group = await contest(game, "Ada")
+    await play(group.ada, 0)
+    await game.pass_time(days=1)
+    assert has_message(group.last, "contest-streak", n=1)
+    assert not winners(group.last)
+
+    await group.ada.presses(PLAY)
+    await game.pass_time(days=1)
+    assert not has_message(group.last, "contest-streak")
+    await play(group.ada)
+    await game.pass_time(days=1)
+    assert has_message(group.last, "contest-streak", n=1)
+
+
+async def test_a_midnight_post_gets_yesterday_by_an_edit_after_the_grace_period(game):
+    group = await contest(game, "Ada", "Bo", hour="00:00")
+    await play(group.ada, 3)
+    await play(group.cy, 1)
+    await group.bo.alone.says("/daily")
+    await group.bo.alone.guesses(*wrong_guesses(group.bo.alone.chat.played, 1))
+    await game.pass_time(hours=14, minutes=42)
+    await finish(group.bo, 1)
+    await group.cy.presses(JOIN)  # too late for yesterday
+    sent_before = sent_count(group)
+    assert "December 1" in group.last.splitlines()[0]
+
+    await game.pass_time(minutes=10)
+
+    assert (winners(group.last), days_won(group.last)) == ("Bo", "Bo 1")
+    assert sent_count(group) == sent_before
+    assert await LeakScan(game).look() == []
+
+
+@pytest.mark.parametrize("resume", ["tap", "command", "setting", "result"])
+async def test_posts_pause_after_seven_idle_ones_and_resume(game, resume):
+    group = await contest(game, "Bo")
+    sent_before = sent_count(group)
+    for day in range(1, 10):
+        await game.pass_time(days=1)
+        assert has_message(group.last, "contest-paused") == (day >= 7)
+    assert sent_count(group) == sent_before + 7
+
+    if resume == "tap":
+        await group.cy.presses(PLAY)
+        assert has_message(group.last, "post-playing", n=1)
+    elif resume == "result":
+        await play(group.bo)
+    else:
+        await group.ada.says("/daily" if resume == "command" else "/settings daily 08:00")
+    assert ("December 9" in group.last) == (resume != "result")
+    await game.pass_time(days=1)
+
+    assert "December 10" in group.last
+    assert not has_message(group.last, "contest-paused")
+
+
+async def test_the_post_that_turning_them_on_sends_is_the_first_of_the_seven(game):
+    group = await contest(game)
+    for _ in range(8):
+        await game.pass_time(days=1)
+    assert sum(has_message(text, "post-over") for text in group.texts) == 7
+
+
+async def test_a_members_result_on_the_last_post_calls_the_pause_off(game):
+    group = await contest(game, "Bo", hour="00:00")
+    for _ in range(7):
+        await game.pass_time(days=1)
+    await play(group.bo)
+    assert saw_message(group, "contest-paused")
+    assert not has_message(group.last, "contest-paused")
+
+    await game.pass_time(hours=14, minutes=42)
+    assert "December 8" in group.last
+
+
+@pytest.mark.game(miniapp=True)
+async def test_the_post_opens_the_app_which_lists_only_those_who_joined(game):
+    group = await contest(game, "Ada")
+    for member in (group.ada, group.bo):
+        app = await member.open_app()
+        await app.guess(app.secret)
+
+    assert group.app_link.endswith("?startapp=daily")
+    assert listed(group.last) == ["Ada"]
+
+
+async def test_small_talk_in_reply_to_the_post_gets_no_answer_but_a_guess_does(game):
+    group = await contest(game)
+    sent_before = sent_count(group)
+    for text in ("well done Bo!", "lol", "nice", "wow", "hello", "👏", "😂😂😂😂😂"):
+        await group.bo.replies(text)
+    assert sent_count(group) == sent_before
+
+    await group.bo.replies("🍎🍌🍇🍓🍒")
+    assert sent_count(group) == sent_before + 1
