@@ -10,6 +10,7 @@ import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
+import hypothesis
 import pytest
 
 from tests.servers import ALL_KINDS, REAL_KINDS, Kind, ServerProcess, binary_of, require_server
@@ -22,6 +23,12 @@ pytest_plugins = [
     "codemojex.testing.plugin",
     "emq.testing",
 ]
+
+# By default, Hypothesis fails an example that takes 200 ms, as any can on a busy machine.
+hypothesis.settings.register_profile(
+    "untimed", deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
+)
+hypothesis.settings.load_profile("untimed")
 
 _RAM_DISK = Path("/dev/shm")
 

@@ -274,6 +274,7 @@ async def test_close_is_prompt_when_the_server_is_unavailable(proxy: FaultProxy,
 
 
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="this system has no fork")
+@pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning")
 async def test_forked_child_neither_uses_nor_releases_the_node_id_of_its_parent(
     own: emq.Connector, own_url: str
 ) -> None:
