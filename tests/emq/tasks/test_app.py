@@ -81,7 +81,6 @@ def test_threads_and_event_loops_share_an_app(emq_worker) -> None:
 
 @pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*fork.*:DeprecationWarning")
-@pytest.mark.filterwarnings("ignore:This process .* is multi-threaded:DeprecationWarning")
 def test_a_connected_app_survives_a_fork(emq_worker) -> None:
     send.enqueue("before@example.org")
     child = multiprocessing.get_context("fork").Process(target=send.enqueue, args=["child@example.org"])
