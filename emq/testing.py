@@ -12,7 +12,6 @@ import math
 import sys
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
-from contextvars import copy_context
 from dataclasses import fields, replace
 from typing import Any, TypeVar
 
@@ -30,7 +29,6 @@ except ImportError:
 
 from . import sync
 from .app import App
-from .background import start_task
 from .backoff import fixed
 from .clock import unfrozen
 from .connection import connector
@@ -117,10 +115,7 @@ def emq_worker(emq_server: str) -> Iterator[Callable[..., WorkerStats]]:
                 conn.queue(queue if isinstance(queue, str) else queue.name), *args, **kwargs
             )
 
-        context = copy_context()  # as in `emq work`, the jobs inherit a Flask context that was pushed earlier
-        return producer.queue("default").call(
-            lambda any_queue: start_task(work(any_queue.conn), context=context)
-        )
+        return producer.queue("default").call(lambda any_queue: work(any_queue.conn))
 
     # The worker has its own producer, so that a task can make blocking calls to the application's.
     # The test's own `monkeypatch` fixture is not used, because its `undo()` would end the redirection.

@@ -12,6 +12,7 @@ import threading
 from _thread import RLock  # gevent does not patch this lock, so code that holds it must not yield or block
 from collections import deque
 from collections.abc import Callable, Coroutine
+from contextvars import Context, copy_context
 from typing import Any, Generic, TypeVar
 
 from ..clock import unfrozen
@@ -55,17 +56,18 @@ class _Loop(asyncio.SelectorEventLoop):
 
 
 class _Call(Generic[T]):
-    """A coroutine that another thread waits for. `start` and `cancel` run on the loop."""
+    """A coroutine that another thread waits for, with that thread's context. `start` and `cancel` run on the loop."""
 
     def __init__(self, work: Coroutine[Any, Any, T], on_done: Callable[[], object]) -> None:
         self._work = work
         self._on_done = on_done
+        self._context = copy_context()
         self._task: asyncio.Task[T] | None = None
         self._error: BaseException | None = None
         self._value: T
 
     def start(self) -> None:
-        self._task = asyncio.create_task(self._work)
+        self._task = asyncio.create_task(self._work, context=self._context)
         self._task.add_done_callback(self._finish)
 
     def cancel(self) -> None:
@@ -119,7 +121,8 @@ class LoopThread:
         if self._conn is not None:
             return self._conn
         if self._connecting is None or self._connecting.done():
-            self._connecting = asyncio.create_task(self._open())
+            # The connector outlives this call, so it must not hold the caller's context, such as a web request.
+            self._connecting = asyncio.create_task(self._open(), context=Context())
             self._connecting.add_done_callback(
                 lambda task: task.cancelled() or task.exception()
             )  # if no caller is left

@@ -6,10 +6,17 @@ A worker's module often pushes an app context at import. Concurrent jobs would s
 from __future__ import annotations
 
 import contextlib
+import logging
 import sys
 import weakref
 from collections.abc import Awaitable, Callable, Iterator
+from functools import partial
 from typing import Any
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+_PLAIN_TYPES = (str, bytes, int, float, type(None))
+"""Values that a teardown function can read, but cannot close."""
 
 _inherited: weakref.WeakSet[Any] = weakref.WeakSet()
 """The ``g`` objects of the contexts in which workers have started."""
@@ -40,11 +47,48 @@ def own_context() -> Iterator[None]:
         yield
         return
     flask = sys.modules["flask"]
-    values = {name: getattr(flask.g, name) for name in flask.g}
-    with flask.current_app.app_context():
-        for name, value in values.items():
-            setattr(flask.g, name, value)
+    inherited, context = _values_of(flask.g), flask.current_app.app_context()
+    context.push()
+    tear_down = partial(_tear_down, context, inherited, _values_of(context.g))
+    try:
+        for name, value in inherited.items():
+            setattr(context.g, name, value)
         yield
+    except BaseException as error:
+        tear_down(error)
+        raise
+    tear_down(None)
+
+
+def _values_of(g: Any) -> dict[str, object]:
+    return {name: getattr(g, name) for name in g}
+
+
+def _tear_down(
+    context: Any, inherited: dict[str, object], initial: dict[str, object], job_error: BaseException | None
+) -> None:
+    """Pop a job's context. Teardown functions close what they find in ``g``, so the inherited objects leave it first.
+
+    ``initial`` has the values that receivers of Flask's ``appcontext_pushed`` signal set.
+    """
+    shared_ids = {id(value) for value in inherited.values() if not isinstance(value, _PLAIN_TYPES)}
+    hidden_names = [name for name, value in _values_of(context.g).items() if id(value) in shared_ids]
+    for name in hidden_names:
+        if name in initial:
+            setattr(context.g, name, initial[name])
+        else:
+            delattr(context.g, name)
+    try:
+        context.pop(job_error)
+    except (AttributeError, KeyError) as error:
+        if not error.args or error.args[0] not in hidden_names:
+            raise
+        log.warning(
+            "a Flask teardown function needs g.%s, which all jobs share and no job's teardown receives, "
+            "so the rest of the teardown was skipped. Read it with g.pop(name, None)",
+            error.args[0],
+            extra={"event_key": "emq.worker.teardown_failed"},
+        )
 
 
 def in_own_context(function: Callable[..., Awaitable[object]]) -> Callable[..., Awaitable[object]]:

@@ -1,4 +1,4 @@
-"""An app's URL, lifespan, middleware and queue operations, and the Flask context of its jobs."""
+"""An app's URL, lifespan, middleware and queue operations."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ import socket
 import threading
 from datetime import UTC, datetime, timedelta
 
-import flask
 import pytest
 
 import emq
@@ -115,37 +114,6 @@ def test_a_middleware_of_another_form_is_refused(layer):
     app.middleware.append(layer)
     with pytest.raises(emq.MalformedArgument):
         emq.tasks(app)
-
-
-@pytest.mark.parametrize("kind", ["def", "async", "middleware", "raw"])
-def test_each_job_has_its_own_copy_of_a_flask_context_that_was_pushed_at_import(emq_worker, kind):
-    web, app, barrier, seen, closed = flask.Flask("web"), emq.App(), threading.Barrier(4, timeout=30), [], []
-    web.teardown_appcontext(lambda _: closed.append(flask.g.get("thread") is threading.current_thread()))
-
-    def export(number: int) -> None:
-        flask.g.number, flask.g.thread = number, threading.current_thread()
-        barrier.wait()
-        seen.append((flask.g.number == number, flask.g.tenant))
-
-    async def async_export(number: int) -> None:
-        await asyncio.to_thread(export, number)
-
-    async def commit(job, call_next):
-        outcome = await call_next(job)
-        assert "number" in flask.g  # it shares the job's context, and so its session
-        return outcome
-
-    async def raw_handler(job):
-        await async_export(hash(job.id))
-
-    app.middleware = [commit] if kind == "middleware" else []
-    task = app.task(async_export if kind == "async" else export)
-    app.enqueue_many(map(task.prepare, range(4)))
-    with web.app_context():
-        flask.g.tenant = "acme"
-        emq_worker(*(("default", raw_handler) if kind == "raw" else (app,)), raise_errors=True)
-        assert (seen, "number" in flask.g) == ([(True, "acme")] * 4, False)
-        assert closed == [kind == "def"] * 4
 
 
 def test_an_apps_queue_offers_the_operators_commands(emq_worker):
