@@ -85,6 +85,7 @@ _UNAVAILABLE_WAIT_S = 2.0  # how long to wait for a slot that no node serves
 _PAUSE_STEP_S = 0.02
 _MAX_PAUSE_S = 0.2
 _UNAVAILABLE_CODES = ("TRYAGAIN", "CLUSTERDOWN")
+_REPLICA_CODES = ("READONLY", "MASTERDOWN", "LOADING")  # the last two until it has synchronized
 
 
 @dataclass(frozen=True, slots=True)
@@ -144,7 +145,6 @@ class Delivery:
         self._replies: list[Reply] = [None] * len(frames)
         self._started_at = time.monotonic()
         self._was_sent = False
-        self._saw_readonly = False
         self.server: Server | None = None
 
     async def run(self) -> list[Reply]:
@@ -179,15 +179,14 @@ class Delivery:
             )
         except ConnectionBroken as error:
             self._store_replies(attempt, error.replies)
-            # Close the idle connections too: whatever broke this one, such as a firewall timeout, may have broken them.
-            await server.close_idle()
+            # Whatever broke this connection, such as a firewall timeout, may have broken the others.
+            await server.retire_connections()
             raise self._uncertain_error(error) from error
         finally:
             await self._pool.give_back(loan)
         to_resend = self._store_replies(attempt, replies)
-        if self._saw_readonly:
-            # The server replied READONLY, so it is no longer the primary. Refresh the topology, because behind
-            # Sentinel, a proxy or DNS, a new connection may reach the new primary.
+        # The late replies on a retired connection say nothing about the one that has replaced it.
+        if any(map(_is_from_replica, replies)) and not loan.wire.is_retired:
             with contextlib.suppress(NotSent):
                 await self._topology.refresh()
         if attempt.held_indexes and not to_resend:
@@ -226,7 +225,6 @@ class Delivery:
             load_reply, *replies = replies or [None]
             if isinstance(load_reply, ServerError):
                 replies = [load_reply] * len(replies)
-        self._saw_readonly |= any(map(_is_readonly_error, replies))
         if not attempt.cause and len(replies) == len(self._frames) and ServerError not in map(type, replies):
             self._replies = replies
             return {}
@@ -284,11 +282,11 @@ class Delivery:
         return Uncertain(f"the connection failed after the command was sent: {error}", replies=self._replies)
 
 
-def _is_readonly_error(reply: Reply) -> bool:
-    """Return whether this reply, or any reply nested in it, is a READONLY error."""
+def _is_from_replica(reply: Reply) -> bool:
+    """Return whether this reply, or any reply nested in it, suggests that the server is no longer the primary."""
     if type(reply) is list:
-        return ServerError in map(type, reply) and any(map(_is_readonly_error, reply))
-    return type(reply) is ServerError and reply.code == "READONLY"
+        return ServerError in map(type, reply) and any(map(_is_from_replica, reply))
+    return type(reply) is ServerError and reply.code in _REPLICA_CODES
 
 
 def has_error(reply: Reply) -> bool:

@@ -155,7 +155,7 @@ class DirectConnector:
         async def close_connections() -> None:
             self._remove_broken(lines)
             # Whatever broke this connection, such as a firewall timeout, may have broken the others.
-            await line.server.close_idle()
+            await line.server.retire_connections()
 
         with contextlib.suppress(Closed, Uncertain):
             self._thread.run(close_connections())

@@ -51,7 +51,7 @@ class Server:
     def __init__(self, pool: ConnectionPool, address: str, timeout_s: float) -> None:
         self._pool = pool
         self._timeout_s = timeout_s
-        self._connections: set[AbstractConnection] = set()
+        self._connections: dict[AbstractConnection, Wire | None] = {}  # None until it is open
         self._idle: list[tuple[Wire, float]] = []  # each with the time when it was given back
         self._closed = False
         self.address = address
@@ -92,7 +92,7 @@ class Server:
 
     async def _open(self) -> Wire:
         connection: AbstractConnection = self._pool.make_connection()  # type: ignore[no-untyped-call]
-        self._connections.add(connection)
+        self._connections[connection] = None
         try:
             await self._connect(connection)
             wire = Wire(connection)
@@ -100,11 +100,12 @@ class Server:
         except BaseException:
             await self._drop(connection)
             raise
+        self._connections[connection] = wire
         return wire
 
     async def give_back(self, wire: Wire) -> None:
         """Return a connection to the pool, or discard it if it is broken."""
-        if wire.dead or self._closed:
+        if wire.dead or wire.is_retired or self._closed:
             self.lost += 1
             await self._drop(wire.connection)
         else:
@@ -123,9 +124,11 @@ class Server:
         finally:
             await self._drop(wire.connection)
 
-    async def close_idle(self) -> None:
-        """Close the idle connections, because this address may no longer be the primary."""
+    async def retire_connections(self) -> None:
+        """Close the idle connections now, and the others when their requests end. Later requests connect again."""
         self.lost += 1
+        for wire in filter(None, self._connections.values()):
+            wire.is_retired = True
         while self._idle:
             await self._drop(self._idle.pop()[0].connection)
 
@@ -136,7 +139,7 @@ class Server:
         await asyncio.gather(*(connection.disconnect() for connection in self._connections))
 
     async def _drop(self, connection: AbstractConnection) -> None:
-        self._connections.discard(connection)
+        self._connections.pop(connection, None)
         await connection.disconnect(nowait=True)
 
     async def _connect(self, connection: AbstractConnection) -> None:

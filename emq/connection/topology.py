@@ -68,8 +68,8 @@ class Single:
         return [self._server]
 
     async def refresh(self) -> None:
-        """Close idle connections, so that with Sentinel the next one reaches the current master."""
-        await self._server.close_idle()
+        """Retire the connections. Behind Sentinel, a proxy or DNS, the next one reaches the current primary."""
+        await self._server.retire_connections()
 
     async def close(self) -> None:
         """Close all connections."""

@@ -73,8 +73,11 @@ class Wire(asyncio.Protocol):
     """Sends commands and reads replies on a connection that redis-py has opened.
 
     Exchanges may overlap, because a server replies in the order of the commands. A timeout or an invalid reply closes
-    the wire and fails them all. After a cancellation, the wire closes once the other exchanges have ended: the
-    caller may have given up because the connection is dead.
+    the wire and fails them all.
+
+    Attributes:
+        is_retired: once this is set, the wire has no room for new exchanges, and closes when the last one ends. A
+            cancellation sets it, because the caller may have given up on a dead connection.
     """
 
     def __init__(self, connection: AbstractConnection) -> None:
@@ -94,7 +97,8 @@ class Wire(asyncio.Protocol):
         self._unwritten_bytes = memoryview(b"")
         self._bytes_written = self._bytes_sent = 0
         self._write_paused = self._is_write_scheduled = False
-        self._is_lost = self._is_retiring = False
+        self._is_lost = False
+        self.is_retired: bool = False
         self._hangup_poller = _create_hangup_poller(self._transport)
         self._transport.set_protocol(self)
 
@@ -108,7 +112,7 @@ class Wire(asyncio.Protocol):
     @property
     def has_room(self) -> bool:
         """Whether another exchange could start at once: the connection is responsive, and no upload is in progress."""
-        if self._is_lost or self._is_retiring or self._write_paused or self._transport.is_closing():
+        if self._is_lost or self.is_retired or self._write_paused or self._transport.is_closing():
             return False
         return not self._exchanges or self._loop.time() - self._last_activity_at < STALLED_AFTER_S
 
@@ -135,7 +139,7 @@ class Wire(asyncio.Protocol):
                 raise ConnectionBroken("the server sent more replies than expected", exchange.replies)
             return exchange.replies
         except asyncio.CancelledError:
-            self._is_retiring = True
+            self.is_retired = True
             if (
                 max_unanswered or not exchange.expected
             ):  # otherwise its remaining replies are already counted on
@@ -150,7 +154,7 @@ class Wire(asyncio.Protocol):
             if not self._exchanges:
                 if self._timer is not None:
                     self._timer.cancel()
-                if self._is_retiring:
+                if self.is_retired:
                     self.abort()
 
     def _start(self, exchange: _Exchange, timeout: float) -> None:
@@ -185,10 +189,11 @@ class Wire(asyncio.Protocol):
 
     def abort(self) -> None:
         """Close the connection immediately, discarding unsent data."""
-        self._is_lost = True
         self._unwritten_bytes = memoryview(b"")
         self._writers.clear()
-        self._transport.abort()
+        if not self._is_lost:
+            self._is_lost = True
+            self._transport.abort()
 
     def pause_writing(self) -> None:
         """Called by the transport when its write buffer is full."""
@@ -292,8 +297,7 @@ class Wire(asyncio.Protocol):
         for exchange in self._exchanges:
             if not exchange.done.done():
                 exchange.done.set_exception(ConnectionBroken(reason, exchange.replies))
-        if not self._is_lost:
-            self.abort()
+        self.abort()
 
 
 def _create_hangup_poller(transport: Any) -> select.poll | None:
