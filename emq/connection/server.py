@@ -24,7 +24,8 @@ from redis.backoff import NoBackoff
 from ..errors import HandshakeRefused, NotSent, Unreachable
 from .handshake import check_version
 from .redis_py import Parser, connection_options
-from .stream import Stream, remember_tls_buffers
+from .stream import Stream
+from .tls import share_context
 from .urls import Endpoint, Kind
 from .wire import ConnectionBroken, Wire
 
@@ -49,6 +50,7 @@ class Server:
     """
 
     def __init__(self, pool: ConnectionPool, address: str, timeout_s: float) -> None:
+        share_context(pool)
         self._pool = pool
         self._timeout_s = timeout_s
         self._connections: dict[AbstractConnection, Wire | None] = {}  # None until it is open
@@ -146,8 +148,6 @@ class Server:
         task = asyncio.current_task()
         cancel_count = task.cancelling() if task else 0
         try:
-            if isinstance(connection, SSLConnection):
-                remember_tls_buffers(connection.ssl_context.get())
             await self._pool.ensure_connection(connection)
         except (redis_errors.RedisError, OSError, ValueError) as error:
             raise self._connect_error(connection, error) from error
@@ -242,6 +242,7 @@ class SentinelServer(Server):
         )
         for sentinel in self._sentinels.sentinels:  # the client class takes no parser_class argument
             sentinel.connection_pool.connection_kwargs["parser_class"] = Parser
+            share_context(sentinel.connection_pool)
         pool = SentinelConnectionPool(  # type: ignore[no-untyped-call]
             endpoint.service, self._sentinels, ssl=endpoint.tls, **_settings(endpoint)
         )

@@ -14,6 +14,7 @@ from .delivery import Delivery
 from .handshake import check_version
 from .resp import Reply, ServerError, pack
 from .server import SentinelServer, Server, server_at_address, standalone_server
+from .tls import FILE_OPTIONS
 from .urls import Endpoint, Kind
 from .wire import ConnectionBroken
 
@@ -217,7 +218,7 @@ async def discover(endpoint: Endpoint) -> Topology:
 
 def _check_tls_files(endpoint: Endpoint) -> None:
     """Raise an error that names any unreadable TLS file. The ssl module's own error omits the file name."""
-    for option in ("ssl_ca_certs", "ssl_certfile", "ssl_keyfile"):
+    for option in FILE_OPTIONS:
         if path := endpoint.options.get(option):
             try:
                 Path(path).open("rb").close()

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import shutil
+import ssl
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -77,3 +79,29 @@ async def test_missing_certificate_file_is_named_in_the_error(
     url, _ = tls
     with pytest.raises(Unreachable, match=rf"{option} file .*missing\.pem"):
         await emq.connect(f"{url.replace('rediss', scheme)}?{option}={tmp_path}/missing.pem")
+
+
+@pytest.mark.parametrize("source", ["URL", "environment"])
+async def test_certificates_are_loaded_once_and_again_when_their_file_changes(
+    tls: tuple[str, Path], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, source: str
+) -> None:
+    (url, certificate), (trusted, _) = tls, make_certificate(tmp_path)
+    other_authority = trusted.read_bytes()
+    trusted.write_bytes(certificate.read_bytes())
+    monkeypatch.setattr(ssl, "create_default_context", loads := Mock(wraps=ssl.create_default_context))
+    if source == "URL":
+        url += f"?ssl_ca_certs={trusted}"
+    else:
+        monkeypatch.setenv("SSL_CERT_FILE", str(trusted))
+
+    async with emq.connect(url) as conn, emq.connect(url) as second:
+        await asyncio.gather(*(second.command("PING") for _ in range(3)))
+        assert loads.call_count == 1
+
+        trusted.write_bytes(other_authority)
+        await second.command("CLIENT", "KILL", "ID", await conn.command("CLIENT", "ID"))
+        with pytest.raises(Unreachable, match="certificate verify failed"):
+            await conn.command("PING")
+
+        trusted.write_bytes(other_authority + certificate.read_bytes())
+        assert await conn.command("PING") == b"PONG"
