@@ -50,6 +50,11 @@ def script(name: str) -> Script:
     return Script.of(name, _expand_includes(folder() / f"{name}.lua") + "\n")
 
 
+def only_reads(candidate: Script) -> bool:
+    """Return whether a script is known to change nothing. An application's own script may have any name."""
+    return candidate.name in ("counts", "preview", "state") and candidate is script(candidate.name)
+
+
 def _expand_includes(path: Path) -> str:
     text = path.read_text(encoding="utf-8").rstrip("\n")
     return _INCLUDE_LINE.sub(lambda line: _expand_includes(folder() / "shared" / f"{line[1]}.lua"), text)

@@ -20,7 +20,7 @@ from ..errors import Closed, EmptyPipeline, EmqError
 from ..ids import set_node
 from ..keys import QUEUE_KEYS_PATTERN, queue_name_from_key, slot
 from ..nodes import NodeKeeper
-from ..scripts import Script
+from ..scripts import Script, only_reads
 from .delivery import Delivery, Frames, LazySequence
 from .eviction import warn_if_eviction_enabled
 from .migration import longest_wait_s
@@ -44,6 +44,12 @@ _SHARING_COMMANDS = frozenset(
     "DEL EXISTS GET HEXISTS HGET HGETALL HMGET LRANGE PTTL PUBLISH PUBSUB SET SMEMBERS ZCARD ZMSCORE ZRANGE".split()  # noqa: SIM905
 )
 """The commands that share a connection, as scripts do. Any other might block it, or change its state."""
+
+_READ_COMMANDS = frozenset(
+    """EXISTS GET HEXISTS HGET HGETALL HKEYS HMGET HSCAN HSTRLEN LLEN LRANGE MGET PTTL PUBSUB SMEMBERS SMISMEMBER
+    SRANDMEMBER TIME ZCARD ZMSCORE ZRANGE ZRANGEBYLEX ZREVRANGE ZREVRANGEBYLEX ZREVRANK ZSCAN""".split()  # noqa: SIM905
+)
+"""The commands with which emq reads. They are safe to repeat after a lost reply."""
 
 log: logging.Logger = logging.getLogger("emq.connection")
 
@@ -265,7 +271,7 @@ class Connector:
     async def command(self, *words: Word) -> Reply:
         """Send one command, whose first argument must be its key, and return the reply.
 
-        The command is never executed twice.
+        A command that writes is never executed twice.
 
         Raises:
             ServerRefused: the server returned an error.
@@ -283,7 +289,10 @@ class Connector:
         """
         frames = [pack(words) for words in commands]
         share = all(words and words[0] in _SHARING_COMMANDS for words in commands)
-        return await self._delivery(frames, _first_key_slot(commands), None, share=share).run()
+        is_read = all(words and words[0] in _READ_COMMANDS for words in commands)
+        return await self._delivery(
+            frames, _first_key_slot(commands), None, share=share, is_read=is_read
+        ).run()
 
     async def look_for_native(self) -> bool:
         """Check now, rather than at the first lease extension, whether native commands will be used.
@@ -299,7 +308,7 @@ class Connector:
         Raises:
             ServerRefused, NotSent, Uncertain: the server returned an error, or the connection failed.
         """
-        (time_reply,) = await self._delivery([pack(("TIME",))], slot(key), None).run()
+        (time_reply,) = await self._delivery([pack(("TIME",))], slot(key), None, is_read=True).run()
         seconds, microseconds = checked(time_reply)
         return int(seconds) * 1_000 + int(microseconds) // 1_000
 
@@ -320,7 +329,7 @@ class Connector:
         *,
         migration_timeout_s: Duration = math.inf,
     ) -> Reply:
-        """Run one script, loading it first if the server does not have it. The script is never executed twice.
+        """Run one script, loading it first if the server lacks it. A script that writes is never executed twice.
 
         Args:
             migration_timeout_s: the maximum number of seconds to wait for a migrating slot, if that is shorter than the
@@ -517,6 +526,7 @@ class Connector:
         script: Script | None,
         migration_timeout_s: float = math.inf,
         share: bool = True,
+        is_read: bool = False,
     ) -> Delivery:
         if not frames:
             raise EmptyPipeline("there is nothing to send")
@@ -524,8 +534,11 @@ class Connector:
         load = _load_command(script) if script else None
         # A claim whose reply is lost strands its jobs for a lease, so it does not depend on other requests' fate.
         share = share and not (script and script.name == "claim")
+        is_read = is_read or (script is not None and only_reads(script))
         wait_s = min(migration_timeout_s, self._migration_timeout_s, longest_wait_s.get())
-        return Delivery(self._topology, slot, frames, load, self._timeout_s, wait_s, self._pool, share)
+        return Delivery(
+            self._topology, slot, frames, load, self._timeout_s, wait_s, self._pool, share, is_read
+        )
 
     def _check_usable(self) -> None:
         if self._closed:

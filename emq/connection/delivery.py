@@ -1,7 +1,7 @@
 """Sends encoded commands to the server that holds their slot, following redirections.
 
 Only this module decides what is resent: commands that the server answered *without executing them* (``NOSCRIPT``,
-``MOVED``, ``ASK``, ``TRYAGAIN``, ``CLUSTERDOWN``). A command whose reply was lost is never repeated.
+``MOVED``, ``ASK``, ``TRYAGAIN``, ``CLUSTERDOWN``). A command whose reply was lost is repeated only if it is a read.
 """
 
 from __future__ import annotations
@@ -118,6 +118,7 @@ class Delivery:
         migration_timeout_s: seconds to wait for a migrating slot; after that, TRYAGAIN is the reply.
         pool: lends a connection for each exchange, but not for the pauses between them. By default there is no limit.
         share: whether other requests may use the connection meanwhile. The commands must not block.
+        is_read: whether the commands change nothing. If so, they are repeated once if their connection breaks.
 
     Attributes:
         server: the server of the current or last exchange.
@@ -133,6 +134,7 @@ class Delivery:
         migration_timeout_s: float = _UNAVAILABLE_WAIT_S,
         pool: Pool | None = None,
         share: bool = False,
+        is_read: bool = False,
     ) -> None:
         self._topology = topology
         self._slot = slot
@@ -142,6 +144,7 @@ class Delivery:
         self._migration_timeout_s = migration_timeout_s
         self._pool = pool or Pool(1)
         self._share = share
+        self._may_repeat = is_read
         self._replies: list[Reply] = [None] * len(frames)
         self._started_at = time.monotonic()
         self._was_sent = False
@@ -181,6 +184,9 @@ class Delivery:
             self._store_replies(attempt, error.replies)
             # Whatever broke this connection, such as a firewall timeout, may have broken the others.
             await server.retire_connections()
+            if self._may_repeat:
+                self._may_repeat = False
+                return [attempt]
             raise self._uncertain_error(error) from error
         finally:
             await self._pool.give_back(loan)

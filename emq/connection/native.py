@@ -177,7 +177,11 @@ async def scan(topology: Topology, pattern: str, timeout_s: float) -> AsyncItera
         cursor = b"0"
         while True:
             scan_command = pack(("SCAN", cursor, "MATCH", pattern, "COUNT", _SCAN_COUNT))
-            cursor, keys = checked(await exchange(server, scan_command, timeout_s))
+            try:
+                reply = await exchange(server, scan_command, timeout_s)
+            except Uncertain:  # repeated once, like any read
+                reply = await exchange(server, scan_command, timeout_s)
+            cursor, keys = checked(reply)
             yield keys
             if cursor == b"0":
                 break
@@ -190,6 +194,7 @@ async def exchange(server: Server, frame: bytes, timeout_s: float) -> Reply:
         (reply,) = await wire.exchange([frame], 1, timeout_s)
         return reply
     except ConnectionBroken as error:
+        await server.retire_connections()
         raise Uncertain(f"{server.address} did not reply: {error}") from error
     finally:
         await server.give_back(wire)

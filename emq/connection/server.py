@@ -138,11 +138,13 @@ class Server:
         """Close all connections, including those in use."""
         self._closed = True
         self._idle.clear()
-        await asyncio.gather(*(connection.disconnect() for connection in self._connections))
+        await asyncio.gather(*(self._drop(connection, wait=True) for connection in self._connections))
 
-    async def _drop(self, connection: AbstractConnection) -> None:
-        self._connections.pop(connection, None)
-        await connection.disconnect(nowait=True)
+    async def _drop(self, connection: AbstractConnection, wait: bool = False) -> None:
+        if wire := self._connections.pop(connection, None):
+            wire.abort()  # a TLS shutdown waits for the peer, which may be gone
+        with contextlib.suppress(redis_errors.TimeoutError):
+            await connection.disconnect(nowait=not wait)
 
     async def _connect(self, connection: AbstractConnection) -> None:
         task = asyncio.current_task()
@@ -251,7 +253,9 @@ class SentinelServer(Server):
     async def close(self) -> None:
         """Close the connections to the master and the sentinels."""
         await super().close()
-        await asyncio.gather(*(sentinel.aclose() for sentinel in self._sentinels.sentinels))
+        await asyncio.gather(
+            *(sentinel.aclose() for sentinel in self._sentinels.sentinels), return_exceptions=True
+        )
 
 
 def _tls_options(endpoint: Endpoint) -> dict[str, Any]:
