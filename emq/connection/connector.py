@@ -21,8 +21,9 @@ from ..ids import set_node
 from ..keys import QUEUE_KEYS_PATTERN, queue_name_from_key, slot
 from ..nodes import NodeKeeper
 from ..scripts import Script, only_reads
-from .delivery import Delivery, Frames, LazySequence
+from .delivery import Delivery
 from .eviction import warn_if_eviction_enabled
+from .frames import Frames, LazySequence
 from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls, scan
 from .pool import CLOSED_MESSAGE, Pool

@@ -10,11 +10,12 @@ import asyncio
 import contextlib
 import time
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Generic, TypeAlias, TypeVar, overload
+from typing import TYPE_CHECKING
 
 from ..errors import NotSent, Uncertain, Unreachable
+from .frames import Frames, chunk_frames, max_unanswered
 from .pool import Loan, Pool
 from .resp import Reply, ServerError, pack
 from .wire import ConnectionBroken
@@ -22,61 +23,6 @@ from .wire import ConnectionBroken
 if TYPE_CHECKING:
     from .server import Server
     from .topology import Topology
-
-T = TypeVar("T")
-
-Frames: TypeAlias = Sequence[bytes]
-
-_FIRST_CHUNK_FRAMES = 125
-_MAX_CHUNK_GROWTH = 4
-
-
-class LazySequence(Sequence[T], Generic[T]):
-    """A sequence whose items are computed on each access.
-
-    Args:
-        count: its length.
-        make_item: returns the nth item. It must not raise, because earlier items may already have been sent.
-        unanswered: the maximum number of items awaiting a reply. A server processes everything it has received
-            before it serves other clients, so this bounds their latency.
-    """
-
-    def __init__(self, count: int, make_item: Callable[[int], T], unanswered: int | None = None) -> None:
-        self._indexes = range(count)
-        self._make_item = make_item
-        self.unanswered = unanswered
-
-    def __len__(self) -> int:
-        return len(self._indexes)
-
-    @overload
-    def __getitem__(self, index: int) -> T: ...
-    @overload
-    def __getitem__(self, index: slice) -> list[T]: ...
-    def __getitem__(self, index: int | slice) -> T | list[T]:
-        if isinstance(index, slice):
-            return [self._make_item(position) for position in self._indexes[index]]
-        return self._make_item(self._indexes[index])
-
-
-def max_unanswered(frames: Frames) -> int | None:
-    """Return the maximum number of ``frames`` awaiting a reply, or ``None`` if there is no limit."""
-    return frames.unanswered if isinstance(frames, LazySequence) else None
-
-
-def chunk_frames(frames: Frames) -> Iterator[bytes]:
-    """Yield ``frames`` in growing chunks, so that the server can start early.
-
-    If unanswered frames are limited, each frame is its own chunk.
-    """
-    if max_unanswered(frames):
-        yield from frames
-        return
-    start, size = 0, _FIRST_CHUNK_FRAMES
-    while start < len(frames):
-        yield b"".join(frames[start : start + size])
-        start, size = start + size, min(2 * size, _MAX_CHUNK_GROWTH * _FIRST_CHUNK_FRAMES)
-
 
 _ASKING_COMMAND = pack(("ASKING",))
 _MAX_RESENDS = 60  # the limit on consecutive NOSCRIPT replies and redirections, which ends a redirection loop

@@ -23,7 +23,8 @@ from ..interrupts import reraise_if_interrupt
 from ..keys import slot
 from ..scripts import Script
 from .connector import Connector
-from .delivery import Frames, has_error
+from .delivery import has_error
+from .frames import Frames
 from .resp import INCOMPLETE, Reply, reader
 from .urls import Kind, parse_url
 

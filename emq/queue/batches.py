@@ -8,7 +8,7 @@ from itertools import accumulate
 from typing import Literal, TypeAlias, TypeVar, cast
 
 from ..connection.connector import Connector
-from ..connection.delivery import Frames, LazySequence
+from ..connection.frames import Frames, LazySequence
 from ..connection.resp import Call, Reply, ServerError, checked, pack_items
 from ..errors import (
     EmqError,

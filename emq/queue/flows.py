@@ -9,7 +9,7 @@ from operator import length_hint
 from typing import ClassVar, Literal, TypeAlias, cast
 
 from ..connection.connector import Connector
-from ..connection.delivery import LazySequence
+from ..connection.frames import LazySequence
 from ..connection.resp import Reply, ServerError, Word, checked, pack_script, pairs
 from ..errors import (
     EmptyPipeline,

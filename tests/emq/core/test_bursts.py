@@ -12,7 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import emq
-from emq.connection.delivery import LazySequence, chunk_frames
+from emq.connection.frames import LazySequence, chunk_frames
 from emq.connection.resp import pack
 from emq.connection.wire import Wire
 from emq.ids import encode, is_valid, surely_valid
