@@ -121,7 +121,7 @@ class ServerRefused(EmqError):
 
     Attributes:
         code: the first word of the error reply, such as ``OOM`` or ``NOPERM``. For an item that emq rejected before
-            sending, the code is ``kind``, ``payload`` or ``size``.
+            sending, the code is ``kind``, ``payload`` or ``size``. A value above the server's limit is ``size`` too.
         message: the rest of the reply.
     """
 

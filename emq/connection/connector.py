@@ -12,7 +12,7 @@ import logging
 import math
 from collections.abc import AsyncIterator, Callable, Coroutine, Generator, Sequence
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, ParamSpec
+from typing import TYPE_CHECKING, Any, ParamSpec, cast
 
 from ..backoff import until_reached
 from ..durations import Duration, Milliseconds, as_ms, as_seconds
@@ -23,7 +23,8 @@ from ..nodes import NodeKeeper
 from ..scripts import Script, only_reads
 from .delivery import Delivery
 from .eviction import warn_if_eviction_enabled
-from .frames import Frames, LazySequence
+from .frames import Frames, LazySequence, large_indexes
+from .large import SplitDelivery
 from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls, scan
 from .pool import CLOSED_MESSAGE, Pool
@@ -366,7 +367,9 @@ class Connector:
             return pack_script(script.sha, keys, (cursor if step.server is issuer else b"0", *args))
 
         while True:
-            step: Delivery = self._delivery(LazySequence(1, build_frame), slot(keys[0]), script)
+            step: Delivery = cast(
+                Delivery, self._delivery(LazySequence(1, build_frame), slot(keys[0]), script)
+            )
             (reply,) = await step.run()
             cursor, issuer = checked(reply)[0], step.server
             yield reply
@@ -424,7 +427,10 @@ class Connector:
         max_unanswered: int | None,
     ) -> list[Reply]:
         frames = LazySequence(
-            len(calls), lambda index: pack_items(("EVALSHA", script.sha), *calls[index]), max_unanswered
+            len(calls),
+            lambda index: pack_items(("EVALSHA", script.sha), *calls[index]),
+            max_unanswered,
+            sizes=(sum(len(word) for word in call[1] if isinstance(word, str | bytes)) for call in calls),
         )
         return await self.flush_frames(script, calls[0][0][0] if calls else "", frames)
 
@@ -528,7 +534,7 @@ class Connector:
         migration_timeout_s: float = math.inf,
         share: bool = True,
         is_read: bool = False,
-    ) -> Delivery:
+    ) -> Delivery | SplitDelivery:
         if not frames:
             raise EmptyPipeline("there is nothing to send")
         self._check_usable()
@@ -537,9 +543,14 @@ class Connector:
         share = share and not (script and script.name == "claim")
         is_read = is_read or (script is not None and only_reads(script))
         wait_s = min(migration_timeout_s, self._migration_timeout_s, longest_wait_s.get())
-        return Delivery(
-            self._topology, slot, frames, load, self._timeout_s, wait_s, self._pool, share, is_read
-        )
+
+        def make(kind: type[Delivery], part: Frames) -> Delivery:
+            return kind(self._topology, slot, part, load, self._timeout_s, wait_s, self._pool, share, is_read)
+
+        # Commands that cannot share a connection may depend on its state, as after MULTI, so they stay together.
+        if share and (indexes := large_indexes(frames)):
+            return SplitDelivery(frames, indexes, make)
+        return make(Delivery, frames)
 
     def _check_usable(self) -> None:
         if self._closed:

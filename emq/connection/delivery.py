@@ -10,7 +10,7 @@ import asyncio
 import contextlib
 import time
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Awaitable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -70,6 +70,8 @@ class Delivery:
         server: the server of the current or last exchange.
     """
 
+    may_share = True
+
     def __init__(
         self,
         topology: Topology,
@@ -89,7 +91,7 @@ class Delivery:
         self._timeout_s = timeout_s
         self._migration_timeout_s = migration_timeout_s
         self._pool = pool or Pool(1)
-        self._share = share
+        self._share = share and self.may_share
         self._may_repeat = is_read
         self._replies: list[Reply] = [None] * len(frames)
         self._started_at = time.monotonic()
@@ -122,10 +124,7 @@ class Delivery:
         server = self.server = loan.server
         self._was_sent = True
         try:
-            parts, reply_count = self._pack_attempt(attempt)
-            replies = await loan.wire.exchange(
-                parts, reply_count, self._timeout_s, max_unanswered(self._frames)
-            )
+            replies = await self._exchange(loan, *self._pack_attempt(attempt))
         except ConnectionBroken as error:
             self._store_replies(attempt, error.replies)
             # Whatever broke this connection, such as a firewall timeout, may have broken the others.
@@ -146,6 +145,9 @@ class Delivery:
         return [
             await self._next_attempt(attempt, server, error, indexes) for error, indexes in to_resend.items()
         ]
+
+    def _exchange(self, loan: Loan, parts: Iterable[bytes], reply_count: int) -> Awaitable[list[Reply]]:
+        return loan.wire.exchange(parts, reply_count, self._timeout_s, max_unanswered(self._frames))
 
     async def _borrow(self, attempt: _Attempt) -> Loan:
         server = attempt.server or await self._topology.server(self._slot)

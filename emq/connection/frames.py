@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Generic, TypeAlias, TypeVar, overload
 
 T = TypeVar("T")
 
 Frames: TypeAlias = Sequence[bytes]
+
+LARGE_BYTES = 1_000_000
+"""A server may refuse a larger frame. Its limits are at least 1 MiB, which leaves room for a payload's keys."""
 
 _FIRST_CHUNK_FRAMES = 125
 _MAX_CHUNK_GROWTH = 4
@@ -21,12 +24,20 @@ class LazySequence(Sequence[T], Generic[T]):
         make_item: returns the nth item. It must not raise, because earlier items may already have been sent.
         unanswered: the maximum number of items awaiting a reply. A server processes everything it has received
             before it serves other clients, so this bounds their latency.
+        sizes: the size of each item, or at least of its payload, if any item can exceed `LARGE_BYTES`.
     """
 
-    def __init__(self, count: int, make_item: Callable[[int], T], unanswered: int | None = None) -> None:
+    def __init__(
+        self,
+        count: int,
+        make_item: Callable[[int], T],
+        unanswered: int | None = None,
+        sizes: Iterable[int] = (),
+    ) -> None:
         self._indexes = range(count)
         self._make_item = make_item
         self.unanswered = unanswered
+        self.large_indexes: list[int] = _large_among(sizes)
 
     def __len__(self) -> int:
         return len(self._indexes)
@@ -44,6 +55,15 @@ class LazySequence(Sequence[T], Generic[T]):
 def max_unanswered(frames: Frames) -> int | None:
     """Return the maximum number of ``frames`` awaiting a reply, or ``None`` if there is no limit."""
     return frames.unanswered if isinstance(frames, LazySequence) else None
+
+
+def large_indexes(frames: Frames) -> list[int]:
+    """Return the positions of the frames that exceed `LARGE_BYTES`."""
+    return frames.large_indexes if isinstance(frames, LazySequence) else _large_among(map(len, frames))
+
+
+def _large_among(sizes: Iterable[int]) -> list[int]:
+    return [index for index, size in enumerate(sizes) if size > LARGE_BYTES]
 
 
 def chunk_frames(frames: Frames) -> Iterator[bytes]:

@@ -71,7 +71,7 @@ class Server:
         if wire := await self._take_idle():
             return wire
         try:
-            return await self._open()
+            return await self.open()
         except Unreachable as error:
             if not _may_be_full(error):
                 raise
@@ -92,7 +92,8 @@ class Server:
             await self._drop(wire.connection)
         return None
 
-    async def _open(self) -> Wire:
+    async def open(self) -> Wire:
+        """Like :meth:`take`, but always open a new connection."""
         connection: AbstractConnection = self._pool.make_connection()  # type: ignore[no-untyped-call]
         self._connections[connection] = None
         try:

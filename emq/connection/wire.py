@@ -39,6 +39,10 @@ class ConnectionBroken(Exception):
         self.replies = replies
 
 
+class NoReply(ConnectionBroken):
+    """The connection stayed silent until the timeout."""
+
+
 class _Exchange:
     """The commands of one request, and the replies to them so far.
 
@@ -287,16 +291,16 @@ class Wire(asyncio.Protocol):
         self._bytes_sent = accepted_bytes
         idle_s = self._loop.time() - self._last_activity_at
         if idle_s >= timeout:
-            self._fail(f"no reply within {timeout:g} s")
+            self._fail(f"no reply within {timeout:g} s", NoReply)
         else:
             self._timer = self._loop.call_later(
                 min(timeout - idle_s, timeout / 4), self._check_timeout, timeout
             )
 
-    def _fail(self, reason: str) -> None:
+    def _fail(self, reason: str, kind: type[ConnectionBroken] = ConnectionBroken) -> None:
         for exchange in self._exchanges:
             if not exchange.done.done():
-                exchange.done.set_exception(ConnectionBroken(reason, exchange.replies))
+                exchange.done.set_exception(kind(reason, exchange.replies))
         self.abort()
 
 

@@ -90,7 +90,8 @@ class QueueBase(Leases, Settling):
             args = (ids[index], bodies[index], *terms[index])
             return pack_script(lua_script.sha, (k.row + ids[index], k.schedule, k.base), args)
 
-        return await flush_each(self._conn, lua_script, k.base, build_frame, verdicts, read_verdict)
+        sizes = list(map(len, bodies))
+        return await flush_each(self._conn, lua_script, k.base, build_frame, verdicts, read_verdict, sizes)
 
     async def _enqueue_keyed(
         self,
@@ -118,4 +119,5 @@ class QueueBase(Leases, Settling):
             return pack_script(lua_script.sha, (k.row + ids[index], k.pending, k.schedule, k.base), args)
 
         answers = [None if verdict is None else KeyVerdict(verdict, "") for verdict in verdicts]
-        return await flush_each(self._conn, lua_script, k.base, build_frame, answers, read_key_verdict)
+        sizes = [len(body) + len(name) for body, name in zip(bodies, names, strict=True)]
+        return await flush_each(self._conn, lua_script, k.base, build_frame, answers, read_key_verdict, sizes)

@@ -57,19 +57,25 @@ async def flush_each(
     build_frame: Callable[[int], bytes],
     outcomes: list[T | None],
     read: Callable[[Reply], T],
+    sizes: Sequence[int] = (),
 ) -> list[T]:
     """Call a script once for each ``None`` in ``outcomes``, and store ``read(reply)`` in its place.
 
     Args:
         key: one of the queue's keys.
         build_frame: encodes the call for an index. It runs while earlier calls are being sent, so it must not raise.
+        sizes: the size of each call's payload, if it has one.
 
     Raises:
         NotSent: nothing was sent.
         Uncertain: some replies were lost; ``.verdicts`` has the known outcomes.
     """
     indexes = _unresolved_indexes(outcomes)
-    frames = LazySequence(len(indexes), lambda position: build_frame(indexes[position]))
+    frames = LazySequence(
+        len(indexes),
+        lambda position: build_frame(indexes[position]),
+        sizes=[sizes[index] for index in indexes] if sizes else (),
+    )
     return await _flush(partial(conn.flush_frames, lua_script, key), frames, indexes, outcomes, read)
 
 
@@ -115,7 +121,8 @@ async def flush_chunks(
             error.replies = _replies_per_item(error.replies, chunks)
             raise
 
-    frames = LazySequence(len(chunks), build_frame, MAX_UNANSWERED_CALLS if max_items > 1 else None)
+    sizes = [len(payloads[chunk.start]) for chunk in chunks] if payloads else ()  # a large one is alone
+    frames = LazySequence(len(chunks), build_frame, MAX_UNANSWERED_CALLS if max_items > 1 else None, sizes)
     return await _flush(send_all, frames, indexes, outcomes, read)
 
 

@@ -156,7 +156,7 @@ class Enqueueing(QueueBase):
         Returns:
             A verdict per pair, in input order: ``ENQUEUED``, ``DUPLICATE`` (a job with this id exists, in any state) or
             ``Refused(code, message)``. The code is ``kind`` for an invalid id, ``payload`` for a payload that is
-            neither text nor bytes, and ``size`` for a payload larger than 512 MiB.
+            neither text nor bytes, and ``size`` for a payload above 512 MiB or the server's limit.
 
         Raises:
             EmptyPipeline: ``pairs`` is empty.

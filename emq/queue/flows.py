@@ -224,6 +224,7 @@ class Flows:
                 len(packed_calls),
                 packed_calls.__getitem__,
                 max(MAX_UNANSWERED_CALLS, MAX_UNANSWERED_CALLS * MAX_CALL_JOBS // max_call_jobs),
+                sizes=map(len, packed_calls),
             )
             try:
                 batch_replies = await self._conn.flush_frames(flow_script, keys.base, frames)

@@ -15,7 +15,7 @@ from ..errors import Closed, EmqError, ServerRefused, Uncertain
 from ..queue.base import QueueBase
 from ..queue.dead_letter_log import task_name
 from ..queue.events import EventPublisher
-from ..results import Later, Refused, Settlement
+from ..results import Dead, Later, Refused, Result, Settlement
 from .endings import Answer, Ending, Place, Postponed, Release, answers_to, send_endings
 from .job import HeldJob
 from .lease import Lease
@@ -179,6 +179,10 @@ class Completer:
             if error := _reason_to_resend(answer):
                 last_error, maybe_settled = error, ending.maybe_settled or isinstance(error, Uncertain)
                 self._queued_endings.append(ending._replace(maybe_settled=maybe_settled))
+            elif isinstance(answer, Refused) and answer.code == "size" and isinstance(ending.outcome, Result):
+                # Another attempt would repeat the job's work, and end in the same way.
+                death = Dead(f"it finished, but its result cannot be stored: {answer.message}")
+                self._queued_endings.append(ending._replace(outcome=death))
             elif answer != "vacated":
                 self._count(ending, answer)
                 self._follow_up(ending, answer)

@@ -1,0 +1,150 @@
+"""Sends each large command alone, because a server closes the connection of a command that exceeds its limits.
+
+Above ``proto-max-bulk-len``, the server replies with a protocol error first, but the reset often overtakes that reply.
+Above ``client-query-buffer-limit``, it says nothing. Hosted servers rarely reveal either setting, so after such a
+connection has closed, two probes tell a refusal from a network failure.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from ..errors import EmqError, Uncertain, Unreachable
+from .delivery import Delivery
+from .frames import Frames, LazySequence, max_unanswered
+from .pool import Loan
+from .resp import Reply, ServerError, pack
+from .wire import ConnectionBroken, NoReply
+
+if TYPE_CHECKING:
+    from .server import Server
+
+_REFUSAL_WAIT_S = 2.0
+
+
+class _DroppedForSize(Uncertain):
+    """The server is available, but closes every connection that carries a command of this size."""
+
+
+class SplitDelivery:
+    """Sends a batch in order: each large command alone, and the commands between them together.
+
+    Args:
+        large_indexes: the positions of the large commands.
+        make_delivery: returns a delivery of the given class for some of the commands.
+    """
+
+    def __init__(
+        self,
+        frames: Frames,
+        large_indexes: Sequence[int],
+        make_delivery: Callable[[type[Delivery], Frames], Delivery],
+    ) -> None:
+        self._frames = frames
+        self._large_indexes = large_indexes
+        self._make_delivery = make_delivery
+
+    async def run(self) -> list[Reply]:
+        """See `Delivery.run`. The reply to a command above ``proto-max-bulk-len`` is an error with code ``size``."""
+        replies: list[Reply] = []
+        failure: Uncertain | None = None
+        for delivery in self._deliveries():
+            try:
+                replies += await delivery.run()
+            except Uncertain as error:
+                replies += error.replies
+                failure = error
+                if not isinstance(error, _DroppedForSize):
+                    break  # later commands must not overtake one that a retry can deliver
+            except EmqError as error:
+                if not replies:
+                    raise
+                failure = Uncertain(f"only the first part of the batch was sent: {error}")
+                break
+        if failure is not None:
+            unsent = [None] * (len(self._frames) - len(replies))
+            raise Uncertain(failure.cause, replies=replies + unsent) from failure
+        return replies
+
+    def _deliveries(self) -> Iterator[Delivery]:
+        start = 0
+        for end in (*self._large_indexes, len(self._frames)):
+            if start < end:
+                yield self._make_delivery(Delivery, self._between(start, end))
+            if end < len(self._frames):
+                yield self._make_delivery(_LargeDelivery, [self._frames[end]])
+            start = end + 1
+
+    def _between(self, start: int, end: int) -> Frames:
+        return LazySequence(
+            end - start, lambda index: self._frames[start + index], max_unanswered(self._frames)
+        )
+
+
+class _LargeDelivery(Delivery):
+    """Sends one command, on a connection that it does not share."""
+
+    may_share = False
+
+    async def _exchange(self, loan: Loan, parts: Iterable[bytes], reply_count: int) -> list[Reply]:
+        try:
+            replies = await super()._exchange(loan, parts, reply_count)
+            if not _has_refusal(replies):
+                return replies
+        except NoReply:
+            raise
+        except ConnectionBroken as error:
+            if not (_has_refusal(error.replies) or await self._is_refused(loan.server)):
+                raise
+        loan.wire.abort()  # the server's close may still be on its way
+        message = (
+            f"a value of {max(_word_sizes(self._frames[0])):,} bytes exceeds the server's proto-max-bulk-len: "
+            "raise that setting, or store the data elsewhere"
+        )
+        return [ServerError("size", message)] * reply_count
+
+    async def _is_refused(self, server: Server) -> bool:
+        """Return whether the server refuses the command's size, which proves that the command has not run."""
+        _, *sizes = _word_sizes(self._frames[0])
+        with contextlib.suppress(Unreachable):
+            # The first probe is a harmless command of the same size.
+            if replies := await _probe(server, pack(("PING", *map(bytes, sizes))), self._timeout_s):
+                return _has_refusal(replies)
+            # The second only announces the largest word, so no unread data provokes a reset.
+            if _has_refusal(
+                await _probe(server, b"*2\r\n$4\r\nPING\r\n$%d\r\n" % max(sizes), _REFUSAL_WAIT_S)
+            ):
+                return True
+            raise _DroppedForSize(
+                f"the connection was closed twice during a request of {len(self._frames[0]):,} bytes, "
+                "which may exceed the server's client-query-buffer-limit or a proxy's limit",
+                replies=[None],
+            )
+        return False
+
+
+async def _probe(server: Server, data: bytes, timeout_s: float) -> list[Reply]:
+    """Send ``data`` on a connection of its own, and return a list with the reply if there is one."""
+    wire = await server.open()
+    try:
+        return await wire.exchange([data], 1, timeout_s)
+    except ConnectionBroken as error:
+        return error.replies
+    finally:
+        wire.abort()
+        await server.give_back(wire)
+
+
+def _has_refusal(replies: list[Reply]) -> bool:
+    # This error has no code of its own.
+    return ServerError("ERR", "Protocol error: invalid bulk length") in replies
+
+
+def _word_sizes(frame: bytes) -> Iterator[int]:
+    position = frame.index(b"\n") + 1
+    while position < len(frame):
+        header_end = frame.index(b"\r\n", position)
+        yield (size := int(frame[position + 1 : header_end]))
+        position = header_end + size + 4
