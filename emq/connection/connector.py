@@ -513,6 +513,13 @@ class Connector:
         ).run()
         return checked(reply)
 
+    async def _ensure_connected(self, key: str) -> None:
+        """Open a connection to the server of ``key``, unless one is open."""
+        self._check_usable()
+        await Delivery(
+            self._topology, slot(key), (), None, self._timeout_s, pool=self._pool, share=True
+        ).connect()
+
     async def _lend_stream(self, key: str) -> tuple[Server, Stream] | None:
         """Give up an idle connection to the server of ``key``. It counts against the limit until `_end_loan`."""
         server = await self._topology.server(slot(key))

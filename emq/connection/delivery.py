@@ -119,6 +119,10 @@ class Delivery:
                 raise self._uncertain_error(error) from error
         return self._replies
 
+    async def connect(self) -> None:
+        """Get a connection as :meth:`run` does, but send nothing."""
+        await self._pool.give_back(await self._borrow(_Attempt(())))
+
     async def _send(self, attempt: _Attempt) -> list[_Attempt]:
         loan = await self._borrow(attempt)
         server = self.server = loan.server

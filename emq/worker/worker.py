@@ -8,7 +8,7 @@ import itertools
 import logging
 import math
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Literal, cast, overload
 
@@ -34,6 +34,7 @@ from .handlers import BatchHandler, EachHandler
 from .health import Stuck, has_stuck_handler
 from .job import JobRecords
 from .lease import Lease
+from .lease_gate import LeaseGate
 from .lease_keeper import LeaseKeeper
 from .loop_guard import LoopGuard
 from .maintenance import Maintenance
@@ -64,7 +65,8 @@ class Worker:
     for that job. A handler call is cancelled once the leases of all its jobs are lost.
 
     Args:
-        queue: the queue to process, from ``conn.queue``. The worker opens one more connection to extend leases.
+        queue: the queue to process, from ``conn.queue``. The worker opens one more connection to extend leases,
+            and claims no jobs without it.
         handler: ``async (job) -> outcome or None``.
         batch: ``async (jobs) -> mapping of id to outcome, or None``.
         options: see :class:`emq.WorkerOptions`.
@@ -247,7 +249,12 @@ class Worker:
         self._guard = guard = LoopGuard(
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
-        self._keeper.start(guard, guard.watch)
+        gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
+
+        async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
+            await asyncio.gather(guard.watch(connect), gate.watch(connect), return_exceptions=True)
+
+        self._keeper.start(guard, watch_from_keeper)
         parts = (self._declarer, self._relay, self._completer, self._publisher)
         watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
         upkeep = start_task(self._declarer.when_ready(self._maintenance.run))
@@ -255,7 +262,7 @@ class Worker:
         for helper in helpers:
             helper.add_done_callback(self._on_helper_done)
         try:
-            await self._work(until_empty)
+            await self._work(gate, until_empty)
         finally:
             try:
                 self._ended_stuck = self.stuck is Stuck.HANDLER
@@ -303,13 +310,13 @@ class Worker:
         """Wait until ``run()`` has ended."""
         await self._ended.wait()
 
-    async def _work(self, until_empty: bool) -> None:
+    async def _work(self, gate: LeaseGate, until_empty: bool) -> None:
         """Run until every job is settled after a stop, or until the grace period ends."""
         self._grace_timeout = timeout = asyncio.timeout(None)
         try:
             async with timeout:
                 self._start_grace_period()
-                await self._claim_until_stopped(until_empty)
+                await self._claim_until_stopped(gate, until_empty)
                 await self._dispatcher.idle()
                 await self._completer.drained()
                 await self._publisher.finish(SHORT_WAIT_S)
@@ -319,7 +326,7 @@ class Worker:
         finally:
             self._grace_timeout = None
 
-    async def _claim_until_stopped(self, until_empty: bool) -> None:
+    async def _claim_until_stopped(self, gate: LeaseGate, until_empty: bool) -> None:
         await self._declarer.ready.wait()
         was_woken = False
         while not self._stopping.is_set():
@@ -327,6 +334,9 @@ class Worker:
                 await self._declarer.renew()
                 continue
             self._dispatcher.changed.clear()
+            if not gate.is_open:
+                await self._dispatcher.changed.wait()
+                continue
             # Decide whether the worker is idle before claiming. A job that fails while the claim is in flight may be
             # due for retry immediately, so an empty claim alone does not prove that no work remains.
             suspects_due_s = self._completer.postponed_until - time.monotonic()

@@ -64,6 +64,7 @@ ADVICE = {
     "emq.declarations.registered": "The Django backend logs this as `emq.django.schedule_registered`.",
     "emq.declarations.sync_failed": "The Django backend logs this as `emq.django.schedule_sync_failed`.",
     "emq.declarations.withdrawn": "The Django backend logs this as `emq.django.schedule_cancelled`.",
-    "emq.worker.teardown_failed": "Make the teardown function accept a missing value.",
+    "emq.leases.cannot_connect": "Restore the server, raise its `maxclients`, or correct the worker's password.",
     "emq.server.unavailable": "Restore the queue server. It is logged once per outage, and retries continue.",
+    "emq.worker.teardown_failed": "Make the teardown function accept a missing value.",
 }

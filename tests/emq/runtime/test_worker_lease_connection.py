@@ -1,0 +1,104 @@
+"""A worker claims jobs only while its lease keeper can connect."""
+
+from __future__ import annotations
+
+import asyncio
+import subprocess
+import sys
+
+import pytest
+import redis
+
+import emq
+from tests.emq.runtime.conftest import until
+from tests.emq.runtime.working import running
+from tests.log_events import records
+
+pytestmark = pytest.mark.slow
+
+OPTIONS = emq.WorkerOptions(lease_ms=3_000)
+REFUSALS = [("requirepass", "changed", ""), ("maxclients", 1, 100)]
+
+
+@pytest.fixture
+def admin(own_real_server):
+    with redis.Redis.from_url(own_real_server.url, single_connection_client=True) as client:
+        client.auth("", "default")
+        yield client
+
+
+@pytest.fixture
+async def mail(own_real_server):
+    async with emq.connect(own_real_server.url) as conn:
+        await asyncio.gather(*(conn.command("PING") for _ in range(4)))  # opens the worker's own connections
+        yield conn.queue("mail")
+
+
+async def succeed(job): ...
+
+
+async def test_a_first_job_keeps_its_lease_after_the_password_has_changed(admin, mail):
+    async def outlast_a_renewal(job):
+        await until(lambda: worker.stats.leases.extended)
+
+    async with running(emq.Worker(mail, outlast_a_renewal, options=OPTIONS)) as worker:
+        await until(lambda: worker.stats.claimed_at)
+        admin.config_set("requirepass", "changed")
+        await mail.enqueue(emq.mint("JOB"), "")
+        await until(lambda: worker.stats.completed or worker.stats.lost)
+
+    assert (worker.stats.claimed, worker.stats.completed) == (1, 1)
+
+
+@pytest.mark.parametrize(("setting", "refusing", "accepting"), REFUSALS)
+async def test_a_new_worker_waits_for_its_keeper_and_says_so(
+    admin, mail, caplog, setting, refusing, accepting
+):
+    await mail.enqueue(emq.mint("JOB"), "")
+    admin.config_set(setting, refusing)
+    caplog.set_level("INFO", "emq.worker")
+
+    async with running(emq.Worker(mail, succeed, options=OPTIONS)) as worker:
+        await until(lambda: worker.stats.claimed or records(caplog, "emq.leases.cannot_connect"))
+        assert worker.stats.claimed == 0
+
+        admin.config_set(setting, accepting)
+        await until(lambda: worker.stats.completed and records(caplog, "emq.server.recovered"))
+
+
+async def test_a_worker_stops_claiming_when_its_keeper_cannot_reconnect(admin, mail, caplog):
+    mail.conn.url += "&client_name=keeper"  # only the keeper reads the URL again
+
+    async with running(emq.Worker(mail, succeed, options=OPTIONS)) as worker:
+        await until(lambda: worker.stats.claimed_at)
+        admin.config_set("requirepass", "changed")
+        (keeper,) = [client for client in admin.client_list() if client["name"] == "keeper"]
+        admin.client_kill_filter(_id=keeper["id"])
+        await until(lambda: records(caplog, "emq.server.unavailable"))
+        await mail.enqueue(emq.mint("JOB"), "")
+        await until(lambda: records(caplog, "emq.leases.cannot_connect"))
+
+    assert worker.stats.claimed == 0
+
+
+async def test_a_short_job_runs_in_a_process_that_gevent_has_patched(valkey_url, jobs, tmp_path):
+    pytest.importorskip("gevent")
+    (tmp_path / "shop.py").write_text(
+        "import gevent.monkey\ngevent.monkey.patch_all()\nasync def handle(job): ..."
+    )
+    await jobs.enqueue(emq.mint("JOB"), "")
+
+    command = [
+        sys.executable,
+        "-m",
+        "emq",
+        "work",
+        "shop:handle",
+        jobs.name,
+        "--until-empty",
+        "--url",
+        valkey_url,
+    ]
+    subprocess.run(command, cwd=tmp_path, check=True, timeout=120)
+
+    assert (await jobs.counts()).completed == 1
