@@ -14,7 +14,7 @@ import tempfile
 from pathlib import Path
 
 from tests.compat.data.record import record as record_data
-from tests.compat.frozen import FOLDER, SEAL, git
+from tests.compat.frozen import FOLDER, SEAL, append_interface, git
 
 CODE_BLOCK = re.compile(r"^```(?:python|sh|toml)\n.*?^```\n", re.DOTALL | re.MULTILINE)
 
@@ -37,12 +37,13 @@ def main():
     with tempfile.TemporaryDirectory() as temporary:
         source, result = Path(temporary, "source"), Path(temporary, "result")
         python = install(commit, source)
-        record_interface(python, result / "interface")
         record_programs(source, result / "programs")
         record_data(python, source, result / "data")
+        interface = record_interface(python, Path(temporary, "interface"))
         (result / SEAL).write_text(f"{commit}\n")
         shutil.move(result, target)
-    print(f"Wrote {os.path.relpath(target)}. Commit it.")
+    append_interface(target.name, interface)
+    print(f"Added {target.name} to {os.path.relpath(FOLDER)}. Commit that folder.")
 
 
 def install(commit, source):
@@ -55,6 +56,7 @@ def install(commit, source):
 
 
 def record_interface(python, target):
+    """Run the probes on a release, and return the lines of each."""
     target.mkdir(parents=True)
     with tempfile.TemporaryDirectory() as folder:  # outside this checkout and its pytest configuration
         shutil.copytree(Path(__file__).with_name("probes"), Path(folder, "probes"))
@@ -66,6 +68,7 @@ def record_interface(python, target):
             env=os.environ | {"RECORD_TO": str(target)},
             check=True,
         )
+    return {file.stem: file.read_text("utf-8").splitlines() for file in target.iterdir()}
 
 
 def record_programs(source, target):

@@ -1,11 +1,14 @@
 """Access to the frozen releases."""
 
+import re
 import subprocess
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 FOLDER = Path(__file__).with_name("releases")
-RELEASES = sorted(path.name for path in FOLDER.iterdir() if path.is_dir())
+
+INTERFACE = FOLDER / "interface.txt"
+"""The append-only list of what the releases offered. A line is under ``[release probe]`` of the first that had it."""
 
 PREVIOUS_COMMIT, PREVIOUS_VERSION = "3a2e30e3", "0.5.0"
 """The latest release: the only one that the working tree must be able to run beside."""
@@ -14,10 +17,40 @@ SEAL = "COMMIT"
 """The file that names a release's commit. Once it is committed, the files beside it must never change."""
 
 
-def interface(release, probe):
-    """Return the lines that a probe recorded for a release. There are none if the probe was added later."""
-    file = FOLDER / release / "interface" / f"{probe}.txt"
-    return file.read_text("utf-8").splitlines() if file.exists() else []
+def _read_sections(file):
+    sections = {}
+    for line in file.read_text("utf-8").splitlines():
+        if heading := re.fullmatch(r"\[(\w+) (\w+)]", line):
+            section = sections.setdefault(heading.groups(), [])
+        else:
+            section.append(line)
+    return sections
+
+
+_SECTIONS = _read_sections(INTERFACE)
+
+RELEASES = list(dict.fromkeys(release for release, _ in _SECTIONS))
+"""The frozen releases, oldest first."""
+
+
+def added_by(release, probe):
+    """Return the lines that a probe recorded for a release and for no earlier one."""
+    return _SECTIONS.get((release, probe), [])
+
+
+def interface(probe):
+    """Return the lines that a probe recorded for any release."""
+    return [line for release in RELEASES for line in added_by(release, probe)]
+
+
+def append_interface(release, lines_by_probe, file=INTERFACE):
+    """Add a release to the list, with the lines that are new."""
+    known = {(probe, line) for (_, probe), lines in _read_sections(file).items() for line in lines}
+    added = []
+    for probe, lines in sorted(lines_by_probe.items()):
+        added += [f"[{release} {probe}]", *(line for line in lines if (probe, line) not in known)]
+    with file.open("a", encoding="utf-8") as output:
+        output.writelines(f"{line}\n" for line in added)
 
 
 def missing(offered, *probes):
@@ -27,13 +60,13 @@ def missing(offered, *probes):
         f"{release}: {line}"
         for release in RELEASES
         for probe in probes
-        for line in interface(release, probe)
+        for line in added_by(release, probe)
         if line not in offered
     ]
 
 
 def git(*words, cwd=ROOT):
-    return subprocess.run(["git", *words], cwd=cwd, capture_output=True, text=True, check=True).stdout.strip()
+    return subprocess.run(["git", *words], cwd=cwd, capture_output=True, check=True).stdout.decode().strip()
 
 
 def changed_since_sealed(repository=ROOT):
@@ -44,5 +77,16 @@ def changed_since_sealed(repository=ROOT):
     changed = set()
     for commit, *added in map(str.split, log.split(":")[1:]):
         folders = [seal.removesuffix(SEAL) for seal in added]
+        folders += [f":!{folder}interface/" for folder in folders]  # these lines are now in `INTERFACE`
         changed.update(git("diff", "--diff-filter=a", *names, commit, "--", *folders, cwd=repository).split())
     return sorted(changed)
+
+
+def interface_has_only_grown(repository=ROOT):
+    """Return whether the list begins with each of its committed versions."""
+    path = INTERFACE.relative_to(ROOT)
+    current = (repository / path).read_text("utf-8")
+    commits = git("log", "--diff-filter=AM", "--format=%H", "--", path, cwd=repository).split()
+    return all(
+        current.startswith(git("show", f"{commit}:{path}", cwd=repository) + "\n") for commit in commits
+    )

@@ -12,7 +12,7 @@ POSITIONAL = (Parameter.POSITIONAL_ONLY, Parameter.POSITIONAL_OR_KEYWORD)
 
 
 def breaks(line):
-    """Return the ways in which today's code breaks one line of ``python.txt``."""
+    """Return the ways in which today's code breaks one line of the ``python`` probe."""
     path, _, frozen = line.partition(" ")
     module, _, qualified = path.partition(":")
     name, _, member = qualified.partition(".")
@@ -28,7 +28,7 @@ def breaks(line):
 
 
 def defaults_of(path):
-    """Return today's lines of ``python_defaults.txt`` for a public name, under old and new argument names."""
+    """Return today's ``python_defaults`` lines for a public name, under old and new argument names."""
     try:
         function = pkgutil.resolve_name(path)
     except (ImportError, AttributeError):

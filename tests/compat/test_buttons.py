@@ -8,20 +8,18 @@ from codemojex.compat.buttons import COMMANDS
 from codemojex.game import refusals
 from codemojex.play.outbox.buttons import read_tap
 from codemojex.store import schema
-from tests.compat.frozen import RELEASES, interface, missing
+from tests.compat.frozen import interface, missing
 from tests.compat.probes import button_effects, internals
 from tests.compat.probes.buttons import players
 from tests.play.makers import rows
 
-WITH_EFFECTS = {
-    tuple(line.split(" | ")[:3]) for release in RELEASES for line in interface(release, "button_effects")
-}
+WITH_EFFECTS = {tuple(line.split(" | ")[:3]) for line in interface("button_effects")}
 WITHOUT_EFFECTS = sorted(
-    {tuple(line.split(" ", 1)) for release in RELEASES for line in interface(release, "buttons")}
+    {tuple(line.split(" ", 1)) for line in interface("buttons")}
     - {(kind, data) for kind, _, data in WITH_EFFECTS}
 )
 # Since 0.3.0, only starting or joining a game or saving a setting stores a player. The changelog lists this.
-NO_LONGER_REGISTER = re.compile(r"71dd5f3: group \| the menus \| /(daily|new \?|rules).* \| registered = 1")
+NO_LONGER_REGISTER = re.compile(r"71dd5f3: group \| the menus \| /(new \?|rules).* \| registered = 1")
 NOT_UNDERSTOOD = {
     refusal.reason
     for refusal in (

@@ -1,6 +1,7 @@
 """The compatibility checks detect what they are meant to detect."""
 
 import inspect
+import pkgutil
 import shutil
 from dataclasses import dataclass, field
 
@@ -8,7 +9,19 @@ import pytest
 
 from emq.compat.calls import argument_aliases
 from emq.compat.connectors import accepts_connector
-from tests.compat.frozen import FOLDER, RELEASES, ROOT, SEAL, changed_since_sealed, git
+from tests.compat import test_interface
+from tests.compat.frozen import (
+    FOLDER,
+    INTERFACE,
+    RELEASES,
+    ROOT,
+    SEAL,
+    added_by,
+    append_interface,
+    changed_since_sealed,
+    git,
+    interface_has_only_grown,
+)
 from tests.compat.probes.defaults import of_parameters
 from tests.compat.probes.shapes import shape
 from tests.compat.signatures import breaks, call_breaks
@@ -41,6 +54,26 @@ def test_signature_changes_are_classified(frozen, today, expected):
 @pytest.mark.parametrize("path", ["emq.nowhere:Worker", "emq:Nothing", "emq:Worker.nothing"])
 def test_a_missing_module_name_or_attribute_is_reported(path):
     assert breaks(path) == [f"{path} is missing"]
+
+
+def paths_added_by(*releases):
+    return {line.split()[0] for release in releases for line in added_by(release, "python")}
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_removing_a_method_that_a_release_introduced_fails_its_check(release, monkeypatch):
+    introduced = paths_added_by(release) - paths_added_by(*RELEASES[: RELEASES.index(release)])
+    for path in sorted(each for each in introduced if "." in each.partition(":")[2]):
+        class_path, _, name = path.rpartition(".")
+        cls = pkgutil.resolve_name(class_path)
+        if inspect.isfunction(vars(cls).get(name)) and not any(hasattr(base, name) for base in cls.__bases__):
+            monkeypatch.delattr(cls, name)
+            break
+    else:
+        pytest.skip("the release introduced no method")
+
+    with pytest.raises(AssertionError, match=f"{name} is missing"):
+        test_interface.test_python_names_exist_and_accept_the_same_calls(release)
 
 
 @pytest.mark.parametrize(
@@ -82,7 +115,8 @@ def test_defaults_include_factories_and_nested_options_but_not_functions():
 
 
 def test_every_release_is_sealed():
-    assert {"80f80da", "2272a5b"} <= set(RELEASES)
+    assert RELEASES[:2] == ["80f80da", "2272a5b"]
+    assert {path.name for path in FOLDER.iterdir() if path.is_dir()} == set(RELEASES)
     assert [(FOLDER / release / SEAL).read_text()[:7] for release in RELEASES] == RELEASES
 
 
@@ -90,6 +124,36 @@ def test_every_release_is_sealed():
 @pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs the repository's history")
 def test_no_frozen_file_has_changed():
     assert changed_since_sealed() == []
+    assert interface_has_only_grown()
+
+
+def commit_all(repository):
+    git("add", "-A", cwd=repository)
+    git("-c", "user.name=test", "-c", "user.email=", "commit", "--no-gpg-sign", "-m.", cwd=repository)
+
+
+def test_a_release_adds_only_the_lines_that_are_new_to_their_probe(tmp_path):
+    (file := tmp_path / "list").write_text("[old names]\none\ntwo\n")
+
+    append_interface("new", {"names": ["two", "three"], "flags": ["one"]}, file)
+
+    assert file.read_text() == "[old names]\none\ntwo\n[new flags]\none\n[new names]\nthree\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("text", "is_allowed"),
+    [("one\ntwo\nthree\n", True), ("one\n", False), ("two\n", False), ("one\ntwofold\n", False)],
+)
+def test_any_change_to_the_list_but_an_addition_at_its_end_is_detected(tmp_path, text, is_allowed):
+    file = tmp_path / INTERFACE.relative_to(ROOT)
+    file.parent.mkdir(parents=True)
+    git("init", cwd=tmp_path)
+    for version in ("one\n", "one\ntwo\n", text):
+        file.write_text(version)
+        commit_all(tmp_path)
+
+    assert interface_has_only_grown(tmp_path) == is_allowed
 
 
 @pytest.mark.slow
@@ -101,8 +165,7 @@ def test_deleting_a_release_and_freezing_it_again_is_detected(tmp_path):
         (tmp_path / release).mkdir(parents=True)
         for name, text in files.items():
             (tmp_path / release / name).write_text(text)
-        git("add", "-A", cwd=tmp_path)
-        git("-c", "user.name=test", "-c", "user.email=", "commit", "--no-gpg-sign", "-m.", cwd=tmp_path)
+        commit_all(tmp_path)
         return changed_since_sealed(tmp_path)
 
     git("init", cwd=tmp_path)

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.compat.frozen import RELEASES, ROOT, interface, missing
+from tests.compat.frozen import RELEASES, ROOT, added_by, interface, missing
 from tests.compat.probes import (
     declared,
     defaults,
@@ -30,7 +30,7 @@ CONFLICTS = {
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_python_names_exist_and_accept_the_same_calls(release):
-    found = {problem for line in interface(release, "python") for problem in breaks(line)}
+    found = {problem for line in added_by(release, "python") for problem in breaks(line)}
 
     assert found == CONFLICTS.get(release, set())
 
@@ -50,7 +50,7 @@ def test_the_manual_lists_the_public_modules():
 
 
 def test_python_defaults_match_earlier_releases():
-    paths = {line.split()[0] for release in RELEASES for line in interface(release, "python_defaults")}
+    paths = {line.split()[0] for line in interface("python_defaults")}
 
     assert missing((line for path in paths for line in defaults_of(path)), "python_defaults") == []
 

@@ -59,5 +59,10 @@ def unused_keys(documentation: str, keys: Mapping[str, Any]) -> list[str]:
     return sorted(
         name
         for name in documented - _NOT_RECORDED
-        if not any(re.fullmatch(re.sub(r"<\w+>", "[^:]+", name), each) for each in found)
+        if not any(re.fullmatch(_key_pattern(name), each) for each in found)
     )
+
+
+def _key_pattern(documented: str) -> str:
+    """A name, such as ``limit:<group>`` in ``declared:<name>``, may contain colons; an id or a group cannot."""
+    return re.sub(r"<\w+>", "[^:]+", documented.replace("<name>", ".+"))

@@ -15,6 +15,7 @@ from codemojex.testing.servers import conninfo
 
 # Lines that only psql, or only a server as new as pg_dump, understands.
 _NOT_PORTABLE = re.compile(rb"^(\\(un)?restrict \w+|SET \w+_timeout = 0;)\n", re.MULTILINE)
+_SELECT_TABLES = "SELECT sql FROM sqlite_master WHERE type = 'table' AND name != 'alembic_version'"
 
 
 def dump(database_url: str) -> bytes:
@@ -26,6 +27,12 @@ def dump(database_url: str) -> bytes:
         return Path(str(url.database)).read_bytes()
     options = ["--no-owner", "--no-privileges", "--encoding=UTF8", "--rows-per-insert=1000"]
     return _NOT_PORTABLE.sub(b"", subprocess.check_output(["pg_dump", *options, conninfo(url)], timeout=60))
+
+
+def sqlite_schema(database_url: str) -> set[tuple[str]]:
+    """Return the statements that create the game's tables."""
+    with closing(sqlite3.connect(str(make_url(database_url).database))) as connection:
+        return set(connection.execute(_SELECT_TABLES))
 
 
 def load(dumped: bytes, database_url: str) -> None:

@@ -1,6 +1,6 @@
 """Have a release write the data that every later version must open.
 
-    sqlite/, postgresql/
+    sqlite/, postgresql/  only if the release has changed a table; see test_unfrozen_databases.py
         database.gz       months of games, crashed with work in flight (recorders/history.py)
         queue.json        the game's queues at that moment
         report.json.gz    the players' exports, and what they saw when the release restarted (recorders/restart.py)
@@ -12,9 +12,12 @@
     django/
         queue.json        Django tasks in every status (recorders/django_project.py)
         report.json       their results
+    sqlalchemy_outbox/, django_outbox/, each with sqlite/ and postgresql/
+        database.gz       an application's database, with sent and unsent rows in `emq_outbox`
+        queue.json        its queues at that moment
     play/                 CODEMOJEX_HOME after `codemojex play` and `play --web`, each file compressed
 
-Recording works for 0.3.0 and later. It needs PostgreSQL and PgBouncer.
+Recording needs PostgreSQL, and for the game's database PgBouncer.
 """
 
 from __future__ import annotations
@@ -41,9 +44,10 @@ from typing import Any
 from codemojex.testing.servers import postgres_database
 from emq.testing import queue_server
 from tests.compat.data import completeness, database_dump, queue_dump
-from tests.compat.data.recordings import DOWNTIME, read, read_json
+from tests.compat.data.recordings import DOWNTIME, data_of, has_database, read, read_json
 from tests.compat.data.rows import as_text, losses, read_tables
 from tests.compat.data.scrub import scrub, scrub_tracebacks, traces
+from tests.compat.frozen import RELEASES
 from tests.pooler import PGBOUNCER, pooler
 from tests.postgres import postgres_server
 
@@ -69,16 +73,20 @@ def record(python: Path, source: Path, target: Path) -> None:
     Raises:
         RuntimeError: a server is unavailable, one of the release's programs failed, or the recording is incomplete.
     """
-    server = postgres_server()
-    if PGBOUNCER is None:
-        raise RuntimeError("recording needs PgBouncer: install it")
+    databases = {"sqlite": sqlite_database, "postgresql": partial(postgres_database, postgres_server())}
     with tempfile.TemporaryDirectory(prefix="record-") as folder:
         release = Release(python.absolute(), source.absolute(), Path(folder))
         shutil.copytree(RECORDERS, release.scratch / "recorders")
+        if _has_changed_a_table(release):
+            if PGBOUNCER is None:
+                raise RuntimeError("recording needs PgBouncer: install it")
+            for kind, new_database in databases.items():
+                _record_history(release, new_database, target / kind)
+        for kind, new_database in databases.items():
+            for recorder in ("sqlalchemy_outbox", "django_outbox"):
+                _record_outbox(release, recorder, new_database, target / recorder / kind)
         _record_jobs(release, target / "emq")
         _record_django(release, target / "django")
-        _record_history(release, sqlite_database, target / "sqlite")
-        _record_history(release, partial(postgres_database, server), target / "postgresql")
         _record_play(release, target / "play")
         paths = (release.scratch, release.source, release.python.parent.parent)
         refuse(traces(target, paths), "these files name this machine or its folders")
@@ -139,6 +147,15 @@ def _finish(process: subprocess.Popen[str], stdin: str = "") -> str:
     if process.returncode:
         raise RuntimeError(f"the release's program exited with {process.returncode}:\n{output[-6_000:]}")
     return output
+
+
+def _has_changed_a_table(release: Release) -> bool:
+    *_, last_frozen = filter(has_database, RELEASES)
+    with sqlite_database() as url:
+        database_dump.load(read(data_of(last_frozen) / "sqlite/database.gz"), url)
+        before = database_dump.sqlite_schema(url)
+        release.run("codemojex", "db", "upgrade", DATABASE_URL=url)
+        return database_dump.sqlite_schema(url) != before
 
 
 def _record_history(release: Release, new_database: NewDatabase, target: Path) -> None:
@@ -212,6 +229,15 @@ def _record_django(release: Release, target: Path) -> None:
         )
         queue_dump.dump(redis_url, target / "queue.json")
     scrub_tracebacks(target / "queue.json")
+
+
+def _record_outbox(release: Release, recorder: str, new_database: NewDatabase, target: Path) -> None:
+    with new_database() as url, queue_server() as redis_url:
+        release.run(f"recorders.{recorder}", "record", REDIS_URL=redis_url, DATABASE_URL=url)
+        if recorder == "sqlalchemy_outbox":  # Django's table has the same columns
+            refuse(completeness.unused_columns(url), f"recorders/{recorder}.py does not use these columns")
+        compress(database_dump.dump(url), target / "database.gz")
+        queue_dump.dump(redis_url, target / "queue.json")
 
 
 def _record_play(release: Release, target: Path) -> None:

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import gzip
 import json
+import os
 import sqlite3
+import subprocess
+import sys
 from collections.abc import Callable, Iterable
 from contextlib import closing
 from datetime import timedelta
@@ -13,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from tests.compat.frozen import FOLDER, PREVIOUS_COMMIT, RELEASES
+from tests.compat.frozen import FOLDER, RELEASES
 
 DOWNTIME = timedelta(minutes=5)
 """How long after a recorded game system stopped the tests start it again."""
@@ -24,12 +27,15 @@ def data_of(release: str) -> Path:
     return FOLDER / release / "data"
 
 
+def has_database(release: str) -> bool:
+    """Return whether the game's database was frozen. It is not if the release changed no table."""
+    return (data_of(release) / "sqlite").exists()
+
+
 def as_parameters(releases: Iterable[str]) -> list[Any]:
-    """Return releases as test parameters. The previous release's data is checked at every landing."""
-    return [
-        pytest.param(release, marks=[pytest.mark.smoke] if PREVIOUS_COMMIT.startswith(release) else [])
-        for release in releases
-    ]
+    """Return releases as test parameters. The data of the last one is checked at every landing."""
+    names = list(releases)
+    return [pytest.param(name, marks=[pytest.mark.smoke] if name == names[-1] else []) for name in names]
 
 
 def for_releases(has_scene: Callable[[str], bool]) -> Callable[[Any], Any]:
@@ -50,6 +56,20 @@ def read(file: Path) -> bytes:
 
 def read_json(file: Path) -> Any:
     return json.loads(read(file))
+
+
+def resume(recorder: str, *arguments: Path, **settings: str) -> Any:
+    """Run a recorder's application with the current version, in a process of its own, and return what it prints."""
+    run = subprocess.run(
+        [sys.executable, "-m", f"recorders.{recorder}", "resume", *arguments],
+        cwd=Path(__file__).parent,
+        env=os.environ | settings,
+        capture_output=True,
+        text=True,
+        timeout=200,
+    )
+    assert run.returncode == 0, run.stderr
+    return json.loads(run.stdout.splitlines()[-1])
 
 
 def unpack_saved_games(release: str, home: Path) -> None:

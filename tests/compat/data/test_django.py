@@ -2,16 +2,11 @@
 
 from __future__ import annotations
 
-import json
-import os
-import subprocess
-import sys
 from datetime import timedelta
-from pathlib import Path
 
 import emq
 from tests.compat.data import queue_dump
-from tests.compat.data.recordings import data_of, for_releases, read_json
+from tests.compat.data.recordings import data_of, for_releases, read_json, resume
 
 DOWNTIME = timedelta(hours=1)  # the retry is due, and no result has expired
 
@@ -22,7 +17,7 @@ async def test_results_are_unchanged_and_unfinished_tasks_run(release, emq_serve
     queue_dump.load(files / "queue.json", emq_server, age=DOWNTIME)
     schedules = await repeat_names(emq_server)
 
-    before, after = resume(files / "report.json", emq_server)
+    before, after = resume("django_project", files / "report.json", REDIS_URL=emq_server)
 
     assert before == read_json(files / "report.json")
     assert [name for name in before if after[name] != before[name]] == ["retried", "ready"]
@@ -36,17 +31,3 @@ async def test_results_are_unchanged_and_unfinished_tasks_run(release, emq_serve
 async def repeat_names(redis_url: str) -> list[str]:
     async with emq.connect(redis_url) as conn:
         return [repeat.name for repeat in await conn.queue("default").repeats.browse()]
-
-
-def resume(report_file: Path, redis_url: str) -> list[dict]:
-    """Run the project in a process of its own, because Django's settings are global."""
-    run = subprocess.run(
-        [sys.executable, "-m", "recorders.django_project", "resume", report_file],
-        cwd=Path(__file__).parent,
-        env=os.environ | {"REDIS_URL": redis_url},
-        capture_output=True,
-        text=True,
-        timeout=200,
-    )
-    assert run.returncode == 0, run.stderr
-    return json.loads(run.stdout.splitlines()[-1])

@@ -17,7 +17,7 @@ from codemojex.testing.miniapp import ApiError
 from tests.compat.data import changes, leaderboards
 from tests.compat.data.changes import STREAK_COLUMNS
 from tests.compat.data.recorders.restart import ask_the_api, chat_text
-from tests.compat.data.recordings import data_of, for_releases, read
+from tests.compat.data.recordings import data_of, for_releases, has_database, read
 from tests.compat.data.rows import Tables, losses, read_tables
 
 
@@ -56,6 +56,7 @@ def common(observations):
     return reduce(operator.and_, observations)
 
 
+@for_releases(has_database)
 def test_db_upgrade_keeps_every_row_and_value(upgraded):
     guessed_at = [guess["admitted_at"] for guess in upgraded.expected["guesses"]]
     assert max(guessed_at) - min(guessed_at) >= timedelta(days=130)
@@ -67,6 +68,7 @@ def test_db_upgrade_keeps_every_row_and_value(upgraded):
 # Starting the system is the expensive part, so each of the next two tests makes several checks.
 
 
+@for_releases(has_database)
 async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded, game):
     await check_work_in_flight_is_finished_once(upgraded, game)
     if b"codemojex.owner" in read(upgraded.files / "queue.json"):
@@ -76,6 +78,7 @@ async def test_restart_finishes_the_work_in_flight_and_deletes_nothing(upgraded,
     await check_default_settings_delete_nothing(upgraded, game)
 
 
+@for_releases(has_database)
 async def test_players_see_the_same_proofs_totals_and_leaderboards(upgraded, game, monkeypatch):
     if not changes.counts_open_dailies(
         upgraded.release
@@ -232,6 +235,7 @@ async def check_exports(upgraded, game):
                 assert new["player"][0][name] >= before
 
 
+@for_releases(has_database)
 async def test_open_games_can_be_won_and_new_ones_started(upgraded, game):
     group = await upgraded.group(game)
     solo = [each.alone for each in group.participants.values()]

@@ -339,3 +339,43 @@ async def test_generation_is_kept_so_that_running_workers_restore_no_cancelled_r
 
     assert recorded is not None
     assert await conn.command("GET", GENERATION_KEY) == recorded
+
+
+@releases_with("lingering")
+async def test_completed_task_with_one_attempt_keeps_its_id_but_not_its_result(release, empty_server_url):
+    queue_dump.load(data_of(release) / "emq/queue.json", empty_server_url, age=timedelta(0))
+    async with emq.connect(empty_server_url) as conn:
+        queue, id = conn.queue("lingering"), IDS[release]["lingering"]["completed"]
+
+        assert await queue.admin.state(id) == "absent"
+        assert await queue.enqueue(id, "sent again") == emq.DUPLICATE
+
+
+@releases_with("declarations")
+@pytest.mark.parametrize(
+    ("age", "is_declared", "is_kept"),
+    [(DOWNTIME, True, True), (timedelta(0), False, True), (DOWNTIME, False, False)],
+    ids=["declared again", "old worker running", "removed"],
+)
+async def test_declared_settings_last_until_no_worker_declares_them(
+    release, empty_server_url, age, is_declared, is_kept
+):
+    queue_dump.load(data_of(release) / "emq/queue.json", empty_server_url, age=age)
+    app, keys = emq.App(empty_server_url), emq.Keyspace("declarations")
+    options = {"cron": "0 3 29 2 *", "limit": 2, "rate": (100, 60)} if is_declared else {}
+    app.task(queue="declarations", name="partner", **options)(lambda: None)
+    app.task(queue="declarations", name="urgent", priority=10)(lambda: None)
+
+    async with emq.connect(empty_server_url) as conn:
+        queue = conn.queue("declarations")
+
+        async def settings():
+            lanes = [lane for key in (keys.glimit, keys.grate) for lane in await conn.command("HKEYS", key)]
+            return [*lanes, *(repeat.name for repeat in await queue.repeats.browse())]
+
+        recorded = await settings()
+        await emq.Worker(queue, emq.tasks(app)).run(until_empty=True)
+
+        assert len(recorded) == 3
+        assert await settings() == (recorded if is_kept else [])
+        assert await queue.admin.state(IDS[release]["declarations"]["urgent"]) == "completed"

@@ -21,7 +21,14 @@ from codemojex.store import revision
 from tests.commands import run_codemojex
 from tests.compat.data.changes import migrated
 from tests.compat.data.record import PLAY_SECRET
-from tests.compat.data.recordings import data_of, read, read_json, unpack_saved_games
+from tests.compat.data.recordings import (
+    data_of,
+    for_releases,
+    has_database,
+    read,
+    read_json,
+    unpack_saved_games,
+)
 from tests.compat.data.rows import losses, read_tables
 
 DATABASE = "codemojex.sqlite3"
@@ -125,6 +132,7 @@ def test_importing_saved_games_includes_commits_still_in_the_write_ahead_log(hom
     assert execute(home / "play", "SELECT DISTINCT locale FROM players") == [("ru",)]
 
 
+@for_releases(has_database)
 def test_importing_saved_games_ignores_a_home_that_play_never_used(release, tmp_path):
     (tmp_path / DATABASE).write_bytes(read(data_of(release) / "sqlite/database.gz"))
     before = files_in(tmp_path)

@@ -1,0 +1,67 @@
+"""The rows that a release left in an application's `emq_outbox` table run exactly once. See recorders/*_outbox.py."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+import pytest
+from sqlalchemy import NullPool, create_engine, make_url, text
+
+import emq
+from emq.ids import unix_ms
+from tests.compat.data import database_dump, queue_dump
+from tests.compat.data.recordings import data_of, for_releases, read, read_json, resume
+from tests.compat.data.rows import read_tables
+
+DOWNTIME = timedelta(seconds=90)  # the sent and the refused rows are due again
+LARGE = "Вера" * 5_000
+
+SHIFT_TIMES = text("""
+UPDATE emq_outbox
+SET created_ms = created_ms + :ms, sent_ms = sent_ms + :ms, due_ms = CASE due_ms WHEN 0 THEN 0 ELSE due_ms + :ms END
+""")
+
+with_outbox = for_releases(lambda release: (data_of(release) / "sqlalchemy_outbox").exists())
+
+
+@pytest.fixture
+def run_worker(release, empty_database_url, emq_server):
+    """A function that loads a recording, runs its application's worker, and returns the calls by their labels."""
+
+    def run_worker(recorder):
+        files = data_of(release) / recorder / make_url(empty_database_url).get_backend_name()
+        database_dump.load(read(files / "database.gz"), empty_database_url)
+        queue_dump.load(files / "queue.json", emq_server, age=DOWNTIME)
+        stopped_ms = unix_ms() - DOWNTIME // timedelta(milliseconds=1)
+        with create_engine(empty_database_url, poolclass=NullPool).begin() as tx:
+            tx.execute(SHIFT_TIMES, {"ms": stopped_ms - read_json(files / "queue.json")["at_ms"]})
+
+        calls = resume(recorder, REDIS_URL=emq_server, DATABASE_URL=empty_database_url)
+
+        assert [row for row in read_tables(empty_database_url)["emq_outbox"] if not row["sent_ms"]] == []
+        assert len(dict(calls)) == len(calls)
+        assert calls[0] == ["urgent", None]
+        return dict(calls[1:])
+
+    return run_worker
+
+
+@with_outbox
+async def test_sqlalchemy_rows_run_once_with_their_options(run_worker, emq_server):
+    plain = ("sent", "lost", "refused", "due", "past", "throttled", "grandchild", "child", "sibling")
+    others = {"large": LARGE, "in a lane": emq.group("CUS", 7), "parent": ["child", "sibling"]}
+
+    assert run_worker("sqlalchemy_outbox") == dict.fromkeys(plain) | others
+
+    async with emq.connect(emq_server) as conn:
+        queue = conn.queue("default")
+        assert (await queue.counts()).scheduled == 3  # tomorrow, future and debounced
+        assert await queue.admin.dedup_owner("throttled")
+
+
+@with_outbox
+async def test_django_rows_run_once_with_their_options(run_worker, emq_server):
+    assert run_worker("django_outbox") == {"sent": None, "large": LARGE, "past": None}
+
+    async with emq.connect(emq_server) as conn:
+        assert (await conn.queue("default").counts()).scheduled == 1
