@@ -1,8 +1,12 @@
 """The rule by which ``make test-release`` chooses and adapts the tests of an earlier release."""
 
+from unittest import mock
+
 import pytest
 
+from codemojex.local.telegram import CannotDo
 from tests.compat.release_tests.conflicts import reason_for
+from tests.compat.release_tests.game_flows import excuse
 from tests.compat.release_tests.selection import Api, adapt
 
 MOVED = {"pack": "emq.connection.resp", "Worker": "emq.worker.worker"}
@@ -95,3 +99,30 @@ def test_known_conflict_applies_only_to_its_release_and_test_parameters():
     assert reason_for("71dd5f3", f"{test}[1-2]")
     assert not reason_for("71dd5f3", f"{test}[4-4]")
     assert not reason_for("2272a5b", f"{test}[1-2]")
+
+
+FLOW = """def flow(press, winner):
+    assert press() == (
+        "an old sentence"
+    )
+    assert winner == "Ada"
+    press()
+"""
+
+
+def test_an_outdated_line_excuses_neither_the_rest_of_its_flow_nor_a_missing_button():
+    exec(excuse(FLOW, [2]), names := {})  # noqa: S102
+    press = mock.Mock(return_value="a new sentence")
+
+    names["flow"](press, "Ada")
+
+    assert press.call_count == 2
+    with pytest.raises(AssertionError):
+        names["flow"](press, "Bo")
+    with pytest.raises(CannotDo):
+        names["flow"](mock.Mock(side_effect=[CannotDo("no such button"), ""]), "Ada")
+
+
+def test_an_action_cannot_be_listed_as_outdated():
+    with pytest.raises(ValueError, match="line 6"):
+        excuse(FLOW, [6])

@@ -1,1 +1,1 @@
-"""Runs the public-API tests of an earlier release against the working tree's emq: ``make test-release``."""
+"""Runs programs written for earlier releases against the working tree: ``make test-release``."""

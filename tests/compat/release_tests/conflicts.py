@@ -95,6 +95,15 @@ CONFLICTS = [
     ),
 ]
 
+# The lines of the previous release's game flows that may fail, by reason and file; see game_flows.py. List a line only
+# if it checks wording, an internal name, or a wrong result whose correction is in the changelog.
+OUTDATED_LINES = {
+    "3a2e30e": {
+        "The check of a guess has a new sentence.": {"test_draft_check.py": [38, 67, 78, 122]},
+        "/top mentions the rating only after a rated game.": {"test_ratings.py": [109]},
+    }
+}
+
 
 def reason_for(release, test):
     """Return why a test of a release is expected to fail, or ``None``."""
