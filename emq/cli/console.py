@@ -48,8 +48,19 @@ def console(
     for name in queues or ():
         Keyspace(name)  # reject an invalid name before listening
     start_logging(logging.WARNING, "emq: %(message)s")
+    asyncio.run(serve(Site(None, queues or []), url, listen, read_token(), as_json))
+
+
+def read_token() -> str:
+    """Return EMQ_CONSOLE_TOKEN, unless it is a comment. Docker and Compose pass `NAME= # a comment` on as a value."""
     token = os.environ.get("EMQ_CONSOLE_TOKEN", "")
-    asyncio.run(serve(Site(None, queues or []), url, listen, token, as_json))
+    if token.lstrip().startswith("#") and len(token.split()) > 1:
+        _console_log.warning(
+            "EMQ_CONSOLE_TOKEN is only a comment, so it is ignored. Put the comment on a line of its own",
+            extra={"event_key": "emq.console.token_ignored"},
+        )
+        return ""
+    return token
 
 
 async def serve(site: Site, url: str, listen: str, token: str, as_json: bool) -> None:

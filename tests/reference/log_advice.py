@@ -61,6 +61,7 @@ ADVICE = {
     "webhook.secret_wrong": _SECRET,
     "webhook.set_failed": "`WEBHOOK_URL` needs HTTPS, a public host name, and port 443, 80, 88 or 8443.",
     "emq.console.request_failed": _BUG,
+    "emq.console.token_ignored": "Set a token, or use the one printed at startup.",
     "emq.declarations.registered": "The Django backend logs this as `emq.django.schedule_registered`.",
     "emq.declarations.sync_failed": "The Django backend logs this as `emq.django.schedule_sync_failed`.",
     "emq.declarations.withdrawn": "The Django backend logs this as `emq.django.schedule_cancelled`.",

@@ -9,6 +9,7 @@ from http.client import HTTPResponse
 import pytest
 
 from emq import console
+from emq.cli.console import read_token
 from emq.console.pages import TABS
 from emq.console.site import Request
 from tests.emq.control.test_console import ask, get
@@ -84,3 +85,13 @@ async def test_every_route_refuses_a_queue_that_the_console_does_not_serve(make:
     assert await hidden.lanes.parked() == []
     assert await hidden.admin.state(id) == "dead"
     assert len(await hidden.repeats.browse()) == 1
+
+
+@pytest.mark.parametrize(
+    ("value", "is_token"),
+    [("# at least 16 characters", False), (" #ask for this token", False), ("#generated-password", True)],
+)
+def test_a_comment_from_an_env_file_is_not_the_token(monkeypatch, value, is_token):
+    monkeypatch.setenv("EMQ_CONSOLE_TOKEN", value)
+
+    assert read_token() == (value if is_token else "")
