@@ -61,10 +61,10 @@ def memberships(ctx: Context) -> list[Membership]:
 def _resume(ctx: Context, room: Room) -> list[int]:
     """Record a tap, and return the card ids of the room's open posts. If there is none, today's is posted."""
     contests.activate(ctx.tx, room.id, ctx.now, ctx.rules.tz)
-    if post_ids := contestants.open_post_ids(ctx.tx, [room.id]):
+    if post_ids := contestants.open_post_ids(ctx.tx, [room.id], ctx.now):
         return post_ids
     _publish(ctx, room)
-    return contestants.open_post_ids(ctx.tx, [room.id])
+    return contestants.open_post_ids(ctx.tx, [room.id], ctx.now)
 
 
 def _publish(ctx: Context, room: Room, *, requested: bool = False) -> None:

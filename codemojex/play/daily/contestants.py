@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from sqlalchemy import Connection, bindparam, delete, func, select, union, update
 
-from codemojex.play.daily.contests import IS_POST_IN_ROOM
+from codemojex.play.daily.contests import IS_POST_IN_ROOM, POST_ID
 from codemojex.play.outbox import cards, kinds, outbox
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
@@ -50,22 +50,26 @@ def leave(
         return []
     for table in (contestants, contest_wins):
         tx.execute(delete(table).where(table.c.player_id == player_id, table.c.room_id.in_(room_ids)))
-    post_ids = open_post_ids(tx, room_ids)
+    post_ids = open_post_ids(tx, room_ids, now)
     tx.execute(delete(entrants).where(entrants.c.player_id == player_id, entrants.c.card_id.in_(post_ids)))
     return cards.refresh_all(tx, mint, now, post_ids)
 
 
-def open_post_ids(tx: Connection, room_ids: Collection[int]) -> list[int]:
+def open_post_ids(tx: Connection, room_ids: Collection[int], now: datetime) -> list[int]:
     """Return the card ids of the posts in these rooms whose daily is open."""
-    return list(tx.scalars(_SELECT_OPEN_POSTS, {"rooms": room_ids}))
+    nearby_days = [(now.date() + timedelta(days=n)).isoformat() for n in (-1, 0, 1)]  # covers every time zone
+    dailies = tx.execute(_SELECT_RECENT_DAILIES, {"days": nearby_days})
+    params = {"rooms": room_ids, "games": [game.id for game in dailies if game.closed_at is None]}
+    return [id for id in tx.scalars(_SELECT_POSTS, params) if id is not None]
 
 
 def rooms_listing(tx: Connection, player_id: int, chat_id: int | None = None) -> list[int]:
     """Return the ids of the rooms that may show a player, as a member or for a day, in one group or in all."""
-    if chat_id is not None:
-        chat_id = supergroup_ids(tx, [chat_id]).get(chat_id, chat_id)
-    rows = tx.execute(_SELECT_LISTING_ROOMS, {"player": player_id})
-    return [row.id for row in rows if chat_id in (None, row.chat_id)]
+    ids = [id for id in tx.scalars(_SELECT_LISTING_ROOMS, {"player": player_id}) if id is not None]
+    if chat_id is None or not ids:
+        return ids
+    chat_id = supergroup_ids(tx, [chat_id]).get(chat_id, chat_id)
+    return list(tx.scalars(select(rooms.c.id).where(rooms.c.chat_id == chat_id, rooms.c.id.in_(ids))))
 
 
 def memberships(tx: Connection, player_id: int, now: datetime) -> list[Membership]:
@@ -122,17 +126,18 @@ def end_lapsed(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
     return refs + outbox.write_many(tx, mint, now, list(messages.values()))
 
 
-_IS_OPEN_POST = any_row(games.c.id, games.c.id == cards_.c.game_id, is_still_open())
-_SELECT_OPEN_POSTS = (
-    select(cards_.c.id).join(rooms, IS_POST_IN_ROOM).where(in_list(rooms.c.id, "rooms"), _IS_OPEN_POST)
+_IS_OPEN = any_row(games.c.id, games.c.id == cards_.c.game_id, is_still_open())
+_SELECT_RECENT_DAILIES = select(games.c.id, games.c.closed_at).join(rooms).where(in_list(rooms.c.day, "days"))
+_SELECT_POSTS = (
+    select(POST_ID).join_from(rooms, games, in_list(games.c.id, "games")).where(in_list(rooms.c.id, "rooms"))
 )
-_ROOMS = select(rooms.c.id, rooms.c.chat_id)
+_ENTERED_ROOM_ID = (
+    select(rooms.c.id).join(cards_, IS_POST_IN_ROOM).where(cards_.c.id == entrants.c.card_id, _IS_OPEN)
+)
 _SELECT_LISTING_ROOMS = union(
-    _ROOMS.join(contestants).where(contestants.c.player_id == bindparam("player")),
-    _ROOMS.join(contest_wins).where(contest_wins.c.player_id == bindparam("player")),
-    _ROOMS.join(cards_, IS_POST_IN_ROOM)
-    .join(entrants)
-    .where(entrants.c.player_id == bindparam("player"), _IS_OPEN_POST),
+    select(contestants.c.room_id).where(contestants.c.player_id == bindparam("player")),
+    select(contest_wins.c.room_id).where(contest_wins.c.player_id == bindparam("player")),
+    select(_ENTERED_ROOM_ID.scalar_subquery()).where(entrants.c.player_id == bindparam("player")),
 )
 _SELECT_GROUPS = (
     select(chats.c.id, chats.c.title, func.min(contestants.c.seen_at).label("seen_at"))

@@ -38,6 +38,8 @@ _WIN_RETENTION = timedelta(days=7)  # Monday's post shows the whole previous wee
 IS_POST_IN_ROOM = and_(
     cards.c.kind == CardKind.POST, cards.c.chat_id == rooms.c.chat_id, cards.c.thread_id == rooms.c.thread_id
 )
+POST_ID = select(cards.c.id).where(IS_POST_IN_ROOM, cards.c.game_id == games.c.id).scalar_subquery()
+"""The post of the outer query's room about its game, or null. With a join, the database might start from all posts."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -159,14 +161,14 @@ _HOLD_PLAYERS = (
     select(players.c.id).where(in_list(players.c.id, "players")).with_for_update(read=True, key_share=True)
 )
 
-_POST_ID = (
-    select(cards.c.id)
-    .join(rooms, IS_POST_IN_ROOM)
-    .where(rooms.c.id == bindparam("room"), cards.c.game_id == bindparam("game"))
+_THAT_POST = (
+    select(POST_ID)
+    .join_from(rooms, games, games.c.id == bindparam("game"))
+    .where(rooms.c.id == bindparam("room"))
 )
 _IS_THAT_DAY = days.c.day == bindparam("day")
 _LISTED = union(
-    select(entrants.c.player_id).where(entrants.c.card_id == _POST_ID.scalar_subquery()),
+    select(entrants.c.player_id).where(entrants.c.card_id == _THAT_POST.scalar_subquery()),
     select(contestants.c.player_id).where(
         contestants.c.room_id == bindparam("room"),
         contestants.c.joined_day <= bindparam("day"),

@@ -19,7 +19,7 @@ from codemojex.game.calendar import day_before, local_day
 from codemojex.game.refusals import DayOver
 from codemojex.game.secret import RandomSource
 from codemojex.play.daily import contestants, contests, daily
-from codemojex.play.daily.contests import IS_POST_IN_ROOM
+from codemojex.play.daily.contests import IS_POST_IN_ROOM, POST_ID
 from codemojex.play.outbox import cards
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
@@ -27,7 +27,7 @@ from codemojex.play.people.players import Player
 from codemojex.play.rooms.rooms import COLUMNS, Room, as_room
 from codemojex.store.schema import cards as cards_
 from codemojex.store.schema import contestants as contestants_
-from codemojex.store.schema import entrants, rooms
+from codemojex.store.schema import entrants, games, rooms
 from codemojex.store.statements import in_list, pair_in_list, upsert
 
 MAX_IDLE_POSTS = 7
@@ -108,7 +108,7 @@ def add_yesterday(tx: Connection, room_id: int, mint: Mint, now: datetime, tz: s
     """Count a contest's closed days, and edit their outcome into a post that was sent before they closed."""
     if not contests.count_closed_days(tx, room_id, now, tz):
         return []
-    post_ids = contestants.open_post_ids(tx, [room_id])
+    post_ids = contestants.open_post_ids(tx, [room_id], now)
     return [ref for id in post_ids if (ref := cards.refresh(tx, mint, now, id, Priority.BULK))]
 
 
@@ -124,7 +124,7 @@ def refresh(
         return []
     player_ids, game_ids = map(set, zip(*finishers, strict=True))
     params = {"finished": finishers, "players": player_ids, "games": game_ids}
-    ids = list(tx.execute(_SELECT_POSTS_OF_FINISHERS, params).scalars())
+    ids = [id for id in tx.scalars(_SELECT_POSTS_OF_FINISHERS, params) if id is not None]
     return cards.refresh_all(tx, mint, now, ids) if ids else []
 
 
@@ -134,9 +134,9 @@ _POSTS_OF_ENTRANTS = select(entrants.c.card_id).where(
     in_list(entrants.c.player_id, "players"), pair_in_list(entrants.c.player_id, _POST_GAME_ID, "finished")
 )
 _POSTS_OF_MEMBERS = (
-    select(cards_.c.id)
-    .select_from(contestants_.join(rooms).join(cards_, IS_POST_IN_ROOM))
-    .where(in_list(contestants_.c.player_id, "players"), in_list(cards_.c.game_id, "games"))
+    select(POST_ID)
+    .select_from(contestants_.join(rooms).join(games, in_list(games.c.id, "games")))
+    .where(in_list(contestants_.c.player_id, "players"))
 )
 _SELECT_POSTS_OF_FINISHERS = union(_POSTS_OF_ENTRANTS, _POSTS_OF_MEMBERS)
 _SELECT_POST = (
