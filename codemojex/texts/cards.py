@@ -20,10 +20,10 @@ from codemojex.play.views.cards import CardView
 from codemojex.texts import boards, options, scores, symbols
 from codemojex.texts.card_keys import keys
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
-from codemojex.texts.marks import describe_marks, format_counts
+from codemojex.texts.marks import describe_marks, format_counts, mark_row
 from codemojex.texts.markup import Html, collapsed_quote, fits_in_message, looks_blank, short_name
 from codemojex.texts.results import render_points_bar
-from codemojex.texts.tutorial import mark_row, tip
+from codemojex.texts.tutorial import tip
 
 PAGE_SIZE = 12
 """The number of guesses on a group's card. The card shows more if that is needed to include all new results."""

@@ -5,12 +5,17 @@ The two marks differ in shape as well as in colour, so they can be told apart wi
 
 from __future__ import annotations
 
+import re
+
 from codemojex.texts.language import Language
 from codemojex.texts.markup import Html
 
 EXACT = "🟢"
 MISPLACED = "🔶"
 ABSENT = "⚪"
+CONTRADICTION = "🔎"  # on both the contradicted row and the line that explains it
+ROW_MARK_PATTERN = re.compile(f" ← .+ {CONTRADICTION}$", re.MULTILINE)
+"""Matches what `mark_row` adds to a row."""
 
 
 def format_counts(exact: int, misplaced: int | None) -> str:
@@ -25,6 +30,11 @@ def format_counts(exact: int, misplaced: int | None) -> str:
 def format_grid_row(exact: int, misplaced: int, places: int) -> str:
     """Return a row of a shared result, as in ``🟢🔶🔶⚪⚪``. The marks are sorted, so they reveal no position."""
     return EXACT * exact + MISPLACED * misplaced + ABSENT * (places - exact - misplaced)
+
+
+def mark_row(language: Language, line: Html, row: int) -> Html:
+    """Add the mark to a contradicted row, with the number by which the check refers to it."""
+    return Html(f"{line} ← {language.say('check-row', row + 1)} {CONTRADICTION}")
 
 
 def describe_marks(language: Language, prefix: str, exact: int, misplaced: int | None, **fields: str) -> Html:

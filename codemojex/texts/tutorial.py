@@ -2,20 +2,14 @@
 
 from __future__ import annotations
 
-import re
-
 from codemojex.game.consistency import Contradiction, DraftCheck
 from codemojex.game.hints import should_offer_hint
 from codemojex.game.modes import MARKS, Feedback
 from codemojex.game.tutorial import ScoredGuess, choose_advice
 from codemojex.play.views.cards import CardView
 from codemojex.texts.language import Language, rows
-from codemojex.texts.marks import format_counts
+from codemojex.texts.marks import CONTRADICTION, format_counts
 from codemojex.texts.markup import Html
-
-_CONTRADICTION_MARK = "🔎"  # on both the contradicted row and the line that explains it
-ROW_MARK_PATTERN = re.compile(f" ← .+ {_CONTRADICTION_MARK}$", re.MULTILINE)
-"""Matches what `mark_row` adds to a row."""
 
 
 def describe_check(language: Language, check: DraftCheck, *, by_number: bool = True) -> Html:
@@ -23,11 +17,6 @@ def describe_check(language: Language, check: DraftCheck, *, by_number: bool = T
     if check.contradiction is None:
         return language.say("check-fits")
     return _describe_contradiction(language, "check-draft", check.contradiction, by_number=by_number)
-
-
-def mark_row(language: Language, line: Html, row: int) -> Html:
-    """Add the mark to a contradicted row, with the number by which the check refers to it."""
-    return Html(f"{line} ← {language.say('check-row', row + 1)} {_CONTRADICTION_MARK}")
 
 
 def _describe_contradiction(
@@ -42,7 +31,7 @@ def _describe_contradiction(
         key = "check-score" if by_number else "check-score-symbols"
         values = {"result": _score(would_score), "seen": _score(seen)}
     reason = language.say(key, row + 1, symbols="".join(guess), **values)
-    return Html(f"{_CONTRADICTION_MARK} {language.say(conclusion_key)} {reason}")
+    return Html(f"{CONTRADICTION} {language.say(conclusion_key)} {reason}")
 
 
 def _advise(language: Language, keep: int, move: int, places: int) -> Html:
@@ -68,9 +57,7 @@ def tip(language: Language, view: CardView) -> Html | None:
     if contradiction is None:
         return offer[0] if offer else lesson
     if lesson is not None:  # it already says what to keep and move, and two such instructions would confuse
-        return rows(
-            Html(f"{_CONTRADICTION_MARK} {language.say('check-brief', contradiction.row + 1)}"), lesson
-        )
+        return rows(Html(f"{CONTRADICTION} {language.say('check-brief', contradiction.row + 1)}"), lesson)
     return rows(_describe_contradiction(language, "check-typed", contradiction), *offer)
 
 

@@ -13,8 +13,8 @@ from pathlib import Path
 from codemojex.local.telegram import Event, EventKind, Message, Person
 from codemojex.local.terminal.buttons import Buttons
 from codemojex.local.terminal.letters import Letters
+from codemojex.texts.marks import ROW_MARK_PATTERN
 from codemojex.texts.symbols import DRAFT_PREFIX, is_empty_draft
-from codemojex.texts.tutorial import ROW_MARK_PATTERN
 
 
 def save_file(folder: Path, name: str, content: bytes) -> Path:

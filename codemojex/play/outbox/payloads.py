@@ -119,6 +119,7 @@ class OwnResult(RatingChange):
         next_level, easier_level: the level to suggest after a solo game; see `game.par`.
         daily_unplayed: the game was a solo game, and they have not finished today's daily.
         lost_duel: the game was a challenge in which their rival did better.
+        silent: they did not finish a daily, so its ending is sent without a sound.
     """
 
     streak: NotRequired[int]
@@ -126,6 +127,7 @@ class OwnResult(RatingChange):
     easier_level: NotRequired[str | None]
     daily_unplayed: NotRequired[bool]
     lost_duel: NotRequired[bool]
+    silent: NotRequired[bool]
     you_won: bool
     guesses: int
     best: int | None
@@ -137,9 +139,7 @@ class OwnResult(RatingChange):
 
 
 class Ending(GameOutcome, OwnResult):
-    """The complete payload of a game-over notice. If ``silent`` is true, it is sent without a sound."""
-
-    silent: NotRequired[bool]
+    """The complete payload of a game-over notice."""
 
 
 class Hint(TypedDict):

@@ -12,8 +12,8 @@ from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.texts.console import console
 from codemojex.texts.language import language
+from codemojex.texts.marks import mark_row
 from codemojex.texts.markup import Html
-from codemojex.texts.tutorial import mark_row
 from tests.local.telegram.conftest import client
 from tests.local.terminal.conftest import KEYS, EchoBot, buttons
 from tests.local.terminal.test_pipe import chat_over_pipe
