@@ -18,32 +18,35 @@ import sys
 import tempfile
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from datetime import UTC, datetime
 from pathlib import Path
 
 from playwright.async_api import Browser, async_playwright, expect
 
 import emq
+from codemojex.local.web import People
 from codemojex.store import revision
+from codemojex.testing.game import Game
+from codemojex.testing.setup import Servers, Setup, running_game
 from emq import console
 from emq.embedded.server import EmbeddedServer
+from emq.testing import queue_server
 from tests.chromium import CHROMIUM_FLAGS, find_chromium
 from tests.emq.core.topologies import free_ports
+from tests.flows.test_contest import JOIN, play
 from tests.local.web import phone_screens
+from tests.local.web.conftest import served
 from tests.local.web.tab import Scheme, Windows
 from tests.miniapp.page import picture as miniapp_picture
 
 IMAGES = Path(__file__).parents[3] / "docs" / "images"
 _WIDTH, _HEIGHT = 1120, 760
 _SCALE = 1.5
-_SECRET = "🥝🍌🍇🍋🍒🍐"
-_ROUND = (
-    ("Ada", "🍌🍇🍎🍓🍒🍍"),
-    ("Bo", "🍋🍌🍇🍑🍒🥝"),
-    ("Cy", "🥝🍌🍇🍒🍋🍐"),
-)
+_MONDAY = datetime(2026, 11, 30, 9, tzinfo=UTC)
+_DAYS = ((6, 5, 7), (4, 6, 6), (7, 5, 6), (5, 5, 8), (6, 7, 4))  # the guesses of Ada, Bo and Cy
 
 
-async def take(which: list[str]) -> None:
+async def take(which: list[str], redis_url: str) -> None:
     """Take these pictures, or all."""
     if which[:1] == ["phone"] and len(which) != 2:
         sys.exit("usage: python -m tests.local.web.picture phone FOLDER")
@@ -58,8 +61,7 @@ async def take(which: list[str]) -> None:
             async with _web_client(phone_screens.SECRET) as url:
                 await phone_screens.take(browser, url, Path(which[1]))
         if "page" in which or not which:
-            async with _web_client(_SECRET) as url:
-                await _play(browser, url)
+            await _take_group(browser, redis_url)
         if "consoles" in which or not which:
             async with consoles() as addresses:
                 for name, address in addresses.items():
@@ -67,34 +69,43 @@ async def take(which: list[str]) -> None:
         await browser.close()
 
 
-async def _play(browser: Browser, url: str) -> None:
-    """Play the round and take the picture."""
-    windows = Windows(browser, url, scale=_SCALE)
-    tabs = {name: await windows.window(name, size=(_WIDTH, _HEIGHT)) for name in ("Ada", "Bo", "Cy")}
-    for tab in tabs.values():
-        await tab.opens("Code breakers")
-    await tabs["Ada"].says("/new 15")
-    await expect(tabs["Ada"].keyboard()).to_be_visible()
-    for name, guess in _ROUND:
-        await tabs[name].says(guess)
-        await tabs[name].sees(f"– {name}")
-    await tabs["Ada"].says("So close, Cy! Swap two …")
-    bo = tabs["Bo"]
-    await bo.says(_SECRET)
-    await bo.sees("Bo cracked the code!")
-    await expect(bo.page.get_by_role("button", name="Play again")).to_be_visible()
-    extra_height = await bo.log.evaluate(_EXTRA_HEIGHT_JS)
-    await bo.page.set_viewport_size({"width": _WIDTH, "height": _HEIGHT + round(extra_height)})
-    await bo.log.evaluate("log => (log.scrollTop = log.scrollHeight)")
-    await bo.page.evaluate("document.activeElement.blur()")
-    await bo.shot(IMAGES / "page.png")
+async def _play_contest(game: Game) -> None:
+    """Play a group's contest from Monday to Friday."""
+    group = await game.group("Code breakers", "Bo", "Cy", admins=["Ada"])
+    await group.ada.says("/settings daily 09:00")
+    for day, counts in enumerate(_DAYS):
+        if day:
+            await game.pass_time(days=1)
+        for member, count in zip(group.participants.values(), counts, strict=True):
+            await member.presses(JOIN)
+            await play(member, count)
+    await game.pass_time(minutes=40)
+    await group.cy.says("Four! Watch out, Bo 😎")
 
 
-# Returns the extra window height at which the view starts at the board and includes everything below it.
+async def _take_group(browser: Browser, redis_url: str) -> None:
+    """Take the picture of a contest, which needs a clock that can skip days."""
+    with tempfile.TemporaryDirectory(prefix="codemojex-") as home:
+        servers = Servers(redis_url, "guesses", f"sqlite:///{home}/game.sqlite3", Path(home))
+        revision.upgrade(servers.database_url)
+        async with running_game(Setup(secret=None, dice=1, at=_MONDAY), servers) as game:
+            await _play_contest(game)
+            async with served(People(game.telegram)) as site:
+                bo = await Windows(browser, site.url, scale=_SCALE).window("Bo", size=(_WIDTH, _HEIGHT))
+                await bo.opens("Code breakers")
+                await bo.sees("Watch out")
+                height = _HEIGHT + round(await bo.log.evaluate(_EXTRA_HEIGHT_JS))
+                await bo.page.set_viewport_size({"width": _WIDTH, "height": height})
+                await bo.log.evaluate("log => (log.scrollTop = log.scrollHeight)")
+                await bo.page.evaluate("document.activeElement.blur()")
+                await bo.shot(IMAGES / "page.png")
+
+
+# Returns the extra window height at which the view starts at yesterday's post and includes everything below it.
 _EXTRA_HEIGHT_JS = """
 (log) => {
-  const board = [...log.querySelectorAll("[data-id]")].find((each) => each.textContent.includes("cracked!"));
-  const above = board.getBoundingClientRect().top - log.getBoundingClientRect().top + log.scrollTop;
+  const post = [...log.querySelectorAll("[data-id]")].findLast((each) => each.textContent.includes("has ended"));
+  const above = post.getBoundingClientRect().top - log.getBoundingClientRect().top + log.scrollTop;
   return log.scrollHeight - above - log.clientHeight + 6;
 }
 """
@@ -191,4 +202,5 @@ async def _start(*arguments: str, **settings: str) -> asyncio.subprocess.Process
 
 
 if __name__ == "__main__":
-    asyncio.run(take(sys.argv[1:]))
+    with queue_server() as server_url:
+        asyncio.run(take(sys.argv[1:], server_url))
