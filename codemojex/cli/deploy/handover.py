@@ -41,7 +41,7 @@ def hand_over_to_service_build() -> None:
         err=True,
     )
     arguments = [word.encode("utf-8", "surrogateescape") for word in sys.argv[1:]]
-    os.execv(python, [python, "-Pm", "codemojex", *arguments])  # noqa: S606
+    os.execv(python, [bytes(python), b"-Pm", b"codemojex", *arguments])  # noqa: S606
 
 
 def _find_unit() -> str:
