@@ -46,7 +46,7 @@ async def test_the_main_button_leads_to_the_daily_as_the_second_game_and_again_t
 
     assert [(each.kind, each.level) for each in game.games] == [("private", "first"), ("daily", "easy")]
     assert has_message(ada.last, "daily-streak", n=1)
-    assert commands(ada) == [["/share", "/daily remind usual"], ["/new"]]
+    assert commands(ada) == [["/share", "/daily remind usual"], ["/new"], ["/daily"]]
     assert not set(ada.last) & set("⬜▰")  # neither a calendar of one day nor a chart of one player
 
     await game.pass_time(days=1)
