@@ -96,10 +96,12 @@ CONFLICTS = [
 ]
 
 # The lines of the previous release's game flows that may fail, by reason and file; see game_flows.py. List a line only
-# if it checks wording, an internal name, or a wrong result whose correction is in the changelog.
+# if it checks wording, the absence of a new button, an internal name, or a result that the changelog corrects.
 OUTDATED_LINES = {
     "3a2e30e": {
         "The check of a guess has a new sentence.": {"test_draft_check.py": [38, 67, 78, 122]},
+        "The board marks the row that a typed guess contradicts.": {"test_cards.py": [34]},
+        "A daily's result has one more button, after the others.": {"test_front_door.py": [49]},
         "/top mentions the rating only after a rated game.": {"test_ratings.py": [109]},
         "A daily's result also has a button for today's puzzle.": {"test_front_door.py": [49]},
     }
