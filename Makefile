@@ -160,7 +160,7 @@ check-wheels: $(VENV)/tests ## Check that the pins are complete and have wheels 
 freeze-release: $(VENV)/tests ## Record the interface and data of release REF=<commit> for the compatibility tests.
 	@$(BIN)/python -m tests.compat.freeze $(REF)
 
-test-release: $(VENV)/tests ## Run the public-API tests of release REF=<commit>, by default the previous one, against this emq.
+test-release: $(VENV)/tests ## Run the previous release's game flows and emq tests, and a Flask application. REF=<commit> runs another's emq tests.
 	@$(BIN)/python -m tests.compat.release_tests $(if $(REF),--ref $(REF)) $(ARGS)
 
 previous-release: $(VENV)/tests ## Unpack the previous release under build/, for the tests that run it.

@@ -111,7 +111,7 @@ FLOW = """def flow(press, winner):
 
 
 def test_an_outdated_line_excuses_neither_the_rest_of_its_flow_nor_a_missing_button():
-    exec(excuse(FLOW, [2]), names := {})  # noqa: S102
+    exec(excuse(excuse(FLOW, [2]), [2]), names := {})  # noqa: S102
     press = mock.Mock(return_value="a new sentence")
 
     names["flow"](press, "Ada")

@@ -101,7 +101,6 @@ OUTDATED_LINES = {
     "3a2e30e": {
         "The check of a guess has a new sentence.": {"test_draft_check.py": [38, 67, 78, 122]},
         "The board marks the row that a typed guess contradicts.": {"test_cards.py": [34]},
-        "A daily's result has one more button, after the others.": {"test_front_door.py": [49]},
         "/top mentions the rating only after a rated game.": {"test_ratings.py": [109]},
         "A daily's result also has a button for today's puzzle.": {"test_front_door.py": [49]},
     }

@@ -47,5 +47,6 @@ def excuse(source, numbers):
             raise ValueError(
                 f"an outdated line must start an assertion or an import, but line {number} is {line!r}"
             )
-        lines[number - 1] = line[: columns[number]] + _EXCUSE + line[columns[number] :]
+        if _EXCUSE not in line:  # a line may be outdated for two reasons
+            lines[number - 1] = line[: columns[number]] + _EXCUSE + line[columns[number] :]
     return "\n".join(lines)
