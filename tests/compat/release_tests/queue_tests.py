@@ -15,6 +15,13 @@ from tests.compat.release_tests.selection import RELEASED, Api, adapt
 
 DJANGO_PROJECT = "tests/emq/django/project"  # another test runs its tests in a process of their own
 
+# The outbox's tests need a database. The release's own fixture is in a plugin that needs its codemojex.
+DATABASE_FIXTURE = """
+@pytest.fixture
+def empty_database_url(tmp_path):
+    return f"sqlite:///{tmp_path}/empty.sqlite3"
+"""
+
 
 def check(release, folder, options):
     """Return the ids of the tests that fail, apart from known conflicts."""
@@ -42,6 +49,8 @@ def prepare(release, folder):
             kept_count, removed_count = kept_count + len(kept), removed_count + len(removed)
             if kept and not path.is_relative_to(folder / DJANGO_PROJECT):
                 files.append(str(path.relative_to(folder)))
+    with (folder / "tests/conftest.py").open("a", encoding="utf-8") as conftest:
+        conftest.write(DATABASE_FIXTURE)
     print(
         f"{release}: {kept_count} test functions use only the public API; {removed_count} do not.",
         flush=True,
@@ -64,7 +73,7 @@ def locate(module, name):
     with suppress(ImportError, AttributeError):
         pkgutil.resolve_name(f"{module}.{name}")
         return module
-    definition = re.compile(rf"^(class |(async )?def )?{name}\b *[(:=]", re.MULTILINE)
+    definition = re.compile(rf"^( *class |(async )?def )?{name}\b *[(:=]", re.MULTILINE)
     found = [path for path in ROOT.glob("emq/**/*.py") if definition.search(path.read_text("utf-8"))]
     found = [path for path in found if module.endswith(f".{path.stem}")] or found
     return ".".join(found[0].relative_to(ROOT).with_suffix("").parts) if len(found) == 1 else None
