@@ -34,6 +34,8 @@ _FOLDED_LINES = re.compile(
 )
 # Since 0.5.0, a daily's result gives only the time left until the next puzzle.
 _NEXT_PUZZLE_TIME = re.compile(r"(?<=Next puzzle in )(.*), at \d\d:\d\d UTC")
+# Since 0.6.0, a leaderboard counts down to a rating only after the player's first rated game.
+_FULL_RATING_COUNTDOWN = "Rating appears after 10 more rated games"
 
 
 def migrated(release: str, tables: Tables) -> Tables:
@@ -81,6 +83,8 @@ def hidden_ratings(text: str) -> list[int]:
 
 def without_hidden_scores(text: str) -> str:
     """Remove from a release's text the scores that chats no longer show."""
+    if text.startswith("🏆 Leaderboard"):
+        text = text.replace(_FULL_RATING_COUNTDOWN, "")
     return _HIDDEN_SCORE.sub("", _HIDDEN_RATING.sub("", text))
 
 
