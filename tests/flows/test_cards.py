@@ -31,7 +31,7 @@ async def test_one_card_shows_all_guesses_and_is_resent_after_each_typed_guess(g
 
     assert first < message_ids[0] < message_ids[1] < message_ids[2] < message_ids[3]
     [card] = cards(ada.chat)
-    assert f"{NEAR}  🟢4 🔶2\n{FAR}  🟢0 🔶6\n{MISS}  🟢0 🔶0\n{WRONG[5]} " in card
+    assert f"{NEAR}  🟢4 🔶2\n{FAR}  🟢0 🔶6\n{MISS}  🟢0 🔶0 ← #3 🔎\n{WRONG[5]} " in card
     assert message_text("result-left", n=8) in card
     assert len(ada.chat.messages) == 1
 
