@@ -68,7 +68,5 @@ def upgrade() -> None:
 
 
 def downgrade() -> None:
-    # No earlier release can render these, so they would stay pending.
-    op.execute("DELETE FROM notices WHERE kind = 'lapsed' AND sent_at IS NULL AND failure IS NULL")
     for table in ("contest_wins", "contestants", "contests"):
         op.drop_table(table, if_exists=True)

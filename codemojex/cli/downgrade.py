@@ -16,7 +16,7 @@ from codemojex.store.urls import database_url
 
 LOSSES = {
     "0041": (
-        "the groups' weekly contests: their members, days won, streaks and unsent messages",
+        "the groups' weekly contests: their members, days won and streaks",
         "the pauses of daily posts",
     ),
     "0040": (),

@@ -23,7 +23,11 @@ _MAX_BUTTONS = 20
 
 
 class ContestTexts(TextsMixin):
-    """The menu in which a player leaves contests."""
+    """Private messages about leaving a contest."""
+
+    def contest_lapsed(self, title: str) -> Html:
+        """Say that the reader's membership in the group with this title has lapsed."""
+        return self._say("contest-lapsed", group=self._language.title(title))
 
     def contest_menu(self, groups: Sequence[Membership], *, has_left: bool = False) -> Menu:
         """Offer to leave each of the reader's groups. Those that do not fit appear as others are left."""

@@ -100,9 +100,6 @@ class Texts(
                 _for_kind(kinds.REMIND_ASK, lambda data: self.remind_ask(data["at"])),
                 _for_kind(kinds.REMINDER, lambda data: reminders.reminder(lang, data)),
                 _for_kind(kinds.FRIEND_REPORT, lambda data: friends.render_report(lang, data)),
-                _for_kind(
-                    kinds.LAPSED, lambda data: lang.say("contest-lapsed", group=lang.title(data["title"]))
-                ),
                 _for_kind(kinds.RANKED, lambda _: self.ranked()),
                 _for_kind(
                     kinds.DOCUMENT, lambda data: self.exported(data.get("part"), more=data.get("more", False))

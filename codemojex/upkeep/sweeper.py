@@ -34,6 +34,7 @@ from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown, Work
 from codemojex.store.ranges import ranges
 from codemojex.store.schema import guesses
+from codemojex.texts import texts_in
 from codemojex.upkeep import unreadable_notices
 from codemojex.upkeep.dailies import DailyEndings
 from codemojex.upkeep.pacing import Pacer
@@ -265,7 +266,10 @@ class Sweeper:
         await self._fill_outbox(partial(friend_reports.any_due, now=now), report)
 
     async def _end_lapsed_memberships(self, now: datetime) -> None:
-        end = partial(contestants.end_lapsed, mint=mint, now=now)
+        def render(language: str, title: str) -> str:
+            return texts_in(language).contest_lapsed(title)
+
+        end = partial(contestants.end_lapsed, mint=mint, now=now, render=render)
         await self._fill_outbox(partial(contestants.any_lapsed, now=now), end)
 
     async def _broadcast(self, now: datetime) -> None:

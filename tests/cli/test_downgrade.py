@@ -112,17 +112,8 @@ def test_the_prompt_lists_only_the_losses_of_this_downgrade_and_yes_skips_it(sql
 
 
 @pytest.mark.slow
-def test_a_downgrade_to_0_5_says_that_it_deletes_the_contests_and_their_unsent_messages(
-    own_database_url, tmp_path
-):
-    execute(
-        own_database_url,
-        "INSERT INTO notices (id, chat_id, kind, data, created_at) "
-        "VALUES ('a', 1, 'lapsed', '{}', '2026-01-01 00:00:00'), ('b', 1, 'text', '{}', '2026-01-01 00:00:00')",
-    )
-
+def test_a_downgrade_to_0_5_says_that_it_deletes_the_contests(own_database_url, tmp_path):
     code, prompt = in_a_terminal(tmp_path, own_database_url, b"y\n", "--to", "0.5.0")
 
     assert (code, revision.revision_at(own_database_url)) == (0, "0040")
     assert ("weekly contests" in prompt, "friends" in prompt) == (True, False)
-    assert execute(own_database_url, "SELECT kind FROM notices") == [("text",)]

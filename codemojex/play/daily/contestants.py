@@ -6,14 +6,14 @@ player there, and their private result names the groups that list them.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from datetime import datetime, timedelta
 from typing import NamedTuple
 
 from sqlalchemy import Connection, bindparam, delete, func, select, union, update
 
 from codemojex.play.daily.contests import IS_POST_IN_ROOM, POST_ID
-from codemojex.play.outbox import cards, kinds, outbox
+from codemojex.play.outbox import addressees, cards, kinds, outbox
 from codemojex.play.outbox.outbox import Mint, NoticeRef
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.sightings import LIFETIME, Presence
@@ -112,16 +112,24 @@ def any_lapsed(tx: Connection, now: datetime) -> bool:
     return row is not None and outbox.bulk_capacity(tx) >= _MAX_LAPSES_PER_BATCH
 
 
-def end_lapsed(tx: Connection, mint: Mint, now: datetime) -> list[NoticeRef]:
-    """End a batch of lapsed memberships, and tell each player, without a sound."""
+def end_lapsed(
+    tx: Connection, mint: Mint, now: datetime, render: Callable[[str, str], str]
+) -> list[NoticeRef]:
+    """End a batch of lapsed memberships, and tell each player, without a sound.
+
+    Args:
+        render: returns the message, given a language and the group's title. It is stored as text, which the notifier
+            of any release can send.
+    """
     params = {"before": now - LIFETIME, "limit": _MAX_LAPSES_PER_BATCH}
     refs, messages = [], {}
     for room_id, player_id in tx.execute(_SELECT_LAPSED.with_for_update(skip_locked=True), params).all():
         group = tx.execute(_SELECT_GROUPS.where(rooms.c.id == room_id), {"player": player_id}).first()
         refs += leave(tx, mint, now, player_id, [room_id])
         if group is not None and has_private_chat(tx, player_id):
-            messages[player_id, group.id] = kinds.LAPSED.to(
-                player_id, {"title": group.title, "silent": True}, player_id=player_id, priority=Priority.BULK
+            text = render(addressees.languages_by_chat(tx, [player_id])[player_id], group.title)
+            messages[player_id, group.id] = kinds.TEXT.to(
+                player_id, {"text": text, "silent": True}, player_id=player_id, priority=Priority.BULK
             )
     return refs + outbox.write_many(tx, mint, now, list(messages.values()))
 

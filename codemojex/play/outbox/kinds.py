@@ -120,7 +120,6 @@ DAILY_DONE = define("daily_done", payloads.DailyDone)
 REMIND_ASK = define("remind_ask", payloads.ReminderOffer, Trait.MENU)  # only earlier releases write it
 REMINDER = define("reminder", payloads.Reminder, Trait.MENU, Trait.SENT_ONCE)
 FRIEND_REPORT = define("friend_report", payloads.FriendReport, Trait.SENT_ONCE, Trait.EDITED)
-LAPSED = define("lapsed", payloads.Lapsed)
 
 COACH_HELPS = define("coach_helps", payloads.CoachTip)
 COACH_REVIEWS = define("coach_reviews", payloads.CoachReview)

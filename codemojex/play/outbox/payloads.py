@@ -27,6 +27,7 @@ class Text(Replacing):
 
     text: str
     markup: NotRequired[Markup]
+    silent: NotRequired[bool]
 
 
 class Picture(TypedDict):
@@ -315,13 +316,6 @@ class FriendReport(Replacing):
     last: bool
     silent: NotRequired[bool]
     updates: NotRequired[str]
-
-
-class Lapsed(TypedDict):
-    """The title of the group in whose contest the player's membership has lapsed."""
-
-    title: str
-    silent: bool
 
 
 class Ranked(TypedDict):

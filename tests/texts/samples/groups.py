@@ -15,7 +15,7 @@ from tests.texts import makers
 def samples(texts: Texts, name: str) -> list[Html]:
     return [
         texts.board_moved(),
-        texts.notice("lapsed", {"title": name}),
+        texts.contest_lapsed(name),
         *map(texts.say, ("contest-joined", "contest-not-member")),
         *(text for size in (0, 1, 2_000) for text in _contest(texts, name, size)),
     ]

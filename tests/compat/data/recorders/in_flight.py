@@ -13,7 +13,6 @@ from functools import partial
 from unittest import mock
 
 import redis.asyncio
-from sqlalchemy import text
 
 import emq
 from codemojex.local.telegram import Fault
@@ -21,7 +20,7 @@ from codemojex.play.lifecycle import friend_reports
 from codemojex.testing.participants import Participant
 from codemojex.upkeep import privacy_requests
 
-from .stage import HAS_CONTESTS, QUEUE, Stage, miss
+from .stage import QUEUE, Stage, miss
 
 NAMES = ("Gil", "Hal", "Kim", "Lev", "Mia", "Noa", "Pia", "Rex", "Sam", "Tom")
 FIRST_ID = 7101
@@ -58,8 +57,6 @@ class InFlight(Stage):
             await self.finish_the_tenth_game(pia)
             mock.patch.object(friend_reports, "_WAIT_FOR_RESULT", timedelta(0)).start()
             await mia.says(f"/friends accept {self.friend_token}")
-            if HAS_CONTESTS:
-                await self.lapse_from_a_contest(hal)
             await self.ask_for_help(tom)
             await self.ask_for_privacy(rex, sam)
             await self.command("broadcast", "Back in 15 minutes", "--yes")
@@ -101,9 +98,6 @@ class InFlight(Stage):
         for person in [pia] * UNRANKED_GAMES + [rex, sam]:
             await self.guess(person, (await self.new(person, "first")).secret)
         await rex.says(f"/daily remind {self.game.clock() + timedelta(minutes=3):%H:%M}")
-
-        if HAS_CONTESTS:
-            await (await self.game.group("Quiet club", admins=[hal.name])).hal.says("/daily join")
 
         await self.new(tom, "first pegs")
         await tom.says("/coach")
@@ -170,11 +164,6 @@ class InFlight(Stage):
         await person.guesses(miss(played), played.secret)
         await self.settle()
         await person.says("/coach", "/share picture")
-
-    async def lapse_from_a_contest(self, person: Participant) -> None:
-        backdate = text("UPDATE contestants SET seen_at = '2026-01-01 00:00:00' WHERE player_id = :id")
-        await self.game.app.store.transact(lambda tx: tx.execute(backdate, {"id": person.id}))
-        await self.settle()
 
     async def ask_for_help(self, person: Participant) -> None:
         """Ask the coach before and after the first guess, and take a hint."""

@@ -135,7 +135,7 @@ async def main(
                 result["replies"].setdefault(person.name, {})[command] = person.last
         audit = await game.audit()
         assert audit.holds, audit.violations
-        assert not game.log.at_least("error", "critical")
+        assert not (errors := game.log.at_least("error", "critical")), errors
     Path(result_file).write_text(json.dumps(result, ensure_ascii=False), "utf-8")
 
 
