@@ -72,10 +72,11 @@ class History(Stage):
                 await self.choose_preferences()
                 await self.add_friends()
                 await self.visit_the_group()
-            elif days_ago == 1:
-                await self.play_in_the_forum()
                 if HAS_CONTESTS:
                     await self.win_a_contest()
+            elif days_ago == 1:
+                await self.play_in_the_forum()
+                await self.group.ada.says("/settings daily 18:00")  # counts today's post as idle again
         await self.leave_games_open()
         await app.leave_games_open(self.vera, self.group.ada)
         return await self.report() | app.report
@@ -250,15 +251,14 @@ class History(Stage):
             await self.guess(self.topic.eli, miss(played))
 
     async def win_a_contest(self) -> None:
-        """Xan joins a topic's contest and wins the day with a hint. Nobody taps the post that Bo then turns on."""
+        """Xan joins the group's contest and wins the day with a hint."""
         xan = await self.game.person("Xan", id=7904)
-        self.topic.group.join(xan.person)
-        await self.topic.add(xan).says("/daily join")
+        self.group.group.join(xan.person)
+        await self.group.add(xan).says("/daily join")
         await xan.says("/daily")
         await self.guess(xan, miss(await self.daily()))
         await xan.says("/hint")
         await self.guess(xan, (await self.daily()).secret)
-        await self.topic.bo.says("/settings daily 08:00")
 
     async def leave_games_open(self) -> None:
         solo = await self.new(self.ada, "normal classic")
