@@ -63,12 +63,12 @@ def _is_trusted(python: Path) -> bool:
 
 def _database_revision() -> str | None:
     """Return the database's revision, or None after an error, which the command itself will report."""
+    from codemojex.process.connections import open_database_at
     from codemojex.store import revision
-    from codemojex.store.engine import open_store
     from codemojex.store.errors import StoreError
 
     async def read() -> str | None:
-        async with contextlib.aclosing(open_store(read_settings().store_url)) as store:
+        async with open_database_at(read_settings().store_url) as store:
             return None if revision.is_missing(store.url) else await revision.current(store)
 
     with contextlib.suppress(BadSettings, StoreError):
