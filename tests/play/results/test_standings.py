@@ -59,9 +59,8 @@ async def test_best_daily_guess_is_chosen_by_pegs_and_not_by_classic_points(stor
     await table.settle(EndReason.DAY_OVER)
 
     ended = {row.chat_id: json.loads(row.data) for row in await rows(store, schema.notices, kind="ended")}
-    assert [
-        (ended[who.id]["exact"], ended[who.id]["misplaced"], ended[who.id]["rank"]) for who in (ADA, BO)
-    ] == [
+    ranks = {row.player_id: row.rank for row in await rows(store, schema.finishes)}
+    assert [(ended[who.id]["exact"], ended[who.id]["misplaced"], ranks[who.id]) for who in (ADA, BO)] == [
         (1, 4, 1),
         (1, 3, 2),
     ]
