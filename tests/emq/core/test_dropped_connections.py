@@ -6,7 +6,6 @@ import asyncio
 import gc
 
 import pytest
-import uvloop
 
 import emq
 from emq.scripts import Script
@@ -24,8 +23,8 @@ def tls_url():
         yield url
 
 
-@pytest.mark.parametrize("run", [asyncio.run, uvloop.run], ids=["asyncio", "uvloop"])
-def test_closing_is_quiet(tls_url, run, caplog):
+@pytest.mark.parametrize("loop", ["asyncio", "uvloop"])
+def test_closing_is_quiet(tls_url, loop, caplog):
     async def close_after_drop():
         async with FaultProxy(tls_url, resp=False) as proxy:
             async with emq.connect(proxy.url) as conn:
@@ -33,7 +32,7 @@ def test_closing_is_quiet(tls_url, run, caplog):
                 proxy.freeze()
             return proxy.counts.connections
 
-    assert run(close_after_drop()) >= 3
+    assert pytest.importorskip(loop).run(close_after_drop()) >= 3
     gc.collect()  # a socket that is still open warns
     assert not caplog.records
 
