@@ -12,7 +12,7 @@ from codemojex.texts.cards import CardMessage, name_for_list
 from codemojex.texts.language import Language, TextsMixin, join_paragraphs, rows
 from codemojex.texts.markup import Html
 
-_MAX_NAMES = 15
+_MAX_NAMES = 14
 
 
 class PostTexts(TextsMixin):
@@ -38,7 +38,7 @@ class PostTexts(TextsMixin):
         recap += [] if view.week is None else contests.week_lines(language, view.week)
         text = join_paragraphs(
             rows(*recap),
-            rows(daily.title(language, day, game.places), *lines or [say("post-how")]),
+            rows(daily.title(language, day, game.places), say("post-how"), *lines),
             say("contest-invitation", view.members),
             pause,
         )

@@ -272,3 +272,21 @@ async def test_small_talk_in_reply_to_the_post_gets_no_answer_but_a_guess_does(g
 
     await group.bo.replies("🍎🍌🍇🍓🍒")
     assert sent_count(group) == sent_before + 1
+
+
+@pytest.mark.parametrize("hour", ["00:00", "09:00"])
+async def test_play_in_the_grace_period_lists_the_puzzle_that_it_opens(game, hour):
+    group = await contest(game, hour=hour)
+    yesterdays_post = group.messages[-1]
+    await group.bo.alone.says("/daily")
+    await group.bo.alone.guesses(*wrong_guesses(group.bo.alone.chat.played, 1))
+    await game.pass_time(hours=14, minutes=43)
+
+    for player in (group.bo, group.cy):  # Bo returns to yesterday's puzzle, and Cy starts today's
+        await player.presses(PLAY, on=yesterdays_post)
+        await play(player)
+    await game.pass_time(hours=10)
+    await play(group.bo)
+
+    assert (winners(group.last), listed(group.last)) == ("Bo", ["Cy"])
+    assert has_message(group.last, "post-how")  # later players still learn what Play shares

@@ -55,7 +55,7 @@ async def test_the_post_stays_short_and_its_edits_are_merged(game):
     post = group.last
     assert has_message(line(post, "👑"), "contest-more", n=395)
     assert has_message(post, "post-yesterday", cracked=2_000, n=2_000)
-    assert has_message(post, "board-more", n=1_985)
+    assert has_message(post, "board-more", n=1_986)
     assert len(post) < 1_500
     assert len(post.splitlines()) <= 24
     assert {entity["type"] for entity in group.messages[-1].raw["entities"]} == {"bold"}

@@ -21,12 +21,17 @@ def post(ctx: Context) -> None:
 
 @action()
 def enter_post(ctx: Context, message_id: int) -> None:
-    """List the player on a post, or on today's if that one is over. Does nothing if the message is not a post."""
+    """List the player on a post if it is open, and on today's if Play opens today's puzzle.
+
+    Does nothing if the message is not a post.
+    """
     player = ctx.register()
     if (pressed := posts.find(ctx.tx, ctx.actor.chat.id, message_id)) is None:
         return
-    post_ids = _resume(ctx, pressed.room)
-    for card_id in [pressed.card_id] if pressed.card_id in post_ids else post_ids:
+    post_ids = {pressed.card_id}.intersection(_resume(ctx, pressed.room))
+    if ctx.daily_day() == ctx.today:  # in the grace period, yesterday's post is still open too
+        post_ids.update(_open_posts(ctx, pressed.room, ctx.today))
+    for card_id in sorted(post_ids):
         if posts.enter(ctx.tx, card_id, player.id, ctx.now):
             ctx.announce(cards.refresh(ctx.tx, ctx.rules.mint, ctx.now, card_id))
 
@@ -61,10 +66,14 @@ def memberships(ctx: Context) -> list[Membership]:
 def _resume(ctx: Context, room: Room) -> list[int]:
     """Record a tap, and return the card ids of the room's open posts. If there is none, today's is posted."""
     contests.activate(ctx.tx, room.id, ctx.now, ctx.rules.tz)
-    if post_ids := contestants.open_post_ids(ctx.tx, [room.id], ctx.now):
+    return _open_posts(ctx, room)
+
+
+def _open_posts(ctx: Context, room: Room, day: str | None = None) -> list[int]:
+    if post_ids := contestants.open_post_ids(ctx.tx, [room.id], ctx.now, day):
         return post_ids
     _publish(ctx, room)
-    return contestants.open_post_ids(ctx.tx, [room.id], ctx.now)
+    return contestants.open_post_ids(ctx.tx, [room.id], ctx.now, day)
 
 
 def _publish(ctx: Context, room: Room, *, requested: bool = False) -> None:

@@ -55,10 +55,12 @@ def leave(
     return cards.refresh_all(tx, mint, now, post_ids)
 
 
-def open_post_ids(tx: Connection, room_ids: Collection[int], now: datetime) -> list[int]:
-    """Return the card ids of the posts in these rooms whose daily is open."""
+def open_post_ids(
+    tx: Connection, room_ids: Collection[int], now: datetime, day: str | None = None
+) -> list[int]:
+    """Return the card ids of the posts in these rooms whose daily is open, of any day or only of ``day``."""
     nearby_days = [(now.date() + timedelta(days=n)).isoformat() for n in (-1, 0, 1)]  # covers every time zone
-    dailies = tx.execute(_SELECT_RECENT_DAILIES, {"days": nearby_days})
+    dailies = tx.execute(_SELECT_RECENT_DAILIES, {"days": [day] if day else nearby_days})
     params = {"rooms": room_ids, "games": [game.id for game in dailies if game.closed_at is None]}
     return [id for id in tx.scalars(_SELECT_POSTS, params) if id is not None]
 

@@ -7,7 +7,7 @@ contest-join = 🏅 Join the contest
 contest-invitation =
     { $n ->
         [0] Join the weekly contest to share your result here every day. The fewest guesses win!
-       *[other] 👥 { NUMBER($n) } in the weekly contest. Join, and your result shows up here every day.
+       *[other] 👥 Players in the weekly contest: { NUMBER($n) }. Join to make your wins count and share your result here every day.
     }
 # Shown in a dialog, which holds 200 characters.
 contest-joined = 🏅 You're in! Each day this group sees your name and how many guesses and hints you used, wherever you play. A hint counts as a guess. To stop, send <code>/daily leave</code>.
@@ -30,9 +30,9 @@ contest-streak =
 contest-more = { $names } and { NUMBER($n) } more
 contest-paused = 💤 It's been a quiet week, so I'm pausing these posts. Tap Play or send /daily to bring them back.
 contest-title = 🏅 <b>Daily puzzle contest · this week</b>
-contest-no-wins = No wins yet: each day counts once it's over. Join and play with /daily.
+contest-no-wins = No wins yet: each day counts once it's over. Today's puzzle: /daily
 contest-no-races = 🏁 Want to race each other right now? Send /new.
-contest-listed = 👥 Your result is on the daily post in { $groups }.
+contest-listed = 👥 Your result is shared with { $groups }.
 contest-lapsing = ⏳ Still in { $groups }? Tap Play on the daily post there to stay in the contest.
 contest-groups = 👥 My groups
 contest-menu = 👥 These groups see your daily result. If you leave a contest, you lose your wins in it, but stay in the group.

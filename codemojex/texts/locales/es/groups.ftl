@@ -8,7 +8,7 @@ contest-join = 🏅 Unirme al torneo
 contest-invitation =
     { $n ->
         [0] Únete al torneo semanal para compartir aquí cada día cuántos intentos y pistas usaste. Gana el día quien use menos.
-       *[other] 👥 { NUMBER($n) } en el torneo semanal. Únete para compartir aquí cada día cuántos intentos y pistas usaste.
+       *[other] 👥 Participantes del torneo semanal: { NUMBER($n) }. Únete para sumar victorias y compartir aquí tu resultado cada día.
     }
 contest-joined = 🏅 ¡Ya participas! Cada día este grupo verá tu nombre y cuántos intentos y pistas usaste, juegues donde juegues. Una pista cuenta como un intento. Para salir, envía <code>/daily leave</code>.
 contest-day-won =
@@ -19,8 +19,8 @@ contest-day-won =
 contest-with-hints = { $score }, contando las pistas
 contest-week-won =
     { $n ->
-        [1] 🏆 ¡<b>{ $names }</b> ganó la semana con { $wins }!
-       *[other] 🏆 ¡<b>{ $names }</b> ganaron la semana con { $wins }!
+        [1] 🏆 ¡<b>{ $names }</b> ganó la semana pasada con { $wins }!
+       *[other] 🏆 ¡<b>{ $names }</b> ganaron la semana pasada con { $wins } cada uno!
     }
 contest-streak =
     { $n ->
@@ -30,7 +30,7 @@ contest-streak =
 contest-more = { $names } y { NUMBER($n) } más
 contest-paused = 💤 Nadie ha jugado en una semana, así que pauso estas publicaciones. Toca Jugar o envía /daily para reanudarlas.
 contest-title = 🏅 <b>Torneo del reto diario · esta semana</b>
-contest-no-wins = Aún no hay victorias: cada día cuenta cuando termina. Únete y juega con /daily.
+contest-no-wins = Aún no hay victorias: cada día cuenta cuando termina. Juega con /daily.
 contest-no-races = 🏁 ¿Una carrera ahora mismo? Envía /new.
 contest-listed = 👥 Tu resultado se comparte con { $groups }.
 contest-lapsing = ⏳ ¿Sigues en { $groups }? Toca Jugar en su publicación diaria para seguir en el torneo.

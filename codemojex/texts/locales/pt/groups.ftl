@@ -7,7 +7,7 @@ contest-join = 🏅 Entrar no torneio
 contest-invitation =
     { $n ->
         [0] Entre no torneio semanal para mostrar aqui todo dia quantos palpites e dicas você usou. Vence o dia quem usar menos.
-       *[other] 👥 { NUMBER($n) } no torneio semanal. Entre para mostrar aqui todo dia quantos palpites e dicas você usou.
+       *[other] 👥 Participantes do torneio semanal: { NUMBER($n) }. Entre para somar vitórias e mostrar seu resultado aqui todo dia.
     }
 contest-joined = 🏅 Você entrou! Todo dia este grupo vê seu nome e quantos palpites e dicas você usou, onde quer que jogue. Uma dica conta como um palpite. Para sair, mande <code>/daily leave</code>.
 contest-day-won =
@@ -18,8 +18,8 @@ contest-day-won =
 contest-with-hints = { $score }, contando as dicas
 contest-week-won =
     { $n ->
-        [1] 🏆 <b>{ $names }</b> venceu a semana com { $wins }!
-       *[other] 🏆 <b>{ $names }</b> venceram a semana com { $wins } cada!
+        [1] 🏆 <b>{ $names }</b> venceu a semana passada com { $wins }!
+       *[other] 🏆 <b>{ $names }</b> venceram a semana passada com { $wins } cada!
     }
 contest-streak =
     { $n ->
@@ -29,7 +29,7 @@ contest-streak =
 contest-more = { $names } e mais { NUMBER($n) }
 contest-paused = 💤 Faz uma semana que ninguém joga, então vou pausar estes posts. Toque em Jogar ou mande /daily para retomar.
 contest-title = 🏅 <b>Torneio do enigma do dia · esta semana</b>
-contest-no-wins = Ainda não há vitórias: cada dia conta quando termina. Entre e jogue com /daily.
+contest-no-wins = Ainda não há vitórias: cada dia conta quando termina. Jogue com /daily.
 contest-no-races = 🏁 Que tal uma corrida agora? Mande /new.
 contest-listed = 👥 Seu resultado é compartilhado com { $groups }.
 contest-lapsing = ⏳ Ainda está em { $groups }? Toque em Jogar no post diário de lá para continuar no torneio.
