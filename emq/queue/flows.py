@@ -131,9 +131,9 @@ class Flows:
     async def enqueue_many(self, flows: Iterable[Flow]) -> list[Verdict]:
         """Enqueue flows independently of each other. Resending a flow does not restart any of its jobs.
 
-        A flow of up to 200 jobs in this queue is enqueued atomically. Larger flows, and flows that span queues, are
-        sent in steps with the parents first. If such a call is interrupted, repeat it; otherwise, the parents keep
-        waiting.
+        A flow of up to 200 jobs and 1 MiB in this queue is enqueued atomically. Larger flows, and flows that span
+        queues, are sent in steps with the parents first. If such a call is interrupted or partly refused, repeat it;
+        otherwise, the parents keep waiting.
 
         Returns:
             A verdict per flow, in input order: ``ENQUEUED``, ``DUPLICATE`` (its root job already exists) or
@@ -165,8 +165,14 @@ class Flows:
             replies, failure = await self._send(calls)
             next_calls = []
             for call, reply in zip(calls, replies, strict=True):
-                if call.is_first or isinstance(reply, ServerError):
+                if call.is_first:
                     verdicts[call.flow] = read_verdict(reply)
+                elif isinstance(reply, ServerError):
+                    message = (
+                        f"{reply.message}. {call.jobs[0].id} is missing from the flow, whose other jobs may run: "
+                        "enqueue the same flow again, or cancel it"
+                    )
+                    verdicts[call.flow] = read_verdict(ServerError(reply.code, message))
                 next_calls += _plan_calls(call.flow, call.next_jobs(reply))
             if failure:
                 if isinstance(failure, NotSent) and calls[0].is_first:

@@ -150,3 +150,14 @@ async def test_a_job_that_stores_an_oversized_value_dies_with_the_reason(mail, w
 
     (letter,) = await mail.dead_letters.browse()
     assert (stats.completed, stats.dead, "proto-max-bulk-len" in letter.reason) == (2, 1, True)
+
+
+async def test_a_flow_says_that_it_is_incomplete_and_can_be_sent_again(server, mail):
+    parent, small, large = jobs_with("", "", LARGE)
+    flow = emq.Flow(parent, [small, large])
+
+    with pytest.raises(emq.ServerRefused, match=f"{large[0]} is missing"):
+        await mail.flows.enqueue(flow)
+    server.command("CONFIG", "SET", "proto-max-bulk-len", "2mb")
+
+    assert (await mail.flows.enqueue(flow), (await mail.counts()).pending) == (emq.DUPLICATE, 2)
