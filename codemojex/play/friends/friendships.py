@@ -201,9 +201,10 @@ _SELECT_OTHERS = _SELECT_CONTACTS.select_from(
 )
 _SELECT_AGREEMENTS = _SELECT_OTHERS.where(_IS_OWN, friendships.c.agreed)
 _COUNT_AGREEMENTS = select(func.count()).select_from(_SELECT_AGREEMENTS.subquery())
+# `IS TRUE` hides the index on `agreed`, all of which PostgreSQL would read if it has no statistics.
 _SELECT_FRIENDS = (
     _SELECT_OTHERS.add_columns(friendships.c.player_id)
-    .where(in_list(friendships.c.player_id, "players"), ARE_FRIENDS)
+    .where(in_list(friendships.c.player_id, "players"), ARE_FRIENDS.is_(True))
     .order_by(friendships.c.friend_id)
 )
 _SELECT_SENT_REQUESTS = (
