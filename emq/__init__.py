@@ -100,6 +100,7 @@ if TYPE_CHECKING:
     from . import metrics, sync
     from . import sqlalchemy as sqlalchemy  # not in __all__, because it needs an extra
     from .app import App, AppTask, PreparedCall, SyncJob, SyncTaskHandle, Task, TaskHandle, from_thread, task
+    from .app.running.handler import tasks
     from .embedded.server import EmbeddedServer
     from .queue.admin import Admin
     from .queue.dead_letters import DeadLetters
@@ -107,7 +108,6 @@ if TYPE_CHECKING:
     from .queue.metrics import Metric
     from .queue.repair import Orphan
     from .queue.views import Ages, DeadLetter, Failure, State, Throughput
-    from .worker.tasks import tasks
 
 __version__ = "0.6.0"  # the Codemojex game reports this version too
 
@@ -248,7 +248,7 @@ _LAZY_IMPORTS = {
     "sqlalchemy": "sqlalchemy",
     "sync": "sync",
     "task": "app",
-    "tasks": "worker.tasks",
+    "tasks": "app.running.handler",
 }
 
 if not TYPE_CHECKING:  # hide `__getattr__`, or type checkers would accept any name imported from emq

@@ -29,6 +29,7 @@ except ImportError:
 
 from . import sync
 from .app import App
+from .app.running.handler import is_only_worker, tasks
 from .backoff import fixed
 from .clock import unfrozen
 from .connection import connector
@@ -47,8 +48,6 @@ from .worker.hooks import Hooks
 from .worker.job import HeldJob, JobRecords
 from .worker.lease import Lease, now
 from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
-from .worker.tasks import tasks
-from .worker.tasks.handler import is_only_worker
 from .worker.worker import Worker
 
 Stats = TypeVar("Stats", WorkerStats, LeaseStats)

@@ -1,4 +1,4 @@
-"""Defines tasks and enqueues their calls. `emq.worker.tasks` runs them."""
+"""Defines tasks and enqueues their calls. `emq.app.running` runs them."""
 
 from .app_task import AppTask
 from .application import App

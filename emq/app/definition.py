@@ -144,7 +144,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
 
     async def run(self, job: HeldJob, arguments: Mapping[str, object]) -> object:
         """Call the function for ``job`` in this process, and return its result."""
-        from ..worker.tasks.threads import run_in_thread  # deferred: that package imports this one
+        from .running.threads import run_in_thread  # deferred: that package imports this one
 
         if self.is_async:
             return await self.arguments.call(job, arguments)

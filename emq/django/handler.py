@@ -11,7 +11,10 @@ from typing import Any
 from django.core.exceptions import ImproperlyConfigured
 
 from ..app import Task
+from ..app.running.handler import cannot_run, is_only_worker, tasks
+from ..app.running.threads import run_in_thread
 from ..connection.connector import Connector
+from ..outbox.relay import OutboxRelay
 from ..outbox.rows import KEPT_ID_MS
 from ..queue.dead_letter_log import task_name
 from ..queue.declarations import Declarations
@@ -20,11 +23,7 @@ from ..queue.priorities import DJANGO_RANKS
 from ..results import Claim, Result
 from ..worker.hooks import Hooks
 from ..worker.job import HeldJob
-from ..worker.outbox_relay import OutboxRelay
 from ..worker.policy import JobPolicy
-from ..worker.tasks import tasks
-from ..worker.tasks.handler import cannot_run, is_only_worker
-from ..worker.tasks.threads import run_in_thread
 from .calls import Call
 from .declarations import check_arguments, discover, find, options_of
 from .execution import Execution, RunBlocking

@@ -13,9 +13,9 @@ from .options import Lifespan
 
 if TYPE_CHECKING:
     from ..connection.connector import Connector
+    from ..outbox.relay import OutboxRelay
     from ..queue.declarations import Declarations
     from ..queue.jobs import Queue
-    from .outbox_relay import OutboxRelay
 
 # The name cannot collide with a user's attribute, and `functools.wraps` copies it to a wrapper.
 _ATTRIBUTE = "__emq_hooks__"

@@ -13,8 +13,8 @@ from shop import engine, metadata
 from shop_emq import enqueue, outbox
 
 import emq
+from emq.outbox.relay import POLL_INTERVAL_S, OutboxRelay
 from emq.outbox.rows import RESEND_AFTER_MS
-from emq.worker.outbox_relay import POLL_INTERVAL_S, OutboxRelay
 
 _COPY_FIRST_ROW = sa.text(
     "INSERT INTO emq_outbox (job_id, queue, payload, options, size, created_ms, due_ms)"

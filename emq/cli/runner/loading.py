@@ -28,7 +28,7 @@ def load_handler(path: str) -> Any:
     """Return the handler at ``MODULE:NAME``. An app or a single task is wrapped in a handler."""
     from ...app import App  # the other commands start faster without it
     from ...app.definition import BaseTask
-    from ...worker.tasks import tasks
+    from ...app.running.handler import tasks
 
     handler = _load(path, "the handler")
     try:

@@ -16,6 +16,7 @@ from ...connection.connector import connect
 from ...connection.direct import one_line_per_producer
 from ...connection.urls import parse_url
 from ...errors import EmqError
+from ...outbox.relay import OutboxRelay
 from ...output import print_promptly
 from ...queue.jobs import Queue
 from ...queue.metrics import Metric
@@ -24,7 +25,6 @@ from ...worker.finishing import Finishing
 from ...worker.hooks import Hooks
 from ...worker.job import HeldJob
 from ...worker.options import Lifespan, WorkerOptions
-from ...worker.outbox_relay import OutboxRelay
 from ...worker.slots import has_busy_threads
 from ...worker.worker import Worker
 from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging

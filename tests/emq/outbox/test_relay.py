@@ -9,8 +9,8 @@ import sqlalchemy as sa
 
 import emq
 from emq.errors import OutboxError
-from emq.worker import outbox_relay
-from emq.worker.outbox_relay import OutboxRelay
+from emq.outbox import relay as outbox_relay
+from emq.outbox.relay import OutboxRelay
 from tests.emq.core.topologies import wait_for
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running

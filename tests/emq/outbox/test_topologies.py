@@ -6,8 +6,8 @@ import pytest
 
 import emq
 from emq.keys import Keyspace, slot
+from emq.outbox import relay as outbox_relay
 from emq.outbox.waker import wake_key
-from emq.worker import outbox_relay
 from tests.emq.core.test_cluster import queues_by_node
 from tests.emq.core.topologies import clustered, tls_server
 from tests.emq.runtime.conftest import until

@@ -17,7 +17,7 @@ from sqlalchemy.ext.asyncio import AsyncSession, async_scoped_session, async_ses
 
 import emq
 from emq.errors import OutboxError
-from emq.worker import outbox_relay
+from emq.outbox import relay as outbox_relay
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import emq
-from emq.worker import outbox_relay
+from emq.outbox import relay as outbox_relay
 from tests.faults.outbox.crashes import reach
 from tests.faults.outbox.shop import app, journal
 

@@ -19,12 +19,12 @@ from django.utils import timezone
 from freezegun import freeze_time
 
 import emq
+from emq.app.running.django_connections import fresh_connections
 from emq.django import EmqBackend, options, report_progress
 from emq.django.declarations import Options
 from emq.django.handler import Handler
 from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
-from emq.worker.tasks.django_connections import fresh_connections
 
 
 @pytest.fixture

@@ -20,12 +20,12 @@ from ..connection.connector import Connector
 from ..connection.urls import Kind, parse_url
 from ..errors import EmqError, NotSent, ServerRefused, Uncertain
 from ..ids import unix_ms
-from ..outbox.rows import KEPT_ID_MS, RESEND_AFTER_MS, RESEND_UNTIL_MS, Row
-from ..outbox.store import Backlog, RunBlocking, Store, Table, database_errors
-from ..outbox.waker import wake_key
 from ..queue.metrics import Metric, _outbox_metrics
 from ..queue.outgoing import Outgoing, send_batch
 from ..results import Refused, described
+from .rows import KEPT_ID_MS, RESEND_AFTER_MS, RESEND_UNTIL_MS, Row
+from .store import Backlog, RunBlocking, Store, Table, database_errors
+from .waker import wake_key
 
 BATCH_ROWS = 1_000
 BATCH_LARGE_CHARS = 8 << 20

@@ -7,15 +7,15 @@ from collections.abc import Awaitable, Mapping
 from functools import partial
 from typing import Any, cast
 
-from ...app import AppTask
-from ...app.definition import BaseTask
-from ...app.standard_types import Parameters
-from ...app.sync_calls import call_checked
 from ...background import is_async
 from ...results import DONE, Again, Later
-from ..flask_contexts import is_inherited, own_context
-from ..handlers import with_middleware
-from ..job import HeldJob
+from ...worker.flask_contexts import is_inherited, own_context
+from ...worker.handlers import with_middleware
+from ...worker.job import HeldJob
+from .. import AppTask
+from ..definition import BaseTask
+from ..standard_types import Parameters
+from ..sync_calls import call_checked
 from .django_connections import with_fresh_connections
 from .processes import ProcessPool, locate
 from .threads import run_in_thread

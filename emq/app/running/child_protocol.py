@@ -13,8 +13,8 @@ import traceback
 from functools import reduce
 from typing import Any, NamedTuple
 
-from ...app.returns import RefusedResult
 from ...results import DONE, Again, Dead, Later, Result, described
+from ..returns import RefusedResult
 
 LENGTH_PREFIX = struct.Struct("!Q")
 

@@ -7,8 +7,7 @@ import inspect
 from collections.abc import Callable
 from contextvars import copy_context
 
-from ...app.sync_calls import from_thread as from_thread  # also a public import path
-from ...app.sync_calls import worker_loop
+from ..sync_calls import worker_loop
 from .django_connections import call_with_fresh_connections, with_fresh_connections
 
 

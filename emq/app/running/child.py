@@ -1,4 +1,4 @@
-"""The main loop of a task's child process; see `emq.worker.tasks.processes`.
+"""The main loop of a task's child process; see `emq.app.running.processes`.
 
 For each job, the child receives the task's import location and confirms that it has imported the task. It then receives
 the payload and replies with the outcome.
@@ -22,13 +22,13 @@ from functools import cache
 from types import ModuleType
 from typing import Any
 
-from ...app.arguments import parse_payload
-from ...app.definition import Task
 from ...escaping import SafeFormatter
 from ...output import LOG_LAYOUT_WITH_PID, print_promptly
 from ...results import DONE
-from ..flask_contexts import note_inherited, own_context
-from ..subprocesses import die_with_parent
+from ...worker.flask_contexts import note_inherited, own_context
+from ...worker.subprocesses import die_with_parent
+from ..arguments import parse_payload
+from ..definition import Task
 from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
 from .django_connections import fresh_connections, with_fresh_connections
 from .units import check_unit

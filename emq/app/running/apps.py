@@ -8,13 +8,13 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Any
 
-from ...app import AppTask
 from ...connection.connector import Connector
 from ...errors import MalformedArgument
+from ...outbox.relay import OutboxRelay
 from ...queue.declarations import Declaration, Declarations
 from ...queue.priorities import APP_RANKS
-from ..hooks import Hooks
-from ..outbox_relay import OutboxRelay
+from ...worker.hooks import Hooks
+from .. import AppTask
 
 
 def with_apps(hooks: Hooks, tasks: Sequence[AppTask[..., ..., Any]], is_test: Callable[[], bool]) -> Hooks:

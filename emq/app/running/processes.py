@@ -1,7 +1,7 @@
 """Runs tasks in child processes that can be killed.
 
 `ProcessPoolExecutor` is unsuitable: it cannot stop a running call, and one crash fails all of its calls. Here each
-child runs one job at a time and is reused afterwards. The child's code is in `emq.worker.tasks.child`.
+child runs one job at a time and is reused afterwards. The child's code is in `emq.app.running.child`.
 """
 
 from __future__ import annotations
@@ -18,17 +18,17 @@ import sys
 import weakref
 from typing import Any
 
-from ...app.definition import BaseTask
 from ...errors import MalformedArgument, ProcessDied
 from ...results import Again
-from ..subprocesses import describe_exit
+from ...worker.subprocesses import describe_exit
+from ..definition import BaseTask
 from .child_protocol import LENGTH_PREFIX, Location, decode_reply, frame_message
 
 START_TIMEOUT_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout."""
 
 # Set sys.path before the import, so that the child loads the same emq as the worker.
-_BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.worker.tasks.child import main; main()"
+_BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.app.running.child import main; main()"
 
 
 def locate(task: BaseTask[..., ..., Any]) -> Location:

@@ -9,20 +9,20 @@ from datetime import timedelta
 from types import ModuleType
 from typing import Any
 
-from ...app import App, AppTask
-from ...app.arguments import PAYLOAD_PREFIX, parse_payload
-from ...app.definition import BaseTask
-from ...app.returns import RefusedResult
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
 from ...outbox.rows import KEPT_ID_MS
 from ...queue.settling import MIN_KEPT_ID_MS
 from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
-from ..handlers import EachHandler
-from ..hooks import Hooks
-from ..job import HeldJob
-from ..policy import JobPolicy
-from ..slots import apply_policy
+from ...worker.handlers import EachHandler
+from ...worker.hooks import Hooks
+from ...worker.job import HeldJob
+from ...worker.policy import JobPolicy
+from ...worker.slots import apply_policy
+from .. import App, AppTask
+from ..arguments import PAYLOAD_PREFIX, parse_payload
+from ..definition import BaseTask
+from ..returns import RefusedResult
 from .apps import with_apps
 from .processes import START_TIMEOUT_S, ProcessPool
 from .runner import Runner
