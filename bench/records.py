@@ -26,6 +26,7 @@ _MEASURED_PATHS = (
     "bench/profile.py",
     "bench/rig.py",
     "bench/rounds.py",
+    "bench/tasks.py",
     "tests/relay.py",
 )
 

@@ -56,7 +56,7 @@ async def compare(rounds: int, seconds: float) -> dict[str, dict[str, list[Raw]]
         tls_server() as (_, url, tls_url),
         distant(tls_url, ROUND_TRIP_MS) as distant_url,
     ):
-        sources = {name: _export(commit, Path(folder, name)) for name, commit in RELEASES.items()}
+        sources = {name: export(commit, Path(folder, name)) for name, commit in RELEASES.items()}
         for _ in range(rounds):
             for workload in WORKLOADS:
                 for version, source in (sources | {CURRENT: ROOT}).items():
@@ -67,7 +67,8 @@ async def compare(rounds: int, seconds: float) -> dict[str, dict[str, list[Raw]]
     return runs
 
 
-def _export(commit: str, folder: Path) -> Path | None:
+def export(commit: str, folder: Path) -> Path | None:
+    """Unpack a commit's emq into a new folder and return that folder, or None if Git lacks the commit."""
     folder.mkdir()
     archive = folder / "source.tar"
     git(ROOT, "archive", "--output", str(archive), commit, "emq", "lua")

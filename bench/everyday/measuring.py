@@ -20,7 +20,7 @@ from bench.peers import installing
 from bench.peers.driver import Driver
 from bench.peers.installing import NotInstalled, Program
 from bench.peers.measuring import PAYLOAD
-from bench.records import ROOT, Raw
+from bench.records import Raw
 from bench.rig import server_name, tcp_server
 from bench.rounds import Rounds
 from tests.servers import Kind
@@ -130,8 +130,7 @@ def make_runner(contender: Contender, python: str, url: str, database: str, fold
     """Return the runner of a contender that is installed for ``python``. Its producer is not started yet."""
     starts, logs = folder / f"{contender.key}.starts", folder / contender.key
     env = {
-        # emq itself is imported from this checkout.
-        "PYTHONPATH": os.pathsep.join(map(str, (DRIVERS, installing.DRIVERS, ROOT))),
+        "PYTHONPATH": os.pathsep.join(map(str, (DRIVERS, installing.DRIVERS, contender.source))),
         "REDIS_URL": url,
         "BENCH_APP": contender.app,
         "BENCH_STARTS": str(starts),
@@ -142,7 +141,8 @@ def make_runner(contender: Contender, python: str, url: str, database: str, fold
             "BENCH_BACKEND": contender.backend,
             "BENCH_DATABASE": database,
         }
-    producer = Driver(Program((python, "-m", "producer"), env), url, logs.with_suffix(".producer.log"))
+    # Without -P, the emq in the current directory would hide the contender's.
+    producer = Driver(Program((python, "-P", "-m", "producer"), env), url, logs.with_suffix(".producer.log"))
     worker = Program((python, "-m", *contender.worker.split()), env)
     return Runner(url, producer, Worker(worker, starts, logs.with_suffix(".worker.log")))
 

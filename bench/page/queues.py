@@ -7,14 +7,18 @@ from statistics import median
 
 from bench.page.markdown import blocks, format_rate, table
 from bench.page.summary import Standing
-from bench.peers.measuring import BASELINE, BATCH, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
+from bench.peers.measuring import BASELINE, BATCH, LOW_LEVEL, NATIVE_FIRST, NATIVE_LATER, RAW, SCRIPT, TASKS
 from bench.peers.roster import PEERS
 from bench.records import Raw
 
 TITLE = "## emq compared with other job queues"
 _PATH = "[Bulk and async](#bulk-enqueue-and-async-handlers)"
 _REPORT = "The [appendix](results/peers.md) has flows, and each library's settings and guarantees."
-_TASK_FRAMEWORKS = frozenset({TASKS, *(peer.name for peer in PEERS if peer.tasks)})
+TASK_CALLS = (
+    "Typed tasks use the calls that the manual teaches: `task.prepare`, the blocking `app.enqueue_many`, and a worker "
+    "for `emq.tasks(app)`. Low-level tasks use `@emq.task`, `task.job` and the async `queue.enqueue_many`."
+)
+_TASK_FRAMEWORKS = frozenset({TASKS, LOW_LEVEL, *(peer.name for peer in PEERS if peer.tasks)})
 
 
 def standings(data: Raw) -> list[Standing]:
@@ -95,7 +99,9 @@ def _rates(data: Raw, operation: str) -> dict[str, float]:
 
 
 def _notes(names: Sequence[str], enqueue_rates: Mapping[str, float], drain_rates: Mapping[str, float]) -> str:
-    lines = ["- Task frameworks also encode arguments and dispatch by name."]
+    lines = ["- Task frameworks also encode arguments and dispatch by name.", f"- {TASK_CALLS}"]
+    if TASKS not in names:
+        lines.append("  This run has no result for typed tasks; see [the task benchmark](results/tasks.md).")
     if BATCH in drain_rates:
         lines.append(f"- With a batch handler, emq drains {format_rate(drain_rates[BATCH])} jobs/s.")
     if RAW in names:

@@ -39,7 +39,7 @@ def _options() -> argparse.Namespace:
     parser.add_argument(
         "--release",
         metavar="PYTHON",
-        help="also measure the emq installed for this interpreter, which should be the same Python as PEERS_PYTHON",
+        help="also measure the emq (with `App`) of this interpreter, which should be the same Python as PEERS_PYTHON",
     )
     parser.add_argument("--leases", action="store_true", help="measure only lease extension")
     parser.add_argument("--server", type=Kind, default=Kind.VALKEY, choices=[Kind.VALKEY, Kind.REDIS7])

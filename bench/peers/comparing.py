@@ -11,9 +11,9 @@ import emq
 from bench import records
 from bench.page.markdown import blocks
 from bench.peers import page
-from bench.peers.installing import interpreter
+from bench.peers.installing import DRIVERS, Program, interpreter
 from bench.peers.measuring import JOBS, LEASES, PAYLOAD, start_lineup
-from bench.peers.roster import HEADLINE_PEERS, Peer
+from bench.peers.roster import EMQ, HEADLINE_PEERS, Peer
 from bench.records import Raw
 from bench.rig import server_name, tcp_server
 from tests.servers import Kind
@@ -59,9 +59,10 @@ async def compare(
         is_appendix: leave out of the report the tables that bench/README.md has.
     """
     operations, tables = {}, {}
+    release = Program((options.release, str(DRIVERS / EMQ.driver)), {}) if options.release else None
     with tcp_server(options.server, native=True) as url:
         setup = f"Python {interpreter().version} and {await server_name(url)} on loopback TCP"
-        async with emq.connect(url) as conn, start_lineup(conn, options.peers, options.release) as lineup:
+        async with emq.connect(url) as conn, start_lineup(conn, options.peers, release) as lineup:
             for operation, title, text in () if options.leases_only else _RATE_SECTIONS:
                 operations[operation] = await lineup.compare(operation, options.jobs, options.rounds)
                 tables[operation] = page.render_rates(

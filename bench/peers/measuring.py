@@ -12,7 +12,7 @@ from functools import partial
 import emq
 from bench import floor
 from bench.peers.driver import Driver, DriverError, UnsupportedOperation
-from bench.peers.installing import DRIVERS, INSTALL_ROOT, NotInstalled, Program, install
+from bench.peers.installing import INSTALL_ROOT, NotInstalled, Program, install
 from bench.peers.roster import EMQ, Peer
 from bench.records import Raw
 
@@ -27,6 +27,7 @@ WARM_UP_JOBS = 1_000
 """The number of jobs in the warm-up run. Later runs use a multiple of it, because drivers enqueue 1,000 at a time."""
 
 BASELINE, RAW, TASKS = "Baseline", "emq, raw payloads", "emq, typed tasks"
+LOW_LEVEL = "emq, low-level tasks"
 BATCH = "emq, batch handler"
 SCRIPT = "emq, Lua script"
 RELEASE = "release"
@@ -34,8 +35,9 @@ NATIVE_FIRST, NATIVE_LATER = "emq, native, first extension", "emq, native, later
 
 # For each operation, the label of each emq variant and the function in drivers/drive_emq.py that runs it.
 _VARIANTS = {
-    "enqueue": {RAW: "enqueue", TASKS: "enqueue_tasks"},
-    "drain": {RAW: "drain", TASKS: "drain_tasks", BATCH: "drain_batches"},
+    "enqueue": {RAW: "enqueue", TASKS: "enqueue_tasks", LOW_LEVEL: "enqueue_low_level"},
+    "enqueue_cpu": {TASKS: "enqueue_tasks_cpu", LOW_LEVEL: "enqueue_low_level_cpu"},
+    "drain": {RAW: "drain", TASKS: "drain_tasks", LOW_LEVEL: "drain_low_level", BATCH: "drain_batches"},
     "flows": {RAW: "flows"},
     "drain_flows": {RAW: "drain_flows"},
     "extend": {SCRIPT: "extend", NATIVE_FIRST: "extend_native", NATIVE_LATER: "extend_native_again"},
@@ -166,11 +168,11 @@ class Lineup:
 
 @contextlib.asynccontextmanager
 async def start_lineup(
-    conn: emq.Connector, peers: Sequence[Peer], release: str | None
+    conn: emq.Connector, peers: Sequence[Peer], release: Program | None
 ) -> AsyncIterator[Lineup]:
     """Install emq's dependencies and the peers, and start their drivers. Skip a peer that cannot be installed.
 
-    ``release`` is the interpreter of an environment with another release of emq, which also runs emq's driver.
+    ``release`` runs emq's driver with another release of emq.
     """
     lineup = Lineup(conn)
     async with contextlib.AsyncExitStack() as stack:
@@ -186,7 +188,6 @@ async def start_lineup(
             driver = Driver(program, conn.url, INSTALL_ROOT / f"{peer.pins}.log")
             lineup.drivers[peer.name] = await stack.enter_async_context(driver)
         if release:
-            program = Program((release, str(DRIVERS / EMQ.driver)), {})
-            driver = Driver(program, conn.url, INSTALL_ROOT / f"{RELEASE}.log")
+            driver = Driver(release, conn.url, INSTALL_ROOT / f"{RELEASE}.log")
             lineup.drivers[RELEASE] = await stack.enter_async_context(driver)
         yield lineup

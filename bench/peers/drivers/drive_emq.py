@@ -18,9 +18,16 @@ RAW_PAYLOAD = PAYLOAD.encode()
 
 Fill = Callable[[emq.Queue, int], Awaitable[None]]
 
+app = emq.App(URL)
 
-@emq.task
+
+@app.task(queue="bench")
 async def noop(payload: str) -> None:
+    handled.one()
+
+
+@emq.task(name=noop.name)  # the same name makes the payloads equal
+async def low_level_noop(payload: str) -> None:
     handled.one()
 
 
@@ -41,8 +48,16 @@ async def _fill_raw(queue: emq.Queue, jobs: int) -> None:
 
 
 async def _fill_tasks(queue: emq.Queue, jobs: int) -> None:
+    def fill() -> None:
+        for offset in range(0, jobs, BATCH_SIZE):
+            app.enqueue_many([noop.prepare(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs - offset))])
+
+    await asyncio.to_thread(fill)
+
+
+async def _fill_low_level(queue: emq.Queue, jobs: int) -> None:
     for offset in range(0, jobs, BATCH_SIZE):
-        await queue.enqueue_many([noop.job(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs - offset))])
+        await queue.enqueue_many([low_level_noop.job(PAYLOAD) for _ in range(min(BATCH_SIZE, jobs - offset))])
 
 
 async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
@@ -55,12 +70,12 @@ async def _fill_flows(queue: emq.Queue, jobs: int) -> None:
         await queue.flows.enqueue_many([flow() for _ in range(min(FLOWS_PER_CALL, count - offset))])
 
 
-async def _enqueue(fill: Fill, jobs: int) -> float:
+async def _enqueue(fill: Fill, jobs: int, clock: Callable[[], float] = time.perf_counter) -> float:
     async with emq.connect(URL) as conn:
         queue = conn.queue("bench")
-        started_at = time.perf_counter()
+        started_at = clock()
         await fill(queue, jobs)
-        return time.perf_counter() - started_at
+        return clock() - started_at
 
 
 async def _drain(fill: Fill, jobs: int, **handler: Any) -> float:
@@ -101,12 +116,28 @@ async def enqueue_tasks(jobs: int) -> float:
     return await _enqueue(_fill_tasks, jobs)
 
 
+async def enqueue_low_level(jobs: int) -> float:
+    return await _enqueue(_fill_low_level, jobs)
+
+
+async def enqueue_tasks_cpu(jobs: int) -> float:
+    return await _enqueue(_fill_tasks, jobs, time.process_time)
+
+
+async def enqueue_low_level_cpu(jobs: int) -> float:
+    return await _enqueue(_fill_low_level, jobs, time.process_time)
+
+
 async def drain(jobs: int) -> float:
     return await _drain(_fill_raw, jobs, handler=handle_job)
 
 
 async def drain_tasks(jobs: int) -> float:
-    return await _drain(_fill_tasks, jobs, handler=emq.tasks(noop))
+    return await _drain(_fill_tasks, jobs, handler=emq.tasks(app))
+
+
+async def drain_low_level(jobs: int) -> float:
+    return await _drain(_fill_low_level, jobs, handler=emq.tasks(low_level_noop))
 
 
 async def drain_batches(jobs: int) -> float:
@@ -135,7 +166,8 @@ async def extend_native_again(jobs: int) -> float:
 
 if __name__ == "__main__":
     serve(
-        *(enqueue, enqueue_tasks, flows),
-        *(drain, drain_tasks, drain_batches, drain_flows),
+        *(enqueue, enqueue_tasks, enqueue_low_level, flows),
+        *(enqueue_tasks_cpu, enqueue_low_level_cpu),
+        *(drain, drain_tasks, drain_low_level, drain_batches, drain_flows),
         *(extend, extend_native, extend_native_again),
     )
