@@ -168,6 +168,26 @@ async def test_requests_that_wait_for_one_connection_fail_together_as_not_sent(p
         proxy.heal()
 
 
+@pytest.mark.parametrize("ending", [emq.NotSent, asyncio.CancelledError])
+async def test_a_connection_that_never_opened_does_not_count_against_the_limit(
+    proxy: FaultProxy, ending
+) -> None:
+    async with emq.connect(proxy.url + "&max_connections=1") as conn:
+        await proxy.stop()
+        with pytest.raises((emq.NotSent, emq.Uncertain)):  # this discards the first connection
+            await conn.command("PING")
+        (request,) = echoes(conn, 1)
+        await asyncio.sleep(0)
+        if ending is asyncio.CancelledError:
+            request.cancel()
+        with pytest.raises(ending):
+            await asyncio.wait_for(request, 30)
+
+        await proxy.start()
+
+        assert await asyncio.wait_for(*echoes(conn, 1), 30) == b"0"
+
+
 async def test_cancelling_the_request_that_connects_fails_no_other(proxy: FaultProxy) -> None:
     async with emq.connect(proxy.url) as conn:
         proxy.cut()

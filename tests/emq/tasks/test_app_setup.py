@@ -188,3 +188,19 @@ async def test_a_stopping_worker_waits_for_a_task_that_must_finish_unless_given_
 
     assert await handle.status() == state
     assert all("finish=True" in letter.reason for letter in await jobs.dead_letters.browse())
+
+
+async def test_a_stopping_worker_does_not_wait_for_the_other_tasks_of_that_app(jobs):
+    app = emq.App(jobs.conn.url)
+    app.task(queue=jobs.name, name="charge", finish=True)(lambda: None)
+
+    @app.task(queue=jobs.name, attempts=1)
+    async def browse() -> None:
+        started.set()
+        await asyncio.sleep(30)
+
+    started, handle = asyncio.Event(), await browse.aenqueue()
+    async with running(emq.Worker(jobs, emq.tasks(app), options=emq.WorkerOptions(grace_ms=1))):
+        await until(started.is_set)
+
+    assert await handle.status() == "dead"

@@ -80,6 +80,17 @@ def test_a_batch_keeps_the_queue_and_the_options_of_each_call(emq_worker):
     assert handles[1].result() == datetime(2030, 1, 1, tzinfo=UTC)
 
 
+@pytest.mark.parametrize("ttls", [(None, 3_600), (3_600, None)], ids=str)
+def test_a_batch_throttles_only_the_calls_that_have_a_ttl(emq_worker, ttls):
+    senders = [send.using(key=f"ttl {ttl}", ttl=ttl) for ttl in ttls]
+    app.enqueue_many(sender.prepare("a@example.org") for sender in senders)
+    assert emq_worker(app).completed == 2
+
+    handles = [sender.enqueue("a@example.org") for sender in senders]
+
+    assert [handle.duplicate for handle in handles] == [ttl is not None for ttl in ttls]
+
+
 async def test_the_async_forms_return_async_handles(emq_worker):
     (first,), second = await app.aenqueue_many([quote.prepare(1)]), await quote.prepare(2).aenqueue()
 
