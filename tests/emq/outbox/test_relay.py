@@ -3,27 +3,32 @@
 from __future__ import annotations
 
 import asyncio
+from unittest.mock import Mock
 
 import pytest
-import sqlalchemy as sa
 
 import emq
 from emq.errors import OutboxError
 from emq.outbox import relay as outbox_relay
-from emq.outbox.relay import OutboxRelay
+from emq.outbox.rows import RESEND_UNTIL_MS
 from tests.emq.core.topologies import wait_for
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
 from tests.log_events import records
 from tests.servers import in_matrix
 
+app_only = pytest.mark.parametrize("store", ["sqlalchemy"])
+"""Django's tasks have no keys, and their results can be neither awaited nor cancelled."""
+
+
+@pytest.fixture(params=["sqlalchemy", "django"])
+def store(request) -> str:
+    return request.param
+
 
 async def relay_once(shop, conn) -> bool:
-    relay = OutboxRelay(shop.app.outbox, conn, [shop.note.queue_name])
-    try:
+    async with shop.relay(conn) as relay:
         return await relay.drain()
-    finally:
-        await relay._stop()
 
 
 async def lose_everything(jobs: emq.Queue) -> None:
@@ -31,8 +36,42 @@ async def lose_everything(jobs: emq.Queue) -> None:
     await jobs.admin.obliterate(force=True)
 
 
+async def test_only_committed_rows_are_sent(shop, conn):
+    shop.write(["rolled back"], roll_back=True)
+    shop.write(["committed"])
+
+    await shop.work(conn)
+
+    assert shop.ran == ["committed"]
+
+
 @pytest.mark.core
 async def test_a_job_that_a_failover_has_lost_is_sent_again(shop, jobs):
+    shop.commit("order")
+    await relay_once(shop, jobs.conn)
+    await lose_everything(jobs)
+    await shop.work(jobs.conn)
+    assert shop.ran == []
+
+    shop.pass_time(31)
+    await shop.work(jobs.conn)
+
+    assert (shop.ran, shop.rows()) == (["order"], [])
+
+
+async def test_a_lost_job_is_pending_until_it_is_sent_again(shop, store, jobs, request):
+    if store == "django":
+        request.applymarker(pytest.mark.xfail(reason="get_result reads only unsent rows", strict=True))
+    handle = shop.commit("order")
+    await relay_once(shop, jobs.conn)
+
+    await lose_everything(jobs)
+
+    assert shop.is_pending(handle)
+
+
+@app_only
+async def test_a_caller_can_wait_for_a_job_that_the_server_has_lost(shop, jobs):
     handle = shop.note.async_handle(shop.commit("order").id)
     await relay_once(shop, jobs.conn)
     await lose_everything(jobs)
@@ -45,6 +84,7 @@ async def test_a_job_that_a_failover_has_lost_is_sent_again(shop, jobs):
     assert (result, shop.ran, shop.rows()) == ("order", ["order"], [])
 
 
+@app_only
 async def test_a_caller_keeps_waiting_if_the_server_loses_the_job_meanwhile(shop, jobs, monkeypatch):
     monkeypatch.setattr("emq.queue.result_waiter.POLL_INTERVAL_S", 0.01)
     handle = shop.note.async_handle(shop.commit("order").id)
@@ -62,7 +102,23 @@ async def test_a_caller_keeps_waiting_if_the_server_loses_the_job_meanwhile(shop
 
 
 @pytest.mark.parametrize("remember_ms", [0, 300_000])
-async def test_the_second_send_reruns_nothing(shop, valkey_url, remember_ms):
+async def test_the_second_send_reruns_no_completed_job(shop, valkey_url, keys, remember_ms):
+    shop.commit("order")
+    async with emq.connect(valkey_url, remember_ms=remember_ms) as conn:  # Django's RESULT_TTL
+        await shop.work(conn)
+        (row,) = shop.rows()
+        # The server's clock cannot be advanced, so check that the id outlasts the latest second send.
+        assert await conn.command("PEXPIRETIME", keys.job(row.job_id)) > row.sent_ms + RESEND_UNTIL_MS
+        shop.pass_time(31)
+
+        await shop.work(conn)
+
+    assert (shop.ran, shop.rows()) == (["order"], [])
+
+
+@app_only
+@pytest.mark.parametrize("remember_ms", [0, 300_000])
+async def test_the_second_send_revives_no_dropped_replaced_or_cancelled_job(shop, valkey_url, remember_ms):
     shop.commit("plain")
     for label in ("holds the key", "dropped"):
         shop.commit(label, key="unique")
@@ -99,7 +155,7 @@ async def test_a_send_that_was_not_recorded_converges(shop, conn, monkeypatch):
         patch.setattr(outbox_relay._Changes, "record", lambda *_: 1 / 0)
         with pytest.raises(OutboxError):
             await relay_once(shop, conn)
-    assert (shop.rows()[0].sent_ms, shop.note.queue.counts().pending) == (None, 1)
+    assert (shop.rows()[0].sent_ms, (await conn.queue(shop.queue).counts()).pending) == (None, 1)
 
     await shop.work(conn)
 
@@ -107,7 +163,7 @@ async def test_a_send_that_was_not_recorded_converges(shop, conn, monkeypatch):
 
 
 async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs, monkeypatch):
-    send_batch, worker = outbox_relay.send_batch, emq.Worker(jobs, emq.tasks(shop.app))
+    send_batch, worker = outbox_relay.send_batch, shop.worker(jobs.conn)
 
     async def stop_and_send(*args):
         worker.stop()
@@ -128,30 +184,41 @@ async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs
     [{"job_id": "nonsense"}, {"queue": "a b"}, {"options": '{"later":1}'}, {"options": '{"key":""}'}],
     ids=str,
 )
-async def test_a_refused_row_is_kept_and_blocks_no_other(shop, conn, caplog, monkeypatch, damage):
+async def test_a_refused_row_is_kept_and_blocks_no_other(shop, store, conn, caplog, monkeypatch, damage):
     monkeypatch.setattr(outbox_relay, "BATCH_ROWS", 2)
     for label in ("broken", "second", "third"):
-        shop.commit(label, key=label)
+        shop.commit(label, **({"key": label} if store == "sqlalchemy" else {}))
     original = shop.rows()[0]
-    with shop.engine.begin() as connection:
-        connection.execute(sa.update(shop.table).where(shop.table.c.id == original.id).values(damage))
+    shop.edit(original, **damage)
 
     await shop.work(conn)
 
-    relay = OutboxRelay(shop.app.outbox, conn, [])
     shop.pass_time(61)
-    metrics = {
-        metric.name: round(metric.samples[()] / 61 if "seconds" in metric.name else metric.samples[()])
-        for metric in await relay.metrics()
-    }
-    await relay._stop()
+    async with shop.relay(conn) as relay:
+        metrics = {
+            metric.name: round(metric.samples[()] / 61 if "seconds" in metric.name else metric.samples[()])
+            for metric in await relay.metrics()
+        }
     assert metrics == {"emq_outbox_unsent": 1, "emq_outbox_oldest_seconds": 1, "emq_outbox_refused": 1}
     assert (shop.ran, len(records(caplog, "emq.outbox.refused"))) == (["second", "third"], 1)
-    with shop.engine.begin() as connection:
-        repair = {name: getattr(original, name) for name in damage}
-        connection.execute(sa.update(shop.table).where(shop.table.c.id == original.id).values(repair))
+    shop.edit(original, **{name: getattr(original, name) for name in damage})
     await shop.work(conn)
     assert shop.ran == ["second", "third", "broken"]
+
+
+async def test_an_unsent_row_outlasts_the_rows_on_both_sides_of_it(shop, conn):
+    shop.write(["first", "postponed", "third"])
+    row = shop.rows()[1]
+    shop.edit(row, due_ms=row.created_ms + 3_600_000)
+
+    await shop.work(conn)
+    shop.pass_time(31)
+    await shop.work(conn)
+
+    assert [(left.id, left.sent_ms) for left in shop.rows()] == [(row.id, None)]
+    shop.pass_time(3_600)
+    await shop.work(conn)
+    assert shop.ran == ["first", "third", "postponed"]
 
 
 async def test_large_rows_are_sent_in_order_a_few_at_a_time(shop, conn, monkeypatch):
@@ -159,12 +226,16 @@ async def test_large_rows_are_sent_in_order_a_few_at_a_time(shop, conn, monkeypa
     labels = [*(letter * 10_000 for letter in "abc"), "small \x00 ü"]
     for label in labels:
         shop.commit(label)
+    send_batch = Mock(wraps=outbox_relay.send_batch)
+    monkeypatch.setattr(outbox_relay, "send_batch", send_batch)
 
-    assert len(shop.app.outbox._query(lambda table: outbox_relay._take(table, 0))) == 2
     await shop.work(conn)
+
+    assert [len(call.args[1]) for call in send_batch.call_args_list] == [2, 2]
     assert shop.ran == labels
 
 
+@app_only
 async def test_an_unsent_job_can_be_cancelled_even_while_a_worker_sends_it(shop, jobs):
     handle = shop.commit("order")
     (row,) = shop.rows()
@@ -178,14 +249,17 @@ async def test_an_unsent_job_can_be_cancelled_even_while_a_worker_sends_it(shop,
         handle.result()
 
 
-async def test_commits_need_no_queue_server_and_the_log_shows_the_backlog(make_shop, own_real_server, caplog):
+async def test_commits_need_no_queue_server_and_the_log_shows_the_backlog(
+    make_shop, store, own_real_server, caplog
+):
     shop = make_shop(own_real_server.url)
     async with emq.connect(own_real_server.url) as conn:
-        worker = emq.Worker(conn.queue(shop.note.queue_name), emq.tasks(shop.app))
+        worker = shop.worker(conn)
         own_real_server.stop()
-        kept, cancelled = shop.commit("kept"), shop.commit("cancelled")
-        cancelled.cancel()
-        assert kept.status() == "pending"
+        kept = shop.commit("kept")
+        if store == "sqlalchemy":
+            shop.commit("cancelled").cancel()
+        assert shop.is_pending(kept)
 
         async with running(worker):
             await until(lambda: records(caplog, "emq.outbox.failed"))
@@ -207,12 +281,8 @@ async def test_a_relay_that_waits_for_the_queue_blocks_neither_commits_nor_other
             await may_go_on.wait()
         return await send_batch(*args)
 
-    if (
-        shop.engine.name == "sqlite"
-    ):  # SQLAlchemy's recipe for savepoints, under which a read holds a lock too
-        sa.event.listen(
-            shop.engine, "begin", lambda connection: connection.exec_driver_sql("BEGIN IMMEDIATE")
-        )
+    if shop.engine.name == "sqlite":
+        shop.lock_sqlite_at_begin()  # so that a read holds a lock too
     monkeypatch.setattr(outbox_relay, "send_batch", hang_once)
     shop.commit("first")
     hanging = asyncio.create_task(relay_once(shop, conn))
@@ -229,8 +299,7 @@ async def test_a_relay_that_waits_for_the_queue_blocks_neither_commits_nor_other
 
 
 async def test_an_idle_poll_is_one_read(shop, conn):
-    statements = []
-    sa.event.listen(shop.engine, "before_cursor_execute", lambda _, __, text, *___: statements.append(text))
+    statements = shop.record_statements()
 
     await relay_once(shop, conn)
 
@@ -238,7 +307,9 @@ async def test_an_idle_poll_is_one_read(shop, conn):
 
 
 @pytest.mark.parametrize("empty_database_url", [in_matrix("postgres")], indirect=True)
-async def test_a_backlog_without_statistics_is_not_scanned_for_each_batch(shop, conn):
+async def test_a_backlog_without_statistics_is_not_scanned_for_each_batch(shop, conn, monkeypatch):
+    monkeypatch.setattr(outbox_relay, "LATE_MS", 3_600_000)  # a report of the backlog would count its rows
+
     def rows_scanned() -> int:
         shop.engine.dispose()  # a connection reports its counts when it closes
         with shop.engine.connect().execution_options(isolation_level="AUTOCOMMIT") as connection:
@@ -250,12 +321,11 @@ async def test_a_backlog_without_statistics_is_not_scanned_for_each_batch(shop, 
 
     with shop.engine.begin() as connection:
         connection.exec_driver_sql("ALTER TABLE emq_outbox SET (autovacuum_enabled = false)")
-        sender = shop.note.using(transaction=connection)
-        shop.app.enqueue_many([sender.prepare("order") for _ in range(8_000)])
+    shop.write(["order"] * 8_000)
 
     await relay_once(shop, conn)
 
-    assert shop.note.queue.counts().pending == 8_000
+    assert (await conn.queue(shop.queue).counts()).pending == 8_000
     assert (
         rows_scanned() < 4 * 8_000
     )  # the first batch may scan; then a row is read to take it and to update it

@@ -1,0 +1,158 @@
+"""A shop with an outbox, as an app with SQLAlchemy and as a Django project."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import AsyncIterator
+
+import sqlalchemy as sa
+from django.db import connections, transaction
+from django.db.backends.signals import connection_created
+
+import emq
+from emq.outbox.relay import OutboxRelay
+from tests.emq.django.in_process import DATABASE, django_handler, django_project, django_task, in_view
+
+
+class Shop(contextlib.ExitStack):
+    """Has the task ``note``, which appends its argument to ``ran``. Tests inspect ``table`` through ``engine``."""
+
+    def __init__(self, database_url: str, queue: str) -> None:
+        super().__init__()
+        self.url = sa.make_url(database_url)
+        if self.url.get_backend_name() == "postgresql":
+            self.url = self.url.set(drivername="postgresql+psycopg")
+        self.engine, self.metadata, self.ran = sa.create_engine(self.url), sa.MetaData(), []
+        self.queue = queue
+        self.callback(self.engine.dispose)
+
+    def rows(self) -> list[sa.Row]:
+        with self.engine.connect() as connection:
+            return connection.execute(sa.select(self.table).order_by(self.table.c.id)).all()
+
+    def edit(self, row: sa.Row, **values) -> None:
+        with self.engine.begin() as connection:
+            connection.execute(sa.update(self.table).where(self.table.c.id == row.id).values(values))
+
+    def pass_time(self, seconds: int) -> None:
+        """Make the rows as they would be after this time."""
+        c, ms = self.table.c, seconds * 1_000
+        due_ms = sa.case((c.due_ms == 0, 0), else_=c.due_ms - ms)
+        with self.engine.begin() as connection:
+            connection.execute(
+                sa.update(self.table).values(
+                    created_ms=c.created_ms - ms, due_ms=due_ms, sent_ms=c.sent_ms - ms
+                )
+            )
+
+    def worker(self, conn: emq.Connector) -> emq.Worker:
+        return emq.Worker(conn.queue(self.queue), self.handler())
+
+    async def work(self, conn: emq.Connector) -> None:
+        """Run a worker as in production, until there is nothing to do."""
+        await self.worker(conn).run(until_empty=True)
+
+    @contextlib.asynccontextmanager
+    async def relay(self, conn: emq.Connector) -> AsyncIterator[OutboxRelay]:
+        """Yield a relay without a worker, which acts only when it is called."""
+        relay = OutboxRelay(self.store, conn, [self.queue])
+        try:
+            yield relay
+        finally:
+            await relay._stop()
+
+
+class AppShop(Shop):
+    def __init__(self, database_url: str, queue_url: str, queue: str) -> None:
+        super().__init__(database_url, queue)
+        self.orders = sa.Table("orders", self.metadata, sa.Column("id", sa.Integer, primary_key=True))
+        self.store = emq.sqlalchemy.Outbox(self.engine, self.metadata)
+        self.app, self.table = emq.App(queue_url, outbox=self.store), self.store.table
+        self.metadata.create_all(self.engine)
+        self.callback(lambda: self.app._producer.close())
+
+        @self.app.task(queue=queue)
+        async def note(label: str) -> str:
+            self.ran.append(label)
+            return label
+
+        self.note = note
+
+    def handler(self):
+        return emq.tasks(self.app)
+
+    def commit(self, label: str, **options) -> emq.SyncTaskHandle[str]:
+        with self.engine.begin() as connection:
+            return self.note.using(transaction=connection, **options).enqueue(label)
+
+    def write(self, labels: list[str], *, roll_back: bool = False) -> None:
+        with self.engine.connect() as connection:
+            self.app.enqueue_many(map(self.note.using(transaction=connection).prepare, labels))
+            if not roll_back:
+                connection.commit()
+
+    def is_pending(self, handle: emq.SyncTaskHandle[str]) -> bool:
+        return handle.status() == "pending"
+
+    def lock_sqlite_at_begin(self) -> None:
+        """Follow SQLAlchemy's recipe for savepoints."""
+        sa.event.listen(
+            self.engine, "begin", lambda connection: connection.exec_driver_sql("BEGIN IMMEDIATE")
+        )
+
+    def record_statements(self) -> list[str]:
+        statements = []
+        sa.event.listen(
+            self.engine, "before_cursor_execute", lambda _, __, text, *___: statements.append(text)
+        )
+        return statements
+
+
+class DjangoShop(Shop):
+    def __init__(self, database_url: str, queue_url: str, queue: str) -> None:
+        super().__init__(database_url, queue)
+        self.enter_context(django_project(queue_url, [queue], self.url))
+        self.table = sa.Table("emq_outbox", self.metadata, autoload_with=self.engine)
+
+        async def note(label: str) -> str:
+            self.ran.append(label)
+            return label
+
+        self.note = django_task(note, queue_name=queue)
+        self.store = self.note.get_backend().outbox
+
+    def handler(self):
+        return django_handler()
+
+    def commit(self, label: str):
+        return in_view(transaction.atomic(DATABASE)(self.note.enqueue), label)
+
+    def write(self, labels: list[str], *, roll_back: bool = False) -> None:
+        @transaction.atomic(DATABASE)
+        def view() -> None:
+            for label in labels:
+                self.note.enqueue(label)
+            transaction.set_rollback(roll_back, DATABASE)
+
+        in_view(view)
+
+    def is_pending(self, result) -> bool:
+        in_view(result.refresh)
+        return result.status == "READY"
+
+    def lock_sqlite_at_begin(self) -> None:
+        """Follow Django's advice against "database is locked" errors."""
+        connections.settings[DATABASE]["OPTIONS"]["transaction_mode"] = "IMMEDIATE"
+
+    def record_statements(self) -> list[str]:
+        def record(execute, text, *args):
+            statements.append(text)
+            return execute(text, *args)
+
+        def watch(connection, **_) -> None:
+            connection.execute_wrappers.append(record)
+
+        statements = []
+        connection_created.connect(watch)
+        self.callback(connection_created.disconnect, watch)
+        return statements
