@@ -1,0 +1,192 @@
+"""Each task option has its effect for every kind of task and every way to send it, or is refused.
+
+To cover a new option, add a function of its name. By default, the workers here give a job one attempt and no timeout.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from datetime import UTC, datetime, timedelta
+from functools import partial
+
+import pytest
+
+import emq
+from tests.emq.tasks.option_cases import AppCase, Case, DjangoCase
+from tests.emq.tasks.option_tasks import FOLDER_VARIABLE, coroutine, plain
+
+KINDS = {
+    "def": partial(AppCase, function=plain),
+    "async def": partial(AppCase, function=coroutine),
+    "process": partial(AppCase, function=plain, process=True),
+    "django def": partial(DjangoCase, function=plain),
+    "django async def": partial(DjangoCase, function=coroutine),
+}
+WAYS = ["single", "batch", "flow parent", "flow child", "transaction"]
+
+DJANGO_WAYS = ["single", "transaction"]  # its Tasks framework has no batches or flows
+DJANGO_OPTIONS = {"queue", "priority", "attempts", "timeout", "backoff", "cron"}
+
+HOUR = timedelta(hours=1)
+EFFECTS = {}
+
+
+def effect(check):
+    EFFECTS[check.__name__] = check
+
+
+@effect
+async def queue(case: Case):
+    await case.send(case.task(queue=case.elsewhere.name), "there")
+    await case.send(case.task(), "here")
+    await case.work()
+    assert case.started == ["here"]
+    await case.work(case.elsewhere)
+    assert case.started == ["here", "there"]
+
+
+@effect
+async def name(case: Case):
+    async def note_name(job, call_next):
+        names.append(job.task_name)
+        return await call_next(job)
+
+    names = []
+    await case.send(case.task(name="mail.send"), "call")
+    await case.work(middleware=[note_name])
+    assert (names, case.started) == (["mail.send"], ["call"])
+
+
+@effect
+async def attempts(case: Case):
+    ids = await case.send(case.task(attempts=3), "fail")
+    async with case.working():
+        await case.until_states(ids, "dead")
+    assert case.started == ["fail"] * 3
+
+
+@effect
+async def timeout(case: Case):
+    ids = await case.send(case.task(timeout=0.025), "hold")
+    async with case.working():
+        await case.until_states(ids, "dead")
+    assert "25 ms" in (await case.jobs.dead_letters.browse())[0].reason
+
+
+@effect
+async def backoff(case: Case):
+    (id,) = await case.send(case.task(backoff=HOUR), "fail")
+    before = datetime.now(UTC).replace(microsecond=0)
+    async with case.working(max_attempts=2):
+        await case.until_states([id], "scheduled")
+    due_ms = await case.jobs.conn.command("ZSCORE", emq.Keyspace(case.jobs.name).schedule, id)
+    assert before <= datetime.fromtimestamp(float(due_ms) // 1_000, UTC) - HOUR <= datetime.now(UTC)
+
+
+@effect
+async def process(case: Case):
+    task = case.task(process=True)
+    (id,) = await case.send(task, "call")
+    await case.work()
+    assert task.handle(id).result() != os.getpid()
+
+
+@effect
+async def strict(case: Case):
+    task = case.task(strict=True)
+    with pytest.raises(ValueError, match="numbers"):
+        await case.send(task, "refused", numbers=(1, 2))
+    await case.send(task, "exact", numbers=[1, 2])
+    await case.send(case.task(), "converted", numbers=(1, 2))
+    await case.work(concurrency=1)
+    assert case.started == ["exact", "converted"]
+
+
+@effect
+async def finish(case: Case):
+    ids = await case.send(case.task(finish=True), "hold") + await case.send(case.task(), "hold another")
+    async with case.working(grace_ms=1) as worker:
+        await case.until_started("hold", "hold another")
+        worker.stop()
+        await asyncio.sleep(0.1)  # far beyond the grace period
+        case.release("hold")
+        await case.until_states(ids, "completed", "dead")
+
+
+@effect
+async def cron(case: Case):
+    due = await run_periodic(case, cron="30 9 29 2 *")
+    assert f"{due:%m-%d %H:%M}" == "02-29 09:30"
+
+
+@effect
+async def tz(case: Case):
+    due = await run_periodic(case, cron="30 9 29 2 *", tz="Asia/Tokyo")
+    assert f"{due:%m-%d %H:%M}" == "02-29 00:30"
+
+
+@effect
+async def every(case: Case):
+    before = datetime.now(UTC).replace(microsecond=0)
+    due = await run_periodic(case, every=HOUR)
+    assert before <= due - HOUR <= datetime.now(UTC)
+
+
+@effect
+async def priority(case: Case):
+    for value in (-1, 0, 1, 2):
+        await case.send(case.task(priority=value), str(value))
+    await case.work(concurrency=1)
+    assert case.started == ["2", "1", "0", "-1"]
+
+
+@effect
+async def limit(case: Case):
+    ids = await case.send(case.task(limit=1), "hold", "hold")
+    async with case.working():
+        await case.until_started("hold")
+        assert not await case.can_claim()
+        assert sorted(await case.jobs.admin.states(ids)) == ["active", "pending"]
+        case.release("hold")
+        await case.until_states(ids, "completed", "completed")
+
+
+@effect
+async def rate(case: Case):
+    ids = await case.send(case.task(rate=(2, HOUR)), "first", "second", "third")
+    async with case.working(concurrency=1):
+        await case.until_states(ids[:2], "completed", "completed")
+        assert not await case.can_claim()
+        assert await case.jobs.admin.state(ids[2]) == "pending"
+
+
+async def run_periodic(case: Case, **options) -> datetime:
+    """Check that a periodic task runs both when it is sent and when it is due. Return its first due time."""
+    ids = await case.send(case.task(**options), "sent")
+    async with case.working():
+        await case.until_states(ids, "completed")
+        (repeat,) = await case.jobs.repeats.browse()
+        assert case.started == ["sent"]
+        await case.make_due()
+        await case.until_started("hold periodic")
+    return datetime.fromtimestamp(repeat.next_ms // 1_000, UTC)
+
+
+@pytest.mark.parametrize(
+    ("kind", "way"),
+    [
+        pytest.param(kind, way, marks=[] if way == "single" and kind != "process" else pytest.mark.slow)
+        for kind in KINDS
+        for way in (DJANGO_WAYS if "django" in kind else WAYS)
+    ],
+)
+@pytest.mark.parametrize("option", EFFECTS)
+async def test_an_option_has_its_effect_or_is_refused(option, kind, way, jobs, tmp_path, monkeypatch):
+    monkeypatch.setenv(FOLDER_VARIABLE, str(tmp_path))
+    with KINDS[kind](jobs, tmp_path, way) as case:
+        if "django" in kind and option not in DJANGO_OPTIONS:
+            with pytest.raises(TypeError, match=f"'{option}'"):
+                await EFFECTS[option](case)
+        else:
+            await EFFECTS[option](case)
