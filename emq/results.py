@@ -223,6 +223,8 @@ class KeyVerdict(NamedTuple):
 
 ERROR_CHARS = 1_000
 
+_NO_ERROR_GIVEN = "asked to try again"
+
 
 class Done(Enum):
     """The type of :data:`DONE`."""
@@ -278,7 +280,7 @@ class Again(Picklable):
 
     Args:
         delay_ms: milliseconds until the retry, at least 0. The default is the worker's backoff.
-        error: stored on the job as ``last_error``.
+        error: stored on the job as ``last_error``. The default also names the exception that caused this one, if any.
         traceback: stored with the error. If another exception caused this one, the default is that exception's
             traceback.
 
@@ -289,7 +291,7 @@ class Again(Picklable):
         self,
         delay_ms: int | timedelta | None = None,
         *,
-        error: str = "asked to try again",
+        error: str = _NO_ERROR_GIVEN,
         traceback: str = "",
     ) -> None:
         super().__init__(error)
@@ -344,6 +346,17 @@ class Dead(Picklable):
 
 
 Outcome: TypeAlias = Literal[Done.DONE] | Result | Again | Later | Dead
+
+
+def cause_of(error: BaseException) -> BaseException | None:
+    """Return the exception that a traceback shows before ``error``, if any."""
+    return error.__cause__ if error.__suppress_context__ else error.__context__
+
+
+def error_text(outcome: Again | Dead) -> str:
+    """Return the error that a handler gave. If it gave none, name the exception that caused its outcome."""
+    cause = cause_of(outcome) if outcome.error == _NO_ERROR_GIVEN else None
+    return str(outcome.error) if cause is None else f"{outcome.error}: {described(cause)}"
 
 
 def described(error: BaseException) -> str:

@@ -36,13 +36,16 @@ def describe_job(id: str, payload: bytes) -> str:
     return id if name is None else f"{id} (task {name})"
 
 
-def log_dead_letter(queue: str, id: str, payload: bytes, reason: str) -> None:
-    """Log one error that names the job, its queue, its task if it has one, and the reason."""
+def log_dead_letter(
+    queue: str, id: str, payload: bytes, reason: str, cause: BaseException | None = None
+) -> None:
+    """Log one error that names the job, its queue, its task if it has one, and the reason with its cause."""
     log.error(
         "dead-lettered %s in queue %s: %s",
         describe_job(id, payload),
         queue,
         reason,
+        exc_info=cause,
         extra={"event_key": "emq.worker.dead_lettered", "job_id": id, "job_task": task_name(payload)},
     )
 

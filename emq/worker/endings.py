@@ -25,6 +25,8 @@ from ..results import (
     Result,
     Settlement,
     Unrunnable,
+    cause_of,
+    error_text,
     shortened,
 )
 from .job import HeldJob
@@ -97,7 +99,7 @@ class Ending(NamedTuple):
         outcome = cast("Again | Dead", self.outcome)
         if isinstance(outcome, Unrunnable):
             return shortened(f"no worker could run it within {outcome.wait_ms / 1000:g} s: {outcome.error}")
-        return shortened(outcome.error)
+        return shortened(error_text(outcome))
 
 
 async def send_endings(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
@@ -165,7 +167,8 @@ async def _settle_each(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[A
         async with semaphore:
             (answer,) = await answers_to(_settle(jobs, ending), 1)
         if answer == "dead":
-            log_dead_letter(jobs.name, ending.id, ending.job.payload, ending.reason)
+            cause = cause_of(cast("Again | Dead", ending.outcome))
+            log_dead_letter(jobs.name, ending.id, ending.job.payload, ending.reason, cause)
         return answer
 
     return await asyncio.gather(*map(settle, endings))

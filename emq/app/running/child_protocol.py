@@ -13,7 +13,7 @@ import traceback
 from functools import reduce
 from typing import Any, NamedTuple
 
-from ...results import DONE, Again, Dead, Later, Result, described
+from ...results import DONE, Again, Dead, Later, Result, cause_of, described, error_text
 from ..returns import RefusedResult
 
 LENGTH_PREFIX = struct.Struct("!Q")
@@ -45,7 +45,7 @@ def encode_returned(outcome: object) -> bytes:
 
 def encode_raised(error: BaseException) -> bytes:
     """Return the reply for an exception that a task raised."""
-    is_deliberate = isinstance(error, Again | Later | Dead) and not (error.__cause__ or error.__context__)
+    is_deliberate = isinstance(error, Again | Later | Dead) and cause_of(error) is None
     trace = "" if is_deliberate else "".join(traceback.format_exception(error, limit=-20))
     return json.dumps([_to_fields(error), trace]).encode() + b"\n"
 
@@ -67,11 +67,11 @@ def _to_fields(value: object) -> list[object]:
         case Result():
             return ["result"]
         case Again():
-            return ["again", value.delay_ms, str(value.error), str(value.traceback)]
+            return ["again", value.delay_ms, error_text(value), str(value.traceback)]
         case Later():
             return ["later", value.delay_ms]
         case Dead():
-            return ["dead", str(value.error), str(value.traceback)]
+            return ["dead", error_text(value), str(value.traceback)]
         case BaseException():
             arguments = None
             with contextlib.suppress(Exception):

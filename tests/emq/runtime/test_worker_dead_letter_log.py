@@ -13,6 +13,7 @@ from emq.testing import run_until_empty
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
+from tests.emq.tasks.process_tasks import give_up, give_up_in_child
 from tests.log_events import records
 from tests.proxy import FaultProxy
 
@@ -105,3 +106,25 @@ async def test_ancestors_of_a_failed_child(make: Maker, where: str, caplog: pyte
         await run_until_empty(children, HANDLER)
 
     await assert_logged(make.jobs, tasks | ({child[0]: "task send"} if where == "same queue" else {}), caplog)
+
+
+@pytest.mark.parametrize("task", [emq.task(attempts=1)(give_up), give_up_in_child], ids=["thread", "process"])
+async def test_cause_of_an_outcome(jobs: emq.Queue, task: emq.Task, caplog: pytest.LogCaptureFixture) -> None:
+    cause = "ConnectionError: no route"
+    reasons = {
+        "chained": f"asked to try again: {cause}",
+        "implicit": f"asked to try again: {cause}",
+        "suppressed": "asked to try again",
+        "explained": "busy",
+        "dead": "gone",
+    }
+    calls = {how: task.job(how) for how in reasons}
+    await jobs.enqueue_many(calls.values())
+
+    await run_until_empty(jobs, emq.tasks(task), options=emq.WorkerOptions(concurrency=1))
+
+    logged = {one.job_id: caplog.handler.format(one) for one in records(caplog, "emq.worker.dead_lettered")}
+    for how, (id, _) in calls.items():
+        letter = await jobs.dead_letters.peek(id)
+        assert letter.reason == reasons[how]
+        assert (cause in logged[id]) == (cause in letter.traceback) == (how != "suppressed")

@@ -56,3 +56,18 @@ def hang(report: Path) -> None:
 @emq.task(process=True, timeout=0.05, attempts=1)
 def overrun() -> None:
     ctypes.PyDLL(None).sleep(600)
+
+
+def give_up(how: str) -> None:
+    try:
+        raise ConnectionError("no route")
+    except ConnectionError as error:
+        if how == "implicit":
+            raise emq.Again  # noqa: B904
+        outcome = {"explained": emq.Again(error="busy"), "dead": emq.Dead("gone")}.get(how, emq.Again())
+        raise outcome from None if how == "suppressed" else error
+
+
+@emq.task(process=True, attempts=1)
+def give_up_in_child(how: str) -> None:
+    give_up(how)
