@@ -40,7 +40,7 @@ local function deliver(i)
   local parent, child, policy, text = ARGV[4 * i - 3], ARGV[4 * i - 2], ARGV[4 * i - 1], ARGV[4 * i]
   local reason = apply_signal(base, parent, child, policy, text, now)
   if reason then
-    signal_ancestors(base, parent, 'died', reason, now)
+    signal_ancestors(base, parent, 'inherited', reason, now)
     return take_failed_parents(base)
   end
   return 1

@@ -120,9 +120,9 @@ end
 -- Signal the parent of a child that ended before the flow was sent again.
 local function signal_ended(job)
   local done = job.ended == 'completed'
-  local policy, text = signal_for(done and 'done' or 'lost', job.policy, done and job.result or 'it was cancelled')
+  local policy, text = signal_for(job.id, done and 'done' or 'lost', job.policy, done and job.result or 'it was cancelled')
   local queue = job.queue == '' and string.sub(base, 6, -3) or job.queue
-  signal_ancestors(base, job.parent, 'died', send_signal(base, queue, job.parent, job.id, policy, text, now), now)
+  signal_ancestors(base, job.parent, 'inherited', send_signal(base, queue, job.parent, job.id, policy, text, now), now)
 end
 
 -- Both tables are keyed by job id. `skipped` has the ended jobs and their descendants; `new` has the jobs added here.

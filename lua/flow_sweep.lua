@@ -71,8 +71,8 @@ local function check_children(id)
     if outcome and children_left_if_awaited(base, id, child) then
       problems = problems + 1
       if apply then
-        local policy, text = signal_for(outcome, on_death, detail)
-        signal_ancestors(base, id, 'died', apply_signal(base, id, child, policy, text, now), now)
+        local policy, text = signal_for(child, outcome, on_death, detail)
+        signal_ancestors(base, id, 'inherited', apply_signal(base, id, child, policy, text, now), now)
         if token then -- signal each death only once, so that the parent can be requeued before the child
           mark_signalled(child, token)
         end

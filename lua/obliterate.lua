@@ -17,6 +17,7 @@ BUILT  pending      zset    waiting jobs without a lane
        ring         list    groups that can be served
        flow:outbox  list    signals for parents in other queues
        flow:cancels list    descendants that remain to be cancelled
+       job:<id> hash    a child whose parent is in another queue
 REPLY  {cursor, removed, outboxes}  '0' after the last step; how many keys it deleted; how many outboxes have entries
        EMQSTATE             the queue is not paused, or jobs are in flight
        EMQARG               cursor or count is malformed
@@ -43,7 +44,7 @@ local outbox, cancels = base .. 'flow:outbox', base .. 'flow:cancels'
 local function signal_parent(row, id)
   local link = redis.pcall('HMGET', row, 'parent', 'parent_queue', 'parent_policy', 'untold')
   if link[1] and (link[2] or '') ~= '' and link[2] ~= string.sub(base, 6, -3) then
-    local policy, text = signal_for('lost', link[4] and 'rd' or link[3], 'its queue was obliterated')
+    local policy, text = signal_for(id, 'lost', link[4] and 'rd' or link[3], 'its queue was obliterated')
     redis.call('RPUSH', outbox, packed_signal(link[2], link[1], id, policy, text))
   end
 end

@@ -3,6 +3,9 @@
 -- A signal is a policy and a text. The policy is '' for a completed child, whose result is the text. Otherwise the text is
 -- the reason, and the policy is 'fp' (fail the parent) or 'id' (ignore the failure). An 'fp' reason that ends in a NUL
 -- means that the child is lost: it no longer exists, so it cannot be requeued.
+--
+-- An 'fp' reason may begin with its origin, the first job that failed: '<id> (task <name>) died: ' or '<id> died: '.
+-- Otherwise the origin is the child. Each ancestor passes on the same text, so it does not grow with the flow's depth.
 
 -- include: branded
 -- include: join_lane
@@ -27,11 +30,15 @@ end
 
 local failed_parents = {} -- the ids of the parents that this call has dead-lettered
 
--- Dead-letter a waiting parent because of its child. Return the parent's reason, or nil if it was not waiting.
+-- Dead-letter a waiting parent because of its child. Return the text to pass on, or nil if it was not waiting.
 local function fail_parent(base, id, child, text, now)
   local row, lost = base .. 'job:' .. id, string.byte(text, -1) == 0
   text = lost and string.sub(text, 1, -2) or text
-  local reason = string.sub('its child ' .. child .. ' died: ' .. text, 1, 2000)
+  local origin = string.match(text, '^(JOB%w+) died: ') or string.match(text, '^(JOB%w+) %(task ')
+  local passed_on = string.sub(origin and text or child .. ' died: ' .. text, 1, 2000)
+  local task, own_error = string.match(text, '^' .. child .. '( %(task .-%)) died: (.*)$')
+  text = own_error or text
+  local reason = string.sub('its child ' .. child .. (task or '') .. ' died: ' .. text, 1, 2000)
   local state = redis.call('HGET', row, 'state')
   if state == 'awaiting_children' then
     redis.call('ZADD', base .. 'dead', 0, id)
@@ -50,7 +57,7 @@ local function fail_parent(base, id, child, text, now)
     redis.call('HSET', row, 'abandoned', reason)
     redis.call('HSET', base .. 'job:' .. id .. ':unsuccessful', child, text)
   end
-  return state == 'awaiting_children' and reason or nil
+  return state == 'awaiting_children' and passed_on or nil
 end
 
 -- Make a job of a flow claimable, in its lane if it has one.
@@ -62,9 +69,9 @@ local function make_claimable(base, group, id)
   end
 end
 
--- Apply a child's signal to a parent in this queue. If that dead-letters the parent, return the reason. `recount`
--- counts the signal even if the child is already in `processed`; pass it only if the child cannot have sent a signal
--- since it was last enqueued.
+-- Apply a child's signal to a parent in this queue. If that dead-letters the parent, return the text to pass on.
+-- `recount` counts the signal even if the child is already in `processed`; pass it only if the child cannot have sent a
+-- signal since it was last enqueued.
 local function apply_signal(base, id, child, policy, text, now, recount)
   local left = children_left_if_awaited(base, id, child, recount)
   if not left then
@@ -129,8 +136,8 @@ local function signal_ancestors(base, id, outcome, text, now)
     if recount then
       redis.pcall('HSET', base .. 'job:' .. id, 'told', '0')
     end
-    policy, text = signal_for(outcome, link[4] and 'rd' or link[3], text)
+    policy, text = signal_for(id, outcome, link[4] and 'rd' or link[3], text)
     text = send_signal(base, other_queue or string.sub(base, 6, -3), parent, id, policy, text, now, recount)
-    id, outcome = parent, 'died'
+    id, outcome = parent, 'inherited'
   end
 end

@@ -374,3 +374,35 @@ async def test_child_completion_interrupted_by_an_acl_error_counts_once(
             await where.complete_many(claims)
 
             assert await process_all(where, here) == {parent[0]: 1}, (without, across, group)
+
+
+@pytest.mark.parametrize("crosses_queues", [False, True])
+@pytest.mark.parametrize("error", ["boom", "it was cancelled"])
+@pytest.mark.parametrize(
+    ("payload", "task"),
+    [
+        ("raw", ""),
+        ('{"task":"send","arguments":{}}', " (task send)"),
+        ('trace context\n{"task": "send"}', " (task send)"),
+    ],
+)
+async def test_every_ancestor_names_the_job_and_the_error_that_began_a_failure(
+    here: emq.Queue, there: emq.Queue, crosses_queues: bool, error: str, payload: str, task: str
+) -> None:
+    queues = [here, there if crosses_queues else here] * 3
+    chain = [job(payload), *(job('{"task":"step"}') for _ in queues[1:])]
+    ids, children = [id for id, _ in chain], []
+    for item, queue in zip(chain, queues, strict=True):
+        children = [emq.Child(item, children, queue.name, "ignore" if item is chain[-1] else "fail")]
+    root = emq.Flow(job(), children)
+    await here.flows.enqueue(root)
+
+    await (die(here, error) if error == "boom" else here.cancel(ids[0]))
+    for queue in queues:
+        await queue.flows.deliver()
+
+    reasons = [(await queues[level].dead_letters.peek(ids[level])).reason for level in range(1, 6)]
+    assert reasons[0] == f"its child {ids[0]}{task} died: {error}"
+    assert reasons[1:] == [f"its child {child} died: {ids[0]}{task} died: {error}" for child in ids[1:-1]]
+    assert (await queues[1].flows.children(ids[1])).failures == {ids[0]: error}
+    assert (await here.flows.children(root.job[0])).failures == {ids[-1]: reasons[-1]}
