@@ -1,5 +1,5 @@
 --[[
-rate: limit how many jobs can be claimed from a queue or a lane per period. Claims before this call do not count.
+rate: limit how many jobs can be claimed from a queue or a lane per period.
 
 KEYS   1 meta     hash    the queue's `rate`, and `lane_rates` if any lane has a rate limit
        2 grate    hash    group -> rate limit
@@ -7,6 +7,7 @@ KEYS   1 meta     hash    the queue's `rate`, and `lane_rates` if any lane has a
 ARGV   1 group    string  branded id; '' is the whole queue
        2 jobs     int     0 removes the limit
        3 period   int     ms, a day at most
+       4 mode     string  'keep' still counts a lane's earlier claims; anything else forgets them
 BUILT  taken      string  recent claims
        taken:<group> string the same for a lane
        resting    zset    lanes that are waiting for their rate limit
@@ -22,7 +23,7 @@ REPLY  1                  set
        EMQARG             jobs or period is malformed
 ]]
 local meta, grate, base = KEYS[1], KEYS[2], KEYS[3]
-local group, jobs, period = ARGV[1], ARGV[2], ARGV[3]
+local group, jobs, period, mode = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 
 -- include: number
 -- include: lane
@@ -32,6 +33,17 @@ jobs, period = whole(jobs), positive(period)
 if not jobs or not period or period > 86400000 then
   return redis.error_reply('EMQARG jobs must be a whole number, and the period from 1 ms to one day')
 end
+
+-- include: clock
+
+-- Make each bucket of claims expire one new period after its end. See shared/rate.lua.
+local function change_period(key, old_period)
+  local buckets = string.gsub(redis.call('GET', key) or '', '(%d+) (%d+)', function(expiry, count)
+    return digits(math.min(expiry - old_period, now) + period) .. ' ' .. count
+  end)
+  redis.call('SET', key, buckets, 'PX', digits(period), 'XX')
+end
+
 -- A server that is out of memory rejects a script only if its first write may allocate memory, and PERSIST does not.
 redis.call('PERSIST', meta)
 local rate = jobs > 0 and digits(jobs) .. ' ' .. digits(period)
@@ -43,7 +55,12 @@ if group == '' then
     redis.call('HDEL', meta, 'rate')
   end
 else
-  redis.call('DEL', base .. 'taken:' .. group)
+  local old_period = mode == 'keep' and string.match(redis.call('HGET', grate, group) or '', '^%d+ (%d+)$')
+  if not old_period then
+    redis.call('DEL', base .. 'taken:' .. group)
+  elseif tonumber(old_period) ~= period then
+    change_period(base .. 'taken:' .. group, tonumber(old_period))
+  end
   if rate then
     redis.call('HSET', grate, group, rate)
     redis.call('HSET', meta, 'lane_rates', '1')

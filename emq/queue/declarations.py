@@ -16,6 +16,7 @@ from ..connection.resp import checked
 from ..ids import is_valid
 from ..keys import Keyspace
 from .jobs import Queue
+from .lanes import set_rate
 
 DECLARATION_TTL_S = 60
 
@@ -88,11 +89,11 @@ class Rate:
         return f"rate:{self.lane}"
 
     async def apply(self, queue: Queue) -> bool:
-        """Set the rate if it differs, and return whether it did. Setting it forgets the claims counted so far."""
-        current = await queue.conn.command("HGET", Keyspace(queue.name).grate, self.lane)
-        if current == b"%d %d" % (self.jobs, self.per_ms):
+        """Set the rate if it differs, and return whether it did. The claims in its window still count."""
+        keys = Keyspace(queue.name)
+        if await queue.conn.command("HGET", keys.grate, self.lane) == b"%d %d" % (self.jobs, self.per_ms):
             return False
-        await queue.lanes.rate(self.lane, self.jobs, per_ms=self.per_ms)
+        await set_rate(queue.conn, keys, self.lane, self.jobs, self.per_ms, keep_claims=True)
         return True
 
 
@@ -131,6 +132,10 @@ class Declarations:
 
     async def _renew(self, declaration: Declaration) -> None:
         conn, key, setting = self._queue.conn, self._keys.declared + declaration.name, str(declaration)
+        if not isinstance(declaration, Schedule):
+            task_key = _task_key(self._queue, declaration.lane)
+            await conn.command("SET", task_key, declaration.task, "EX", DECLARATION_TTL_S)
+        # Every release must store the same text for the same setting, so do not reword a declaration's `__str__`.
         # If two versions disagree, the last to start wins. Taking turns would keep resetting a repeat's next due time.
         if self._has_synced and await conn.command("GET", key) not in (None, setting.encode()):
             return
@@ -181,16 +186,10 @@ class Declarations:
 
 async def tasks_of_lanes(queue: Queue, lanes: Iterable[str]) -> dict[str, str]:
     """Return the name of the task that each lane belongs to, if a running worker declares the lane's limit or rate."""
-    names = [
-        (lane, f"{kind}:{lane}")
-        for lane in lanes
-        if lane.startswith(TASK_LANES)
-        for kind in ("limit", "rate")
-    ]
-    keys = [Keyspace(queue.name).declared + name for _, name in names]
-    settings = await queue.conn.command("MGET", *keys) if keys else []
-    return {
-        lane: setting.decode(errors="replace").partition(" for task ")[2]
-        for (lane, _), setting in zip(names, settings, strict=True)
-        if setting
-    }
+    keys = {lane: _task_key(queue, lane) for lane in lanes if lane.startswith(TASK_LANES)}
+    tasks = await queue.conn.command("MGET", *keys.values()) if keys else []
+    return {lane: task.decode(errors="replace") for lane, task in zip(keys, tasks, strict=True) if task}
+
+
+def _task_key(queue: Queue, lane: str) -> str:
+    return f"{Keyspace(queue.name).declared}lane:{lane}"

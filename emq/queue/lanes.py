@@ -76,9 +76,16 @@ async def drain(
             return removed_count
 
 
-async def set_rate(conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: Milliseconds) -> None:
+async def set_rate(
+    conn: Connector, keys: Keyspace, group: str, jobs: int, per_ms: Milliseconds, *, keep_claims: bool = False
+) -> None:
     """Set the rate limit of a lane, or of the queue if ``group`` is empty."""
-    args = (group, require_non_negative(jobs, "jobs"), positive_ms(per_ms, "per_ms"))
+    args = (
+        group,
+        require_non_negative(jobs, "jobs"),
+        positive_ms(per_ms, "per_ms"),
+        "keep" if keep_claims else "",
+    )
     await conn.run(script("rate"), (keys.meta, keys.grate, keys.base), args)
 
 

@@ -9,7 +9,7 @@ from datetime import timedelta
 import pytest
 
 import emq
-from emq.queue.declarations import tasks_of_lanes
+from emq.queue.declarations import Declarations, Limit, Rate, tasks_of_lanes
 from emq.testing import run_until_empty
 from emq.worker import declarer
 from tests.emq.runtime.conftest import until, until_idle
@@ -17,6 +17,8 @@ from tests.emq.runtime.working import running
 from tests.log_events import records
 
 MINUTE = timedelta(minutes=1)
+DAY_MS = 86_400_000
+LANE = emq.group("TSK", "work")
 
 
 def app_with(jobs: emq.Queue, function=lambda: None, **options) -> emq.App:
@@ -84,6 +86,45 @@ async def test_a_restart_keeps_the_next_due_time_and_the_claims_counted_by_a_rat
 
     await app.tasks["work"].aenqueue()
     assert (await jobs.repeats.browse(), await jobs.lanes.claim()) == ([first], None)
+
+
+@pytest.mark.parametrize(
+    ("old_ms", "rate", "allowed"),
+    [
+        (DAY_MS, (8, DAY_MS), 0),
+        (DAY_MS, (12, DAY_MS), 2),
+        (DAY_MS, (12, 60_000), 2),
+        (60_000, (12, DAY_MS), 2),
+    ],
+)
+async def test_changing_a_declared_rate_keeps_the_claims_counted_so_far(jobs, old_ms, rate, allowed):
+    await jobs.lanes.enqueue_many([(LANE, emq.mint("JOB"), "") for _ in range(30)])
+    await Declarations(jobs, [Rate("work", LANE, 10, old_ms)]).sync()
+    assert len(await jobs.lanes.claim_batch(30)) == 10
+
+    await Declarations(jobs, [Rate("work", LANE, *rate)]).sync()
+
+    ttl_ms = await jobs.conn.command("PTTL", f"{emq.Keyspace(jobs.name).base}taken:{LANE}")
+    assert len(await jobs.lanes.claim_batch(30)) == allowed
+    _, wait_ms = await jobs.lanes.claim_any_and_look(30)
+    assert [ttl_ms, wait_ms] == pytest.approx([rate[1]] * 2, rel=0.2)
+    await jobs.lanes.rate(LANE, 5, per_ms=DAY_MS)
+    assert len(await jobs.lanes.claim_batch(30)) == 5
+
+
+async def test_the_task_of_a_lane_does_not_depend_on_the_stored_setting(jobs):
+    declarations = Declarations(jobs, [Limit("work", LANE, 2), Rate("work", LANE, 3, 500)])
+    await declarations.sync()
+    keys = [f"{emq.Keyspace(jobs.name).declared}{kind}:{LANE}" for kind in ("limit", "rate")]
+    # Workers of 0.5.0 compare these with their own.
+    assert await jobs.conn.command("MGET", *keys) == [
+        b"2 at once for task work",
+        b"3 per 0.5 s for task work",
+    ]
+
+    await jobs.conn.pipeline([("SET", key, "another version's") for key in keys])
+
+    assert await tasks_of_lanes(jobs, [LANE]) == {LANE: "work"}
 
 
 async def test_a_periodic_task_runs_in_its_lane(jobs):
