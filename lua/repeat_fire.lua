@@ -10,8 +10,9 @@ ARGV   1 name     string  the repeat's name
 BUILT  repeat     zset    name -> next time of repeats with an interval
        cron       zset    the same for repeats with a cron expression
        repeat:<name> hash the repeat
+       declared:<name> string exists if the repeat belongs to a periodic task
        job:<new>  hash    the job
-       job:<id>   hash    the previous job of a repeat that must not overlap
+       job:<id>   hash    an earlier job of the repeat
        g:<group>:pending zset its lane, if the repeat has one
        gactive    hash    group -> jobs in flight
        glimit     hash    group -> concurrency limit
@@ -22,6 +23,7 @@ BUILT  repeat     zset    name -> next time of repeats with an interval
        wake       list    the same for EchoMQ's consumers, for each lane that enters the ring
 REPLY  1                  enqueued
        2                  skipped, because the previous job is unfinished
+       3                  enqueued, although the previous three jobs of a declared repeat are unfinished
        0                  another caller was first, or the repeat was cancelled or replaced
        EMQARG             a time is malformed, or `following` is not later than `due`
 ]]
@@ -51,7 +53,7 @@ end
 if not time or math.floor(tonumber(time)) ~= due then
   return 0
 end
-local record = redis.call('HMGET', base .. 'repeat:' .. name, 'template', 'group', 'overlap', 'last')
+local record = redis.call('HMGET', base .. 'repeat:' .. name, 'template', 'group', 'overlap', 'last', 'recent')
 local payload, group, exclusive = record[1], record[2], record[3] == '0'
 if not payload then
   redis.call('ZREM', times, name)
@@ -64,8 +66,13 @@ end
 -- This write is a no-op that checks permissions. A caller that cannot update the due time would otherwise add a job on
 -- every call.
 redis.call('ZADD', times, time, name)
+local piles_up = false
 if exclusive then
   redis.call('HSET', base .. 'repeat:' .. name, 'last', new)
+elseif redis.call('EXISTS', base .. 'declared:' .. name) == 1 then -- other repeats keep exactly EchoMQ's fields
+  local first, second, third = string.match(record[5] or '', '^(%w*) ?(%w*) ?(%w*)') -- newest first
+  piles_up = third ~= '' and is_unfinished(base, first) and is_unfinished(base, second) and is_unfinished(base, third)
+  redis.call('HSET', base .. 'repeat:' .. name, 'recent', new .. ' ' .. first .. ' ' .. second)
 end
 if group and is_branded(group) then
   -- include: join_lane
@@ -75,4 +82,7 @@ else
   admit(base, base .. 'job:' .. new, pending, new, payload)
 end
 redis.call('ZADD', times, digits(following), name)
+if piles_up then
+  return 3
+end
 return 1

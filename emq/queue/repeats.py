@@ -10,7 +10,7 @@ from typing import TypeAlias
 from zoneinfo import ZoneInfo
 
 from ..connection.connector import Connector
-from ..connection.resp import Reply, ServerError, Word, checked
+from ..connection.resp import Reply, ServerError, checked
 from ..digits import read_number
 from ..errors import EmqError, MalformedArgument, ServerRefused
 from ..escaping import sanitize_record
@@ -26,6 +26,9 @@ PAGE_SIZE = 1_000
 """The number of repeats that are read in one round trip."""
 
 REPEAT_FIELDS = ("every_ms", "cron", "template", "group", "overlap")
+
+_PILING_UP = 3  # a reply of lua/repeat_fire.lua
+_PILE_WARNING_INTERVAL_MS = 3_600_000
 
 log: logging.Logger = logging.getLogger("emq.repeats")
 log.addFilter(sanitize_record)
@@ -94,7 +97,8 @@ class Repeats:
         self._conn = conn
         self._keys = Keyspace(queue)
         self._clock = clock
-        self._warned_names: set[Word] = set()
+        self._warned_names: set[bytes] = set()
+        self._next_pile_warning_ms: dict[bytes, int] = {}
 
     def __repr__(self) -> str:
         return f"<Repeats of {self._keys.queue} on {self._conn.address}>"
@@ -204,7 +208,7 @@ class Repeats:
         Source: lua/repeat_fire.lua
         """
         now, due_repeats = await self._due_repeats()
-        calls: list[tuple[tuple[str, str], tuple[Word, ...]]] = []
+        calls: list[tuple[tuple[str, str], tuple[bytes, int, int, str]]] = []
         for name, due_ms, reply in due_repeats:
             try:
                 record = checked(reply)
@@ -219,7 +223,8 @@ class Repeats:
         fired_count = 0
         for (_, args), reply in zip(calls, replies, strict=True):
             try:
-                checked(reply)
+                if checked(reply) == _PILING_UP:
+                    self._warn_of_pile(args[0], now)
                 fired_count += 1
             except ServerRefused as error:
                 if Refused(error.code).transient:
@@ -227,15 +232,25 @@ class Repeats:
                 self._warn_once(args[0], error)
         return fired_count
 
-    def _warn_once(self, name: Word, error: EmqError) -> None:
+    def _warn_of_pile(self, name: bytes, now_ms: int) -> None:
+        if now_ms >= self._next_pile_warning_ms.get(name, 0):
+            self._next_pile_warning_ms[name] = now_ms + _PILE_WARNING_INTERVAL_MS
+            log.warning(
+                "%s: the runs of %s are piling up: the last three are unfinished. "
+                "Set overlap=False to skip a run until the previous one ends, or run it less often",
+                self._keys.queue,
+                name.decode(errors="replace"),
+                extra={"event_key": "emq.repeats.piling_up"},
+            )
+
+    def _warn_once(self, name: bytes, error: EmqError) -> None:
         """Warn once about a repeat that cannot be fired. It stays due, so the same error recurs on every tick."""
         if name not in self._warned_names:
             self._warned_names.add(name)
-            display_name = name.decode(errors="replace") if isinstance(name, bytes) else name
             log.warning(
                 "%s: cannot fire the repeat %s: %s",
                 self._keys.queue,
-                display_name,
+                name.decode(errors="replace"),
                 error,
                 extra={"event_key": "emq.repeats.fire_failed"},
             )

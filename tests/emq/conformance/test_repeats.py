@@ -11,6 +11,7 @@ import pytest
 import emq
 from emq.errors import MalformedArgument
 from emq.keys import Keyspace
+from emq.queue.declarations import Declarations, Schedule
 from emq.queue.repeats import Repeat, Repeats
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
@@ -258,3 +259,35 @@ async def test_every_accepts_a_timedelta(repeats: Repeats) -> None:
     for too_short in (timedelta(0), timedelta(microseconds=900), timedelta(seconds=-1)):
         with pytest.raises(MalformedArgument, match="at least one millisecond"):
             await repeats.every("report", too_short, "x")
+
+
+@pytest.fixture
+async def declared_report(jobs: emq.Queue) -> None:
+    await Declarations(jobs, [Schedule("report", "x", None, every_ms=1)]).sync()
+
+
+@pytest.mark.usefixtures("declared_report")
+@pytest.mark.parametrize(("overlap", "warnings"), [(True, [0, 0, 0, 1, 1, 2]), (False, [0] * 6)])
+async def test_fire_warns_hourly_while_runs_pile_up(
+    repeats: Repeats, clock: Clock, caplog: pytest.LogCaptureFixture, overlap: bool, warnings: list[int]
+) -> None:
+    for expected in warnings:
+        await repeats.every("report", 1_800_000, "x", overlap=overlap)
+        clock.ms += 1_800_000
+        assert await repeats.fire() == 1
+        assert len(records(caplog, "emq.repeats.piling_up")) == expected
+
+
+@pytest.mark.usefixtures("declared_report")
+async def test_fire_does_not_warn_about_slow_runs_between_finished_ones(
+    repeats: Repeats, clock: Clock, jobs: emq.Queue, caplog: pytest.LogCaptureFixture
+) -> None:
+    await repeats.every("report", 100, "x")
+    for finishes in (False, False, True, False, False, True):
+        clock.ms += 100
+        await repeats.fire()
+        (claim,) = await jobs.claim_batch(9)
+        if finishes:
+            await jobs.complete(claim.id, claim.token)
+
+    assert not records(caplog, "emq.repeats.piling_up")
