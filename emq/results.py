@@ -6,6 +6,7 @@ An enqueue returns verdicts and a completion returns settlements. A handler's ou
 
 from __future__ import annotations
 
+import traceback
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import timedelta
@@ -39,17 +40,21 @@ _TRANSIENT_CODES = frozenset(
 _REPR_BYTES = 60
 
 
-class Admission(Enum):
+class _Word(Enum):
+    """An enum that prints as its value."""
+
+    def __str__(self) -> str:
+        return str(self.value)
+
+
+class Admission(_Word):
     """The result of a successful enqueue. Both values mean that the queue has accepted the job."""
 
     ENQUEUED = "enqueued"
     DUPLICATE = "duplicate"
 
-    def __str__(self) -> str:
-        return self.value
 
-
-class Settlement(Enum):
+class Settlement(_Word):
     """The result of completing or releasing a job.
 
     ``GONE`` means that the job no longer exists, and ``STALE`` that the fencing token is out of date.
@@ -60,19 +65,13 @@ class Settlement(Enum):
     GONE = "gone"
     STALE = "stale"
 
-    def __str__(self) -> str:
-        return self.value
 
-
-class Requeued(Enum):
+class Requeued(_Word):
     """The result of requeuing one dead letter."""
 
     REQUEUED = "requeued"
     GONE = "gone"
     NOT_DEAD = "not dead"
-
-    def __str__(self) -> str:
-        return self.value
 
 
 def brief(payload: bytes) -> str:
@@ -226,13 +225,10 @@ ERROR_CHARS = 1_000
 _NO_ERROR_GIVEN = "asked to try again"
 
 
-class Done(Enum):
+class Done(_Word):
     """The type of :data:`DONE`."""
 
     DONE = "done"
-
-    def __str__(self) -> str:
-        return self.value
 
 
 DONE: Literal[Done.DONE] = Done.DONE
@@ -366,6 +362,11 @@ def described(error: BaseException) -> str:
     except Exception:  # the exception's __str__ raised an error
         words = ""
     return shortened(f"{type(error).__name__}: {words}" if words else type(error).__name__)
+
+
+def format_traceback(error: BaseException) -> str:
+    """Format a traceback with at most 20 frames for each exception."""
+    return "".join(traceback.format_exception(error, limit=-20))
 
 
 def shortened(error: str) -> str:

@@ -137,10 +137,8 @@ class Outbox:
             page_receipts = self._collect_receipts()
             receipts += page_receipts
             removed_from_page = malformed_count + sum(receipt.removed for receipt in page_receipts)
-            offset, removed_count = (
-                max(0, offset + len(page) - removed_from_page),
-                removed_count + removed_from_page,
-            )
+            offset = max(0, offset + len(page) - removed_from_page)
+            removed_count += removed_from_page
             if len(page) < PAGE_SIZE and not (removed_from_page and self._may_add_signals(page)):
                 break
         for receipt in receipts:

@@ -275,18 +275,10 @@ class _Job:
     linked: bool = False  # whether the job is registered with its parent, which is in another queue
 
     def args(self) -> tuple[Word, ...]:
-        if self.parent is None:
-            return self.id, self.payload, len(self.children), "", "", "", self.group
-        parent_queue = "" if self.parent.queue == self.queue else self.parent.queue
-        return (
-            self.id,
-            self.payload,
-            len(self.children),
-            self.parent.id,
-            parent_queue,
-            self.policy,
-            self.group,
-        )
+        link = ("", "", "")
+        if parent := self.parent:
+            link = (parent.id, "" if parent.queue == self.queue else parent.queue, self.policy)
+        return self.id, self.payload, len(self.children), *link, self.group
 
 
 @dataclass(slots=True)

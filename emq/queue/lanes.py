@@ -368,19 +368,14 @@ class Lanes(QueueBase):
 
         Source: lua/lane_pause.lua
         """
-        k = self._keys
-        return bool(
-            await self._conn.run(script("lane_pause"), (k.paused, k.ring, k.base), (gate_group(group),))
-        )
+        return await self._change_lane("lane_pause", (self._keys.paused, self._keys.ring), gate_group(group))
 
     async def resume(self, group: str) -> bool:
         """Allow claims from a paused lane again, and wake a worker. Return false if it was not paused.
 
         Source: lua/lane_resume.lua
         """
-        k = self._keys
-        keys = (k.paused, k.lane(group), k.base)
-        return bool(await self._conn.run(script("lane_resume"), keys, (group,)))
+        return await self._change_lane("lane_resume", (self._keys.paused, self._keys.lane(group)), group)
 
     async def limit(self, group: str, at_most: int, *, ordered: bool = False) -> None:
         """Limit how many jobs of a lane may be in flight. Jobs that are already in flight continue.
@@ -394,20 +389,17 @@ class Lanes(QueueBase):
 
         Source: lua/lane_limit.lua
         """
-        k = self._keys
         args = (gate_group(group), require_positive(at_most, "a limit"), int(bool(ordered)))
         if ordered and at_most != 1:
             raise MalformedArgument(f"an ordered lane must have a limit of 1, not {at_most}")
-        await self._conn.run(script("lane_limit"), (k.glimit, k.ring, k.base), args)
+        await self._change_lane("lane_limit", (self._keys.glimit, self._keys.ring), *args)
 
     async def unlimit(self, group: str) -> bool:
         """Remove a lane's concurrency limit and strict ordering. Return whether the lane had a limit.
 
         Source: lua/lane_unlimit.lua
         """
-        k = self._keys
-        keys = (k.glimit, k.lane(group), k.base)
-        return bool(await self._conn.run(script("lane_unlimit"), keys, (group,)))
+        return await self._change_lane("lane_unlimit", (self._keys.glimit, self._keys.lane(group)), group)
 
     async def rate(self, group: str, jobs: int, *, per_ms: Milliseconds = 1_000) -> None:
         """Allow at most ``jobs`` claims from a lane in any ``per_ms`` milliseconds; 0 removes the limit.
@@ -427,9 +419,7 @@ class Lanes(QueueBase):
             raise MalformedArgument(
                 f"a weight must be an integer from 1 to {MAX_WEIGHT:,}, not {short_repr(jobs_a_turn)}"
             )
-        await self._conn.run(
-            script("lane_weight"), (self._keys.gweight, self._keys.base), (gate_group(group), jobs_a_turn)
-        )
+        await self._change_lane("lane_weight", (self._keys.gweight,), gate_group(group), jobs_a_turn)
 
     async def reassign(self, id: str, group: str) -> bool:
         """Move a waiting, scheduled or dead job to another lane, where it takes its place in id order.
@@ -538,3 +528,7 @@ class Lanes(QueueBase):
         for reply in await self._conn.pipeline(commands):
             groups |= dict.fromkeys(group.decode() for group in checked(reply))
         return list(groups)
+
+    async def _change_lane(self, name: str, keys: Sequence[str], *args: str | int) -> bool:
+        """Run the script that changes a setting of a lane, and return its reply."""
+        return bool(await self._conn.run(script(name), (*keys, self._keys.base), args))

@@ -16,7 +16,7 @@ from ..background import is_async
 from ..errors import MalformedArgument
 from ..escaping import sanitize_record
 from ..queue.dead_letter_log import describe_job
-from ..results import DONE, Again, Dead, Done, Later, Outcome, Result, described
+from ..results import DONE, Again, Dead, Done, Later, Outcome, Result, described, format_traceback
 from .flask_contexts import in_own_context
 from .job import HeldJob as HeldJob  # also a public import path
 from .job import JobRecords as JobRecords
@@ -67,7 +67,7 @@ class _OutcomeReader:
         """Return the outcome of each job in a batch."""
         if not isinstance(answer, Mapping):
             return dict.fromkeys([job.id for job in jobs], self.outcome(answer))
-        if not any(map(_is_outcome, answer.values())):
+        if not any(isinstance(value, _OUTCOME_TYPES) for value in answer.values()):
             return dict.fromkeys([job.id for job in jobs], self.outcome(answer or None))
         job_ids = {job.id for job in jobs}
         default: Outcome = DONE
@@ -80,10 +80,6 @@ class _OutcomeReader:
             log.error("invalid batch result: %s", message, extra={"event_key": "emq.worker.unknown_ids"})
             default = Again(error=message)
         return {job.id: self.outcome(answer.get(job.id, default)) for job in jobs}
-
-
-def _is_outcome(answer: object) -> bool:
-    return isinstance(answer, _OUTCOME_TYPES)
 
 
 def each(
@@ -128,8 +124,7 @@ def batch(
         try:
             return outcome_reader.outcomes(jobs, await handler(jobs))
         except BaseException as error:
-            outcome = _outcome_for_error(error, jobs)
-            return {job.id: outcome for job in jobs}
+            return dict.fromkeys([job.id for job in jobs], _outcome_for_error(error, jobs))
 
     return run
 
@@ -166,7 +161,7 @@ def _outcome_for_error(
     """Return the outcome for a handler's exception. Re-raise a Ctrl-C or a cancellation of the task."""
     _strip_worker_frames(error)
     if isinstance(error, Again | Dead) and (error.__cause__ or error.__context__):
-        error.traceback = error.traceback or _format_traceback(error)
+        error.traceback = error.traceback or format_traceback(error)
     if isinstance(error, Again | Later | Dead):
         return error
     if _must_propagate(error):
@@ -193,7 +188,7 @@ def _outcome_for_error(
         exc_info=error,
         extra={"event_key": "emq.worker.handler_failed"},
     )
-    return Again(delay_ms, error=described(error), traceback=_format_traceback(error))
+    return Again(delay_ms, error=described(error), traceback=format_traceback(error))
 
 
 def _must_propagate(error: BaseException) -> bool:
@@ -231,8 +226,3 @@ def format_task_stack(task: asyncio.Task[Any]) -> str:
         frames.append((frame, frame.f_lineno))
         awaitable = getattr(awaitable, "cr_await", None)
     return "".join(traceback.StackSummary.extract(frames).format())
-
-
-def _format_traceback(error: BaseException) -> str:
-    """Format a traceback with at most 20 frames for each exception."""
-    return "".join(traceback.format_exception(error, limit=-20))

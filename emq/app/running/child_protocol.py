@@ -9,11 +9,10 @@ import contextlib
 import json
 import struct
 import sys
-import traceback
 from functools import reduce
 from typing import Any, NamedTuple
 
-from ...results import DONE, Again, Dead, Later, Result, cause_of, described, error_text
+from ...results import DONE, Again, Dead, Later, Result, cause_of, described, error_text, format_traceback
 from ..returns import RefusedResult
 
 LENGTH_PREFIX = struct.Struct("!Q")
@@ -46,7 +45,7 @@ def encode_returned(outcome: object) -> bytes:
 def encode_raised(error: BaseException) -> bytes:
     """Return the reply for an exception that a task raised."""
     is_deliberate = isinstance(error, Again | Later | Dead) and cause_of(error) is None
-    trace = "" if is_deliberate else "".join(traceback.format_exception(error, limit=-20))
+    trace = "" if is_deliberate else format_traceback(error)
     return json.dumps([_to_fields(error), trace]).encode() + b"\n"
 
 
@@ -75,9 +74,8 @@ def _to_fields(value: object) -> list[object]:
         case BaseException():
             arguments = None
             with contextlib.suppress(Exception):
-                arguments = json.dumps(
-                    value.__reduce__()[1]
-                )  # unlike `args`, `__reduce__` includes an OSError's file name
+                # Unlike `args`, `__reduce__` includes an OSError's file name.
+                arguments = json.dumps(value.__reduce__()[1])
             return ["error", described(value), type(value).__module__, type(value).__qualname__, arguments]
     return ["done"]
 
