@@ -100,7 +100,7 @@ if TYPE_CHECKING:
     from . import metrics, sync
     from . import sqlalchemy as sqlalchemy  # not in __all__, because it needs an extra
     from .app import App, AppTask, PreparedCall, SyncJob, SyncTaskHandle, Task, TaskHandle, from_thread, task
-    from .app.running.handler import tasks
+    from .app.running.apps import tasks
     from .embedded.server import EmbeddedServer
     from .queue.admin import Admin
     from .queue.dead_letters import DeadLetters
@@ -248,7 +248,7 @@ _LAZY_IMPORTS = {
     "sqlalchemy": "sqlalchemy",
     "sync": "sync",
     "task": "app",
-    "tasks": "app.running.handler",
+    "tasks": "app.running.apps",
 }
 
 if not TYPE_CHECKING:  # hide `__getattr__`, or type checkers would accept any name imported from emq

@@ -29,7 +29,7 @@ except ImportError:
 
 from . import sync
 from .app import App
-from .app.running.handler import is_only_worker, tasks
+from .app.running.apps import tasks
 from .backoff import fixed
 from .clock import unfrozen
 from .connection import connector
@@ -44,11 +44,11 @@ from .queue.jobs import Queue
 from .queue.validation import encode_payload
 from .results import Again, Children, Dead, Later, Result, described
 from .worker.handlers import BatchHandler, EachHandler
-from .worker.hooks import Hooks
 from .worker.job import HeldJob, JobRecords
 from .worker.lease import Lease, now
 from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
 from .worker.worker import Worker
+from .worker.workload import Workload, is_test
 
 Stats = TypeVar("Stats", WorkerStats, LeaseStats)
 
@@ -192,8 +192,8 @@ async def _test_run(
             errors.append(error)
             raise (error if isinstance(error, Dead) else Dead(described(error))) from error.__cause__
 
-    token = is_only_worker.set(True)
-    lifespan = options.lifespan or Hooks.of(handler).lifespan or contextlib.nullcontext
+    token = is_test.set(True)
+    lifespan = options.lifespan or Workload.of(handler).lifespan or contextlib.nullcontext
     middleware = [record_error, *options.middleware] if raise_errors else options.middleware
     try:
         with unfrozen(asyncio.get_running_loop()) if "freezegun" in sys.modules else contextlib.nullcontext():
@@ -205,7 +205,7 @@ async def _test_run(
                 except Died as death:
                     errors.append(death)
     finally:
-        is_only_worker.reset(token)
+        is_test.reset(token)
     if errors:  # raised only now, so that the lifespan ends as it does in a worker
         raise errors[0]
 

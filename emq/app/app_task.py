@@ -9,13 +9,15 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, ParamSpec, Protocol
 from .. import sync
 from ..durations import Duration
 from ..errors import MalformedArgument
+from ..queue.jobs import Queue
+from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
 from ..trace_context import with_trace
 from ..worker.job import HeldJob
 from .definition import BaseTask
 from .handles import SyncTaskHandle, TaskHandle
+from .options import Option, TaskOptions
 from .prepared import PreparedCall
-from .scheduling import Scheduling
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
@@ -51,22 +53,16 @@ class AppSender(Generic[P, R]):
         """
         if self._transaction is not None:
             return self.prepare(*args, **kwargs).enqueue()
-        task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
-        sync_queue = task.queue
-        id, duplicate = sync_queue._enqueue(
-            lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
-        )
-        return SyncTaskHandle(sync_queue, id, task.decode_result, duplicate)
+        queue = self._task.queue
+        id, duplicate = queue._enqueue(self._sending(args, kwargs))
+        return SyncTaskHandle(queue, id, self._task.decode_result, duplicate)
 
     async def aenqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskHandle[R]:
         """Like `enqueue`, without blocking the event loop. The handle's methods are awaited too."""
         if self._transaction is not None:
             return await self.prepare(*args, **kwargs).aenqueue()
-        task, payload = self._task, with_trace(self._task.payload(*args, **kwargs))
-        id, duplicate = await task.queue.acall(
-            lambda queue: self._options.send_with_retry(queue, payload, task.attempts)
-        )
-        return TaskHandle(task.queue, id, task.decode_result, duplicate)
+        id, duplicate = await self._task.queue.acall(self._sending(args, kwargs))
+        return TaskHandle(self._task.queue, id, self._task.decode_result, duplicate)
 
     def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> PreparedCall[R]:
         """Return a call for `App.enqueue_many` or for a flow. This does not contact the server.
@@ -74,7 +70,13 @@ class AppSender(Generic[P, R]):
         Raises:
             TypeError, ValueError: the function does not accept these arguments, or they cannot be sent.
         """
-        return PreparedCall(self._task, self._task.payload(*args, **kwargs), self._options, self._transaction)
+        return PreparedCall(
+            self._task, self._task.arguments.encode(args, kwargs), self._options, self._transaction
+        )
+
+    def _sending(self, args: object, kwargs: object) -> Callable[[Queue], Awaitable[tuple[str, bool]]]:
+        payload, attempts = with_trace(self._task.arguments.encode(args, kwargs)), self._task.options.attempts
+        return lambda queue: send_one(queue, payload, self._options, resends=True, attempts=attempts)
 
 
 class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
@@ -83,19 +85,22 @@ class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
     Attributes:
         app: the app that it belongs to.
         queue_name: the name of its queue.
-        scheduling: its schedule and limits.
         must_finish: whether a stopping worker waits for it.
     """
 
     app: App
-    queue_name: str
-    scheduling: Scheduling
-    must_finish: bool
+    queue_name: Option[str] = Option("queue")
+    must_finish: Option[bool] = Option("finish")
+
+    @property
+    def scheduling(self) -> TaskOptions:
+        """The same as ``options``, which include its schedule and limits."""
+        return self.options
 
     @property
     def queue(self) -> sync.Queue:
         """The task's queue, for operations such as pausing it or requeueing its dead letters."""
-        return self.app.queue(self.queue_name)
+        return self.app.queue(self.options.queue)
 
     def using(
         self,
@@ -121,7 +126,7 @@ class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
         Raises:
             MalformedArgument: an option is invalid, or the job would need two lanes.
         """
-        lane = self.scheduling.lane_of_call(priority, lane)
+        lane = self.options.lane_of_call(priority, lane)
         if transaction is not None and self.app.outbox is None:
             raise MalformedArgument(
                 "transaction needs an app with an outbox: emq.App(outbox=emq.sqlalchemy.Outbox(engine, metadata))"

@@ -6,6 +6,7 @@ import inspect
 import os
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import AbstractContextManager
+from dataclasses import fields
 from functools import cached_property
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeAlias, TypeVar, overload
@@ -19,13 +20,13 @@ from ..durations import Duration
 from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
 from ..outbox.store import AppOutbox
-from ..queue.send_options import SendOptions
 from ..worker.job import HeldJob
 from ..worker.options import Lifespan, require_lifespan
+from ..worker.workload import unadopted_apps
 from .app_task import AppDecorator, AppTask
 from .handles import SyncTaskHandle, TaskHandle
+from .options import TaskOptions
 from .prepared import PreparedCall, aenqueue_calls, enqueue_calls, log_refusals, require_calls
-from .scheduling import Scheduling
 from .sync_job import SyncJob
 
 if TYPE_CHECKING:
@@ -39,8 +40,7 @@ AppMiddleware: TypeAlias = (
     | Callable[[HeldJob], AbstractContextManager[object]]
 )
 
-_TASK_OPTIONS = ("name", "attempts", "timeout", "backoff", "process", "strict")
-_SCHEDULING_OPTIONS = ("cron", "tz", "every", "priority", "limit", "rate")
+_OPTIONS = [field.name for field in fields(TaskOptions)]
 
 # The overloads overlap on purpose: the first that matches applies, as it does at run time.
 # mypy: disable-error-code="overload-overlap"
@@ -93,7 +93,8 @@ class App:
         self.lifespan: Lifespan | None = lifespan
         self.middleware: list[AppMiddleware] = list(middleware)
         self.outbox: AppOutbox | None = outbox
-        self._check()
+        check_app(self)
+        unadopted_apps[self] = _creates_jobs
 
     def __repr__(self) -> str:
         return f"<App with {len(self._tasks)} tasks>"
@@ -130,26 +131,6 @@ class App:
     @cached_property
     def _producer(self) -> sync.Producer:
         return sync.Producer(self.url)
-
-    def _check(self) -> None:
-        """Raise ``MalformedArgument`` unless a worker can use the lifespan, the middleware and the outbox."""
-        if not isinstance(self.outbox, AppOutbox | None):
-            raise MalformedArgument(
-                f"outbox must be emq.sqlalchemy.Outbox(engine, metadata), not {self.outbox!r:.60}"
-            )
-        if self.lifespan is not None:
-            require_lifespan(self.lifespan)
-        for layer in self.middleware:
-            try:
-                inspect.signature(layer).bind(*[None] * (2 if is_async(layer) else 1))
-                is_valid = not inspect.isgeneratorfunction(layer)
-            except TypeError:
-                is_valid = False
-            if not is_valid:
-                raise MalformedArgument(
-                    "a middleware must be an async function of (job, call_next), or a function of (job) that returns a "
-                    f"context manager, as with @contextlib.contextmanager, not {layer!r:.80}"
-                )
 
     def enqueue_many(self, calls: Iterable[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
         """Enqueue prepared calls, up to 200 small ones per round trip, and return their handles in order.
@@ -230,16 +211,12 @@ class App:
             MalformedQueue: the queue's name is invalid.
         """
         Keyspace(queue)
-        if unknown := options.keys() - {*_TASK_OPTIONS, *_SCHEDULING_OPTIONS}:
-            known = ", ".join(("queue", *_TASK_OPTIONS, "finish", *_SCHEDULING_OPTIONS))
-            raise TypeError(f"a task has no option {min(unknown)!r}; the options are {known}")
-        scheduling = {name: options.pop(name) for name in _SCHEDULING_OPTIONS if name in options}
+        if unknown := options.keys() - _OPTIONS:
+            raise TypeError(f"a task has no option {min(unknown)!r}; the options are {', '.join(_OPTIONS)}")
 
         def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
-            task: AppTask[..., ..., Any] = AppTask(function, **options)
-            task.app, task.queue_name, task.must_finish = self, queue, finish
-            task.scheduling = Scheduling.parse(task.name, **scheduling)
-            task._options = SendOptions(lane=task.scheduling.lane)
+            task: AppTask[..., ..., Any] = AppTask(function, queue=queue, finish=finish, **options)
+            task.app = self
             # A module that is imported again replaces its own tasks.
             if (known := self._tasks.get(task.name)) and _origin(known) != _origin(task):
                 raise MalformedArgument(
@@ -254,3 +231,31 @@ class App:
 
 def _origin(task: AppTask[..., ..., Any]) -> str:
     return f"{task.function.__module__}.{getattr(task.function, '__qualname__', task.name)}"
+
+
+def check_app(app: App) -> None:
+    """Raise ``MalformedArgument`` unless a worker can use the lifespan, the middleware and the outbox."""
+    if not isinstance(app.outbox, AppOutbox | None):
+        raise MalformedArgument(
+            f"outbox must be emq.sqlalchemy.Outbox(engine, metadata), not {app.outbox!r:.60}"
+        )
+    if app.lifespan is not None:
+        require_lifespan(app.lifespan)
+    for layer in app.middleware:
+        try:
+            inspect.signature(layer).bind(*[None] * (2 if is_async(layer) else 1))
+            is_valid = not inspect.isgeneratorfunction(layer)
+        except TypeError:
+            is_valid = False
+        if not is_valid:
+            raise MalformedArgument(
+                "a middleware must be an async function of (job, call_next), or a function of (job) that returns a "
+                f"context manager, as with @contextlib.contextmanager, not {layer!r:.80}"
+            )
+
+
+def _creates_jobs(app: App, queue: str) -> bool:
+    """Return whether a worker creates jobs in this queue, from the app's outbox or from a schedule."""
+    return any(
+        app.outbox or task.options.is_periodic for task in app.tasks.values() if task.queue_name == queue
+    )

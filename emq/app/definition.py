@@ -6,14 +6,13 @@ import contextlib
 import functools
 import inspect
 from collections.abc import Awaitable, Callable, Mapping
-from datetime import datetime, timedelta
+from datetime import datetime
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
 
 from ..background import is_async
-from ..backoff import Backoff, fixed
-from ..digits import short_repr
-from ..durations import Duration, optional_ms, to_ms
+from ..backoff import Backoff
+from ..durations import Duration
 from ..errors import MalformedArgument
 from ..ids import mint
 from ..queue.jobs import Queue
@@ -22,7 +21,9 @@ from ..trace_context import with_trace
 from ..worker.job import HeldJob
 from .arguments import Arguments
 from .handles import SyncTaskHandle, TaskHandle
+from .options import Option, TaskOptions
 from .returns import Returns
+from .running.runner import Runner
 from .sender import Sender, require_sync
 from .standard_types import Parameters
 from .sync_calls import call_checked, stand_in_loop
@@ -41,11 +42,18 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
 
     Attributes:
         function: the undecorated function.
+        options: all of its options.
         name: identifies the task in the payloads of its jobs.
         attempts, timeout_ms, backoff: the task's own settings; ``None`` means that the worker's setting applies.
         process: whether a worker runs the task in a child process.
         strict: whether an argument that would not round-trip is rejected instead of converted.
     """
+
+    attempts: Option[int | None] = Option("attempts")
+    timeout_ms: Option[int | None] = Option("timeout_ms")
+    backoff: Option[Backoff | None] = Option("backoff")
+    process: Option[bool] = Option("process")
+    strict: Option[bool] = Option("strict")
 
     def __init__(
         self,
@@ -57,7 +65,10 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         backoff: Duration | Backoff | None = None,
         process: bool = False,
         strict: bool = False,
+        **app_options: Any,
     ) -> None:
+        if app_options and isinstance(self, Task):
+            raise TypeError(f"only the task of an emq.App can have the option {min(app_options)!r}")
         if (
             not callable(function)
             or inspect.isgeneratorfunction(function)
@@ -67,31 +78,19 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
                 f"a task must be a regular or async function, not {function!r:.80}; pass options by keyword, as in "
                 "@emq.task(name='send')"
             )
-        if name is not None and not (isinstance(name, str) and name and name.isprintable()):
-            raise MalformedArgument(f"name must be a non-empty, printable string, not {name!r:.60}")
-        if attempts is not None and (type(attempts) is not int or attempts < 1):
-            raise MalformedArgument(
-                f"attempts must be a whole number of at least 1, not {short_repr(attempts)}"
-            )
         if isinstance(function, BaseTask):  # the same function under another name, or with other options
             function = function.function
         # Copy the function's attributes, except those that would hide the task's methods.
         attributes = getattr(function, "__dict__", {})
         vars(self).update({key: value for key, value in attributes.items() if not hasattr(type(self), key)})
         functools.update_wrapper(self, function, updated=())
-        self._task: BaseTask[..., EnqueueParams, R] = self  # a task is its own sender, without options
-        self._options = SendOptions()
         self.function: Callable[CallParams, Any] = function
-        self.name: str = name or str(getattr(function, "__name__", type(function).__name__))
-        self.attempts: int | None = attempts
-        self.timeout_ms: int | None = optional_ms(timeout, "timeout", allow_zero=False)
-        self.backoff: Backoff | None = (
-            backoff
-            if backoff is None or callable(backoff)
-            else fixed(timedelta(milliseconds=to_ms(backoff, "backoff")))
+        self.name: str = str(getattr(function, "__name__", type(function).__name__)) if name is None else name
+        self.options: TaskOptions = TaskOptions(
+            self.name, attempts, timeout, backoff, process, strict, **app_options
         )
-        self.process: bool = process
-        self.strict: bool = strict
+        self._task: BaseTask[..., EnqueueParams, R] = self  # a task is its own sender
+        self._options = SendOptions(lane=self.options.lane)
         self.is_async: bool = is_async(function)
 
     def __repr__(self) -> str:
@@ -144,12 +143,7 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
 
     async def run(self, job: HeldJob, arguments: Mapping[str, object]) -> object:
         """Call the function for ``job`` in this process, and return its result."""
-        from .running.threads import run_in_thread  # deferred: that package imports this one
-
-        if self.is_async:
-            return await self.arguments.call(job, arguments)
-        call = functools.partial(self.arguments.call, job, arguments)
-        return await run_in_thread(functools.partial(call_checked, call, self.name))
+        return await Runner(self).call(job, arguments)
 
     @property
     def parameters(self) -> Parameters:

@@ -23,11 +23,12 @@ if TYPE_CHECKING:
 
 R = TypeVar("R", covariant=True)
 T = TypeVar("T")
+Q = TypeVar("Q", bound="Queue | sync.Queue")
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
 
-class _Handle(Generic[R]):
+class _Handle(Generic[R, Q]):
     """The base class of the async and blocking handles.
 
     Attributes:
@@ -39,7 +40,8 @@ class _Handle(Generic[R]):
     refused: Refused | None = None
     _tracker: Tracker | None = None
 
-    def __init__(self, id: str, decode: Callable[[bytes], R], duplicate: bool) -> None:
+    def __init__(self, queue: Q, id: str, decode: Callable[[bytes], R], duplicate: bool = False) -> None:
+        self._queue = queue
         self.id: str = id
         self.duplicate: bool = duplicate
         self._decode = decode
@@ -54,14 +56,8 @@ class _Handle(Generic[R]):
             _warn_of_deadlock(queue)
 
 
-class TaskHandle(_Handle[R]):
+class TaskHandle(_Handle[R, "Queue | sync.Queue"]):
     """An enqueued call of a task, with its ``id``. Its methods are awaited."""
-
-    def __init__(
-        self, queue: Queue | sync.Queue, id: str, decode: Callable[[bytes], R], duplicate: bool = False
-    ) -> None:
-        super().__init__(id, decode, duplicate)
-        self._queue = queue
 
     def _following(self, outbox: Store | None) -> Self:
         """Make the handle look for its job in an outbox too."""
@@ -114,14 +110,8 @@ class TaskHandle(_Handle[R]):
         await (self._tracker.cancel() if self._tracker else self._call(lambda queue: queue.cancel(self.id)))
 
 
-class SyncTaskHandle(_Handle[R]):
+class SyncTaskHandle(_Handle[R, "sync.Queue"]):
     """A `TaskHandle` whose methods block."""
-
-    def __init__(
-        self, queue: sync.Queue, id: str, decode: Callable[[bytes], R], duplicate: bool = False
-    ) -> None:
-        super().__init__(id, decode, duplicate)
-        self._queue = queue
 
     def _following(self, outbox: Store | None) -> Self:
         self._tracker = None if outbox is None else BlockingTracker(outbox, self._queue, self.id)

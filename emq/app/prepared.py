@@ -5,20 +5,20 @@ from __future__ import annotations
 import copy
 import json
 import logging
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
-from ..clock import now
 from ..errors import MalformedArgument, Uncertain
 from ..ids import mint
 from ..outbox.rows import new_row
 from ..outbox.store import AppOutbox
 from ..queue.flows import NO_LANE, Child, OnDeath
 from ..queue.jobs import Queue
-from ..queue.outgoing import Outgoing, send_batch
-from ..queue.send_options import SendOptions, resend
+from ..queue.outgoing import Answer, Outgoing, resending, send_batch
+from ..queue.send_options import SendOptions
 from ..queue.validation import encode_payload, raise_if_refused, require_keys
-from ..results import DUPLICATE, ENQUEUED, KeyVerdict, Refused
+from ..results import DUPLICATE, ENQUEUED, Refused
 from ..trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 
@@ -41,6 +41,10 @@ class PreparedCall(Generic[R]):
         id: the id of its job.
     """
 
+    _children: tuple[Child, ...] = ()
+    _child_ids: Mapping[str, list[str]] = MappingProxyType({})
+    _has_single_attempt_child = False
+
     def __init__(
         self, task: AppTask[..., ..., R], payload: str, options: SendOptions, transaction: object = None
     ) -> None:
@@ -53,9 +57,6 @@ class PreparedCall(Generic[R]):
         self._transaction = transaction
         self._payload = with_trace(payload)
         self._arguments_end = len(payload) - 1
-        self._children: tuple[Child, ...] = ()
-        self._child_ids: dict[str, list[str]] = {}
-        self._has_single_attempt = task.attempts == 1
 
     def __repr__(self) -> str:
         return f"<PreparedCall {self.id} of task {self._task.name}>"
@@ -85,10 +86,10 @@ class PreparedCall(Generic[R]):
                 )
         flow = copy.copy(self)
         flow._children += tuple(child._as_child(on_death) for child in children)
-        flow._child_ids = {name: [*ids] for name, ids in self._child_ids.items()}
+        flow._child_ids = child_ids = {name: [*ids] for name, ids in self._child_ids.items()}
         for child in children:
-            flow._child_ids.setdefault(child._task.name, []).append(child.id)
-            flow._has_single_attempt |= child._has_single_attempt
+            child_ids.setdefault(child._task.name, []).append(child.id)
+            flow._has_single_attempt_child |= child._has_single_attempt()
         return flow
 
     def enqueue(self) -> SyncTaskHandle[R]:
@@ -108,14 +109,16 @@ class PreparedCall(Generic[R]):
         raise_if_refused(self.id, handle.refused or ENQUEUED)
         return handle
 
+    def _has_single_attempt(self) -> bool:
+        return self._has_single_attempt_child or self._task.attempts == 1
+
     def _outgoing(self) -> Outgoing:
         payload = self._payload
-        if (
-            self._child_ids
-        ):  # a finished child no longer names its task, which `HeldJob.results` needs to know
+        if self._children:  # a finished child no longer names its task, which `HeldJob.results` needs
             end, ids = self._arguments_end, json.dumps(self._child_ids, separators=(",", ":"))
             payload = f'{payload[:end]},"children":{ids}{payload[end:]}'
-        return Outgoing(self._task.queue_name, self.id, payload, self._options, self._children)
+        job = (self._task.options.queue, self.id, payload, self._options, self._children)
+        return tuple.__new__(Outgoing, job)  # a named tuple's own constructor takes twice as long
 
     def _as_child(self, on_death: OnDeath) -> Child:
         job = self._outgoing()
@@ -140,8 +143,7 @@ def enqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[SyncTaskHandle[R]]:
     """Write calls to the outbox if they have a transaction, and otherwise send them. There must be at least one."""
     task = calls[0]._task
     if (outbox := _outbox_of(calls)) is None:
-        answers = task.queue.call(lambda queue: _send(queue, calls))
-        return [_handle(SyncTaskHandle, call, answer) for call, answer in zip(calls, answers, strict=True)]
+        return _handles(SyncTaskHandle, calls, task.queue.call(lambda queue: _send(queue, calls)))
     outbox._insert(calls[0]._transaction, [new_row(call._outgoing()) for call in calls], task.app._producer)
     return [call._task.handle(call.id) for call in calls]
 
@@ -150,8 +152,7 @@ async def aenqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[TaskHandle[R]
     """Like `enqueue_calls`, without blocking the event loop."""
     task = calls[0]._task
     if (outbox := _outbox_of(calls)) is None:
-        answers = await task.queue.acall(lambda queue: _send(queue, calls))
-        return [_handle(TaskHandle, call, answer) for call, answer in zip(calls, answers, strict=True)]
+        return _handles(TaskHandle, calls, await task.queue.acall(lambda queue: _send(queue, calls)))
     await outbox._ainsert(
         calls[0]._transaction, [new_row(call._outgoing()) for call in calls], task.app._producer
     )
@@ -167,29 +168,32 @@ def _outbox_of(calls: Sequence[PreparedCall[Any]]) -> AppOutbox | None:
     return None if transaction is None else calls[0]._task.app.outbox
 
 
-async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> list[KeyVerdict]:
+async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> list[Answer]:
     """Enqueue calls on the server of ``any_queue``. If a reply is lost, resend them once."""
-    jobs, sent_at = [call._outgoing() for call in calls], now()
+    jobs = [call._outgoing() for call in calls]
     try:
-        return await send_batch(any_queue.conn, jobs)
+        return await resending(
+            lambda: send_batch(any_queue.conn, jobs),
+            jobs,
+            lambda: any(call._has_single_attempt() for call in calls),
+        )
     except Uncertain as error:
         error.add_note("Enqueueing the same prepared calls again adds only the missing jobs.")
-        has_single_attempt = any(call._has_single_attempt for call in calls)
-        answers = await resend(lambda: send_batch(any_queue.conn, jobs), error, sent_at, has_single_attempt)
-    # A job is no duplicate of its own first send.
-    return [
-        KeyVerdict(ENQUEUED, job.id) if answer == (DUPLICATE, job.id) else answer
-        for job, answer in zip(jobs, answers, strict=True)
-    ]
+        raise
 
 
-def _handle(kind: type[Handle], call: PreparedCall[Any], answer: KeyVerdict) -> Handle:
-    handle = kind(
-        call._task.queue, answer.holder or call.id, call._task.decode_result, answer.verdict is DUPLICATE
-    )
-    if isinstance(answer.verdict, Refused):
-        handle.refused = answer.verdict
-    return handle
+def _handles(
+    kind: type[Handle], calls: Sequence[PreparedCall[Any]], answers: Sequence[Answer]
+) -> list[Handle]:
+    handles, task = [], None
+    for call, (verdict, holder) in zip(calls, answers, strict=True):
+        if call._task is not task:
+            task = call._task
+            queue, decode = task.queue, task.decode_result
+        handles.append(kind(queue, holder or call.id, decode, verdict is DUPLICATE))
+        if type(verdict) is Refused:
+            handles[-1].refused = verdict
+    return handles
 
 
 def log_refusals(handles: list[Handle]) -> list[Handle]:
@@ -197,7 +201,7 @@ def log_refusals(handles: list[Handle]) -> list[Handle]:
     if refusals := [(handle.id, handle.refused) for handle in handles if handle.refused]:
         id, first = refusals[0]
         log.error(
-            "%d of %d calls were not enqueued, such as %s: %s %s",
+            "%d of %d calls were not enqueued, such as %s (%s): %s",
             len(refusals),
             len(handles),
             id,

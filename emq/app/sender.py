@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
 
 from ..errors import MalformedArgument
 from ..queue.jobs import Queue
+from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
 from ..trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
@@ -54,11 +55,11 @@ class Sender(Generic[EnqueueParams, R]):
             payload = with_trace(self._task.payload(*args, **kwargs))
             return watched(lambda: self._enqueue(queue, payload), payload)
         sync_queue, payload = require_sync(queue), with_trace(self._task.payload(*args, **kwargs))
-        id, duplicate = sync_queue._enqueue(lambda queue: self._options.send(queue, payload))
+        id, duplicate = sync_queue._enqueue(lambda queue: send_one(queue, payload, self._options))
         return SyncTaskHandle(sync_queue, id, self._task.decode_result, duplicate)
 
     async def _enqueue(self, queue: Queue, payload: str) -> TaskHandle[R]:
-        id, duplicate = await self._options.send(queue, payload)
+        id, duplicate = await send_one(queue, payload, self._options)
         return TaskHandle(queue, id, self._task.decode_result, duplicate)
 
 

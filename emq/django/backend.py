@@ -17,7 +17,7 @@ from ..connection.urls import DEFAULT_URL
 from ..durations import Duration
 from ..errors import MalformedQueue
 from ..ids import mint
-from ..queue.outgoing import Outgoing
+from ..queue.outgoing import Outgoing, send_one
 from ..queue.send_options import SendOptions
 from ..queue.validation import to_unix_ms
 from ..sync import Producer, Queue
@@ -25,9 +25,8 @@ from ..trace_context import with_trace
 from . import records
 from .calls import Call, ResultId, check_queue_name, to_json
 from .checks import check_backend
-from .declarations import check_arguments, declare, discover, find, warn_if_in_script
+from .declarations import check_arguments, declare, discover, find, options_of, warn_if_in_script
 from .framework import BaseTaskBackend, InvalidTask, TaskResultDoesNotExist, signals
-from .handler import adapt
 from .isolation import is_testing, private_url
 from .outbox.store import DjangoOutbox
 from .results import TaskResult, build_result
@@ -93,13 +92,12 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         call, run_after = Call.of(task, self.alias, *json.loads(to_json([args, kwargs]))), task.run_after
         if run_after is not None and timezone.is_naive(run_after):
             run_after = timezone.make_aware(run_after, timezone.get_default_timezone())
-        adapted = adapt(find(task.module_path))
-        payload = with_trace(adapted.payload(call))
+        payload, attempts = with_trace(call.payload(task.module_path)), options_of(task).attempts
         options = SendOptions(at_ms=run_after and to_unix_ms(run_after), lane=call.lane)
         if self.outbox is None:
             queue = _queue(self.active_url, task.queue_name)
             job_id, _ = queue._enqueue(
-                lambda queue: options.send_with_retry(queue, payload, adapted.attempts)
+                lambda queue: send_one(queue, payload, options, resends=True, attempts=attempts)
             )
         else:
             job_id = mint("JOB")

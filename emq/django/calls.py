@@ -10,7 +10,8 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, NamedTuple
 
-from ..errors import MalformedQueue
+from ..app.codec import dumps
+from ..errors import MalformedArgument, MalformedQueue
 from ..ids import is_valid
 from ..keys import Keyspace
 from ..queue.priorities import DJANGO_RANKS, priority_lane
@@ -98,6 +99,17 @@ class Call:
     def lane(self) -> str | None:
         """The lane that the job waits in. A job with the default priority has none."""
         return priority_lane(DJANGO_RANKS, self.priority)
+
+    def payload(self, path: str) -> str:
+        """Return the payload that calls the task with this module path. Raise ``ValueError`` for a lone surrogate."""
+        text = dumps(
+            {"task": path, "arguments": {"call": {name: getattr(self, name) for name in self.__slots__}}}
+        )
+        try:
+            text.encode()
+        except UnicodeEncodeError as error:
+            raise MalformedArgument(f"an argument of task {path}: {error}") from error
+        return text
 
     def enqueued_task(self, declared: Any, queue: str) -> Any:
         """Return the declared task with the settings that it was enqueued with."""

@@ -10,7 +10,6 @@ import inspect
 import logging
 import sys
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
 from importlib import import_module
 from types import ModuleType
 from typing import Any, TypeVar
@@ -18,10 +17,9 @@ from typing import Any, TypeVar
 from django.conf import settings
 from django.utils.module_loading import autodiscover_modules
 
-from ..app import Task
+from ..app.options import TaskOptions
 from ..backoff import Backoff
 from ..durations import Duration
-from ..queue.repeats import require_cron
 from .framework import base
 from .sources import declares_task
 
@@ -29,17 +27,9 @@ T = TypeVar("T")
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
+_NO_OPTIONS = TaskOptions("task")
+
 _declared: dict[str, Any] = {}
-
-
-@dataclass(frozen=True, slots=True)
-class Options:
-    """The arguments of `options`."""
-
-    attempts: int | None = None
-    timeout: Duration | None = None
-    backoff: Duration | Backoff | None = None
-    cron: str | None = None
 
 
 def options(
@@ -63,21 +53,19 @@ def options(
     Raises:
         MalformedArgument: an option is invalid.
     """
-    if cron is not None:
-        require_cron(cron, "UTC")
+    validated = TaskOptions("task", attempts, timeout, backoff, cron=cron)
 
     def decorate(target: T) -> T:
         function: Any = getattr(target, "func", target)  # the decorators work in either order
-        Task(function, attempts=attempts, timeout=timeout, backoff=backoff)  # validates them
-        function.emq_options = Options(attempts, timeout, backoff, cron)
+        function.emq_options = validated
         return target
 
     return decorate
 
 
-def options_of(task: Any) -> Options:
+def options_of(task: Any) -> TaskOptions:
     """Return the options of a Django task."""
-    return getattr(task.func, "emq_options", Options())
+    return getattr(task.func, "emq_options", _NO_OPTIONS)
 
 
 def check_arguments(task: Any, args: Sequence[object], kwargs: Mapping[str, object]) -> None:

@@ -4,34 +4,34 @@ The name is followed by a colon and the backend's alias, in hexadecimal because 
 of emq 0.4.0 passes no alias, and keeps the schedules itself.
 """
 
+import asyncio
 import logging
 
 import django
 from django.apps import apps
 from django.conf import settings
 
+from ..worker.handlers import EachHandler
 from .framework import task_backends
-from .handler import Handler
+from .handler import project_handler
 from .schedules import schedules_of
 
 
-def __getattr__(name: str) -> Handler:
+def __getattr__(name: str) -> EachHandler:
     """Build a handler when a worker process asks for it, so that importing this module needs no settings."""
     kind, has_alias, alias = name.partition(":")
     if kind not in ("handler", "serial_handler"):
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     if not apps.ready:  # a supervised process is a new interpreter
         django.setup()
-    if (
-        not settings.LOGGING
-    ):  # with DEBUG, Django's default handler would repeat the lines that the worker prints
+    # With DEBUG, Django's default handler would repeat the lines that the worker prints.
+    if not settings.LOGGING:
         logger = logging.getLogger("django")
         logger.handlers = [handler for handler in logger.handlers if handler.name != "console"]
+    turn = asyncio.Lock() if kind == "serial_handler" else None
     if not has_alias:
-        return Handler(one_at_a_time=kind == "serial_handler")
+        return project_handler(turn=turn)
     alias = bytes.fromhex(alias).decode()
-    return Handler(
-        one_at_a_time=kind == "serial_handler",
-        declarations=lambda queue: schedules_of(queue, alias),
-        backends=[task_backends[alias]],
+    return project_handler(
+        [task_backends[alias]], turn=turn, declarations=lambda queue: schedules_of(queue, alias)
     )

@@ -13,25 +13,29 @@ import socket
 import time
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
-from typing import Any, TypeAlias
+from typing import Any
 
-from asgiref.sync import sync_to_async
+from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from django.core.exceptions import ImproperlyConfigured
 from django.utils.module_loading import import_string
 
+from ..app import Task
+from ..app.running.handler import cannot_run
+from ..app.running.runner import Runner
 from ..errors import EmqError, LeaseLost
 from ..escaping import printable
 from ..results import Again, Dead, Later, Result, described
 from ..worker.job import HeldJob
 from ..worker.slots import start_with
+from ..worker.workload import Workload
 from .calls import Call, to_json
-from .framework import PACKAGE, base, signals, task_backends
+from .declarations import check_arguments, options_of
+from .framework import PACKAGE, InvalidTask, base, signals, task_backends
 from .progress import ProgressReporter
 from .records import Attempt, Error, Record, load
 from .results import TaskResult, build_result
 
 RELOAD_DELAY_MS = 1_000
-
-RunBlocking: TypeAlias = Callable[[Callable[[], object]], Awaitable[object]]
 
 _logged_error: ContextVar[BaseException | None] = ContextVar("emq_logged_error", default=None)
 """The current task's exception, if the worker will log its traceback."""
@@ -52,6 +56,38 @@ def _omit_repeated_traceback(record: logging.LogRecord) -> bool:
 logging.getLogger(PACKAGE).addFilter(_omit_repeated_traceback)
 
 
+class DjangoRunner(Runner):
+    """Runs the jobs of one Django task. Its emq task has a `Call` as its only argument."""
+
+    def __init__(self, declared: Any, workload: Workload) -> None:
+        task = Task[..., ..., Any](_signature, name=declared.module_path)
+        task.options, task.is_async = options_of(declared), inspect.iscoroutinefunction(declared.func)
+        super().__init__(task)
+        self._declared = declared
+        self._in_test_thread = workload.in_test_thread
+
+    async def outcome(self, job: HeldJob, values: Any) -> Result:
+        call = values["call"]
+        try:
+            check_arguments(self._declared, call.args, call.kwargs)
+            task = call.enqueued_task(self._declared, job.queue)
+        except (TypeError, InvalidTask, ImproperlyConfigured) as error:
+            raise cannot_run(str(error)) from None  # a newer worker may be able to run it
+        # Without this, the ORM calls in a plain task's own event loop would share one thread with all other jobs.
+        async with ThreadSensitiveContext():
+            return await Execution(job, task, call).run(functools.partial(super().outcome, job))
+
+    def invoke(self, job: HeldJob, values: Execution) -> Any:
+        return values.run_async() if self.task.is_async else values.run_sync()
+
+    async def in_thread(self, function: Callable[[], object]) -> object:
+        return await (self._in_test_thread or super().in_thread)(function)
+
+
+def _signature(call: Call) -> None:
+    """Tells emq how to decode the payload of a Django task."""
+
+
 class Execution:
     """One attempt of a Django task.
 
@@ -68,16 +104,13 @@ class Execution:
         self._progress = ProgressReporter(job)
         self._is_interrupted = False
 
-    async def run(self, run_blocking: RunBlocking) -> Result:
-        """Run the task, and return the job's result. A plain ``def`` task is passed to ``run_blocking``."""
+    async def run(self, call_task: Callable[[Execution], Awaitable[object]]) -> Result:
+        """Record the attempt around ``call_task``, which calls `run_sync` or `run_async`. Return the job's result."""
         await start_with(self._start())
         self._job.lease.check()
         try:
             async with self._progress:
-                if inspect.iscoroutinefunction(self._task.func):
-                    await self._run_async()
-                else:
-                    await run_blocking(self._run_sync)
+                await call_task(self)
         except asyncio.CancelledError:
             self._is_interrupted = True
             raise
@@ -106,7 +139,8 @@ class Execution:
             return True
         return False
 
-    def _run_sync(self) -> None:
+    def run_sync(self) -> None:
+        """Call a plain ``def`` function between Django's signals."""
         result = self._send(signals.task_started)
         try:
             self._succeed(self._call(result))
@@ -116,7 +150,8 @@ class Execution:
         finally:
             self._send_finished()
 
-    async def _run_async(self) -> None:
+    async def run_async(self) -> None:
+        """Await an async function between Django's signals."""
         result = await sync_to_async(self._send)(signals.task_started)  # receivers may use the ORM
         try:
             self._succeed(await self._call(result))

@@ -19,9 +19,7 @@ def is_testing() -> bool:
     # Django has no public flag. `mail.outbox` is not one: a site that uses the in-memory email backend has it too, and
     # its tasks would be lost.
     test_utils = sys.modules.get("django.test.utils")
-    if (
-        teardown := getattr(test_utils, "teardown_test_environment", None)
-    ) is None:  # not, or not yet, imported
+    if (teardown := getattr(test_utils, "teardown_test_environment", None)) is None:  # not yet imported
         return False
     state = getattr(test_utils, "_TestState", None)
     is_replaced = getattr(teardown, "__module__", None) != "django.test.utils" or hasattr(

@@ -59,9 +59,7 @@ class ProgressReporter:
         if self._sender is not None:
             self._sender.cancel()
             await asyncio.wait([self._sender])
-        if (
-            isinstance(error, Exception) and self.latest is not None
-        ):  # a successful task's result includes the value
+        if isinstance(error, Exception) and self.latest is not None:  # a result includes the value
             self._has_unsent = True
             await self._send()
 

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import logging
 from collections.abc import MutableMapping
+from dataclasses import replace
 from typing import Any
 
 from django.conf import settings
 
 from ..errors import MalformedArgument
-from ..queue.declarations import Declarations, Schedule
+from ..queue.declarations import Declarations
 from ..queue.jobs import Queue
 from .calls import Call
 from .declarations import check_arguments, discover, options_of
-from .handler import adapt
 
 _EVENT_KEYS = {
     "emq.declarations.registered": "emq.django.schedule_registered",
@@ -37,8 +37,7 @@ def schedules_of(queue: Queue, alias: str) -> Declarations:
     """
     prefix, schedules = f"django:{alias}:", []
     for path, task in discover().items():
-        cron = options_of(task).cron
-        if cron is None or (task.backend, task.queue_name) != (alias, queue.name):
+        if not options_of(task).is_periodic or (task.backend, task.queue_name) != (alias, queue.name):
             continue
         try:
             check_arguments(task, (), {})
@@ -47,8 +46,7 @@ def schedules_of(queue: Queue, alias: str) -> Declarations:
                 f"a task with a cron schedule must not require arguments; {error}"
             ) from None
         call = Call.of(task, alias, [], {})
-        schedules.append(
-            Schedule(prefix + path, adapt(task).payload(call), call.lane, cron, settings.TIME_ZONE)
-        )
+        schedule = options_of(task).schedule(call.payload(path))
+        schedules.append(replace(schedule, name=prefix + path, lane=call.lane, tz=settings.TIME_ZONE))
     # The workers of emq 0.4.0 do not list their declarations.
     return Declarations(queue, schedules, adopts=prefix, log=_Log(logging.getLogger("emq.repeats")))

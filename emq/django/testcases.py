@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable
 from importlib.util import find_spec
 from typing import Any
 
@@ -17,7 +16,7 @@ from ..embedded.temporary import empty_process_server
 from ..worker.options import WorkerOptions
 from .backend import EmqBackend
 from .framework import task_backends
-from .handler import DEFAULT_ATTEMPTS, Handler
+from .handler import DEFAULT_ATTEMPTS, project_handler
 
 
 class RunTasksMixin:
@@ -50,7 +49,7 @@ def run_tasks(*, skip_delays: bool | Duration = False) -> None:
     backends = [backend for backend in task_backends.all() if isinstance(backend, EmqBackend)]
     if not backends:
         raise ImproperlyConfigured("run_tasks needs 'emq.django.EmqBackend' in the TASKS setting")
-    handler = Handler(_run_in_test_thread, backends=backends)
+    handler = project_handler(backends, in_test_thread=lambda function: sync_to_async(function)())
     queues = sorted({(backend.active_url, name) for backend in backends for name in backend.queue_names()})
 
     async def drain() -> None:
@@ -59,7 +58,3 @@ def run_tasks(*, skip_delays: bool | Duration = False) -> None:
             await _run_queues([conns[url].queue(name) for url, name in queues], handler, options, skip_delays)
 
     async_to_sync(drain)()
-
-
-async def _run_in_test_thread(function: Callable[[], object]) -> object:
-    return await sync_to_async(function)()

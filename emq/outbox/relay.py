@@ -96,7 +96,7 @@ class OutboxRelay:
         turn: asyncio.Lock | None = None,
     ) -> None:
         self._store = store
-        self._conn = conn
+        self.conn = conn
         self._wake_keys = [wake_key(queue) for queue in queues]
         self._is_test = is_test
         self._is_clustered = parse_url(conn.url).kind is Kind.CLUSTER
@@ -156,7 +156,7 @@ class OutboxRelay:
                 log.info("relaying the outbox again", extra={"event_key": "emq.outbox.recovered"})
             if not is_busy:
                 try:
-                    await self._conn.block_pop(self._wake_keys[0], POLL_INTERVAL_S, *self._wake_keys[1:])
+                    await self.conn.block_pop(self._wake_keys[0], POLL_INTERVAL_S, *self._wake_keys[1:])
                 except EmqError:  # the workers report an outage
                     await asyncio.sleep(POLL_INTERVAL_S)
 
@@ -208,7 +208,7 @@ class OutboxRelay:
     async def _send_to_queue(self, batch: Sequence[tuple[Row, Outgoing]], changes: _Changes) -> None:
         try:
             answers = await send_batch(
-                self._conn, [job for _, job in batch], max(KEPT_ID_MS, self._conn.remember_ms)
+                self.conn, [job for _, job in batch], max(KEPT_ID_MS, self.conn.remember_ms)
             )
         except (NotSent, Uncertain) as error:
             self._postpone([row for row, _ in batch], error, changes)

@@ -1,25 +1,14 @@
-"""Where and when one job is enqueued, and the single resend after a lost reply."""
+"""Where and when one job is enqueued."""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, TypeVar
 
-from ..clock import now
 from ..durations import Duration, optional_ms
-from ..errors import EmqError, MalformedArgument, Uncertain
-from ..ids import is_valid, mint
-from ..results import DUPLICATE
-from .jobs import Queue
-from .settling import MIN_KEPT_ID_MS
+from ..errors import MalformedArgument
+from ..ids import is_valid
 from .validation import to_unix_ms
-
-R = TypeVar("R")
-
-RESEND_WITHIN_S = MIN_KEPT_ID_MS / 2_000
-"""A later resend of a task with a single attempt might arrive after the job has run and its id has expired."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,48 +64,3 @@ class SendOptions:
     def is_delayed(self) -> bool:
         """Whether the job waits for a time."""
         return self.at_ms is not None or bool(self.delay_ms)
-
-    async def send_with_retry(self, queue: Queue, payload: str, attempts: int | None) -> tuple[str, bool]:
-        """Like `send`, but if the reply is lost, resend once with the same id. ``attempts`` is the task's limit."""
-        id, sent_at = self.id or mint("JOB"), now()
-        try:
-            return await self.send(queue, payload, id)
-        except Uncertain as error:
-            holder_id, duplicate = await resend(
-                lambda: self.send(queue, payload, id), error, sent_at, attempts == 1
-            )
-        return holder_id, duplicate and holder_id != id  # it is no duplicate of its own first send
-
-    async def send(self, queue: Queue, payload: str, id: str | None = None) -> tuple[str, bool]:
-        """Enqueue a payload. Return the id of the job that will run, and whether that job already existed."""
-        id = id or self.id or mint("JOB")
-        target: Any = queue if self.lane is None else queue.lanes
-        job = (id, payload) if self.lane is None else (self.lane, id, payload)
-        try:
-            if self.key is not None:
-                verdict, id = await target.enqueue(
-                    *job, key=self.key, ttl_ms=self.ttl_ms, debounce_ms=self.debounce_ms
-                )
-            elif self.at_ms is not None:
-                verdict = await target.enqueue_at(*job, self.at_ms)
-            elif self.delay_ms:
-                verdict = await target.enqueue_in(*job, self.delay_ms)
-            else:
-                verdict = await target.enqueue(*job)
-        except Uncertain as error:
-            error.add_note(f"To retry without creating a second job, enqueue with .using(id={id!r}).")
-            raise
-        return id, verdict is DUPLICATE
-
-
-async def resend(
-    send: Callable[[], Awaitable[R]], first_error: Uncertain, sent_at: float, has_single_attempt: bool
-) -> R:
-    """Repeat an enqueue whose reply was lost. Raise ``first_error`` if that fails, or could run a job twice."""
-    if has_single_attempt and now() - sent_at >= RESEND_WITHIN_S:
-        raise first_error
-    try:
-        return await send()
-    except EmqError as error:
-        first_error.add_note(f"Resending failed: {error}")
-        raise first_error from error

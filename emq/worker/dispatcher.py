@@ -263,9 +263,9 @@ class Dispatcher:
         """
         self._starting_slots.discard(slot)
         slot.enter()
-        context, hooks = copy_context(), self._policies.hooks
+        context, workload = copy_context(), self._policies.workload
         while (call := self._start_next(slot)) is not None:
-            must_wait = (call.needs_mark and (call.is_trial or not hooks.marks_start)) or hooks.turn
+            must_wait = (call.needs_mark and (call.is_trial or not workload.marks_start)) or workload.turn
             self._end_call(slot, await (self._wait_and_call if must_wait else self._call)(slot, call))
             if (
                 slot.task.cancelling()
@@ -300,7 +300,7 @@ class Dispatcher:
         if call.is_trial and (postponement := await self._isolator.prepare(call)):
             self._let_go(call, postponement)
             return {}
-        async with self._policies.hooks.turn or contextlib.nullcontext():
+        async with self._policies.workload.turn or contextlib.nullcontext():
             return await self._call(slot, call) if await self._mark_started(call) else {}
 
     def _hold_back(self, call: Call) -> None:

@@ -10,10 +10,10 @@ from typing import Any, TypeAlias, cast
 
 from ..backoff import Backoff
 from ..results import Claim, Unrunnable
-from .hooks import Hooks
 from .job import HeldJob
 from .lease import Lease
 from .options import WorkerOptions, require_backoff, require_count
+from .workload import Workload
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -60,7 +60,7 @@ class Policies:
 
     Attributes:
         late: the policies that running handlers have supplied, by the job's lease.
-        hooks: the handler's hooks.
+        workload: what the handler says about its tasks.
     """
 
     def __init__(self, options: WorkerOptions, handler: object) -> None:
@@ -71,7 +71,7 @@ class Policies:
         self._job_policy: Callable[[Claim], object] = (
             cast(Any, handler).job_policy if has_job_policy else _nothing
         )
-        self.hooks: Hooks = Hooks.of(handler)
+        self.workload: Workload = Workload.of(handler)
         self.late: dict[Lease, JobPolicy] = {}
 
     def is_at_most_once(self, limit: int) -> bool:
@@ -81,7 +81,7 @@ class Policies:
     def refusal(self, claim: Claim) -> Unrunnable | None:
         """Return why the handler cannot run a job, if it can tell in advance."""
         try:
-            return self.hooks.refusal_for(claim)
+            return self.workload.refusal_for(claim)
         except Exception:  # such as a payload that is not a task call; running the job reports the error
             return None
 

@@ -126,7 +126,7 @@ class Worker:
         policies = Policies(self._options, batch if handler is None else handler)
         middleware = [*sentry.middleware(), *job_log.middleware(), *options.middleware]
         self._finishing: Finishing | None = None
-        if (must_finish := policies.hooks.must_finish) is not None:
+        if (must_finish := policies.workload.must_finish(options.rerun_interrupted)) is not None:
             self._finishing = Finishing(
                 must_finish, self.stop_claiming, lambda: self.stop(grace_ms=options.grace_ms)
             )
@@ -151,9 +151,9 @@ class Worker:
             self._records,
             policies,
         )
-        self._hooks = policies.hooks
-        self._outbox_relay = self._hooks.outbox_relay(conn)
-        self._declarer = Declarer(queue.name, self._hooks.declarations(queue), self._retries)
+        self._workload = policies.workload
+        self._outbox_relay = self._workload.relay(conn)
+        self._declarer = Declarer(queue.name, self._workload.declarations(queue), self._retries)
         self._has_started = False
         self._claim_reply_lost = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
@@ -226,7 +226,7 @@ class Worker:
             raise EmqError("a worker can run only once: create a new one")
         self._has_started = True
         try:
-            lifespan = self._options.lifespan or self._hooks.lifespan or contextlib.nullcontext
+            lifespan = self._options.lifespan or self._workload.lifespan or contextlib.nullcontext
             async with lifespan() as self._records.state:
                 flask_contexts.note_inherited()
                 try:
@@ -239,13 +239,14 @@ class Worker:
                         ):
                             await self._serve(until_empty)
                 finally:
-                    if self._hooks.on_stop is not None:
-                        await self._hooks.on_stop()
+                    if self._workload.on_stop is not None:
+                        await self._workload.on_stop()
         finally:
             self._ended.set()
 
     async def _serve(self, until_empty: bool) -> None:
         enable_loggers()
+        self._workload.adopt(self._queue.name)
         self._guard = guard = LoopGuard(
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
@@ -404,7 +405,7 @@ class Worker:
                     first=next(self._first_sources),
                     max_bytes=self._dispatcher.prefetch.claim_bytes,
                     marks=True,
-                    ranks=self._hooks.ranks,
+                    ranks=self._workload.ranks,
                 )
             )
             # Shield the claim, so that an interrupted worker can still read the reply and release the claimed jobs.

@@ -1,69 +1,104 @@
-"""What the tasks of an `emq.App` ask of their worker, such as priorities, declarations and a lifespan."""
+"""`emq.tasks`: builds the handler and the workload of apps and single tasks."""
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Callable, Sequence
-from dataclasses import replace
-from functools import lru_cache
+from collections.abc import Iterable, Iterator, Sequence
+from types import ModuleType
 from typing import Any
 
-from ...connection.connector import Connector
+from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
-from ...outbox.relay import OutboxRelay
-from ...queue.declarations import Declaration, Declarations
+from ...queue.declarations import Declarations
+from ...queue.jobs import Queue
 from ...queue.priorities import APP_RANKS
-from ...worker.hooks import Hooks
-from .. import AppTask
+from ...results import WAIT_FOR_WORKER
+from ...worker.handlers import EachHandler
+from ...worker.workload import Workload, is_test
+from ..app_task import AppTask
+from ..application import App, check_app
+from ..definition import BaseTask
+from .handler import TaskHandler
+from .processes import ProcessPool, ProcessRunner
+from .runner import Runner
 
 
-def with_apps(hooks: Hooks, tasks: Sequence[AppTask[..., ..., Any]], is_test: Callable[[], bool]) -> Hooks:
-    """Add what these tasks and their apps need to a handler's hooks.
+def tasks(
+    *known: App | BaseTask[..., ..., Any] | ModuleType, wait_for_worker: Duration = WAIT_FOR_WORKER
+) -> EachHandler:
+    """Return a worker handler that runs these tasks. Passing an app or a module includes all of its tasks.
+
+    An app's tasks bring their schedules, limits and priorities, and the app's outbox, lifespan and middleware.
+    To wrap them, use middleware. A function that wraps this handler hides the app from the worker, which warns of it.
+
+    A job that names an unknown task, or whose arguments do not match, waits without using up an attempt, because
+    another worker may be able to run it. The problem is logged once, and is recorded as the job's last error.
 
     Args:
-        is_test: returns whether a new worker belongs to a test. It then registers no schedules, because one that
-            came due would add a job to the test.
+        wait_for_worker: how long such a job waits before it is dead-lettered. With 0, it does not wait: each claim by
+            this worker is a failed attempt. It never waits under the helpers of `emq.testing`.
 
     Raises:
-        MalformedArgument: a periodic task requires arguments, or the apps have different lifespans or outboxes.
+        MalformedArgument: an item is not a task, two tasks have the same name, the type of an argument is not
+            supported, a periodic task requires arguments, or a child process could not import a task with
+            ``process=True``.
     """
-    if not tasks:
-        return hooks
-    limits: dict[str, list[Declaration]] = defaultdict(list)
-    schedules: dict[str, list[Declaration]] = defaultdict(list)
-    for task in tasks:
-        limits[task.queue_name] += task.scheduling.limits()
-        if task.scheduling.is_periodic:
-            if required := task.parameters.required:
-                raise MalformedArgument(
-                    f"task {task.name} has a schedule, so its parameter {min(required)} needs a default"
-                )
-            schedules[task.queue_name].append(task.scheduling.schedule(task.payload()))
-    apps = {task.app for task in tasks}
+    wait_ms = to_ms(wait_for_worker, "wait_for_worker")
+    by_name: dict[str, BaseTask[..., ..., Any]] = {}
+    for known_task in _iter_tasks(known):
+        if by_name.setdefault(known_task.name, known_task) is not known_task:
+            raise MalformedArgument(
+                f"two tasks are named {known_task.name!r}; rename one with @emq.task(name=...)"
+            )
+    pool, runners = ProcessPool(), list[Runner]()
+    for task in by_name.values():
+        middleware = task.app.middleware if isinstance(task, AppTask) else ()
+        runners.append(ProcessRunner(task, middleware, pool) if task.process else Runner(task, middleware))
+    app_tasks = [task for task in by_name.values() if isinstance(task, AppTask)]
+    workload = _describe(app_tasks) if app_tasks else Workload()
+    workload.on_stop = pool.close
+    return TaskHandler(runners, workload, wait_ms).as_function()
+
+
+def _iter_tasks(items: Iterable[object]) -> Iterator[BaseTask[..., ..., Any]]:
+    for item in items:
+        if isinstance(item, BaseTask):
+            yield item
+        elif isinstance(item, App):
+            yield from item.tasks.values()
+        elif not isinstance(item, ModuleType):
+            raise MalformedArgument(f"{item!r:.80} is not a task; decorate it with @emq.task")
+        # Check type(value), because isinstance() would evaluate lazy proxies, such as Django's settings.
+        elif module_tasks := [value for value in vars(item).values() if issubclass(type(value), BaseTask)]:
+            yield from module_tasks
+        else:
+            raise MalformedArgument(f"module {item.__name__} has no tasks")
+
+
+def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
+    apps, queues = {task.app for task in tasks}, sorted({task.queue_name for task in tasks})
     for app in apps:
-        app._check()
+        check_app(app)
     lifespans, outboxes = {app.lifespan for app in apps} - {None}, {app.outbox for app in apps} - {None}
     if len(lifespans) > 1 or len(outboxes) > 1:
         raise MalformedArgument(
             "the apps of one worker must have the same lifespan and outbox; run a worker for each"
         )
-    outbox, queues = (
-        outboxes.pop() if outboxes else None,
-        sorted({name for app in apps for name in app.queue_names}),
-    )
+    for task in tasks:
+        if task.options.is_periodic and (required := task.parameters.required):
+            raise MalformedArgument(
+                f"task {task.name} has a schedule, so its parameter {min(required)} needs a default"
+            )
 
-    @lru_cache(maxsize=1)
-    def outbox_relay(conn: Connector) -> OutboxRelay | None:
-        return None if outbox is None else OutboxRelay(outbox, conn, queues, is_test=is_test())
+    def declarations(queue: Queue) -> Declarations:
+        own_tasks = [task for task in tasks if task.queue_name == queue.name]
+        # A queue without tasks is being drained, and its jobs must keep their limits.
+        declared = [limit for task in own_tasks or tasks for limit in task.options.limits()]
+        if not is_test.get():
+            declared += [
+                task.options.schedule(task.payload()) for task in own_tasks if task.options.is_periodic
+            ]
+        return Declarations(queue, declared)
 
     finishing = {task.name for task in tasks if task.must_finish}
-    return replace(
-        hooks,
-        ranks=APP_RANKS,
-        declarations=lambda queue: Declarations(
-            queue, limits[queue.name] + ([] if is_test() else schedules[queue.name])
-        ),
-        outbox_relay=outbox_relay,
-        lifespan=lifespans.pop() if lifespans else None,
-        must_finish=(lambda job: job.task_name in finishing) if finishing else None,
-    )
+    outbox, lifespan = next(iter(outboxes), None), next(iter(lifespans), None)
+    return Workload(apps, queues, outbox, declarations, APP_RANKS, lifespan, finishing)

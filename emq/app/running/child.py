@@ -17,11 +17,12 @@ import os
 import signal
 import socket
 import sys
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
 from functools import cache
 from types import ModuleType
-from typing import Any
+from typing import Any, cast
 
+from ...background import run_now
 from ...escaping import SafeFormatter
 from ...output import LOG_LAYOUT_WITH_PID, print_promptly
 from ...results import DONE
@@ -30,8 +31,8 @@ from ...worker.subprocesses import die_with_parent
 from ..arguments import parse_payload
 from ..definition import Task
 from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
-from .django_connections import fresh_connections, with_fresh_connections
-from .units import check_unit
+from .django_connections import call_with_fresh_connections, with_fresh_connections
+from .runner import Runner
 
 
 def main() -> None:
@@ -44,17 +45,34 @@ def main() -> None:
     os.register_at_fork(after_in_child=lambda: _reset_after_fork(channel))
     print_promptly()
     while True:
-        location, sys.argv, *log_level = json.loads(_receive(channel))
+        location, sys.argv, *settings = json.loads(_receive(channel))
         try:
-            task = _load(Location(*location))
+            runner = _load(Location(*location))
         except BaseException as error:
             channel.sendall(frame_message(encode_raised(error)))
             continue
-        if log_level:  # a worker of emq 0.4.0 sends none
-            _start_logging(*log_level)
+        _configure(runner, *settings)
         note_inherited()
         channel.sendall(frame_message(encode_returned(DONE)))
-        channel.sendall(frame_message(_run(task, _receive(channel))))
+        channel.sendall(frame_message(_run(runner, _receive(channel))))
+
+
+class _ChildRunner(Runner):
+    """Runs a plain ``def`` task in the main thread, without an event loop. There is no job."""
+
+    def invoke(self, job: object, values: Any) -> Any:
+        return self.task.arguments.call(None, values)
+
+    async def in_thread(self, function: Callable[[], object]) -> object:
+        value = call_with_fresh_connections(function)
+        return asyncio.run(_await_value(value)) if inspect.isawaitable(value) else value
+
+
+def _configure(runner: Runner, log_level: int | None = None, options: Any = ()) -> None:
+    """Apply the worker's settings. A worker of emq 0.4.0 sends neither, and one of 0.5.0 no options."""
+    vars(runner.task.options).update(options)
+    if log_level is not None:
+        _start_logging(log_level)
 
 
 @cache
@@ -76,9 +94,9 @@ def _reset_after_fork(channel: socket.socket) -> None:
 
 
 @cache
-def _load(location: Location) -> Task[..., ..., Any]:
+def _load(location: Location) -> Runner:
     module = _load_script(location.script) if location.script else importlib.import_module(location.module)
-    return Task(getattr(module, location.attribute), name=location.name)
+    return _ChildRunner(Task(getattr(module, location.attribute), name=location.name))
 
 
 @cache
@@ -103,17 +121,13 @@ def _load_script(path: str) -> ModuleType:
     return module
 
 
-def _run(task: Task[..., ..., Any], payload: bytes) -> bytes:
+def _run(runner: Runner, payload: bytes) -> bytes:
     try:
         with own_context():
-            with fresh_connections():
-                value = task.arguments.call(None, task.parameters.read(parse_payload(payload)[1]))
-            if inspect.isawaitable(value):
-                value = asyncio.run(_await_value(value))
-        check_unit(task.name, value)
-        return encode_returned(task.returns.outcome(value))
+            work = runner.outcome(cast("Any", None), runner.read(parse_payload(payload)[1]))
+            outcome = asyncio.run(work) if runner.task.is_async else run_now(work)
+        return encode_returned(outcome)
     except BaseException as error:
-        check_unit(task.name, error)
         return encode_raised(error)
     finally:
         for stream in (sys.stdout, sys.stderr):  # flush now, because this process ends by SIGKILL

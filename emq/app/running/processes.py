@@ -16,22 +16,51 @@ import socket
 import subprocess
 import sys
 import weakref
-from typing import Any
+from collections.abc import Sequence
+from typing import Any, TypeAlias
 
 from ...errors import MalformedArgument, ProcessDied
-from ...results import Again
+from ...results import DONE, Again
+from ...worker.job import HeldJob
+from ...worker.policy import JobPolicy
 from ...worker.subprocesses import describe_exit
 from ..definition import BaseTask
 from .child_protocol import LENGTH_PREFIX, Location, decode_reply, frame_message
+from .runner import Runner
 
 START_TIMEOUT_S = 60
 """How long a child may take to start and import a task. This does not count towards the task's timeout."""
+
+_Source: TypeAlias = tuple[Location, dict[str, Any]]
+"""Where a child finds a task, and the task's options."""
 
 # Set sys.path before the import, so that the child loads the same emq as the worker.
 _BOOTSTRAP = "import sys; sys.path[:] = sys.argv[3:]; from emq.app.running.child import main; main()"
 
 
-def locate(task: BaseTask[..., ..., Any]) -> Location:
+class ProcessRunner(Runner):
+    """Runs a task with ``process=True``. Its middleware stays in the worker."""
+
+    def __init__(self, task: BaseTask[..., ..., Any], middleware: Sequence[Any], pool: ProcessPool) -> None:
+        super().__init__(task, middleware)
+        self._pool = pool
+        # A backoff function stays behind, and a duration arrives in its field that ends in `_ms`.
+        options = {
+            key: value
+            for key, value in vars(task.options).items()
+            if isinstance(value, int | float | str | tuple)
+        }
+        self._source: _Source = (_locate(task), options)
+        if task.timeout_ms is not None:  # allow for startup; the pool enforces the exact limit
+            self.policy = JobPolicy(task.attempts, task.timeout_ms + START_TIMEOUT_S * 1_000, task.backoff)
+
+    async def outcome(self, job: HeldJob, values: Any) -> object:
+        with self._entered(job):
+            return await self._pool.run(self._source, job.payload, self.task.timeout_ms)
+        return DONE  # a middleware has suppressed the exception
+
+
+def _locate(task: BaseTask[..., ..., Any]) -> Location:
     """Return where a child can import ``task``.
 
     Raises:
@@ -66,14 +95,14 @@ class ProcessPool:
     def __init__(self) -> None:
         self._idle_children: list[_Child] = []
 
-    async def run(self, location: Location, payload: bytes, timeout_ms: int | None) -> object:
+    async def run(self, source: _Source, payload: bytes, timeout_ms: int | None) -> object:
         """Run a job in a child and return its outcome, or raise what the task raised. Cancelling kills the child.
 
         Raises:
             Again: the timeout expired.
             ProcessDied: the child crashed or did not start.
         """
-        child = await self._get_ready_child(location)
+        child = await self._get_ready_child(source)
         too_slow = Again(error=f"the task took longer than {timeout_ms} ms, so its process was killed")
         reply = await child.ask(payload, None if timeout_ms is None else timeout_ms / 1_000, too_slow)
         self._idle_children.append(child)
@@ -84,12 +113,12 @@ class ProcessPool:
         idle_children, self._idle_children = self._idle_children, []
         await asyncio.gather(*(child.kill() for child in idle_children))
 
-    async def _get_ready_child(self, location: Location) -> _Child:
+    async def _get_ready_child(self, source: _Source) -> _Child:
         """Return a child that has imported the task."""
         while self._idle_children:
             with contextlib.suppress(ProcessDied):  # an idle child died; try the next without failing the job
-                return await self._idle_children.pop().prepare(location)
-        return await _Child().prepare(location)
+                return await self._idle_children.pop().prepare(source)
+        return await _Child().prepare(source)
 
 
 class _Child:
@@ -114,11 +143,12 @@ class _Child:
         # The finalizer kills the child and closes its sockets. It runs on `kill`, at garbage collection or at exit.
         self._finalize = weakref.finalize(self, _reap, os.getpid(), self._process, self._channel, lifeline)
 
-    async def prepare(self, location: Location) -> _Child:
+    async def prepare(self, source: _Source) -> _Child:
         """Have the child import a task. If that fails, kill the child."""
+        location, options = source
         too_slow = ProcessDied(f"the task's process did not start within {START_TIMEOUT_S} s")
         reply = await self.ask(
-            json.dumps([location, sys.argv, logging.root.level]).encode(), START_TIMEOUT_S, too_slow
+            json.dumps([location, sys.argv, logging.root.level, options]).encode(), START_TIMEOUT_S, too_slow
         )
         try:
             decode_reply(reply)

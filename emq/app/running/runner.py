@@ -1,89 +1,103 @@
-"""Runs the calls of one task inside its app's middleware: on the event loop, in a thread or in a child process."""
+"""Calls a task's function for a job. Workers, child processes, Django and `emq.Task.run` all use `Runner.call`."""
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
-from collections.abc import Awaitable, Mapping
+import inspect
+import logging
+from collections.abc import Awaitable, Callable, Sequence
+from contextvars import copy_context
 from functools import partial
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from ...background import is_async
+from ...backoff import _doubtful_ms
 from ...results import DONE, Again, Later
 from ...worker.flask_contexts import is_inherited, own_context
 from ...worker.handlers import with_middleware
 from ...worker.job import HeldJob
-from .. import AppTask
-from ..definition import BaseTask
-from ..standard_types import Parameters
-from ..sync_calls import call_checked
-from .django_connections import with_fresh_connections
-from .processes import ProcessPool, locate
-from .threads import run_in_thread
-from .units import check_unit
+from ...worker.policy import JobPolicy
+from ..sync_calls import call_checked, worker_loop
+from .django_connections import call_with_fresh_connections, with_fresh_connections
+
+if TYPE_CHECKING:
+    from ..definition import BaseTask
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+_warned_tasks: set[str] = set()
 
 
 class Runner:
-    """One task of a handler. It is built when the worker starts, so that an invalid task raises an error then.
+    """Runs the jobs of one task: middleware, then `outcome`, then `call`, then `invoke`, then the task's function.
 
     Attributes:
-        parameters: decodes the task's arguments.
+        read: decodes the task's arguments.
+        policy: the options that the task has in place of the worker's, if any.
 
     Raises:
-        MalformedArgument: the type of an argument is not supported, or a child process could not import the task.
+        MalformedArgument: the type of an argument is not supported.
     """
 
-    def __init__(self, task: BaseTask[..., ..., Any], processes: ProcessPool) -> None:
-        self.parameters: Parameters = task.parameters
-        self._task = task
-        self._returns = task.returns
-        self._processes = processes
-        self._location = locate(task) if task.process else None
-        middleware: list[Any] = task.app.middleware if isinstance(task, AppTask) else []
+    def __init__(self, task: BaseTask[..., ..., Any], middleware: Sequence[Any] = ()) -> None:
+        self.task = task
+        self.read: Callable[[Any], Any] = task.parameters.read
+        policy = JobPolicy(task.attempts, task.timeout_ms, task.backoff)
+        self.policy: JobPolicy | None = None if policy == JobPolicy() else policy
         self._layers = [layer for layer in middleware if is_async(layer)]
         self._contexts = [layer for layer in middleware if not is_async(layer)]
-        check_unit(task.name, task.backoff)
+        self._check_unit(task.backoff)
 
-    def run(self, job: HeldJob, values: Mapping[str, object]) -> Awaitable[object]:
-        """Call the task with these decoded arguments, and return the job's outcome."""
+    def run(self, job: HeldJob, values: Any) -> Awaitable[object]:
+        """Return the outcome of a job with these decoded arguments, as the async middleware leaves it."""
         if not self._layers:
-            return self._run(job, values)
+            return self.outcome(job, values)
+        return with_middleware(lambda job: self.outcome(job, values), self._layers)(job)
 
-        def call_task(job: HeldJob) -> Awaitable[object]:
-            return self._run(job, values)
-
-        return with_middleware(call_task, self._layers)(job)
-
-    async def _run(self, job: HeldJob, values: Mapping[str, object]) -> object:
-        task = self._task
-        if self._location is not None:
-            with self._entered(job):
-                return await self._processes.run(self._location, job.payload, task.timeout_ms)
-            return DONE  # a middleware has suppressed the exception
+    async def outcome(self, job: HeldJob, values: Any) -> object:
+        """Call the task, and encode its return value."""
         try:
-            if not task.is_async:
-                value = await run_in_thread(partial(self._call_in_thread, job, values))
-            elif self._contexts or is_inherited():
-                value = await self._call_in_contexts(job, values)
-            else:
-                value = await with_fresh_connections(task.arguments.call(job, values))
+            value = await self.call(job, values)
         except (Again, Later) as delay:
-            check_unit(task.name, delay)
+            self._check_unit(delay)
             raise
         if value is not None:
-            check_unit(task.name, value)
-        return self._returns.outcome(value)
+            self._check_unit(value)
+        return self.task.returns.outcome(value)
 
-    def _call_in_thread(self, job: HeldJob, values: Mapping[str, object]) -> object:
-        call = partial(self._task.arguments.call, job, values)
+    def call(self, job: HeldJob, values: Any) -> Awaitable[object]:
+        """Call the task, in a thread unless it is async, with its own contexts and database connections."""
+        if not self.task.is_async:
+            return self.in_thread(partial(self._call_blocking, job, values))
+        if self._contexts or is_inherited():
+            return self._call_in_contexts(job, values)
+        return with_fresh_connections(self.invoke(job, values))
+
+    def invoke(self, job: HeldJob, values: Any) -> Any:
+        """Pass the arguments to the task's function."""
+        if self.task.is_async:
+            return self.task.arguments.call(job, values)
+        return call_checked(partial(self.task.arguments.call, job, values), self.task.name)
+
+    async def in_thread(self, function: Callable[[], object]) -> object:
+        """Return the result of a blocking function."""
+        loop, context = asyncio.get_running_loop(), copy_context()
+        context.run(worker_loop.set, loop)
+        value = await loop.run_in_executor(None, context.run, call_with_fresh_connections, function)
+        # An async function inside a synchronous decorator looks synchronous, but returns an awaitable.
+        return await with_fresh_connections(value) if inspect.isawaitable(value) else value
+
+    def _call_blocking(self, job: HeldJob, values: Any) -> object:
         if not self._contexts and not is_inherited():
-            return call_checked(call, self._task.name)
+            return self.invoke(job, values)
         with self._entered(job):
-            return call_checked(call, self._task.name)
-        return DONE
+            return self.invoke(job, values)
+        return DONE  # a middleware has suppressed the exception
 
-    async def _call_in_contexts(self, job: HeldJob, values: Mapping[str, object]) -> object:
+    async def _call_in_contexts(self, job: HeldJob, values: Any) -> object:
         with self._entered(job):
-            return await with_fresh_connections(self._task.arguments.call(job, values))
+            return await with_fresh_connections(self.invoke(job, values))
         return DONE
 
     def _entered(self, job: HeldJob) -> contextlib.ExitStack[bool]:
@@ -92,3 +106,16 @@ class Runner:
             for make_context in self._contexts:
                 stack.enter_context(make_context(job))
             return cast("contextlib.ExitStack[bool]", stack.pop_all())
+
+    def _check_unit(self, delay: object) -> None:
+        """Warn, once for each task, of a delay in milliseconds that looks like seconds, as in ``emq.Later(60)``."""
+        if (number := _doubtful_ms(delay)) is not None and self.task.name not in _warned_tasks:
+            _warned_tasks.add(self.task.name)
+            log.warning(
+                "task %s gives %s as a delay, which means milliseconds; "
+                "if you meant seconds, pass timedelta(seconds=%s)",
+                self.task.name,
+                number,
+                number,
+                extra={"event_key": "emq.tasks.delay_in_ms"},
+            )

@@ -56,8 +56,8 @@ class Config:
     overlap: bool = False  # whether the supervisor can start a replacement while the process is still running
     keep_dead_ms: int | None = None
     has_url_flag: bool = True  # if not, an app's own URL applies
-    finish_single_attempts: bool = False  # whether the grace period begins only when such jobs have finished
-    has_grace_flag: bool = True  # if not, it also begins only when the tasks with finish=True have finished
+    finish_single_attempts: bool = False  # an older Django supervisor's way to say that it has no --grace
+    has_grace_flag: bool = True  # if not, the workload says which jobs a shutdown waits for
     shows_jobs: bool = False  # whether to log each job, whatever the log level
 
     @property

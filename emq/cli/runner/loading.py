@@ -3,21 +3,27 @@
 from __future__ import annotations
 
 import importlib
+import logging
 import os
 import sys
 import traceback
-from dataclasses import replace
+from dataclasses import astuple, replace
+from difflib import get_close_matches
 from operator import attrgetter
 from typing import Any
 
 from ...background import is_async
+from ...connection.connector import Connector
+from ...connection.urls import parse_url
 from ...errors import EmqError, MalformedArgument
 from ...results import described
 from ...worker.handlers import require_async
-from ...worker.hooks import Hooks
 from ...worker.options import WorkerOptions
+from ...worker.workload import Workload
 from ..shell import echo
 from .config import Config
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 
 class LoadError(EmqError):
@@ -28,7 +34,7 @@ def load_handler(path: str) -> Any:
     """Return the handler at ``MODULE:NAME``. An app or a single task is wrapped in a handler."""
     from ...app import App  # the other commands start faster without it
     from ...app.definition import BaseTask
-    from ...app.running.handler import tasks
+    from ...app.running.apps import tasks
 
     handler = _load(path, "the handler")
     try:
@@ -43,30 +49,61 @@ def load_handler(path: str) -> Any:
     return handler
 
 
-def apply_app(config: Config) -> Config:
-    """Return the settings with the queues and the URL of the app that the command names, if it names one."""
+def apply_workload(config: Config, workload: Workload, has_url_variable: bool) -> Config:
+    """Return the settings with the queues and the server of the handler's tasks, unless the command names others."""
+    is_app = _names_app(config)
+    if is_app and not workload.queues:
+        raise LoadError(f"{config.handler} has no tasks; import the modules that define them in its module")
+    if not (queues := config.queues or tuple(workload.queues)):
+        raise LoadError(
+            f"{config.handler} is not an emq.App, so name a queue: emq work {config.handler} QUEUE"
+        )
+    if is_app and config.has_url_flag:
+        os.environ["REDIS_URL"] = config.url  # so that an app without a URL enqueues where it works
+    urls = {app.url for app in workload.apps}
+    is_overridden = config.has_url_flag or (has_url_variable and not is_app)
+    url = config.url if is_overridden or len(urls) != 1 else min(urls)
+    if others := {parse_url(each).display_url for each in urls} - {parse_url(url).display_url}:
+        log.warning(
+            "the app enqueues at %s, but this worker uses %s; make --url or REDIS_URL agree with the app's URL",
+            min(others),
+            parse_url(url).display_url,
+            extra={"event_key": "emq.work.url_differs"},
+        )
+    return replace(config, queues=queues, url=url)
+
+
+async def check_queues(config: Config, workload: Workload, conn: Connector) -> None:
+    """Report each named queue that none of the app's tasks uses. Raise ``LoadError`` if it looks like a mistake."""
+    unused = [name for name in config.queues if name not in workload.queues]
+    for name in unused if _names_app(config) else ():
+        # A server that restarts empty forgets an old queue, which must not stop the work on the others.
+        is_doubtful = len(unused) == len(config.queues) or get_close_matches(
+            name, {*workload.queues} - {*config.queues}
+        )
+        if is_doubtful and not any(astuple(await conn.queue(name).counts())):
+            raise LoadError(
+                f"QUEUE must be one of {', '.join(workload.queues)}, or one that has had jobs, not {name!r}"
+            )
+        log.warning(
+            "no task uses queue %s, so this worker only drains it; remove it from the command once it is empty",
+            name,
+            extra={"event_key": "emq.work.queue_unused"},
+        )
+
+
+def _names_app(config: Config) -> bool:
     from ...app import App
 
-    if not isinstance(app := _load(config.handler, "the handler"), App):
-        if not config.queues:
-            raise LoadError(
-                f"{config.handler} is not an emq.App, so name a queue: emq work {config.handler} QUEUE"
-            )
-        return config
-    if not app.tasks:
-        raise LoadError(f"{config.handler} has no tasks; import the modules that define them in its module")
-    if unknown := set(config.queues) - set(app.queue_names):
-        raise LoadError(f"QUEUE must be one of {', '.join(app.queue_names)}, not {min(unknown)!r}")
-    if config.has_url_flag:
-        os.environ["REDIS_URL"] = config.url  # so that an app without a URL enqueues where it works
-    url = config.url if config.has_url_flag else app.url
-    return replace(config, queues=config.queues or tuple(app.queue_names), url=url)
+    return isinstance(_load(config.handler, "the handler"), App)
 
 
 def load_options(config: Config, handler: object = None) -> WorkerOptions:
     """Return the workers' options, with the middleware and lifespan imported. The flag replaces an app's lifespan."""
     middleware = [_load(path, "--middleware") for path in config.middleware]
-    lifespan = Hooks.of(handler).lifespan if config.lifespan is None else _load(config.lifespan, "--lifespan")
+    lifespan = (
+        Workload.of(handler).lifespan if config.lifespan is None else _load(config.lifespan, "--lifespan")
+    )
     try:
         for path, function in zip(config.middleware, middleware, strict=True):
             require_async(function, f"--middleware {path}")

@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import logging
 import math
+import os
 from collections import Counter
 from collections.abc import AsyncIterator, Callable
 from dataclasses import replace
@@ -22,15 +23,15 @@ from ...queue.jobs import Queue
 from ...queue.metrics import Metric
 from ...results import described
 from ...worker.finishing import Finishing
-from ...worker.hooks import Hooks
 from ...worker.job import HeldJob
 from ...worker.options import Lifespan, WorkerOptions
 from ...worker.slots import has_busy_threads
 from ...worker.worker import Worker
+from ...worker.workload import Workload
 from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging
 from .group import Totals, WorkerGroup
 from .liveness import serving_liveness
-from .loading import apply_app, load_handler, load_options
+from .loading import apply_workload, check_queues, load_handler, load_options
 from .retirement import Retirement
 from .shutdown import Shutdown, exit_now, restore_default_signals
 from .watchdog import Watchdog
@@ -53,9 +54,11 @@ def run_process(config: Config, report: Callable[..., object] = lambda **_: None
     """
     restore_default_signals()  # no job has been claimed yet, so a signal can safely kill the process
     print_promptly()
+    has_url_variable = bool(os.environ.get("REDIS_URL"))  # the application may set it later, from a file
     handler = load_handler(config.handler)
-    options, config = load_options(config, handler), apply_app(config)
+    options = load_options(config, handler)
     start_worker_logging(config.log_level, supervised=config.supervised)
+    config = apply_workload(config, Workload.of(handler), has_url_variable)
     if config.shows_jobs and not (jobs_log := logging.getLogger("emq.jobs")).level:
         jobs_log.setLevel(logging.DEBUG)
     shutdown = Shutdown(
@@ -88,19 +91,17 @@ def _extra_shutdown_s(config: Config, options: WorkerOptions) -> float:
     return LIFESPAN_TIMEOUT_S if options.lifespan and not config.lifespan else 0
 
 
-def _must_finish(config: Config, handler: object) -> Callable[[HeldJob], bool] | None:
+def _must_finish(config: Config, workload: Workload) -> Callable[[HeldJob], bool] | None:
     """Return a test for the jobs that a shutdown waits for, or ``None`` if it waits for none."""
-    if config.finish_single_attempts:
-        return lambda job: job.max_attempts == 1
-    must_finish = Hooks.of(handler).must_finish
-    if must_finish is not None and config.has_grace_flag:
+    if config.finish_single_attempts or not config.has_grace_flag:
+        return workload.must_finish(config.rerun_interrupted)
+    if workload.finishing:
         log.warning(
             "with --grace, a shutdown interrupts even the tasks with finish=True after %g s; omit it to wait for them",
             config.grace_ms / 1_000,
             extra={"event_key": "emq.work.grace_limits_finish"},
         )
-        return None
-    return must_finish
+    return None
 
 
 def _has_abandoned_work() -> bool:
@@ -142,24 +143,20 @@ async def _serve(
         shutdown.exit_code = 1
         loop.call_soon_threadsafe(retirement.on_stuck)
 
-    loop, startup, has_started = (
-        asyncio.get_running_loop(),
-        cast("asyncio.Task[None]", asyncio.current_task()),
-        False,
-    )
+    loop, startup = asyncio.get_running_loop(), cast("asyncio.Task[None]", asyncio.current_task())
+    workload, has_started = Workload.of(handler), False
     group: WorkerGroup | None = None
     shutdown.on_signal(stop)
     async with (
         connect(config.url, within_s=None, remember_ms=config.remember_ms) as conn,
         contextlib.AsyncExitStack() as ports,
     ):
+        await check_queues(config, workload, conn)
         group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)
         retirement = Retirement(config, group, report, stop)
-        await ports.enter_async_context(
-            _metrics_server(config.metrics, group, Hooks.of(handler).outbox_relay(conn))
-        )
+        await ports.enter_async_context(_metrics_server(config.metrics, group, workload.relay(conn)))
         async with _enter_lifespan(options.lifespan) as state:
-            if must_finish := _must_finish(config, handler):
+            if must_finish := _must_finish(config, workload):
                 finishing = Finishing(must_finish, group.stop_claiming, stop)
                 options = replace(options, middleware=[finishing.count, *options.middleware])
                 shutdown.on_signal(finishing.stop, start_deadline=False)

@@ -23,6 +23,7 @@ _RENAMED = {
     ("emq.resp", "MORE"): "INCOMPLETE",
     ("emq.connection.wire", "MORE"): "INCOMPLETE",
     ("emq.connection.resp", "MORE"): "INCOMPLETE",
+    ("emq.django.handler", "Handler"): "project_handler",
     ("emq.nodes", "_Process"): "_ProcessIdentity",
 }
 # A helper's script recognizes a finished job's marker by counting its fields, and a marker may now have one more.

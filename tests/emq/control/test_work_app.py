@@ -39,6 +39,8 @@ def ship() -> None:
 @app.task(queue="{queue}.bill", attempts=1)
 def bill() -> None:
     raise KeyError("no card")
+
+patient = emq.tasks(app, wait_for_worker=86400)
 """
 
 
@@ -80,6 +82,39 @@ async def test_named_queues_must_be_the_apps_and_other_handlers_need_one(work: W
     ]:
         code, _, log = await work(*words)
         assert (code, problem in log) == (2, True)
+
+
+@pytest.mark.parametrize("handler", ["shop:patient", "shop:ship"])
+@pytest.mark.parametrize("source", ["app", "variable", "flag"])
+async def test_an_apps_handler_uses_its_url_unless_another_is_set(work, jobs, handler, source):
+    url, work.queues = jobs.conn.url, ()
+    write_shop(work, jobs.name, url if source == "app" else "unix:///missing.sock")
+    if source != "variable":
+        del work.environment["REDIS_URL"]
+    await jobs.conn.queue(f"{jobs.name}.ship").enqueue(*call("ship"))
+
+    code, lines, log = await work(handler, "--until-empty", *(["--url", url] if source == "flag" else []))
+
+    assert (code, len(lines), "missing.sock" in log) == (0, 1, source != "app")
+
+
+async def test_a_queue_whose_last_task_has_moved_is_drained_and_stays_valid(work, jobs):
+    write_shop(work, f"{jobs.name}.new")
+    await jobs.enqueue(*call("ship"))
+
+    for shipped in (1, 0):
+        code, lines, log = await work("shop:app", "--until-empty")
+
+        assert (code, len(lines), f"no task uses queue {jobs.name}," in log) == (0, shipped, True)
+
+
+@pytest.mark.parametrize(("name", "code"), [("retired", 0), ("{}.shipp", 2)])
+async def test_an_unknown_queue_stops_the_others_only_if_it_looks_misspelt(work, jobs, name, code):
+    write_shop(work, jobs.name)
+
+    result = await work("shop:app", name.format(jobs.name), "--until-empty")
+
+    assert (result[0], name.rpartition(".")[2] in result[2]) == (code, True)
 
 
 async def test_a_busy_worker_of_three_queues_keeps_few_connections(

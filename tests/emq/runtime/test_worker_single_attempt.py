@@ -13,9 +13,9 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.scripts import script
-from emq.worker.hooks import Hooks
 from emq.worker.policy import JobPolicy
 from emq.worker.slots import start_with
+from emq.worker.workload import ATTRIBUTE, Workload
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.runtime.conftest import enqueued, expire_lease, until
@@ -307,7 +307,7 @@ class MarksItself(Recorder):
     def __init__(self, first_checkpoint) -> None:
         super().__init__()
         self._first_checkpoint = first_checkpoint
-        Hooks(marks_start=True).attach(self)
+        setattr(self, ATTRIBUTE, Workload(marks_start=True))
 
     async def __call__(self, job: emq.HeldJob) -> None:
         await start_with(self._first_checkpoint(job))

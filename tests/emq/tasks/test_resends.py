@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from datetime import UTC, datetime
 
 import pytest
 
 import emq
-from emq.queue import send_options
+from emq.queue import outgoing
 from emq.scripts import script
 from emq.testing import run_until_empty
 from tests.emq.core.makers import load_scripts
@@ -91,7 +92,7 @@ async def test_other_jobs_leave_no_marker_if_nothing_is_remembered(conn, queue):
 async def test_a_single_attempt_is_not_resent_once_its_id_may_be_forgotten(
     valkey_url, jobs, monkeypatch, attempts
 ):
-    monkeypatch.setattr(send_options, "RESEND_WITHIN_S", 0)
+    monkeypatch.setattr(outgoing, "RESEND_WITHIN_S", 0)
     await load_scripts(valkey_url)
     async with FaultProxy(valkey_url) as proxy:
         charge = emq.App(proxy.url).task(queue=jobs.name, name="charge", attempts=attempts)(lambda: None)
@@ -101,3 +102,40 @@ async def test_a_single_attempt_is_not_resent_once_its_id_may_be_forgotten(
             await charge.aenqueue()
 
     assert (await jobs.counts()).pending == 1
+
+
+SENDS = {
+    "single": lambda app, sender: sender.aenqueue(),
+    "prepared": lambda app, sender: sender.prepare().aenqueue(),
+    "batch": lambda app, sender: app.aenqueue_many([sender.prepare(), sender.prepare()]),
+}
+
+
+@pytest.mark.parametrize("way", SENDS)
+async def test_a_refused_resend_leaves_the_outcome_uncertain(jobs, monkeypatch, way):
+    send_alike, sends = outgoing._send_alike, []
+
+    async def lose_reply_and_then_refuse(queue, alike):
+        if sends:
+            return [(emq.Refused("READONLY", "a replica"), job.id) for job in alike]
+        sends.append(await send_alike(queue, alike))
+        raise emq.Uncertain("the connection was lost")
+
+    monkeypatch.setattr(outgoing, "_send_alike", lose_reply_and_then_refuse)
+    app = emq.App(jobs.conn.url)
+
+    with pytest.raises(emq.Uncertain):
+        await SENDS[way](app, app.task(queue=jobs.name, name="work")(lambda: None))
+
+    assert (await jobs.counts()).pending == len(sends[0])
+
+
+@pytest.mark.parametrize("way", SENDS)
+@pytest.mark.parametrize("year", [1969, 2001])
+async def test_a_time_in_the_past_is_due_at_once_however_the_call_is_sent(jobs, way, year):
+    app = emq.App(jobs.conn.url)
+    task = app.task(queue=jobs.name, name="work")(lambda: None)
+
+    await SENDS[way](app, task.using(at=datetime(year, 1, 1, tzinfo=UTC)))
+
+    assert (await run_until_empty(jobs, emq.tasks(app))).completed == 1 + (way == "batch")

@@ -300,3 +300,9 @@ def test_the_fixture_registers_limits_but_no_schedules(emq_worker):
 
     assert (emq_worker(app).completed, task.queue.repeats.browse()) == (1, [])
     assert task.queue.lanes.unlimit(task.scheduling.lane)
+
+
+async def test_a_task_keeps_its_limit_but_not_its_schedule_in_the_queue_that_it_has_left(jobs):
+    await start_and_stop(jobs, app_with(jobs.conn.queue(f"{jobs.name}.new"), limit=2, every=MINUTE))
+
+    assert await settings(jobs) == ([], [b"2"], [])

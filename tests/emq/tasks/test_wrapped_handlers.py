@@ -1,17 +1,20 @@
-"""A task's options apply even if the worker cannot find them when it claims the job."""
+"""A task's options apply even if the worker cannot find them when it claims the job. An app's need the worker."""
 
 from __future__ import annotations
 
 import asyncio
+import functools
 import zlib
 from collections.abc import Awaitable, Callable
 
 import pytest
+import sqlalchemy as sa
 
 import emq
 from emq.testing import run_until_empty
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import expire_lease
+from tests.log_events import records
 
 
 @emq.task(attempts=1, timeout=0.01)
@@ -52,3 +55,34 @@ async def test_attempts_timeout_and_backoff_apply(
     assert reasons[hung] == "the handler took longer than 10 ms"
     assert "may have run" in reasons[expired]
     assert (stats.retried, await make.jobs.admin.state(failed)) == (1, "scheduled")
+
+
+@pytest.mark.parametrize("setting", ["outbox", "schedule", "limit"])
+@pytest.mark.parametrize("wrapping", ["opaque", "built for each job", "wraps"])
+async def test_a_wrapper_that_hides_an_app_is_reported_once(jobs, caplog, tmp_path, setting, wrapping):
+    app = emq.App(jobs.conn.url)
+    options = {"schedule": {"every": 3600}, "limit": {"limit": 1}}.get(setting, {})
+    task = app.task(queue=jobs.name, name="work", **options)(lambda: None)
+    if setting == "outbox":
+        engine = sa.create_engine(f"sqlite:///{tmp_path}/db", poolclass=sa.NullPool)
+        app.outbox = emq.sqlalchemy.Outbox(engine, sa.MetaData())
+        app.outbox.table.create(engine)
+    calls = await app.aenqueue_many([task.prepare(), task.prepare()] if setting == "limit" else [])
+    inner = None if wrapping == "built for each job" else emq.tasks(app)
+
+    async def outer(job):
+        return await (inner or emq.tasks(app))(job)
+
+    stats = await run_until_empty(jobs, functools.wraps(inner)(outer) if wrapping == "wraps" else outer)
+
+    assert stats.completed == len(calls)
+    assert len(records(caplog, "emq.tasks.app_hidden")) == (wrapping != "wraps")
+
+
+async def test_a_raw_handler_of_another_queue_hides_no_app(jobs, caplog):
+    app = emq.App(jobs.conn.url)
+    app.task(queue=f"{jobs.name}.other", name="work", every=3600)(lambda: None)
+
+    await run_until_empty(jobs, wrapper)
+
+    assert not records(caplog, "emq.tasks.app_hidden")

@@ -79,23 +79,17 @@ class Command(BaseCommand):  # type: ignore[misc]
                 f"see TASKS[{backend!r}]['QUEUES']"
             )
         if options["processes"] is None and not options["until_empty"] and _can_supervise():
-            options["processes"] = (
-                1  # otherwise one hung task would end the worker, and could fail healthy ones
-            )
+            options["processes"] = 1  # otherwise one hung task would end the worker, and fail healthy ones
         # SQLite has one writer at a time, and fails a transaction that must wait after it has read.
         is_serial = options["concurrency"] is None and connection.vendor == "sqlite"
-        must_finish = options["grace"] is None and not options["rerun_interrupted"]
         try:
             url = emq_backend.active_url
             remember_s = to_ms(emq_backend.result_ttl, "RESULT_TTL") / 1_000
             flags = options | {"reload": False} | ({"concurrency": 1} if is_serial else {})
             words = [f"--url={url}", f"--remember={remember_s}", *_flag_words(flags)]
             words += ["--", f"{SERIAL_HANDLER if is_serial else HANDLER}:{backend.encode().hex()}", *queues]
-            context = _work_command().make_context(
-                "emq_worker",
-                words,
-                obj={"finish_single_attempts": must_finish, "shows_jobs": False},  # Django logs them
-            )
+            overrides = {"shows_jobs": False}  # Django logs them
+            context = _work_command().make_context("emq_worker", words, obj=overrides)
             start_worker_logging(context.params["log_level"], supervised=options["processes"] is not None)
             if options["reload"]:
                 reload_on_changes([str(getattr(settings, "BASE_DIR", os.getcwd()))])

@@ -16,11 +16,11 @@ def show(event, hint):
 
 
 async def work(url):
-    from emq.django.handler import Handler
+    from emq.django.handler import project_handler
 
     async with emq.connect(url) as conn:
         options = emq.WorkerOptions(concurrency=1, max_attempts=1)
-        await run_until_empty(conn.queue("default"), Handler(), options=options, skip_delays=True)
+        await run_until_empty(conn.queue("default"), project_handler(), options=options, skip_delays=True)
 
 
 if __name__ == "__main__":

@@ -19,10 +19,10 @@ from django.utils import timezone
 from freezegun import freeze_time
 
 import emq
+from emq.app.options import TaskOptions
 from emq.app.running.django_connections import fresh_connections
 from emq.django import EmqBackend, options, report_progress
-from emq.django.declarations import Options
-from emq.django.handler import Handler
+from emq.django.handler import project_handler
 from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
 
@@ -291,7 +291,7 @@ def test_a_job_that_this_worker_cannot_run_waits_uncharged_but_fails_in_run_task
     payload = json.dumps({"task": path, "arguments": {"call": call}})
     queue.enqueue(id, payload)
 
-    queue.call(lambda queue: emq.Worker(queue, Handler()).run(until_empty=True))
+    queue.call(lambda queue: emq.Worker(queue, project_handler()).run(until_empty=True))
     assert (queue.status(id), sent) == ("scheduled", [])
 
     queue.enqueue(id := emq.mint("JOB"), payload)
@@ -326,7 +326,9 @@ def test_tasks_start_by_priority_and_then_in_order(run_tasks):
 
 
 def test_a_deferred_or_scheduled_task_keeps_its_priority(run_tasks, producer, monkeypatch):
-    monkeypatch.setattr(tasks.urgent.func, "emq_options", Options(cron="0 4 * * *"), raising=False)
+    monkeypatch.setattr(
+        tasks.urgent.func, "emq_options", TaskOptions("task", cron="0 4 * * *"), raising=False
+    )
     queue = producer.queue("default")
     result = tasks.urgent.using(run_after=timezone.now() + timedelta(hours=1)).enqueue()
     Schedules(queue, "default").sync()
@@ -457,7 +459,7 @@ def test_a_schedule_lasts_while_any_worker_declares_it(producer, monkeypatch, ca
     caplog.set_level("INFO", "emq.repeats")
     queue = producer.queue("bulk-mail")
     new = Schedules(queue, "default")
-    monkeypatch.setattr(tasks.nightly.func, "emq_options", Options())
+    monkeypatch.setattr(tasks.nightly.func, "emq_options", TaskOptions("task"))
     old = Schedules(queue, "default")
 
     new.sync()
@@ -479,7 +481,7 @@ def test_a_schedule_lasts_while_any_worker_declares_it(producer, monkeypatch, ca
 def test_a_changed_schedule_follows_the_last_worker_to_start_while_it_runs(producer, monkeypatch):
     queue = producer.queue("bulk-mail")
     new = Schedules(queue, "default")
-    monkeypatch.setattr(tasks.nightly.func, "emq_options", Options(cron="0 4 * * *"))
+    monkeypatch.setattr(tasks.nightly.func, "emq_options", TaskOptions("task", cron="0 4 * * *"))
     old = Schedules(queue, "default")
 
     for worker in (new, old, new):

@@ -1,0 +1,152 @@
+"""The options of a task. `emq.App.task`, `emq.task` and `emq.django.options` all validate them here."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import timedelta
+from typing import Any, Generic, TypeVar, cast
+
+from ..backoff import fixed
+from ..digits import short_repr
+from ..durations import Duration, optional_ms, to_ms
+from ..errors import MalformedArgument
+from ..ids import group
+from ..queue.declarations import TASK_LANES, Declaration, Limit, Rate, Schedule
+from ..queue.priorities import APP_RANKS, priority_lane
+from ..queue.repeats import require_cron
+
+T = TypeVar("T")
+
+_MAX_RATE_PERIOD_MS = 86_400_000
+_MAX_JOBS = 10**9
+
+
+@dataclass
+class TaskOptions:
+    """The keyword arguments of `emq.App.task`, which documents them.
+
+    Validation turns ``backoff`` into a function, ``tz`` into a name, and the period of ``rate`` into milliseconds.
+
+    Attributes:
+        lane: where the task's jobs wait: in its priority's lane, in its own if it has a limit or rate, or in none.
+
+    Raises:
+        MalformedArgument: an option is invalid.
+    """
+
+    name: str
+    attempts: int | None = None
+    timeout: Duration | None = None
+    backoff: Any = None
+    process: bool = False
+    strict: bool = False
+    queue: str = "default"
+    finish: bool = False
+    cron: str | None = None
+    tz: Any = None
+    every: Duration | None = None
+    priority: int = 0
+    limit: int | None = None
+    rate: Any = None
+
+    def __post_init__(self) -> None:
+        if not (isinstance(self.name, str) and self.name and self.name.isprintable()):
+            raise MalformedArgument(f"name must be a non-empty, printable string, not {self.name!r:.60}")
+        if self.attempts is not None and (type(self.attempts) is not int or self.attempts < 1):
+            raise MalformedArgument(
+                f"attempts must be a whole number of at least 1, not {short_repr(self.attempts)}"
+            )
+        self.timeout_ms: int | None = optional_ms(self.timeout, "timeout", allow_zero=False)
+        if self.backoff is not None and not callable(self.backoff):
+            self.backoff = fixed(timedelta(milliseconds=to_ms(self.backoff, "backoff")))
+        if self.cron is not None and self.every is not None:
+            raise MalformedArgument(f"task {self.name} must have either cron or every, not both")
+        if self.tz is not None and self.cron is None:
+            raise MalformedArgument(f"task {self.name} has tz, which applies only to cron")
+        self.tz = "UTC" if self.tz is None else str(self.tz)
+        if self.cron is not None:
+            require_cron(self.cron, self.tz)
+        self.every_ms: int | None = optional_ms(self.every, "every", allow_zero=False)
+        if self.limit is not None:
+            _require_jobs(self.limit, "limit")
+        self.rate = None if self.rate is None else _parse_rate(self.rate)
+        self.lane: str | None = self._lane_for(self.priority)
+
+    @property
+    def is_periodic(self) -> bool:
+        """Whether the task has a schedule."""
+        return bool(self.cron or self.every_ms)
+
+    def lane_of_call(self, priority: int | None, lane: str | None) -> str | None:
+        """Return where a call waits, given the arguments of ``using``.
+
+        Raises:
+            MalformedArgument: the call would need two lanes.
+        """
+        own_lane = self.lane if priority is None else self._lane_for(priority)
+        if lane is None or own_lane is None:
+            return own_lane or lane
+        if self.limit or self.rate:
+            cure = "limit the lane instead, with queue.lanes.limit or rate"
+            raise _two_lanes(self.name, "a lane and its own limit or rate", cure)
+        cure = "pass priority=0 with the lane, or give the task its own queue"
+        raise _two_lanes(self.name, "a priority and a lane", cure)
+
+    def schedule(self, payload: str) -> Schedule:
+        """Return the declaration of a periodic task's repeat."""
+        return Schedule(f"task:{self.name}", payload, self.lane, self.cron, self.tz, self.every_ms or 0)
+
+    def limits(self) -> list[Declaration]:
+        """Return the declarations of the task's limit and rate."""
+        declarations: list[Declaration] = []
+        if self.lane and self.limit:
+            declarations.append(Limit(self.name, self.lane, self.limit))
+        if self.lane and self.rate:
+            declarations.append(Rate(self.name, self.lane, *self.rate))
+        return declarations
+
+    def _lane_for(self, priority: int) -> str | None:
+        lane = priority_lane(APP_RANKS, priority)
+        if not (self.limit or self.rate):
+            return lane
+        if lane is not None:
+            cure = "give the task its own queue instead of a priority"
+            raise _two_lanes(self.name, "a priority and a limit or rate", cure)
+        return group(TASK_LANES, f"emq task {self.name}")
+
+
+class Option(Generic[T]):
+    """An attribute of a task that stands for one of its `TaskOptions`."""
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    def __get__(self, task: Any, owner: object = None) -> T:
+        return cast("T", self if task is None else getattr(task.options, self._name))
+
+    def __set__(self, task: Any, value: T) -> None:
+        setattr(task.options, self._name, value)
+
+
+def _two_lanes(task: str, options: str, alternative: str) -> MalformedArgument:
+    return MalformedArgument(
+        f"task {task} cannot have {options}, because a job waits in one lane; {alternative}"
+    )
+
+
+def _require_jobs(jobs: object, name: str) -> None:
+    if type(jobs) is not int or not 1 <= jobs <= _MAX_JOBS:
+        raise MalformedArgument(
+            f"{name} must be a whole number from 1 to {_MAX_JOBS:,}, not {short_repr(jobs)}"
+        )
+
+
+def _parse_rate(rate: tuple[int, Duration]) -> tuple[int, int]:
+    if not isinstance(rate, tuple | list) or len(rate) != 2:
+        raise MalformedArgument(
+            f"rate must be a number of jobs and a period, such as (100, timedelta(minutes=1)), not {short_repr(rate)}"
+        )
+    _require_jobs(rate[0], "the number of jobs in rate")
+    if (per_ms := to_ms(rate[1], "the period of rate", allow_zero=False)) > _MAX_RATE_PERIOD_MS:
+        raise MalformedArgument(f"the period of rate must be at most a day, not {short_repr(rate[1])}")
+    return rate[0], per_ms
