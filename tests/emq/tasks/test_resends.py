@@ -36,9 +36,15 @@ async def working(queue, handler, **options):
 async def test_a_single_attempt_runs_once_if_it_ends_before_the_resend(
     valkey_url, jobs, remember_ms, method, own, workers, value
 ):
+    runs = []
     await load_scripts(valkey_url)
     async with FaultProxy(valkey_url) as proxy:
-        charge = emq.App(proxy.url).task(queue=jobs.name, name="charge", attempts=own)(lambda: value)
+
+        @emq.App(proxy.url).task(queue=jobs.name, attempts=own)
+        def charge():
+            runs.append(value)
+            return value
+
         await charge.queue.acall(lambda queue: queue.counts())
         proxy.mute()
         queue = jobs.conn.queue(jobs.name, remember_ms=remember_ms)
@@ -51,7 +57,7 @@ async def test_a_single_attempt_runs_once_if_it_ends_before_the_resend(
             handle = await sending
 
     counts = await jobs.counts()
-    assert (counts.completed, counts.waiting, worker.stats.claimed, handle.duplicate) == (1, 0, 1, False)
+    assert (counts.completed, counts.waiting, len(runs), handle.duplicate) == (1, 0, 1, False)
 
 
 @pytest.mark.parametrize("remember_ms", [0, 20_000])
