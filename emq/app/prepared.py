@@ -6,6 +6,7 @@ import copy
 import json
 import logging
 from collections.abc import Mapping, Sequence
+from functools import partial
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
@@ -15,7 +16,7 @@ from ..outbox.rows import new_row
 from ..outbox.store import AppOutbox
 from ..queue.flows import NO_LANE, Child, OnDeath
 from ..queue.jobs import Queue
-from ..queue.outgoing import Answer, Outgoing, resending, send_batch
+from ..queue.outgoing import Answers, Batch, Outgoing, resending, send_batch
 from ..queue.send_options import SendOptions
 from ..queue.validation import encode_payload, raise_if_refused, require_keys
 from ..results import DUPLICATE, ENQUEUED, Refused
@@ -41,7 +42,6 @@ class PreparedCall(Generic[R]):
         id: the id of its job.
     """
 
-    _children: tuple[Child, ...] = ()
     _child_ids: Mapping[str, list[str]] = MappingProxyType({})
     _has_single_attempt_child = False
 
@@ -56,6 +56,7 @@ class PreparedCall(Generic[R]):
         self._options = options
         self._transaction = transaction
         self._payload = with_trace(payload)
+        self._children: tuple[Child, ...] = ()
         self._arguments_end = len(payload) - 1
 
     def __repr__(self) -> str:
@@ -117,8 +118,7 @@ class PreparedCall(Generic[R]):
         if self._children:  # a finished child no longer names its task, which `HeldJob.results` needs
             end, ids = self._arguments_end, json.dumps(self._child_ids, separators=(",", ":"))
             payload = f'{payload[:end]},"children":{ids}{payload[end:]}'
-        job = (self._task.options.queue, self.id, payload, self._options, self._children)
-        return tuple.__new__(Outgoing, job)  # a named tuple's own constructor takes twice as long
+        return Outgoing(self._task.queue_name, self.id, payload, self._options, self._children)
 
     def _as_child(self, on_death: OnDeath) -> Child:
         job = self._outgoing()
@@ -161,32 +161,33 @@ async def aenqueue_calls(calls: Sequence[PreparedCall[R]]) -> list[TaskHandle[R]
 
 def _outbox_of(calls: Sequence[PreparedCall[Any]]) -> AppOutbox | None:
     transaction = calls[0]._transaction
-    if any(call._transaction is not transaction for call in calls):
+    if [call for call in calls if call._transaction is not transaction]:
         raise MalformedArgument(
             "the calls of a batch must all have the same transaction, or none; split the batch"
         )
     return None if transaction is None else calls[0]._task.app.outbox
 
 
-async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> list[Answer]:
+async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> Answers:
     """Enqueue calls on the server of ``any_queue``. If a reply is lost, resend them once."""
-    jobs = [call._outgoing() for call in calls]
+    batch = Batch(
+        [call._task.options.queue for call in calls],
+        [call.id for call in calls],
+        [call._outgoing().payload if call._children else call._payload for call in calls],
+        [call._options for call in calls],
+        [call._children for call in calls],
+    )
     try:
-        return await resending(
-            lambda: send_batch(any_queue.conn, jobs),
-            jobs,
-            lambda: any(call._has_single_attempt() for call in calls),
-        )
+        send = partial(send_batch, any_queue.conn, batch)
+        return await resending(send, batch.ids, lambda: any(call._has_single_attempt() for call in calls))
     except Uncertain as error:
         error.add_note("Enqueueing the same prepared calls again adds only the missing jobs.")
         raise
 
 
-def _handles(
-    kind: type[Handle], calls: Sequence[PreparedCall[Any]], answers: Sequence[Answer]
-) -> list[Handle]:
+def _handles(kind: type[Handle], calls: Sequence[PreparedCall[Any]], answers: Answers) -> list[Handle]:
     handles, task = [], None
-    for call, (verdict, holder) in zip(calls, answers, strict=True):
+    for call, verdict, holder in zip(calls, *answers, strict=True):
         if call._task is not task:
             task = call._task
             queue, decode = task.queue, task.decode_result

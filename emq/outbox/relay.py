@@ -21,7 +21,7 @@ from ..connection.urls import Kind, parse_url
 from ..errors import EmqError, NotSent, ServerRefused, Uncertain
 from ..ids import unix_ms
 from ..queue.metrics import Metric, _outbox_metrics
-from ..queue.outgoing import Outgoing, send_batch
+from ..queue.outgoing import Batch, Outgoing, send_batch
 from ..results import Refused, described
 from .rows import KEPT_ID_MS, RESEND_AFTER_MS, RESEND_UNTIL_MS, Row
 from .store import Backlog, RunBlocking, Store, Table, database_errors
@@ -206,10 +206,9 @@ class OutboxRelay:
                 await self._send_to_queue(batch, changes)
 
     async def _send_to_queue(self, batch: Sequence[tuple[Row, Outgoing]], changes: _Changes) -> None:
+        columns = Batch._make(zip(*(job for _, job in batch), strict=True))
         try:
-            answers = await send_batch(
-                self.conn, [job for _, job in batch], max(KEPT_ID_MS, self.conn.remember_ms)
-            )
+            answers = await send_batch(self.conn, columns, max(KEPT_ID_MS, self.conn.remember_ms))
         except (NotSent, Uncertain) as error:
             self._postpone([row for row, _ in batch], error, changes)
             return
@@ -219,7 +218,7 @@ class OutboxRelay:
             for entry in batch if len(batch) > 1 else ():
                 await self._send_to_queue([entry], changes)
             return
-        for (row, job), (verdict, holder) in zip(batch, answers, strict=True):
+        for (row, job), verdict, holder in zip(batch, *answers, strict=True):
             if not isinstance(verdict, Refused):
                 # If another job holds the key, this id is not remembered, so a second send could create a job.
                 is_dropped = holder != job.id and job.options.debounce_ms is None
@@ -228,7 +227,7 @@ class OutboxRelay:
             elif verdict.transient:
                 self._postpone([row], ServerRefused(verdict.code, verdict.message), changes)
             else:
-                self._refuse(row, f"{verdict.code} {verdict.message}", changes)
+                self._refuse(row, f"{verdict.code}: {verdict.message}", changes)
 
     def _postpone(self, rows: Sequence[Row], error: EmqError, changes: _Changes) -> None:
         """Note an outage. The rows keep their order, unless they would hold up the rest of a cluster."""

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Hashable, Iterable, Sequence
-from typing import Any, NamedTuple, TypeAlias
+from collections.abc import Awaitable, Callable, Hashable, Sequence
+from functools import partial
+from typing import NamedTuple, TypeAlias
 
 from ..clock import now
 from ..connection.connector import Connector
@@ -20,8 +21,8 @@ from .validation import raise_if_refused
 RESEND_WITHIN_S = MIN_KEPT_ID_MS / 2_000
 """A later resend of a task with a single attempt might arrive after the job has run and its id has expired."""
 
-Answer: TypeAlias = tuple[Verdict, str]
-"""A verdict, and the id of the job that will run."""
+Answers: TypeAlias = tuple[Sequence[Verdict], Sequence[str]]
+"""The verdict of each job, and the id of the job that will run for it."""
 
 
 class Outgoing(NamedTuple):
@@ -34,6 +35,16 @@ class Outgoing(NamedTuple):
     children: Sequence[Child] = ()
 
 
+class Batch(NamedTuple):
+    """The fields of several `Outgoing` jobs, as columns. An object for each job would take a fifth more CPU."""
+
+    queues: Sequence[str]
+    ids: Sequence[str]
+    payloads: Sequence[str]
+    options: Sequence[SendOptions]
+    children: Sequence[Sequence[Child]]
+
+
 async def send_one(
     queue: Queue, payload: str, options: SendOptions, *, resends: bool = False, attempts: int | None = None
 ) -> tuple[str, bool]:
@@ -42,22 +53,17 @@ async def send_one(
     Args:
         resends: use `resending`, for a task with this limit of ``attempts``.
     """
-    jobs = [job := Outgoing(queue.name, options.id or mint("JOB"), payload, options)]
+    id = options.id or mint("JOB")
+    send = partial(_send_alike, queue, Batch([queue.name], [id], [payload], [options], [()]))
     try:
-        ((verdict, holder),) = await (
-            resending(lambda: _send_alike(queue, jobs), jobs, lambda: attempts == 1)
-            if resends
-            else _send_alike(queue, jobs)
-        )
+        (verdict,), (holder,) = await (resending(send, [id], lambda: attempts == 1) if resends else send())
     except Uncertain as error:
-        error.add_note(f"To retry without creating a second job, enqueue with .using(id={job.id!r}).")
+        error.add_note(f"To retry without creating a second job, enqueue with .using(id={id!r}).")
         raise
-    return holder, raise_if_refused(job.id, verdict) is DUPLICATE
+    return holder, raise_if_refused(id, verdict) is DUPLICATE
 
 
-async def send_batch(
-    conn: Connector, jobs: Sequence[Outgoing], remember_ms: int | None = None
-) -> list[Answer]:
+async def send_batch(conn: Connector, batch: Batch, remember_ms: int | None = None) -> Answers:
     """Enqueue jobs, whatever their queues and options, in as few requests as possible. Answer each, in order.
 
     ``remember_ms`` is how long the id of a debounced job stays taken, by default the connector's setting.
@@ -66,26 +72,29 @@ async def send_batch(
         NotSent: nothing was sent.
         Uncertain: some of the jobs may have been enqueued.
     """
-    answers: dict[int, Answer] = {}
-    for indexes in _group_alike(jobs):
-        alike = jobs if len(indexes) == len(jobs) else [jobs[index] for index in indexes]
+    answers: dict[int, tuple[Verdict, str]] = {}
+    for indexes in (groups := _group_alike(batch)):
+        alike = (
+            batch
+            if len(groups) == 1
+            else Batch._make([column[index] for index in indexes] for column in batch)
+        )
         try:
-            part = await _send_alike(conn.queue(alike[0].queue, remember_ms=remember_ms), alike)
+            part = await _send_alike(conn.queue(alike.queues[0], remember_ms=remember_ms), alike)
         except (NotSent, Uncertain) as error:
             if isinstance(error, NotSent) and not answers:
                 raise
             raise Uncertain(f"some of the calls may have been enqueued: {reason_of(error)}") from error
-        if alike is jobs:
+        if alike is batch:
             return part
-        answers.update(zip(indexes, part, strict=True))
-    return [answers[index] for index in range(len(jobs))]
+        answers.update(zip(indexes, zip(*part, strict=True), strict=True))
+    verdicts, holders = zip(*(answers[index] for index in range(len(answers))), strict=True)
+    return verdicts, holders
 
 
 async def resending(
-    send: Callable[[], Awaitable[list[Answer]]],
-    jobs: Sequence[Outgoing],
-    has_single_attempt: Callable[[], bool],
-) -> list[Answer]:
+    send: Callable[[], Awaitable[Answers]], ids: Sequence[str], has_single_attempt: Callable[[], bool]
+) -> Answers:
     """Send jobs, and once more if a reply is lost. Raise the first error if that fails, or could run a job twice."""
     sent_at = now()
     try:
@@ -94,66 +103,58 @@ async def resending(
         if now() - sent_at >= RESEND_WITHIN_S and has_single_attempt():
             raise
         try:
-            answers = await send()
+            verdicts, holders = await send()
         except EmqError as error:
             first_error.add_note(f"Resending failed: {error}")
             raise first_error from error
         # A refusal, as from a server that has become a replica, says nothing about the first send.
-        for verdict, _ in answers:
-            if isinstance(verdict, Refused) and (verdict.transient or len(jobs) == 1):
+        for verdict in verdicts:
+            if isinstance(verdict, Refused) and (verdict.transient or len(ids) == 1):
                 first_error.add_note(f"Resending failed: {verdict.code} {verdict.message}")
                 raise
     # A job is no duplicate of its own first send.
+    answers = zip(verdicts, holders, ids, strict=True)
     return [
-        (ENQUEUED, job.id) if answer == (DUPLICATE, job.id) else answer
-        for job, answer in zip(jobs, answers, strict=True)
-    ]
+        ENQUEUED if (verdict, holder) == (DUPLICATE, id) else verdict for verdict, holder, id in answers
+    ], holders
 
 
-def _group_alike(jobs: Sequence[Outgoing]) -> Iterable[list[int]]:
+def _group_alike(batch: Batch) -> Sequence[Sequence[int]]:
     """Return the indexes of the jobs, in groups that one request can carry."""
+    queues, ids, _, options, children = batch
+    if not any(children) and len(set(queues)) == 1 and options.count(options[0]) == len(ids):
+        return [range(len(ids))]
     groups: dict[Hashable, list[int]] = defaultdict(list)
-    last: Any = None
-    for index, job in enumerate(jobs):
-        if not (
-            last and job.options is last.options and job.queue is last.queue and job.children is last.children
-        ):
-            last, group = job, groups[_kind(job)]
-        group.append(index)
-    return groups.values()
+    for index, kind in enumerate(map(_kind, queues, options, children)):
+        groups[kind].append(index)
+    return list(groups.values())
 
 
-def _kind(job: Outgoing) -> Hashable:
-    options = job.options
-    if job.children or options.is_delayed:
-        return job.queue, bool(job.children)
-    return job.queue, options.lane is None, options.key is None, options.ttl_ms, options.debounce_ms
+def _kind(queue: str, options: SendOptions, children: Sequence[Child]) -> Hashable:
+    if children or options.is_delayed:
+        return queue, bool(children)
+    return queue, options.lane is None, options.key is None, options.ttl_ms, options.debounce_ms
 
 
-async def _send_alike(queue: Queue, jobs: Sequence[Outgoing]) -> list[Answer]:
+async def _send_alike(queue: Queue, batch: Batch) -> Answers:
     """Choose the request for jobs of one kind. Every job of a task is sent here."""
-    options, ids, payloads = jobs[0].options, [job.id for job in jobs], [job.payload for job in jobs]
-    if jobs[0].children:
-        flows = [Flow((job.id, job.payload), job.children, group=job.options.lane) for job in jobs]
-        verdicts = await queue.flows.enqueue_many(flows)
-    elif options.is_delayed:
-        terms = [_terms(job.options) for job in jobs]
-        verdicts = await queue._schedule_many(ids, payloads, [None] * len(jobs), terms)
-    elif options.key is not None:
-        keys, lanes = [job.options.key for job in jobs], [job.options.lane or "" for job in jobs]
-        ttl_ms, debounce_ms = options.ttl_ms, options.debounce_ms
-        return [
-            *await queue._enqueue_keyed(ids, payloads, [None] * len(jobs), keys, ttl_ms, debounce_ms, lanes)
-        ]
-    elif options.lane is not None:
-        verdicts = await queue.lanes.enqueue_many(
-            (job.options.lane or "", job.id, job.payload) for job in jobs
-        )
-    elif len(jobs) == 1:
-        verdicts = [await queue._enqueue_one(ids[0], payloads[0])]
-    else:
-        verdicts = await queue.enqueue_many(zip(ids, payloads, strict=True))
-    return list(zip(verdicts, ids, strict=True))
+    _, ids, payloads, options, children = batch
+    first, lanes = options[0], [each.lane or "" for each in options]
+    if children[0]:
+        jobs = zip(ids, payloads, children, lanes, strict=True)
+        flows = [Flow((id, payload), steps, group=lane or None) for id, payload, steps, lane in jobs]
+        return await queue.flows.enqueue_many(flows), ids
+    if first.is_delayed:
+        return await queue._schedule_many(ids, payloads, [None] * len(ids), [*map(_terms, options)]), ids
+    if first.key is not None:
+        keys, ttl_ms, debounce_ms = [each.key for each in options], first.ttl_ms, first.debounce_ms
+        keyed = await queue._enqueue_keyed(ids, payloads, [None] * len(ids), keys, ttl_ms, debounce_ms, lanes)
+        return [answer.verdict for answer in keyed], [answer.holder for answer in keyed]
+    if first.lane is not None:
+        return await queue.lanes.enqueue_many(zip(lanes, ids, payloads, strict=True)), ids
+    if len(ids) == 1:
+        return [await queue._enqueue_one(ids[0], payloads[0])], ids
+    return await queue.enqueue_many(zip(ids, payloads, strict=True)), ids
 
 
 def _terms(options: SendOptions) -> tuple[str, str, int]:

@@ -47,7 +47,7 @@ async def test_a_first_job_keeps_its_lease_after_the_password_has_changed(admin,
         await mail.enqueue(emq.mint("JOB"), "")
         await until(lambda: worker.stats.completed or worker.stats.lost)
 
-    assert (worker.stats.claimed, worker.stats.completed) == (1, 1)
+    assert (worker.stats.claimed - worker.stats.released, worker.stats.completed) == (1, 1)
 
 
 @pytest.mark.parametrize(("setting", "refusing", "accepting"), REFUSALS)

@@ -123,7 +123,7 @@ async def test_a_refused_resend_leaves_the_outcome_uncertain(jobs, monkeypatch, 
 
     async def lose_reply_and_then_refuse(queue, alike):
         if sends:
-            return [(emq.Refused("READONLY", "a replica"), job.id) for job in alike]
+            return [emq.Refused("READONLY", "a replica")] * len(alike.ids), alike.ids
         sends.append(await send_alike(queue, alike))
         raise emq.Uncertain("the connection was lost")
 
@@ -133,7 +133,7 @@ async def test_a_refused_resend_leaves_the_outcome_uncertain(jobs, monkeypatch, 
     with pytest.raises(emq.Uncertain):
         await SENDS[way](app, app.task(queue=jobs.name, name="work")(lambda: None))
 
-    assert (await jobs.counts()).pending == len(sends[0])
+    assert (await jobs.counts()).pending == 1 + (way == "batch")
 
 
 @pytest.mark.parametrize("way", SENDS)
