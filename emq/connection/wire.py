@@ -247,6 +247,7 @@ class Wire(asyncio.Protocol):
 
     def _write(self, merged_bytes: int = 0) -> None:
         """Write what the transport accepts. Parts are merged into one write until it has ``merged_bytes``."""
+        written_before = self._bytes_written
         while not self._write_paused and not self._is_lost:
             if not self._unwritten_bytes:
                 if (part := self._take_part()) is None:
@@ -254,10 +255,11 @@ class Wire(asyncio.Protocol):
                 while len(part) < merged_bytes and (more := self._take_part()):
                     part += more
                 self._unwritten_bytes = memoryview(part)
-            chunk, self._unwritten_bytes = (
-                self._unwritten_bytes[:_MAX_WRITE_BYTES],
-                self._unwritten_bytes[_MAX_WRITE_BYTES:],
-            )
+            # A failed transport never pauses, and logs each write. With TLS, `is_closing` may not show the failure.
+            if self._bytes_written > written_before and self.dead:
+                return
+            chunk = self._unwritten_bytes[:_MAX_WRITE_BYTES]
+            self._unwritten_bytes = self._unwritten_bytes[_MAX_WRITE_BYTES:]
             self._bytes_written += len(chunk)
             self._transport.write(chunk)
 

@@ -5,11 +5,15 @@ from __future__ import annotations
 import asyncio
 
 import pytest
+import redis
 
 import emq
 from emq import sync
+from emq.connection.resp import pack
+from emq.connection.wire import ConnectionBroken
 from emq.testing import run_until_empty
 from tests.emq.core.makers import as_strings, ids, load_scripts
+from tests.emq.core.topologies import tls_server
 from tests.proxy import FaultProxy
 from tests.relay import distant
 
@@ -161,3 +165,17 @@ async def test_a_flow_says_that_it_is_incomplete_and_can_be_sent_again(server, m
     server.command("CONFIG", "SET", "proto-max-bulk-len", "2mb")
 
     assert (await mail.flows.enqueue(flow), (await mail.counts()).pending) == (emq.DUPLICATE, 2)
+
+
+@pytest.mark.parametrize("uses_tls", [False, True], ids=["tcp", "tls"])
+@pytest.mark.parametrize("sizes", [[1, 21_000_000], [1] * 30], ids=["one large", "many small"])
+async def test_writing_stops_when_the_server_has_closed_the_connection(caplog, uses_tls, sizes):
+    with tls_server() as (_, url, tls_url), redis.Redis.from_url(url) as admin:
+        async with emq.connect(tls_url if uses_tls else url) as conn:
+            wire = await (await conn._topology.server(0)).take()
+            admin.client_kill_filter(_type="normal")  # this blocks, so the event loop does not notice
+
+            with pytest.raises(ConnectionBroken):
+                await wire.exchange([pack(("PING", bytes(size))) for size in sizes], len(sizes), 5)
+
+    assert [record for record in caplog.records if record.name == "asyncio"] == []
