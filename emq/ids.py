@@ -304,9 +304,8 @@ class Minter:
             self.chosen = True
             self._switch_node(node)
             self._expires_at = until
-            self._use_exclusive_node(
-                _NEVER if until == math.inf else -_NEVER
-            )  # -_NEVER: check the expiry for every id
+            # With -_NEVER, the expiry is checked for every id.
+            self._use_exclusive_node(_NEVER if until == math.inf else -_NEVER)
 
     def lease(self, node: int, until_ms: int) -> None:
         """Use the node id ``node``, which is leased until ``until_ms`` (Unix milliseconds)."""
@@ -375,9 +374,8 @@ class Minter:
         no call between the read of ``_last_counter`` here and the write in the caller.
         """
         now = self._clock() << 12
-        if (
-            now != self._pid_checked_at
-        ):  # the check takes as long as minting, and a fork takes over a millisecond
+        # The check takes as long as minting, and a fork takes over a millisecond.
+        if now != self._pid_checked_at:
             notice_fork()
             self._pid_checked_at = now
         counter = now - self._counter_offset

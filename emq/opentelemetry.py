@@ -32,9 +32,8 @@ def enveloped(payload: str | bytes) -> bytes:
     """
     carrier: dict[str, str] = {}
     propagate.inject(carrier)
-    return (ENVELOPE_PREFIX + json.dumps(carrier).encode() + b"\n" if carrier else b"") + encode_payload(
-        payload
-    )
+    envelope = ENVELOPE_PREFIX + json.dumps(carrier).encode() + b"\n" if carrier else b""
+    return envelope + encode_payload(payload)
 
 
 async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:
@@ -49,25 +48,19 @@ async def trace_jobs(given: Any, call_next: Callable[[Any], Awaitable[object]]) 
     first, is_batch = jobs[0], len(jobs) > 1
     task = None if is_batch else first.task_name
     producer_spans = [trace.get_current_span(context).get_span_context() for context in contexts]
+    subject: dict[str, Any]
+    subject = {"messaging.batch.message_count": len(jobs)} if is_batch else {"messaging.message.id": first.id}
     with trace.get_tracer("emq").start_as_current_span(
         f"process {task or first.queue}",
         context=Context() if is_batch else contexts[0],
         kind=trace.SpanKind.CONSUMER,
-        links=[
-            trace.Link(producer_span)
-            for producer_span in producer_spans
-            if is_batch and producer_span.is_valid
-        ],
+        links=[trace.Link(span) for span in producer_spans if is_batch and span.is_valid],
         start_time=min(parse(first.id).unix_ms * 1_000_000, time.time_ns()),
         attributes={
             "messaging.system": "emq",
             "messaging.operation.type": "process",
             "messaging.destination.name": first.queue,
-            **(
-                {"messaging.batch.message_count": len(jobs)}
-                if is_batch
-                else {"messaging.message.id": first.id}
-            ),
+            **subject,
             "emq.attempt": first.attempt,
             **({"emq.task": task} if task else {}),
         },

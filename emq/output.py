@@ -12,7 +12,6 @@ LOG_LAYOUT_WITH_PID = "%(asctime)s [%(process)d] %(levelname)s %(name)s: %(messa
 
 def print_promptly() -> None:
     """Write each printed line at once. Python holds back the output to a pipe or a file, perhaps until it exits."""
-    with contextlib.suppress(
-        AttributeError, OSError, ValueError
-    ):  # the application has replaced or closed the stream
+    # The application may have replaced or closed the stream.
+    with contextlib.suppress(AttributeError, OSError, ValueError):
         cast("Any", sys.stdout).reconfigure(line_buffering=True)

@@ -132,9 +132,8 @@ class Previews:
         args: Sequence[Word] = ("hash", PREVIEW_BYTES, *fields)
         for start in range(0, len(keys), _BATCH_SIZE):
             calls = [((key, self._keys.base), args) for key in keys[start : start + _BATCH_SIZE]]
-            for index, reply in enumerate(
-                await self._conn.flush(script("preview"), calls, _MAX_CALLS_IN_FLIGHT), start
-            ):
+            replies = await self._conn.flush(script("preview"), calls, _MAX_CALLS_IN_FLIGHT)
+            for index, reply in enumerate(replies, start):
                 if skip_wrong_type and isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
                     continue
                 excerpts = _read_excerpts(reply)

@@ -292,9 +292,8 @@ class Connector:
         frames = [pack(words) for words in commands]
         share = all(words and words[0] in _SHARING_COMMANDS for words in commands)
         is_read = all(words and words[0] in _READ_COMMANDS for words in commands)
-        return await self._delivery(
-            frames, _first_key_slot(commands), None, share=share, is_read=is_read
-        ).run()
+        delivery = self._delivery(frames, _first_key_slot(commands), None, share=share, is_read=is_read)
+        return await delivery.run()
 
     async def look_for_native(self) -> bool:
         """Check now, rather than at the first lease extension, whether native commands will be used.
@@ -343,9 +342,8 @@ class Connector:
         """
         if script.twin is None:
             frames = [pack_script(script.sha, keys, args)]
-            (reply,) = await self._delivery(
-                frames, slot(keys[0]), script, as_seconds(migration_timeout_s)
-            ).run()
+            delivery = self._delivery(frames, slot(keys[0]), script, as_seconds(migration_timeout_s))
+            (reply,) = await delivery.run()
         else:
             (reply,) = await self.flush(script, [(keys, args)])
         return checked(reply)
@@ -508,17 +506,15 @@ class Connector:
     async def _run_unlimited(self, script: Script, keys: Sequence[str], args: Sequence[Word]) -> Reply:
         """Like :meth:`run`, but ignore the connection limit and work while the connector is closing."""
         frames = [pack_script(script.sha, keys, args)]
-        (reply,) = await Delivery(
-            self._topology, slot(keys[0]), frames, _load_command(script), self._timeout_s
-        ).run()
+        delivery = Delivery(self._topology, slot(keys[0]), frames, _load_command(script), self._timeout_s)
+        (reply,) = await delivery.run()
         return checked(reply)
 
     async def _ensure_connected(self, key: str) -> None:
         """Open a connection to the server of ``key``, unless one is open."""
         self._check_usable()
-        await Delivery(
-            self._topology, slot(key), (), None, self._timeout_s, pool=self._pool, share=True
-        ).connect()
+        delivery = Delivery(self._topology, slot(key), (), None, self._timeout_s, pool=self._pool, share=True)
+        await delivery.connect()
 
     async def _lend_stream(self, key: str) -> tuple[Server, Stream] | None:
         """Give up an idle connection to the server of ``key``. It counts against the limit until `_end_loan`."""

@@ -33,9 +33,6 @@ async def check_version(send: Callable[[Sequence[bytes]], Awaitable[list[Reply]]
                 stored_version.code, f"{stored_version.message} (reading {VERSION_KEY} at {address})"
             )
     elif stored_version != PROTOCOL_VERSION.encode():
-        raise VersionMismatch(
-            stored_version.decode(errors="replace")
-            if isinstance(stored_version, bytes)
-            else repr(stored_version),
-            PROTOCOL_VERSION,
-        )
+        is_text = isinstance(stored_version, bytes)
+        found = stored_version.decode(errors="replace") if is_text else repr(stored_version)
+        raise VersionMismatch(found, PROTOCOL_VERSION)

@@ -123,9 +123,8 @@ class LoopThread:
         if self._connecting is None or self._connecting.done():
             # The connector outlives this call, so it must not hold the caller's context, such as a web request.
             self._connecting = asyncio.create_task(self._open(), context=Context())
-            self._connecting.add_done_callback(
-                lambda task: task.cancelled() or task.exception()
-            )  # if no caller is left
+            # Retrieve the error, in case no caller is left to do so.
+            self._connecting.add_done_callback(lambda task: task.cancelled() or task.exception())
         return await asyncio.shield(self._connecting)
 
     async def _open(self) -> Connector:

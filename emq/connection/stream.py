@@ -56,9 +56,8 @@ class _TlsStream(Stream):
 
 def remember_tls_buffers(context: ssl.SSLContext) -> None:
     """Record the buffers of the sessions that ``context`` creates. A session does not reveal them."""
-    reference = weakref.ref(
-        context
-    )  # a cycle would keep its certificates in memory until the next collection
+    # A cycle would keep the context's certificates in memory until the next collection.
+    reference = weakref.ref(context)
 
     def wrap_bio(
         incoming: ssl.MemoryBIO, outgoing: ssl.MemoryBIO, *args: Any, **kwargs: Any

@@ -144,9 +144,8 @@ class Wire(asyncio.Protocol):
             return exchange.replies
         except asyncio.CancelledError:
             self.is_retired = True
-            if (
-                max_unanswered or not exchange.expected
-            ):  # otherwise its remaining replies are already counted on
+            # In any other case, its remaining replies are already counted on.
+            if max_unanswered or not exchange.expected:
                 exchange.parts, exchange.next_part = iter(()), None
             raise
         except BaseException:

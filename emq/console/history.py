@@ -135,13 +135,11 @@ def series(samples: Sequence[Snapshot], value: Callable[[Snapshot], float | None
 
 def rates(samples: Sequence[Snapshot], count: Callable[[Counts], int]) -> Points:
     """Return a counter's increase per second between samples."""
-    pairs = itertools.pairwise(samples)
-    return _with_gaps(
-        [
-            (new.at, max(0, count(new.counts) - count(old.counts)) / max(0.001, new.at - old.at))
-            for old, new in pairs
-        ]
-    )
+    points = [
+        (new.at, max(0, count(new.counts) - count(old.counts)) / max(0.001, new.at - old.at))
+        for old, new in itertools.pairwise(samples)
+    ]
+    return _with_gaps(points)
 
 
 def latencies(samples: Sequence[Snapshot]) -> Points:
@@ -153,17 +151,12 @@ def latencies(samples: Sequence[Snapshot]) -> Points:
     points: list[tuple[float, float | None]] = []
     for index in range(1, len(samples)):
         window = samples[max(0, index - _LATENCY_WINDOW_SAMPLES) : index + 1]
-        backlog = sum(sample.counts.waiting - sample.held + sample.counts.active for sample in window) / len(
-            window
-        )
+        backlogs = [sample.counts.waiting - sample.held + sample.counts.active for sample in window]
+        backlog = sum(backlogs) / len(backlogs)
         completed_count = window[-1].counts.completed - window[0].counts.completed
         elapsed_s = window[-1].at - window[0].at
-        points.append(
-            (
-                samples[index].at,
-                backlog * elapsed_s / completed_count if completed_count > 0 else None if backlog else 0.0,
-            )
-        )
+        latency_s = backlog * elapsed_s / completed_count if completed_count > 0 else None
+        points.append((samples[index].at, latency_s if backlog else 0.0))
     return _with_gaps(points)
 
 

@@ -177,10 +177,8 @@ def overview(
     """Render a queue's hints, charts and job counts."""
     sample = samples[-1]
     counts, ages = sample.counts, sample.ages
-    completion_rates, failure_rates = (
-        rates(samples, lambda counts: counts.completed),
-        rates(samples, lambda counts: counts.failed),
-    )
+    completion_rates = rates(samples, lambda counts: counts.completed)
+    failure_rates = rates(samples, lambda counts: counts.failed)
     oldest_waiting_ms = max(ages.pending or 0, ages.in_lanes or 0)
     latency = latencies(samples)
     charts = [
@@ -495,8 +493,4 @@ def children(name: str, outcomes: Children) -> Html | None:
         (job_link(name, id), "dead", tag("code", text(reason, _PREVIEW_CHARS)))
         for id, reason in outcomes.failures.items()
     ]
-    return tag(
-        "section",
-        tag("h2", "Finished children"),
-        table(("Job", "Outcome", "Result"), rows),
-    )
+    return tag("section", tag("h2", "Finished children"), table(("Job", "Outcome", "Result"), rows))

@@ -54,12 +54,8 @@ class Pager:
             return None
         first, last, back_label, forward_label = self.offset + 1, min(self.end, count), "Previous", "Next"
         if from_end:
-            first, last, back_label, forward_label = (
-                count - last + 1,
-                count - self.offset,
-                "Newer lines",
-                "Older lines",
-            )
+            first, last = count - last + 1, count - self.offset
+            back_label, forward_label = "Newer lines", "Older lines"
         position = f"{first:,} to {last:,}" + (f" of {count:,}" if exact else "")
         return tag(
             "nav",

@@ -81,15 +81,13 @@ async def serving(
     if not token and not is_loopback(host):
         token = generated_token = secrets.token_urlsafe(24)
     budget = Budget(MAX_CONNECTIONS, BODY_BYTES)
-    async with server.serving(
-        _Console(site, token).handle, host, port, budget, _SECURITY_HEADERS
-    ) as bound_port:
+    handle = _Console(site, token).handle
+    async with server.serving(handle, host, port, budget, _SECURITY_HEADERS) as bound_port:
         sampling_task = asyncio.create_task(site.known.run())
         try:
             url_host = f"[{host}]" if ":" in host else host
-            yield f"http://{url_host}:{bound_port}/" + (
-                f"?{urlencode({'token': generated_token})}" if generated_token else ""
-            )
+            query = f"?{urlencode({'token': generated_token})}" if generated_token else ""
+            yield f"http://{url_host}:{bound_port}/{query}"
         finally:
             sampling_task.cancel()
             await asyncio.gather(sampling_task, return_exceptions=True)

@@ -11,16 +11,7 @@ from typing import TypeAlias
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..display import format_count, lane_name, text
-from ..errors import (
-    EmqError,
-    Gone,
-    MalformedId,
-    MalformedQueue,
-    NotSent,
-    Uncertain,
-    WrongState,
-    reason_of,
-)
+from ..errors import EmqError, Gone, MalformedId, MalformedQueue, NotSent, Uncertain, WrongState, reason_of
 from ..previews import PAGE_LOG_BYTES, Previews
 from ..queue.declarations import tasks_of_lanes
 from ..queue.flow_children import dead_children

@@ -95,9 +95,7 @@ class Listener:
                 self._loop.remove_reader(server_socket.fileno())
             server_socket.close()
         await asyncio.gather(*self._opening_tasks)
-        for connection in [
-            server_socket for server_socket in self.connections.waiting if server_socket.awaits_body
-        ]:
+        for connection in [waiting for waiting in self.connections.waiting if waiting.awaits_body]:
             connection.evict(Refusal(HTTPStatus.SERVICE_UNAVAILABLE, "the server is shutting down"))
 
     async def close(self) -> None:

@@ -146,11 +146,8 @@ class Admin:
         heads: list[bytes] = []
         for start in range(0, len(ring), LANES_SLICE):
             lanes = [k.lane(group.decode()) for group in ring[start : start + LANES_SLICE]]
-            heads += [
-                id
-                for batch in await self._pipeline(*(("ZRANGE", key, 0, 0) for key in lanes))
-                for id in batch
-            ]
+            for ids in await self._pipeline(*(("ZRANGE", key, 0, 0) for key in lanes)):
+                heads += ids
         return Ages(
             pending=_oldest_age_ms(pending_head, now),
             in_lanes=_oldest_age_ms(heads, now),
@@ -253,10 +250,8 @@ class Admin:
         counts_before, started_at = await self.counts(), asyncio.get_running_loop().time()
         await asyncio.sleep(seconds)
         counts_after, elapsed_s = await self.counts(), asyncio.get_running_loop().time() - started_at
-        completed_count, failed_count = (
-            counts_after.completed - counts_before.completed,
-            counts_after.failed - counts_before.failed,
-        )
+        completed_count = counts_after.completed - counts_before.completed
+        failed_count = counts_after.failed - counts_before.failed
         return Throughput(completed_count / elapsed_s, failed_count / elapsed_s, elapsed_s)
 
     async def drain(

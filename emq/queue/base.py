@@ -6,17 +6,11 @@ from collections.abc import Sequence
 
 from ..connection.resp import pack_script
 from ..durations import Milliseconds
-from ..errors import (
-    MalformedArgument,
-)
+from ..errors import MalformedArgument
 from ..ids import is_valid
 from ..results import Admission, KeyVerdict, Verdict
 from ..scripts import script
-from .batches import (
-    flush_each,
-    read_key_verdict,
-    read_verdict,
-)
+from .batches import flush_each, read_key_verdict, read_verdict
 from .leases import Leases
 from .settling import Settling
 from .validation import (

@@ -10,26 +10,11 @@ from typing import Literal, TypeAlias, TypeVar, cast
 from ..connection.connector import Connector
 from ..connection.frames import Frames, LazySequence
 from ..connection.resp import Call, Reply, ServerError, checked, pack_items
-from ..errors import (
-    EmqError,
-    NotSent,
-    Uncertain,
-)
+from ..errors import EmqError, NotSent, Uncertain
 from ..keys import Keyspace
-from ..results import (
-    DUPLICATE,
-    ENQUEUED,
-    Claim,
-    KeyVerdict,
-    Refused,
-    Settlement,
-    Suspect,
-    Verdict,
-)
+from ..results import DUPLICATE, ENQUEUED, Claim, KeyVerdict, Refused, Settlement, Suspect, Verdict
 from ..scripts import Script, script
-from .validation import (
-    require_positive,
-)
+from .validation import require_positive
 
 T = TypeVar("T")
 
@@ -107,12 +92,8 @@ async def flush_chunks(
     chunks = list(_chunks(len(indexes), max_items, payloads))
 
     def build_frame(chunk_index: int) -> bytes:
-        return pack_items(
-            ("EVALSHA", lua_script.sha),
-            keys,
-            leading_args,
-            [column[chunks[chunk_index]] for column in columns],
-        )
+        items = [column[chunks[chunk_index]] for column in columns]
+        return pack_items(("EVALSHA", lua_script.sha), keys, leading_args, items)
 
     async def send_all(frames: Frames) -> list[Reply]:
         try:

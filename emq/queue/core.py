@@ -8,20 +8,11 @@ from typing import TypeVar
 from ..connection.connector import Connector
 from ..connection.resp import Reply
 from ..durations import Milliseconds
-from ..errors import (
-    MalformedArgument,
-)
+from ..errors import MalformedArgument
 from ..keys import Keyspace
 from ..scripts import Script, script
-from .batches import (
-    CHUNK,
-    MAX_CHUNK,
-    flush_chunks,
-)
-from .validation import (
-    non_negative_ms,
-    require_positive,
-)
+from .batches import CHUNK, MAX_CHUNK, flush_chunks
+from .validation import non_negative_ms, require_positive
 
 T = TypeVar("T")
 

@@ -8,11 +8,7 @@ from typing import Any, overload
 
 from ..connection.resp import pack_script
 from ..durations import Milliseconds, as_ms
-from ..errors import (
-    EmptyPipeline,
-    MalformedPayload,
-    Uncertain,
-)
+from ..errors import EmptyPipeline, MalformedPayload, Uncertain
 from ..ids import is_valid, mint
 from ..results import Admission, KeyVerdict, Verdict
 from ..scripts import script

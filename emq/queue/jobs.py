@@ -10,14 +10,7 @@ from typing import TYPE_CHECKING, Generic, Protocol, TypeVar, cast
 
 from ..backoff import Outage
 from ..durations import Duration, Milliseconds, as_seconds
-from ..errors import (
-    Closed,
-    Gone,
-    NotSent,
-    ServerRefused,
-    Uncertain,
-    reason_of,
-)
+from ..errors import Closed, Gone, NotSent, ServerRefused, Uncertain, reason_of
 from ..results import Claim, Counts, Refused, Verdict
 from ..scripts import script
 from .enqueueing import Enqueueing

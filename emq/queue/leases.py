@@ -7,24 +7,15 @@ from itertools import compress
 
 from ..connection.resp import Call, Reply, checked
 from ..durations import Milliseconds
-from ..errors import (
-    Gone,
-)
+from ..errors import Gone
 from ..ids import gate, surely_valid
 from ..keys import Keyspace
 from ..results import Claim, Held
 from ..scripts import script
-from .batches import (
-    Source,
-    claim_from,
-    extend_all,
-)
+from .batches import Source, claim_from, extend_all
 from .core import QueueCore
 from .tokens import GONE_MESSAGE, about, format_token, format_tokens, id_token_pairs, split_held_jobs
-from .validation import (
-    encode_payload,
-    positive_ms,
-)
+from .validation import encode_payload, positive_ms
 
 
 class Leases(QueueCore):

@@ -8,23 +8,15 @@ from typing import Literal
 from ..connection.connector import Connector
 from ..connection.resp import Reply, checked
 from ..durations import Milliseconds
-from ..errors import (
-    Gone,
-)
+from ..errors import Gone
 from ..ids import gate
 from ..results import Held, Refused, Settlement
 from ..scripts import script
-from .batches import (
-    read_settlement,
-)
+from .batches import read_settlement
 from .core import QueueCore
 from .dead_letter_log import log_failed_parents
 from .tokens import GONE_MESSAGE, about, format_token, split_held_jobs
-from .validation import (
-    encode_payload,
-    non_negative_ms,
-    require_positive,
-)
+from .validation import encode_payload, non_negative_ms, require_positive
 
 ERROR_LENGTH = 2_000
 """The maximum number of characters of an error message that are stored on a job."""

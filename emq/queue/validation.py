@@ -8,18 +8,10 @@ from typing import cast
 
 from ..digits import short_repr
 from ..durations import Milliseconds, as_ms
-from ..errors import (
-    MalformedArgument,
-    MalformedPayload,
-    ServerRefused,
-)
+from ..errors import MalformedArgument, MalformedPayload, ServerRefused
 from ..ids import is_valid, surely_valid
 from ..limits import KEY_CHARS, MIB, VALUE_BYTES, is_oversized, require_length
-from ..results import (
-    Admission,
-    Refused,
-    Verdict,
-)
+from ..results import Admission, Refused, Verdict
 
 
 def require_positive(number: int, name: str) -> int:
@@ -50,9 +42,8 @@ def non_negative_ms(duration: Milliseconds, name: str) -> int:
     return require_non_negative(as_ms(duration, name), name)
 
 
-_LIKELY_SECONDS_RANGE = range(
-    10**9, 10**11
-)  # likely seconds (2001 or later); as milliseconds, these are in the 1970s
+_LIKELY_SECONDS_RANGE = range(10**9, 10**11)
+"""As seconds, these times are in 2001 or later. As milliseconds, they are in the 1970s."""
 
 
 def to_unix_ms(moment: int | datetime) -> int:
@@ -118,10 +109,8 @@ def encode_payloads(payloads: Sequence[object], verdicts: list[Verdict | None]) 
     if max(map(len, encoded_bodies)) > VALUE_BYTES:
         for index, body in enumerate(encoded_bodies):
             if len(body) > VALUE_BYTES:
-                encoded_bodies[index], verdicts[index] = (
-                    b"",
-                    verdicts[index] or Refused("size", TOO_LARGE_MESSAGE),
-                )
+                encoded_bodies[index] = b""
+                verdicts[index] = verdicts[index] or Refused("size", TOO_LARGE_MESSAGE)
     return encoded_bodies
 
 

@@ -89,8 +89,6 @@ def _held_jobs(
 ) -> list[HeldJob]:
     new_tuple = tuple.__new__  # a named tuple's own constructor takes twice as long
     return [
-        new_tuple(HeldJob, (id, payload, token, token - uncounted_claims, group, lease, limit, records))
-        for (id, payload, token, group, uncounted_claims), limit, lease in zip(
-            claims, limits, leases, strict=True
-        )
+        new_tuple(HeldJob, (id, payload, token, token - uncounted, group, lease, limit, records))
+        for (id, payload, token, group, uncounted), limit, lease in zip(claims, limits, leases, strict=True)
     ]

@@ -171,11 +171,8 @@ class Completer:
         leases: list[Lease | None] = []
         for ending, own_answer in answered:
             guard_answer = self._guard_answers.pop(ending[:2], own_answer)
-            answer = (
-                guard_answer
-                if isinstance(own_answer, Exception) or own_answer in _ALREADY_SETTLED
-                else own_answer
-            )
+            is_inconclusive = isinstance(own_answer, Exception) or own_answer in _ALREADY_SETTLED
+            answer = guard_answer if is_inconclusive else own_answer
             if error := _reason_to_resend(answer):
                 last_error, maybe_settled = error, ending.maybe_settled or isinstance(error, Uncertain)
                 self._queued_endings.append(ending._replace(maybe_settled=maybe_settled))
@@ -213,9 +210,8 @@ class Completer:
         elif answer in ("scheduled", "dead"):
             self._publisher.publish("failed", ending.id, outcome=str(answer), error=ending.reason)
             name = task_name(ending.job.payload)
-            if name is not None and (
-                name in self.task_failures or len(self.task_failures) < MAX_COUNTED_TASKS
-            ):
+            has_room = len(self.task_failures) < MAX_COUNTED_TASKS
+            if name is not None and (has_room or name in self.task_failures):
                 self.task_failures[name] += 1
         elif answer == "delayed" and isinstance(outcome, Later):
             self._publisher.publish("delayed", ending.id, delay_ms=str(outcome.delay_ms))

@@ -37,11 +37,8 @@ class Prefetch:
 
     def __init__(self, options: WorkerOptions, jobs_per_call: int) -> None:
         self._jobs_per_call = jobs_per_call
-        self._max_calls = (
-            max(1, MAX_PREFETCHED // jobs_per_call)
-            if options.prefetch is None
-            else options.prefetch // jobs_per_call
-        )
+        max_jobs = max(MAX_PREFETCHED, jobs_per_call) if options.prefetch is None else options.prefetch
+        self._max_calls = max_jobs // jobs_per_call
         self._limit = self._max_calls
         self._call_duration_s = self._round_trip_s = math.inf
         self._window_s = PREFETCH_WINDOW_S

@@ -64,10 +64,8 @@ class _ProcessRun:
     def __str__(self) -> str:
         if not self.pid:
             return f"cannot start a worker process: {self.error}"
-        description, reason = (
-            f"worker process {self.pid} {describe_exit(self.code)}",
-            self.error or self.stuck,
-        )
+        description = f"worker process {self.pid} {describe_exit(self.code)}"
+        reason = self.error or self.stuck
         return f"{description} ({reason})" if reason else description
 
 
