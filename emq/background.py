@@ -1,10 +1,11 @@
-"""Helpers for asyncio: start a task, find the running loop, and recognize an async function."""
+"""Helpers for asyncio: start and stop tasks, wait for an event, reach a loop, and recognize an async function."""
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import sys
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import Any, TypeVar, cast
 
@@ -29,6 +30,26 @@ def start_task(work: Coroutine[Any, Any, T], **options: Any) -> asyncio.Task[T]:
 async def _after_yield(work: Coroutine[Any, Any, T]) -> T:
     await asyncio.sleep(0)
     return await work
+
+
+async def cancel_and_wait(*tasks: asyncio.Task[Any]) -> None:
+    """Cancel tasks, and wait until they have ended. Their errors are ignored."""
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)
+
+
+async def wait_at_most(seconds: float | None, event: asyncio.Event) -> None:
+    """Wait until ``event`` is set or ``seconds`` have passed. With ``None``, there is no limit."""
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            await event.wait()
+
+
+def call_on(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *args: object) -> None:
+    """Schedule a callback on ``loop`` from any thread. Do nothing if that loop is closed."""
+    with contextlib.suppress(RuntimeError):
+        loop.call_soon_threadsafe(callback, *args)
 
 
 def run_now(work: Coroutine[Any, Any, T]) -> T:

@@ -17,7 +17,7 @@ import threading
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
-from .background import start_task
+from .background import cancel_and_wait, start_task
 from .compat.nodes import NodeLease, lease_node
 from .connection.resp import Reply, Word
 from .errors import EmqError, NoNode, ServerRefused, reason_of
@@ -136,8 +136,7 @@ class NodeKeeper:
         if self._timer is not None:
             self._timer.cancel()
         if self._renewal is not None:
-            self._renewal.cancel()
-            await asyncio.gather(self._renewal, return_exceptions=True)
+            await cancel_and_wait(self._renewal)
         if self._process.pid != os.getpid() or self._process.count(-1):
             return
         if self._minter.chosen or not self._minter.is_alone:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import signal
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from ..background import wait_at_most
 from ..embedded.server import EmbeddedServer
 from ..errors import NoServer
 from .shell import Json, print_result
@@ -45,8 +45,6 @@ async def _serve(port: int, folder: Path, as_json: bool) -> None:
         print_result(as_json, message, {"url": url, "folder": str(folder)}, "serving")
         while not stop_requested.is_set():
             await embedded_server.ensure()  # restart it if it was killed
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(HEALTH_CHECK_INTERVAL_S):
-                    await stop_requested.wait()
+            await wait_at_most(HEALTH_CHECK_INTERVAL_S, stop_requested)
     finally:
         await embedded_server.stop()

@@ -15,6 +15,7 @@ from collections.abc import Callable, Coroutine
 from contextvars import Context, copy_context
 from typing import Any, Generic, TypeVar
 
+from ..background import call_on, cancel_and_wait
 from ..clock import unfrozen
 from ..errors import Closed, EmqError, Uncertain
 from ..forks import after_fork, notice_fork
@@ -162,12 +163,7 @@ class LoopThread:
     async def arun(self, work: Coroutine[Any, Any, T]) -> T:
         """Like :meth:`run`, for a caller on another event loop."""
         loop, done = asyncio.get_running_loop(), asyncio.Event()
-
-        def wake_caller() -> None:
-            with contextlib.suppress(RuntimeError):  # the caller's loop is closed
-                loop.call_soon_threadsafe(done.set)
-
-        call = _Call(work, wake_caller)
+        call = _Call(work, lambda: call_on(loop, done.set))
         try:
             self._start(call)
             await done.wait()
@@ -249,10 +245,7 @@ class LoopThread:
         await self._close_requested.wait()
         if self._direct is not None:
             self._direct.close()
-        other_tasks = asyncio.all_tasks() - {asyncio.current_task()}
-        for task in other_tasks:
-            task.cancel()
-        await asyncio.gather(*other_tasks, return_exceptions=True)
+        await cancel_and_wait(*(task for task in asyncio.all_tasks() if task is not asyncio.current_task()))
         if self._conn is not None:
             await self._conn.close()
 

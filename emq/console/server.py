@@ -16,6 +16,7 @@ from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
+from ..background import cancel_and_wait
 from ..errors import MalformedArgument
 from ..http import server
 from ..http.budget import HEADER_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal
@@ -89,8 +90,7 @@ async def serving(
             query = f"?{urlencode({'token': generated_token})}" if generated_token else ""
             yield f"http://{url_host}:{bound_port}/{query}"
         finally:
-            sampling_task.cancel()
-            await asyncio.gather(sampling_task, return_exceptions=True)
+            await cancel_and_wait(sampling_task)
 
 
 class _Console:

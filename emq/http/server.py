@@ -10,7 +10,7 @@ from http import HTTPStatus
 from typing import cast
 from urllib.parse import SplitResult, urlsplit
 
-from ..background import start_task
+from ..background import cancel_and_wait, start_task
 from ..errors import MalformedArgument
 from .budget import HEAD_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal, closing_response, response_head
 from .connection import Connection
@@ -118,9 +118,7 @@ async def serving(
         yield listener.address[1]
     finally:
         await listener.close()
-        for task in server.tasks:
-            task.cancel()
-        await asyncio.gather(*server.tasks, return_exceptions=True)
+        await cancel_and_wait(*server.tasks)
 
 
 class _Server:

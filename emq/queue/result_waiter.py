@@ -6,7 +6,7 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 
-from ..background import start_task
+from ..background import cancel_and_wait, start_task, wait_at_most
 from ..connection.connector import Connector
 from ..errors import Cancelled, Died, Gone
 from ..keys import Keyspace
@@ -39,9 +39,9 @@ class ResultWaiter:
         if result is not None:
             return result
         async with self._subscribed(id) as wakeup:
-            await _wait_at_most(POLL_INTERVAL_S, self._listening)
+            await wait_at_most(POLL_INTERVAL_S, self._listening)
             while (result := (await self._read_result(id))[1]) is None:
-                await _wait_at_most(POLL_INTERVAL_S, wakeup)
+                await wait_at_most(POLL_INTERVAL_S, wakeup)
                 wakeup.clear()
         return result
 
@@ -78,17 +78,9 @@ class ResultWaiter:
                 del self._wakeups_by_job[id]
             if not self._wakeups_by_job:
                 listener, self._listener = self._listener, None
-                listener.cancel()
-                await asyncio.gather(listener, return_exceptions=True)
+                await cancel_and_wait(listener)
 
     async def _listen(self, ready: asyncio.Event) -> None:
         async for event in self._events.listen(ready=ready):
             for wakeup in self._wakeups_by_job.get(event.job, ()):
                 wakeup.set()
-
-
-async def _wait_at_most(seconds: float, event: asyncio.Event) -> None:
-    """Wait for an event for at most ``seconds``."""
-    with contextlib.suppress(TimeoutError):
-        async with asyncio.timeout(seconds):
-            await event.wait()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 import math
 import time
@@ -11,6 +10,7 @@ from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from ..background import call_on
 from ..errors import Closed, EmqError, ServerRefused, Uncertain
 from ..queue.base import QueueBase
 from ..queue.dead_letter_log import task_name
@@ -107,8 +107,7 @@ class Completer:
     def release(self, endings: Sequence[Ending]) -> None:
         """Release jobs in the next flush. Thread-safe."""
         self._releases += endings
-        with contextlib.suppress(RuntimeError):  # the loop is closed
-            self._wake_from_thread()
+        self._wake_from_thread()
 
     async def drained(self, max_flushes: float = math.inf) -> None:
         """Wait until every job is settled, or until ``max_flushes`` flushes have ended."""
@@ -119,7 +118,7 @@ class Completer:
 
     async def run(self) -> None:
         """Settle jobs until cancelled."""
-        self._wake_from_thread = partial(asyncio.get_running_loop().call_soon_threadsafe, self._wakeup.set)
+        self._wake_from_thread = partial(call_on, asyncio.get_running_loop(), self._wakeup.set)
         while True:
             while not len(self):
                 self._guard_answers.clear()

@@ -14,7 +14,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-import os
 import random
 import threading
 import time
@@ -22,6 +21,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from ..errors import EmqError
+from ..forks import after_fork
 from ..queue.base import QueueBase
 from .call import Call
 from .completer import Completer
@@ -151,10 +151,7 @@ class Isolator:
         return None
 
 
-def _after_fork() -> None:
+@after_fork
+def _forget_workers() -> None:
     global _process
     _process = _Process()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
-import os
 import threading
 from collections.abc import Callable
 from functools import partial
 
+from ..background import call_on, wait_at_most
 from ..clock import now as now
 from ..errors import LeaseLost
+from ..forks import after_fork
 
 OnLost = Callable[["Lease"], None]
 
@@ -102,14 +102,12 @@ class Lease:
     async def lost(self) -> None:
         """Wait until the lease is lost."""
         loop, lost = asyncio.get_running_loop(), asyncio.Event()
-        wake = partial(loop.call_soon_threadsafe, lost.set)
+        wake = partial(call_on, loop, lost.set)
         with _lock:
             self._waiters += (wake,)
         try:
             while self.held:
-                with contextlib.suppress(TimeoutError):
-                    async with asyncio.timeout(self._until - now() + 0.001):
-                        await lost.wait()
+                await wait_at_most(self._until - now() + 0.001, lost)
         finally:
             with _lock:
                 self._waiters = tuple(waiter for waiter in self._waiters if waiter is not wake)
@@ -130,13 +128,11 @@ class Lease:
                 return
             self._was_notified = True
         for wake in self._waiters:
-            with contextlib.suppress(RuntimeError):  # that loop is closed
-                wake()
+            wake()
         if self._loop is None:
             self._run_callback()
         else:
-            with contextlib.suppress(RuntimeError):
-                self._loop.call_soon_threadsafe(self._run_callback)
+            call_on(self._loop, self._run_callback)
 
     def _run_callback(self) -> None:
         try:
@@ -150,11 +146,8 @@ class Lease:
             )
 
 
-def _after_fork() -> None:
+@after_fork
+def _replace_lock() -> None:
     # Replace the lock after a fork: it may have been held by a thread that does not exist in the child.
     global _lock
     _lock = threading.Lock()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)

@@ -7,10 +7,10 @@ and every long job would lose its lease and run again.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 from collections.abc import Awaitable, Callable
 
+from ..background import call_on
 from ..connection import greenlets
 from ..errors import Closed, reason_of
 from ..keys import Keyspace
@@ -57,16 +57,12 @@ class LeaseGate:
                 pass  # the keeper is replacing its connector
             except Exception as error:
                 was_connected = False
-                self._tell_worker(self._close, error)
+                call_on(self._loop, self._close, error)
             else:
                 if not was_connected:
                     was_connected = True
-                    self._tell_worker(self._open)
+                    call_on(self._loop, self._open)
             await asyncio.sleep(CHECK_INTERVAL_S)
-
-    def _tell_worker(self, callback: Callable[..., None], *args: object) -> None:
-        with contextlib.suppress(RuntimeError):  # the loop is closed, and the keeper is about to stop
-            self._loop.call_soon_threadsafe(callback, *args)
 
     def _open(self) -> None:
         self.is_open, self._failures = True, 0

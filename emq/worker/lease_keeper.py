@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from operator import attrgetter
 from typing import TypeAlias
 
-from ..background import current_loop
+from ..background import call_on, cancel_and_wait, current_loop, wait_at_most
 from ..backoff import exponential
 from ..connection.connector import Connector, open_connector
 from ..connection.native import Executor, Wire
@@ -299,12 +299,10 @@ class _RenewalThread:
         self.thread.start()
 
     def signal(self) -> None:
-        with contextlib.suppress(RuntimeError):  # the loop is closed: the thread has ended
-            self._loop.call_soon_threadsafe(self._cancel)
+        call_on(self._loop, self._cancel)
 
     def wake(self) -> None:
-        with contextlib.suppress(RuntimeError):
-            self._loop.call_soon_threadsafe(self._wakeup.set)
+        call_on(self._loop, self._wakeup.set)
 
     def _cancel(self) -> None:
         # Set the flag and cancel in one step on the loop's thread. A task that saw the flag first would be cancelled
@@ -335,9 +333,7 @@ class _RenewalThread:
                     await self._renew(leases)
                     not_before = now() + self._backoff(self._failures) / 1000 if self._failures else -math.inf
         finally:
-            for task in watch_tasks:
-                task.cancel()
-            await asyncio.gather(*watch_tasks, return_exceptions=True)
+            await cancel_and_wait(*watch_tasks)
             await self._disconnect(self._connect_task)
 
     async def _queue(self) -> Jobs:
@@ -367,9 +363,7 @@ class _RenewalThread:
 
     async def _sleep_until(self, moment: float) -> None:
         self._wakeup.clear()
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(None if moment == math.inf else max(0.0, moment - now())):
-                await self._wakeup.wait()
+        await wait_at_most(None if moment == math.inf else max(0.0, moment - now()), self._wakeup)
 
     async def _renew(self, leases: Sequence[Lease]) -> None:
         """Try once to extend all leases. The timeout is a quarter of the lease duration, leaving time to retry."""

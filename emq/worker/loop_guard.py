@@ -12,6 +12,7 @@ import traceback
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 
+from ..background import call_on, wait_at_most
 from ..errors import EmqError
 from ..queue.jobs import Queue
 from ..results import Again
@@ -87,15 +88,13 @@ class LoopGuard:
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Sample the loop until cancelled. ``connect`` returns the queue on the keeper's connection."""
         woken = asyncio.Event()
-        self._wake_thread = partial(asyncio.get_running_loop().call_soon_threadsafe, woken.set)
+        self._wake_thread = partial(call_on, asyncio.get_running_loop(), woken.set)
         _guards.add(self)
         try:
             while True:
                 woken.clear()
                 if self._is_idle:
-                    with contextlib.suppress(TimeoutError):
-                        async with asyncio.timeout(self._lease_s / 6):
-                            await woken.wait()
+                    await wait_at_most(self._lease_s / 6, woken)
                 if not self._is_idle:
                     await asyncio.sleep(min(SAMPLE_INTERVAL_S, self._lease_s / 6))
                 if (blocked_s := self._sample()) >= BLOCKED_THRESHOLD_S:
@@ -107,8 +106,7 @@ class LoopGuard:
         """Resume frequent checks, because the worker has claimed jobs. Call this on the watched loop."""
         if self._is_idle:
             self._is_idle = False
-            with contextlib.suppress(RuntimeError):  # the keeper's thread has ended
-                self._wake_thread()
+            self._wake_thread()
 
     async def __call__(self, jobs: Queue, leases: Sequence[Lease]) -> Sequence[Lease]:
         """Return the leases that the keeper must not extend: all of them, once the worker is stuck."""
@@ -164,8 +162,7 @@ class LoopGuard:
         previous_sample_at, self._sampled_at = self._sampled_at, time.monotonic()
         if (pinged_at := self._pinged_at) is None:
             self._pinged_at = self._blocker_since = self._sampled_at
-            with contextlib.suppress(RuntimeError):  # the loop is closed, and the keeper is about to stop
-                self._loop.call_soon_threadsafe(self._pong)
+            call_on(self._loop, self._pong)
             return 0.0
         task, calls = asyncio.current_task(self._loop), self._dispatcher.running
         if task is not None and (slot := slot_for_task(task)) is not None:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 from collections.abc import Awaitable
 from typing import TypeVar
 
+from ..background import wait_at_most
 from ..backoff import Outage
 from ..errors import NotSent, Uncertain
 
@@ -51,9 +51,7 @@ class Retries(Outage):
 
     async def pause(self, seconds: float) -> None:
         """Sleep, but only briefly once the worker is stopping."""
-        with contextlib.suppress(TimeoutError):
-            if self._stopping.is_set():
-                await asyncio.sleep(min(seconds, SHORT_WAIT_S))
-            else:
-                async with asyncio.timeout(seconds):
-                    await self._stopping.wait()
+        if self._stopping.is_set():
+            await asyncio.sleep(min(seconds, SHORT_WAIT_S))
+        else:
+            await wait_at_most(seconds, self._stopping)

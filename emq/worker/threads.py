@@ -14,6 +14,8 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypeAlias
 
+from ..background import call_on
+
 _Work: TypeAlias = tuple[asyncio.Future[Any], Callable[[], object], Callable[[], object]]
 """The future for a call's result, the call, and the callback for its end."""
 
@@ -90,8 +92,7 @@ class JobThreads:
     def _wake_loop(self) -> None:
         if self._finished and not self._is_loop_coming:
             self._is_loop_coming = True
-            with contextlib.suppress(RuntimeError):  # the loop is closed
-                self._loop.call_soon_threadsafe(self._collect)
+            call_on(self._loop, self._collect)
 
     def _collect(self) -> None:
         self._is_loop_coming = False

@@ -13,6 +13,8 @@ from collections.abc import Callable, Iterator
 from types import FrameType
 from typing import NoReturn
 
+from ...background import call_on
+
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 _DEADLINE_NAME = "emq-deadline"
@@ -54,8 +56,7 @@ class Shutdown:
                 return
             if start_deadline:
                 self.start_deadline()
-            with contextlib.suppress(RuntimeError):  # the loop is closed
-                loop.call_soon_threadsafe(stop)
+            call_on(loop, stop)
 
         # Avoid loop.add_signal_handler, because the shutdown timer must start even while a job handler is blocking the
         # event loop.

@@ -16,6 +16,7 @@ from collections import Counter
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from ...background import wait_at_most
 from ...backoff import doubling
 from ...errors import EmqError
 from ...worker.subprocesses import describe_exit
@@ -161,7 +162,9 @@ class Supervisor:
             self.failed |= until_empty
             was_stable = run.ready_at is not None and time.monotonic() - run.ready_at >= STABLE_UPTIME_S
             crashes = 1 if was_stable else crashes + 1
-            await self._wait_to_restart(run, RESTART_DELAY_MS(crashes) / 1_000)
+            delay_s = RESTART_DELAY_MS(crashes) / 1_000
+            log.error("%s; restarting in %g s", run, delay_s, extra={"event_key": "emq.work.restarting"})
+            await wait_at_most(delay_s, self._stopping)
 
     def _record_shutdown(self, run: _ProcessRun) -> None:
         # A signal kills a process that is still starting up. That is not a failure, because it has claimed no jobs.
@@ -170,12 +173,6 @@ class Supervisor:
         if run.code and run.ready_at is not None and not was_exiting:
             self.failed = True
             log.error("shutdown failed: %s", run, extra={"event_key": "emq.work.shutdown_failed"})
-
-    async def _wait_to_restart(self, run: _ProcessRun, delay_s: float) -> None:
-        log.error("%s; restarting in %g s", run, delay_s, extra={"event_key": "emq.work.restarting"})
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(delay_s):
-                await self._stopping.wait()
 
     async def _supervise(self, index: int, run: _ProcessRun) -> None:
         """Run one worker process, and record how it ended."""
