@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import os
 import queue
+import re
 import shlex
 import shutil
 import subprocess
 import sys
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass
 from enum import Enum
@@ -117,48 +119,29 @@ def _fakeredis_programs() -> list[Program]:
 _LAUNCHER_SCRIPT = Path(__file__).with_name("launcher.py")
 
 Child = subprocess.Popen[bytes]
-_SpawnRequest = tuple[list[str], Path, int, tuple[int, ...], "Future[Child]"]
+_SpawnRequests = queue.SimpleQueue[tuple[Callable[[], Child], Future[Child]]]
 
 
-class _SpawnThread:
-    """A thread that starts all child processes and runs until this process exits.
+@functools.cache
+def _spawn_requests(_pid: int) -> _SpawnRequests:
+    """Return the queue of a thread that starts children and runs until this process exits. A fork gets its own.
 
     The kernel sends the parent-death signal when the forking *thread* ends. A caller's thread may end long before
     the process does, for example if it is a worker thread, an executor thread or a thread that runs an event loop.
     """
+    requests: _SpawnRequests = queue.SimpleQueue()
 
-    def __init__(self) -> None:
-        self._requests: queue.SimpleQueue[_SpawnRequest] = queue.SimpleQueue()
-        threading.Thread(target=self._serve, name="emq-children", daemon=True).start()
-
-    def submit(self, argv: list[str], folder: Path, log: int, pass_fds: tuple[int, ...]) -> Future[Child]:
-        future: Future[Child] = Future()
-        self._requests.put((argv, folder, log, pass_fds, future))
-        return future
-
-    def _serve(self) -> None:
+    def serve() -> None:
         while True:
-            argv, folder, log, pass_fds, future = self._requests.get()
+            start, future = requests.get()
             try:
-                child = subprocess.Popen(
-                    argv,
-                    stdin=subprocess.DEVNULL,
-                    stdout=log,
-                    stderr=log,
-                    cwd=folder,
-                    pass_fds=pass_fds,
-                    # Keep Ctrl-C from reaching the child; the parent shuts it down cleanly.
-                    start_new_session=True,
-                )
+                future.set_result(start())
             except BaseException as error:  # keep the thread alive and pass the error to the caller
                 future.set_exception(error)
-            else:
-                future.set_result(child)
-            del argv, folder, log, pass_fds, future
+            del start, future
 
-
-_spawn_thread: _SpawnThread | None = None
-_lock = threading.Lock()
+    threading.Thread(target=serve, name="emq-children", daemon=True).start()
+    return requests
 
 
 def spawn(program: Sequence[str], *, folder: Path, log: int, pass_fds: tuple[int, ...] = ()) -> Child:
@@ -173,23 +156,22 @@ def spawn(program: Sequence[str], *, folder: Path, log: int, pass_fds: tuple[int
 
     Source: emq/embedded/launcher.py
     """
-    global _spawn_thread
-    with _lock:
-        if _spawn_thread is None:
-            _spawn_thread = _SpawnThread()
     mode = "kernel" if sys.platform == "linux" else "watch"
-    argv = [sys.executable, "-I", "-S", str(_LAUNCHER_SCRIPT), mode, str(os.getpid()), *program]
-    return _spawn_thread.submit(argv, folder, log, pass_fds).result()
 
+    def start() -> Child:
+        return subprocess.Popen(
+            [sys.executable, "-I", "-S", str(_LAUNCHER_SCRIPT), mode, str(os.getpid()), *program],
+            stdin=subprocess.DEVNULL,
+            stdout=log,
+            stderr=log,
+            cwd=folder,
+            pass_fds=pass_fds,
+            start_new_session=True,  # keep Ctrl-C from reaching the child; the parent shuts it down cleanly
+        )
 
-def _after_fork() -> None:
-    # Reset both in a forked child: the thread does not exist there, and the lock may have been copied while held.
-    global _spawn_thread, _lock
-    _spawn_thread, _lock = None, threading.Lock()
-
-
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_after_fork)
+    started = Future[Child]()
+    _spawn_requests(os.getpid()).put((start, started))
+    return started.result()
 
 
 class ServerStatus(Enum):
@@ -219,21 +201,14 @@ async def wait_for_disconnect(url: str) -> None:
 async def server_version(url: str, within_s: float = 1.0) -> tuple[int, int] | None:
     """Return the Redis version that the server reports (7.2 for Valkey), or None."""
     text = await _query_line(url, b"INFO", within_s, marker=b"redis_version:")
-    _, marker, rest = text.partition(b"redis_version:")
-    version_parts = rest.split(b"\r\n")[0].split(b".")
-    if (
-        not marker
-        or len(version_parts) < 2
-        or not (version_parts[0].isdigit() and version_parts[1].isdigit())
-    ):
-        return None
-    return int(version_parts[0]), int(version_parts[1])
+    version = re.search(rb"redis_version:(\d+)\.(\d+)", text)
+    return (int(version[1]), int(version[2])) if version else None
 
 
 async def _query_line(url: str, command: bytes, within_s: float, marker: bytes = b"") -> bytes:
     """Return the reply up to the first line break after ``marker``, or empty bytes if there is none."""
     received = b""
-    try:
+    with contextlib.suppress(OSError):  # includes a refused connection, a missing socket and TimeoutError
         async with asyncio.timeout(within_s):
             reader, writer = await _connect(url)
             try:
@@ -246,8 +221,6 @@ async def _query_line(url: str, command: bytes, within_s: float, marker: bytes =
                 writer.close()
                 with contextlib.suppress(OSError):
                     await writer.wait_closed()
-    except OSError:  # includes a refused connection, a missing socket and TimeoutError
-        return received
     return received
 
 

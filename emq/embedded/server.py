@@ -8,8 +8,6 @@ import os
 import re
 import signal
 import time
-from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 
 from ..errors import NoServer
@@ -39,53 +37,8 @@ _CORRUPT_AOF_PATTERN = re.compile(r"Bad file format.* (\S+\.incr\.aof)")
 log: logging.Logger = logging.getLogger("emq.embedded")
 
 
-@dataclass(frozen=True, slots=True)
-class RunningServer:
-    """A server that this process started and that has responded."""
-
-    child: Child
-    url: str
-
-    @property
-    def alive(self) -> bool:
-        return self.child.poll() is None
-
-
 class ServerExited(NoServer):
     """The server exited before it became ready."""
-
-
-async def start_first_usable(
-    folder: ServerFolder,
-    programs: list[Program],
-    *,
-    lock: int,
-    persist: bool,
-    port: int = 0,
-    hz: int = DEFAULT_HZ,
-) -> RunningServer:
-    """Try ``programs`` in order until one can run on this machine. The server inherits the descriptor ``lock``.
-
-    Raises:
-        ServerExited, NoServer: no server became ready. The message quotes the log of the last attempt.
-    """
-    for program in programs:
-        attempt = _StartAttempt(folder, program)
-        child = attempt.spawn(lock, persist, port, hz)
-        try:
-            return RunningServer(child, await attempt.wait_until_ready(child))
-        except BaseException:
-            should_try_next = child.poll() in _EXEC_FAILURE_EXIT_CODES and program is not programs[-1]
-            await terminate(child)
-            if not should_try_next:
-                raise
-            log.warning(
-                "%s (%s) cannot run on this machine; trying the next server",
-                program.path,
-                program.origin,
-                extra={"event_key": "emq.embedded.program_unusable"},
-            )
-    raise NoServer("no program to start")
 
 
 async def wait_until_responsive(child: Child, url: str, description: str) -> None:
@@ -131,17 +84,16 @@ class _StartAttempt:
         self._log_offset = 0
 
     def spawn(self, lock: int, persist: bool, port: int, hz: int) -> Child:
+        argv = self._argv(persist, port, hz)
         self._folder.withdraw()
         log_file = self._folder.open_log()
         self._log_offset = os.fstat(log_file).st_size
         try:
-            return spawn(
-                self._argv(persist, port, hz), folder=self._folder.path, log=log_file, pass_fds=(lock,)
-            )
+            return spawn(argv, folder=self._folder.path, log=log_file, pass_fds=(lock,))
         finally:
             os.close(log_file)
 
-    async def wait_until_ready(self, child: Child) -> str:
+    async def wait_until_ready(self, child: Child) -> None:
         url = self._folder.socket_url
         await wait_until_responsive(child, url, self._description)
         if child.poll() is not None:
@@ -156,7 +108,6 @@ class _StartAttempt:
                 f"{self._description} is version {version[0]}.{version[1]}, and the queue "
                 "needs Redis 7.0 or Valkey 7.2 or newer: install one, or set EMQ_SERVER to one"
             )
-        return url
 
     def _exit_message(self, child: Child) -> str:
         last_line = self._folder.last_log_line(self._log_offset)
@@ -191,10 +142,8 @@ class _StartAttempt:
             "hz": str(hz),
             "daemonize": "no",
         }
-        return [
-            self._program.path,
-            *(word for key, value in settings.items() for word in (f"--{key}", value)),
-        ]
+        arguments = [word for key, value in settings.items() for word in (f"--{key}", value)]
+        return [self._program.path, *arguments]
 
 
 class EmbeddedServer:
@@ -226,7 +175,7 @@ class EmbeddedServer:
         self._hz = hz
         self._mutex = asyncio.Lock()
         self._owner_lock: int | None = None
-        self._server: RunningServer | None = None
+        self._server: Child | None = None
         self.url: str = ""
         self.pid: int = 0
 
@@ -269,11 +218,6 @@ class EmbeddedServer:
         return server
 
     @property
-    def _socket_deleted(self) -> bool:
-        """Whether the socket file was deleted, for example by a temp file cleaner. Only a restart recreates it."""
-        return self.url == self._folder.socket_url and not self._folder.socket.exists()
-
-    @property
     def owned(self) -> bool:
         """Whether this process started the server, rather than connecting to one that was already running."""
         return self._server is not None
@@ -293,12 +237,13 @@ class EmbeddedServer:
             await self._stop_if_folder_deleted()
             if self.url and await ping(self.url) is ServerStatus.READY:
                 return
-            if self._server is not None and self._server.alive and self._socket_deleted:
-                await terminate(self._server.child)
-            if self._server is not None and self._server.alive:
-                await wait_until_responsive(self._server.child, self.url, "the queue server")
-            if self._server is not None and self._server.alive:
-                return
+            if self._server is not None:
+                # A temp file cleaner may have deleted the socket, which only a restart recreates.
+                if not self._folder.socket.exists():
+                    await terminate(self._server)
+                await wait_until_responsive(self._server, self.url, "the queue server")
+                if self._server.poll() is None:
+                    return
             self._server = None
             self._folder.make()
             try:
@@ -320,7 +265,7 @@ class EmbeddedServer:
         """
         async with self._mutex:
             if self._server is not None:
-                await terminate(self._server.child)
+                await terminate(self._server)
                 self._server = None
                 self._folder.withdraw()
             self._release_ownership()
@@ -336,8 +281,8 @@ class EmbeddedServer:
         )
         if self._server is not None:
             # Use SIGKILL, because on SIGTERM the server deletes its socket path, which a new server may be using.
-            self._server.child.kill()
-            await terminate(self._server.child)
+            self._server.kill()
+            await terminate(self._server)
             self._server = None
         self._release_ownership()
 
@@ -349,10 +294,8 @@ class EmbeddedServer:
                 return await self._launch(deadline)
             if await self._join():
                 return None
-            if (
-                time.monotonic() > deadline
-                and await ping(self._folder.socket_url) is not ServerStatus.LOADING
-            ):
+            is_late = time.monotonic() > deadline
+            if is_late and await ping(self._folder.socket_url) is not ServerStatus.LOADING:
                 raise NoServer(
                     f"another process has locked the queue in {self._folder.path}, but its server does not respond: "
                     "stop that process, or choose another folder"
@@ -376,10 +319,10 @@ class EmbeddedServer:
         except BaseException:
             self._release_ownership()
             raise
-        self.url, self.pid, self._server = server.url, server.child.pid, server
+        self.url, self.pid, self._server = self._folder.socket_url, server.pid, server
         self._folder.publish(self.url, self.pid)
 
-    async def _start(self, lock: int) -> RunningServer:
+    async def _start(self, lock: int) -> Child:
         """Start a server with the existing data. If that fails and ``may_start_empty`` is set, start it empty."""
         if truncated_bytes := self._folder.truncate_trailing_zeros():
             log.warning(
@@ -391,23 +334,14 @@ class EmbeddedServer:
         programs = [program for program in find_programs(self._binary) if not (program.fake and self._port)]
         if not programs:
             raise NoServer("fakeredis cannot listen on a port: install valkey or redis")
-        start = partial(
-            start_first_usable,
-            self._folder,
-            programs,
-            lock=lock,
-            persist=self._persist,
-            port=self._port,
-            hz=self._hz,
-        )
         try:
-            return await start()
+            return await self._start_first_usable(programs, lock)
         except ServerExited:
             quarantine_path = self._folder.quarantine_data() if self._may_start_empty else None
             if quarantine_path is None:
                 raise
             try:
-                server = await start()
+                server = await self._start_first_usable(programs, lock)
             except BaseException:
                 self._folder.restore_data(quarantine_path)
                 raise
@@ -418,6 +352,31 @@ class EmbeddedServer:
                 extra={"event_key": "emq.embedded.data_unreadable"},
             )
             return server
+
+    async def _start_first_usable(self, programs: list[Program], lock: int) -> Child:
+        """Try ``programs`` in order until one can run on this machine. The server inherits the descriptor ``lock``.
+
+        Raises:
+            ServerExited, NoServer: no server became ready. The message quotes the log of the last attempt.
+        """
+        program, *alternatives = programs
+        attempt = _StartAttempt(self._folder, program)
+        child = attempt.spawn(lock, self._persist, self._port, self._hz)
+        try:
+            await attempt.wait_until_ready(child)
+            return child
+        except BaseException:
+            cannot_run = child.poll() in _EXEC_FAILURE_EXIT_CODES
+            await terminate(child)
+            if not (cannot_run and alternatives):
+                raise
+        log.warning(
+            "%s (%s) cannot run on this machine; trying the next server",
+            program.path,
+            program.origin,
+            extra={"event_key": "emq.embedded.program_unusable"},
+        )
+        return await self._start_first_usable(alternatives, lock)
 
     async def _acquire_server_lock(self, deadline: float) -> int:
         """Wait for the previous server to exit. After its owner is killed, it may still be writing its data."""
