@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, Self
 
-from .connection.resp import Reply, ServerError, Word, checked
+from .connection.resp import Reply, Word, checked, is_error
 from .keys import Keyspace
 from .limits import KIB, MIB, original_size, truncate_bytes
 from .queue.flows import CHILD_OUTCOMES, read_children
@@ -134,7 +134,7 @@ class Previews:
             calls = [((key, self._keys.base), args) for key in keys[start : start + _BATCH_SIZE]]
             replies = await self._conn.flush(script("preview"), calls, _MAX_CALLS_IN_FLIGHT)
             for index, reply in enumerate(replies, start):
-                if skip_wrong_type and isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
+                if skip_wrong_type and is_error(reply, "WRONGTYPE"):
                     continue
                 excerpts = _read_excerpts(reply)
                 yield index, excerpts + await self.values(keys[index], "hash", fields[len(excerpts) :])

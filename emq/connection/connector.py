@@ -28,7 +28,7 @@ from .large import SplitDelivery
 from .migration import longest_wait_s
 from .native import Executor, NativeSupport, Wire, is_missing, on_each_primary, resend_missing_calls, scan
 from .pool import CLOSED_MESSAGE, Pool
-from .resp import Call, Reply, ServerError, Word, checked, pack, pack_items, pack_script
+from .resp import Call, Reply, Word, checked, is_error, pack, pack_items, pack_script
 from .subscription import Subscription, subscribe
 from .urls import parse_url
 
@@ -463,7 +463,7 @@ class Connector:
         frame = pack(("BLPOP", key, *other_keys, f"{max(timeout_s, 0.01):.3f}"))
         read_timeout_s = timeout_s + max(_BLOCK_MARGIN_S, self._timeout_s)
         (reply,) = await Delivery(self._topology, slot(key), [frame], None, read_timeout_s, timeout_s).run()
-        if isinstance(reply, ServerError) and reply.code == "TRYAGAIN":
+        if is_error(reply, "TRYAGAIN"):
             return None  # the slot was migrating for the whole wait
         key_and_value = checked(reply)
         return None if key_and_value is None else bytes(key_and_value[1])

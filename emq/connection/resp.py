@@ -148,6 +148,11 @@ def refusal(error: ServerError) -> Exception:
     return ServerRefused(error.code, error.message)
 
 
+def is_error(reply: Reply, code: str) -> bool:
+    """Return whether ``reply`` is an error with this code."""
+    return isinstance(reply, ServerError) and reply.code == code
+
+
 def checked(reply: Reply) -> Reply:
     """Return ``reply``, or raise if it is an error reply.
 

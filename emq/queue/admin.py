@@ -116,17 +116,7 @@ class Admin:
     async def ages(self) -> Ages:
         """Return the age of the oldest job in each state."""
         k = self._keys
-        (
-            pending_head,
-            dead_head,
-            active_head,
-            schedule_head,
-            time_reply,
-            ring,
-            resting_groups,
-            waiting_groups,
-            parents,
-        ) = await self._pipeline(
+        pending, dead, active, scheduled, time_reply, ring, resting, waiting, parents = await self._pipeline(
             ("ZRANGE", k.pending, 0, 0),
             ("ZRANGE", k.dead, 0, 0),
             ("ZRANGE", k.active, 0, SAMPLE_SIZE - 1, "WITHSCORES"),
@@ -138,22 +128,18 @@ class Admin:
             ("ZRANGE", k.parents, 0, 0),
         )
         now = int(time_reply[0]) * 1_000 + int(time_reply[1]) // 1_000
-        lease_deadlines, due_times = parse_scores(active_head), parse_scores(schedule_head)
-        ring = [*ring, *resting_groups]
-        if held_back := [*set(waiting_groups).difference(ring)]:  # at their limit, or paused on purpose
+        lease_deadlines, due_times = parse_scores(active), parse_scores(scheduled)
+        ring = [*ring, *resting]
+        if held_back := [*set(waiting).difference(ring)]:  # at their limit, or paused on purpose
             are_paused = await self._conn.command("SMISMEMBER", k.paused, *held_back)
             ring += [group for group, is_paused in zip(held_back, are_paused, strict=True) if not is_paused]
-        heads: list[bytes] = []
-        for start in range(0, len(ring), LANES_SLICE):
-            lanes = [k.lane(group.decode()) for group in ring[start : start + LANES_SLICE]]
-            for ids in await self._pipeline(*(("ZRANGE", key, 0, 0) for key in lanes)):
-                heads += ids
+        heads = await self._on_each("ZRANGE", [k.lane(group.decode()) for group in ring], 0, 0)
         return Ages(
-            pending=_oldest_age_ms(pending_head, now),
-            in_lanes=_oldest_age_ms(heads, now),
+            pending=_oldest_age_ms(pending, now),
+            in_lanes=_oldest_age_ms([id for ids in heads for id in ids], now),
             active=_oldest_age_ms(list(lease_deadlines), now),
             scheduled=_oldest_age_ms(list(due_times), now),
-            dead=_oldest_age_ms(dead_head, now),
+            dead=_oldest_age_ms(dead, now),
             overdue=_ms_since_earliest(due_times.values(), now),
             lapsed=_ms_since_earliest(lease_deadlines.values(), now),
             parents=_oldest_age_ms(parents, now),
@@ -404,13 +390,11 @@ class Admin:
             Gone: there is no such job.
         """
         k = self._keys
-        request = (
-            ("HEXISTS", k.job(id), "payload"),
-            ("LRANGE", k.logs(id), -require_positive(last, "last"), -1),
+        exists, lines = await self._pipeline(
+            ("HEXISTS", k.job(id), "payload"), ("LRANGE", k.logs(id), -require_positive(last, "last"), -1)
         )
-        exists, lines = await self._conn.pipeline(request)
-        require_row(checked(exists), id)
-        return [line.decode(errors="replace") for line in checked(lines)]
+        require_row(exists, id)
+        return [line.decode(errors="replace") for line in lines]
 
     async def remove(self, id: str, *, dedup_id: str | None = None) -> None:
         """Delete a job in any state, and free its id for reuse.
@@ -451,13 +435,15 @@ class Admin:
 
     async def _newest_ids(self, sets: list[str], limit: int, start: str) -> list[list[bytes]]:
         """Return the newest ids in each sorted set, in descending order from ``start``."""
-        id_lists: list[list[bytes]] = []
-        for offset in range(0, len(sets), LANES_SLICE):
-            batch = sets[offset : offset + LANES_SLICE]
-            id_lists += await self._pipeline(
-                *(("ZREVRANGEBYLEX", key, start, "-", "LIMIT", 0, limit) for key in batch)
-            )
-        return id_lists
+        return await self._on_each("ZREVRANGEBYLEX", sets, start, "-", "LIMIT", 0, limit)
+
+    async def _on_each(self, command: str, keys: list[str], *args: str | int) -> list[Reply]:
+        """Run a command on each key, in pipelines that are short enough not to delay other clients."""
+        replies: list[Reply] = []
+        for start in range(0, len(keys), LANES_SLICE):
+            batch = keys[start : start + LANES_SLICE]
+            replies += await self._pipeline(*((command, key, *args) for key in batch))
+        return replies
 
     async def _page_by_score(self, source: str, limit: int, before: str) -> dict[bytes, int]:
         """Return the ids and scores that follow ``before`` in a sorted set, highest score first."""

@@ -9,7 +9,7 @@ from typing import Literal, TypeAlias, TypeVar, cast
 
 from ..connection.connector import Connector
 from ..connection.frames import Frames, LazySequence
-from ..connection.resp import Call, Reply, ServerError, checked, pack_items
+from ..connection.resp import Call, Reply, ServerError, checked, is_error, pack_items
 from ..errors import EmqError, NotSent, Uncertain
 from ..keys import Keyspace
 from ..results import DUPLICATE, ENQUEUED, Claim, KeyVerdict, Refused, Settlement, Suspect, Verdict
@@ -71,7 +71,6 @@ async def flush_chunks(
     columns: Sequence[Sequence[str] | Sequence[bytes]],
     outcomes: list[T | None],
     read: Callable[[Reply], T],
-    *,
     max_items: int = CHUNK,
     payloads: Sequence[bytes] = (),
     leading_args: Sequence[int | str] = (),
@@ -164,9 +163,12 @@ def read_verdict(reply: Reply) -> Verdict:
     """Convert the reply for one enqueued item."""
     if reply == 1:
         return ENQUEUED
-    if isinstance(reply, ServerError):
-        return Refused(_REFUSAL_CODES.get(reply.code, reply.code), reply.message)
-    return DUPLICATE
+    return read_refusal(reply) if isinstance(reply, ServerError) else DUPLICATE
+
+
+def read_refusal(error: ServerError) -> Refused:
+    """Convert the error for one item."""
+    return Refused(_REFUSAL_CODES.get(error.code, error.code), error.message)
 
 
 def read_key_verdict(reply: Reply) -> KeyVerdict:
@@ -315,7 +317,7 @@ async def extend_all(conn: Connector, keys: Keyspace, held_jobs: IdsAndTokens, l
     lease = str(lease_ms) if len(slices) < 2 else await _shared_deadline(conn, keys, lease_ms)
     failed_ids: list[str] = []
     for pairs, reply in zip(slices, await _send_extensions(conn, keys, slices, lease), strict=True):
-        if isinstance(reply, ServerError) and reply.code == "WRONGTYPE":
+        if is_error(reply, "WRONGTYPE"):
             if len(slices) == 1:
                 lease = await _shared_deadline(conn, keys, lease_ms)
             failed_ids += await _extend_valid_rows(conn, keys, pairs, lease, reply)
@@ -349,11 +351,7 @@ async def _extend_valid_rows(
     ids, _ = pairs
     try:
         rows = await conn.pipeline([("HGET", keys.job(id), "attempts") for id in ids])
-        wrong_type_indexes = [
-            index
-            for index, row in enumerate(rows)
-            if isinstance(row, ServerError) and row.code == "WRONGTYPE"
-        ]
+        wrong_type_indexes = [index for index, row in enumerate(rows) if is_error(row, "WRONGTYPE")]
         if not wrong_type_indexes:
             checked(refusal)  # no job hash has the wrong type, so the error is about another key
         ends = [*wrong_type_indexes, len(ids)]

@@ -6,12 +6,13 @@ from collections.abc import Callable, Sequence
 from typing import TypeVar
 
 from ..connection.connector import Connector
-from ..connection.resp import Reply
+from ..connection.resp import Reply, Word
 from ..durations import Milliseconds
 from ..errors import MalformedArgument
 from ..keys import Keyspace
 from ..scripts import Script, script
 from .batches import CHUNK, MAX_CHUNK, flush_chunks
+from .tokens import about, require_job
 from .validation import non_negative_ms, require_positive
 
 T = TypeVar("T")
@@ -66,7 +67,7 @@ class QueueCore:
 
     async def _flush(
         self,
-        script_name: str,
+        name: str,
         keys: Sequence[str],
         columns: Sequence[Sequence[str] | Sequence[bytes]],
         outcomes: list[T | None],
@@ -75,18 +76,14 @@ class QueueCore:
         leading_args: Sequence[int | str] = (),
     ) -> list[T]:
         """Call :func:`flush_chunks` with this queue's chunk size."""
-        lua_script, chunk = script(script_name), self._chunk
         return await flush_chunks(
-            self._conn,
-            lua_script,
-            keys,
-            columns,
-            outcomes,
-            read,
-            max_items=chunk,
-            payloads=payloads,
-            leading_args=leading_args,
+            self._conn, script(name), keys, columns, outcomes, read, self._chunk, payloads, leading_args
         )
+
+    async def _run_on_job(self, name: str, id: str, keys: Sequence[str], args: Sequence[Word]) -> Reply:
+        """Run a script on one claimed job. Raise ``Gone`` if it replies 0, and name the job in any error."""
+        with about(id):
+            return require_job(await self._conn.run(script(name), keys, args))
 
     async def _move(self, lua_script: Script, source: str, limit: int) -> tuple[int, int]:
         """Run the reap or promote script until ``limit`` jobs are handled or none are left.

@@ -12,7 +12,7 @@ from ..keys import Keyspace
 from ..results import Refused, Requeued
 from ..scripts import script
 from .admin import Admin, require_row
-from .batches import Progress, flush_each
+from .batches import Progress, flush_each, read_refusal
 from .tokens import about
 from .validation import require_positive, to_unix_ms
 from .views import DeadLetter, State, dead_letter
@@ -167,7 +167,5 @@ async def purge_page(conn: Connector, keys: Keyspace, before_ms: int, cursor: by
 
 def _read_requeue_reply(reply: Reply) -> Requeued | Refused:
     if isinstance(reply, ServerError):
-        if reply.code == "EMQFLOW":
-            return Refused("children", reply.message)
-        return Requeued.NOT_DEAD if reply.code == "EMQSTATE" else Refused(reply.code, reply.message)
-    return Requeued.REQUEUED if checked(reply) == 1 else Requeued.GONE
+        return Requeued.NOT_DEAD if reply.code == "EMQSTATE" else read_refusal(reply)
+    return Requeued.REQUEUED if reply == 1 else Requeued.GONE

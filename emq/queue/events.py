@@ -15,11 +15,9 @@ import re
 from collections import deque
 from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from types import MappingProxyType
 
 from ..backoff import exponential
 from ..connection.connector import Connector
-from ..connection.subscription import Subscription
 from ..errors import Closed, EmqError
 from ..ids import gate
 from ..keys import Keyspace
@@ -138,9 +136,8 @@ class Events:
                     failures = 0
                     if ready is not None:
                         ready.set()
-                    async for data in _iter_messages(subscription):
-                        event = decode_event(data)
-                        if event is not None:
+                    while (data := await subscription.next()) is not None:
+                        if (event := decode_event(data)) is not None:
                             yield event
             except Closed:
                 raise
@@ -159,16 +156,9 @@ class Events:
             await asyncio.sleep(self._backoff(failures) / 1000)
 
 
-async def _iter_messages(subscription: Subscription) -> AsyncIterator[bytes]:
-    while (data := await subscription.next()) is not None:
-        yield data
-
-
 MAX_BUFFERED_EVENTS = 10_000
 FLUSH_INTERVAL_S = 0.01
 """The pause between flushes. Each flush checks for subscribers, which costs as much as settling twenty jobs."""
-
-_NO_FIELDS: Mapping[str, str] = MappingProxyType({})
 
 
 class EventPublisher:
@@ -195,7 +185,7 @@ class EventPublisher:
 
     def publish_many(self, name: str, jobs: Sequence[str]) -> None:
         """Buffer the same event for several jobs."""
-        self._add(name, jobs, _NO_FIELDS)
+        self._add(name, jobs, {})
 
     async def run(self) -> None:
         """Publish buffered events until cancelled."""

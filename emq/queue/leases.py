@@ -7,14 +7,13 @@ from itertools import compress
 
 from ..connection.resp import Call, Reply, checked
 from ..durations import Milliseconds
-from ..errors import Gone
 from ..ids import gate, surely_valid
 from ..keys import Keyspace
 from ..results import Claim, Held
 from ..scripts import script
 from .batches import Source, claim_from, extend_all
 from .core import QueueCore
-from .tokens import GONE_MESSAGE, about, format_token, format_tokens, id_token_pairs, split_held_jobs
+from .tokens import about, format_token, format_tokens, id_token_pairs, require_job, split_held_jobs
 from .validation import encode_payload, positive_ms
 
 
@@ -60,8 +59,7 @@ class Leases(QueueCore):
         k = self._keys
         args = (id, format_token(token), positive_ms(lease_ms, "lease_ms"))
         with about(id):
-            if await self._conn.run(script("extend_lock"), (k.active, k.job(id)), args) == -1:
-                raise Gone(GONE_MESSAGE)
+            require_job(await self._conn.run(script("extend_lock"), (k.active, k.job(id)), args), missing=-1)
 
     async def checkpoint(self, id: str, token: int, data: str | bytes, lease_ms: Milliseconds) -> None:
         """Store a job's checkpoint and extend its lease to ``lease_ms`` milliseconds from now, atomically.
@@ -113,14 +111,7 @@ class Leases(QueueCore):
         Source: lua/isolate.lua
         """
         k = self._keys
-        with about(id):
-            if (
-                await self._conn.run(
-                    script("isolate"), (k.active, k.job(id), k.base), (id, format_token(token))
-                )
-                == 0
-            ):
-                raise Gone(GONE_MESSAGE)
+        await self._run_on_job("isolate", id, (k.active, k.job(id), k.base), (id, format_token(token)))
 
     async def reap(self, limit: int = 100) -> int:
         """Requeue up to ``limit`` jobs whose leases have expired, and return the number requeued.
@@ -153,5 +144,4 @@ def checkpoint_call(
 def require_checkpoint(id: str, reply: Reply) -> None:
     """Raise the error, if any, in a reply of lua/checkpoint.lua."""
     with about(id):
-        if checked(reply) == 0:
-            raise Gone(GONE_MESSAGE)
+        require_job(reply)

@@ -6,16 +6,15 @@ from collections.abc import Iterable, Mapping
 from typing import Literal
 
 from ..connection.connector import Connector
-from ..connection.resp import Reply, checked
+from ..connection.resp import Reply
 from ..durations import Milliseconds
-from ..errors import Gone
 from ..ids import gate
 from ..results import Held, Refused, Settlement
 from ..scripts import script
 from .batches import read_settlement
 from .core import QueueCore
 from .dead_letter_log import log_failed_parents
-from .tokens import GONE_MESSAGE, about, format_token, split_held_jobs
+from .tokens import about, format_token, require_job, split_held_jobs
 from .validation import encode_payload, non_negative_ms, require_positive
 
 ERROR_LENGTH = 2_000
@@ -57,8 +56,7 @@ class Settling(QueueCore):
         args = (self._remember_ms, gate(id), _with_result(format_token(token), encode_payload(result)))
         with about(id):
             (settlement,) = await self._conn.run(script("complete"), (k.active, k.base), args)
-            if checked(settlement) == 0:
-                raise Gone(GONE_MESSAGE)
+            require_job(settlement)
 
     async def complete_many(
         self, held: Iterable[tuple[str, int] | Held], results: Mapping[str, str | bytes] | None = None
@@ -91,18 +89,12 @@ class Settling(QueueCore):
         """Like `complete_many`, but the ids stay taken for another ``linger_ms`` after their results have expired."""
         ids, tokens, outcomes = split_held_jobs(held, "complete")
         lifetime = f"{self._remember_ms + linger_ms} {linger_ms}" if linger_ms else self._remember_ms
-        keys, leading_args = (self._keys.active, self._keys.base), (lifetime,)
-        if not results:
-            return await self._flush(
-                "complete", keys, (ids, tokens), outcomes, read_settlement, leading_args=leading_args
-            )
-        words = [
-            _with_result(token, encode_payload(results.get(id, b"")))
-            for id, token in zip(ids, tokens, strict=True)
-        ]
-        return await self._flush(
-            "complete", keys, (ids, words), outcomes, read_settlement, words, leading_args
-        )
+        words: list[bytes] = []
+        if results:
+            bodies = [encode_payload(results.get(id, b"")) for id in ids]
+            words = list(map(_with_result, tokens, bodies))
+        keys, columns = (self._keys.active, self._keys.base), (ids, words or tokens)
+        return await self._flush("complete", keys, columns, outcomes, read_settlement, words, (lifetime,))
 
     async def retry(
         self,
@@ -137,12 +129,7 @@ class Settling(QueueCore):
         text = error[:ERROR_LENGTH].encode(errors="replace")
         trace = traceback[-TRACEBACK_LENGTH:].encode(errors="replace")
         args = (id, format_token(token), delay_ms, max_attempts, text, trace)
-        with about(id):
-            reply = await self._conn.run(
-                script("retry"), (k.active, k.schedule, k.dead, k.job(id), k.base), args
-            )
-            if reply == 0:
-                raise Gone(GONE_MESSAGE)
+        reply = await self._run_on_job("retry", id, (k.active, k.schedule, k.dead, k.job(id), k.base), args)
         if isinstance(reply, list):
             log_failed_parents(self.name, reply)
         return "scheduled" if reply == b"scheduled" else "dead"
@@ -233,12 +220,7 @@ class Settling(QueueCore):
     ) -> bool:
         k = self._keys
         args = (id, format_token(token), delay_ms, started, patience, reason)
-        with about(id):
-            reply: int = await self._conn.run(
-                script("delay"), (k.active, k.schedule, k.job(id), k.base), args
-            )
-            if reply == 0:
-                raise Gone(GONE_MESSAGE)
+        reply: int = await self._run_on_job("delay", id, (k.active, k.schedule, k.job(id), k.base), args)
         return reply == 1
 
 

@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
+from ..connection.resp import Reply, checked
 from ..digits import short_repr
 from ..errors import (
     EmptyPipeline,
@@ -23,9 +24,6 @@ from ..results import Held, Refused, Settlement
 NOT_AN_ID = Refused("kind", "not a valid job id")
 
 
-GONE_MESSAGE = "there is no such job: it was completed or removed"
-
-
 @contextlib.contextmanager
 def about(id: str) -> Iterator[None]:
     """Prepend the job's id to the message of any job-related error that the block raises."""
@@ -37,6 +35,13 @@ def about(id: str) -> Iterator[None]:
         if error.code.startswith("EMQ"):
             raise type(error)(error.code, f"{id}: {error.message}") from None
         raise
+
+
+def require_job(reply: Reply, missing: int = 0) -> Reply:
+    """Return a script's reply. Raise its error, or ``Gone`` if it is ``missing``."""
+    if checked(reply) == missing:
+        raise Gone("there is no such job: it was completed or removed")
+    return reply
 
 
 def split_held_jobs(
