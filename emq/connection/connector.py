@@ -171,7 +171,7 @@ async def open_connector(
     from .topology import discover  # deferred: it imports redis-py, which is slow to load
 
     topology = await discover(endpoint)
-    executors = NativeSupport(topology, wire, endpoint.socket_timeout_s)
+    executors = NativeSupport(topology, wire)
     conn = Connector(
         url, topology, executors, endpoint.socket_timeout_s, endpoint.max_connections, remember_ms
     )
@@ -254,7 +254,7 @@ class Connector:
         if self._topology.clustered:
             await self._topology.refresh()  # SCAN is never redirected, so look for new primaries first
         seen_names: set[str] = set()
-        async for keys in scan(self._topology, QUEUE_KEYS_PATTERN, self._timeout_s):
+        async for keys in scan(self._topology, QUEUE_KEYS_PATTERN):
             for name in {queue_name_from_key(key) for key in keys} - seen_names:
                 if name is not None:
                     seen_names.add(name)
@@ -320,7 +320,7 @@ class Connector:
             NotSent, Uncertain: a connection failed. If several fail, the first error is raised.
         """
         self._check_usable()
-        return await on_each_primary(self._topology, pack(words), self._timeout_s)
+        return await on_each_primary(self._topology, pack(words))
 
     async def run(
         self,

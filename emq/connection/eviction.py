@@ -51,10 +51,10 @@ async def _check_server(server: Server) -> None:
 
 async def _read_policy(server: Server) -> str | None:
     """Return the eviction policy, if this user may read it. Managed services often allow INFO but not CONFIG."""
-    info = await exchange(server, pack(("INFO", "memory")), TIMEOUT_S)
+    info = await exchange(server, pack(("INFO", "memory")))
     if isinstance(info, bytes) and (match := re.search(rb"\bmaxmemory_policy:([\w-]+)", info)):
         return match[1].decode()
-    config = await exchange(server, pack(("CONFIG", "GET", "maxmemory-policy")), TIMEOUT_S)
+    config = await exchange(server, pack(("CONFIG", "GET", "maxmemory-policy")))
     if isinstance(config, list | dict):
         return pairs(config).get("maxmemory-policy", b"").decode(errors="replace")
     return None

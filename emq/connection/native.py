@@ -43,16 +43,14 @@ class NativeSupport:
     Args:
         topology: finds the primaries.
         wire: 4 for scripts, 6 for native commands, "auto" for native commands where every primary has them.
-        timeout_s: a request fails if no data arrives for this many seconds.
 
     Attributes:
         wire: the requested mode.
         last: how leases were last extended.
     """
 
-    def __init__(self, topology: Topology, wire: Wire, timeout_s: float) -> None:
+    def __init__(self, topology: Topology, wire: Wire) -> None:
         self._topology = topology
-        self._timeout_s = timeout_s
         self._is_native = wire == 6
         self._probed_primaries: list[tuple[Server, int]] = []
         self._next_probe_at = -math.inf
@@ -69,7 +67,7 @@ class NativeSupport:
         """
         if self.wire != 6:
             return
-        for address, reply in await on_each_primary(self._topology, _PROBE_COMMAND, self._timeout_s):
+        for address, reply in await on_each_primary(self._topology, _PROBE_COMMAND):
             if not has_native_commands(reply):
                 raise NoNative(_MISSING_MESSAGE.format(address=address))
 
@@ -108,7 +106,7 @@ class NativeSupport:
         primaries = await self._topology.primaries()
         if [(server, server.lost) for server in primaries] == self._probed_primaries:
             return
-        replies = await on_each_primary(self._topology, _PROBE_COMMAND, self._timeout_s)
+        replies = await on_each_primary(self._topology, _PROBE_COMMAND)
         self._is_native = all(has_native_commands(reply) for _, reply in replies)
         # Read `lost` after the replies, because the probe itself may have found and replaced a dead connection.
         self._probed_primaries = [(server, server.lost) for server in primaries]
@@ -155,7 +153,7 @@ def is_missing(native_command: str, reply: Reply) -> bool:
     return reply.code == "EMQARG" or (reply.code == "ERR" and message.startswith("unknown command"))
 
 
-async def on_each_primary(topology: Topology, frame: bytes, timeout_s: float) -> list[tuple[str, Reply]]:
+async def on_each_primary(topology: Topology, frame: bytes) -> list[tuple[str, Reply]]:
     """Send one encoded command to all primaries concurrently, and return (address, reply) pairs.
 
     Raises:
@@ -163,11 +161,11 @@ async def on_each_primary(topology: Topology, frame: bytes, timeout_s: float) ->
         Uncertain: a connection failed before its reply came.
     """
     servers = await topology.primaries()
-    replies = await asyncio.gather(*(exchange(server, frame, timeout_s) for server in servers))
+    replies = await asyncio.gather(*(exchange(server, frame) for server in servers))
     return [(server.address, reply) for server, reply in zip(servers, replies, strict=True)]
 
 
-async def scan(topology: Topology, pattern: str, timeout_s: float) -> AsyncIterator[list[bytes]]:
+async def scan(topology: Topology, pattern: str) -> AsyncIterator[list[bytes]]:
     """Yield the keys that match ``pattern`` on every primary, scanning about 1,000 at a time. Keys may repeat.
 
     Raises:
@@ -178,23 +176,19 @@ async def scan(topology: Topology, pattern: str, timeout_s: float) -> AsyncItera
         while True:
             scan_command = pack(("SCAN", cursor, "MATCH", pattern, "COUNT", _SCAN_COUNT))
             try:
-                reply = await exchange(server, scan_command, timeout_s)
+                reply = await exchange(server, scan_command)
             except Uncertain:  # repeated once, like any read
-                reply = await exchange(server, scan_command, timeout_s)
+                reply = await exchange(server, scan_command)
             cursor, keys = checked(reply)
             yield keys
             if cursor == b"0":
                 break
 
 
-async def exchange(server: Server, frame: bytes, timeout_s: float) -> Reply:
+async def exchange(server: Server, frame: bytes) -> Reply:
     """Send one packed command to one server and return its reply, without following redirections."""
-    wire = await server.take()
     try:
-        (reply,) = await wire.exchange([frame], 1, timeout_s)
-        return reply
+        return await server.ask(frame)
     except ConnectionBroken as error:
         await server.retire_connections()
         raise Uncertain(f"{server.address} did not reply: {error}") from error
-    finally:
-        await server.give_back(wire)

@@ -24,6 +24,7 @@ from redis.backoff import NoBackoff
 from ..errors import HandshakeRefused, NotSent, Unreachable
 from .handshake import check_version
 from .redis_py import Parser, connection_options
+from .resp import Reply
 from .stream import Stream
 from .tls import share_context
 from .urls import Endpoint, Kind
@@ -115,6 +116,15 @@ class Server:
             self._idle.append((wire, now := time.monotonic()))
             while len(self._idle) > KEPT_IDLE and now - self._idle[0][1] > SURPLUS_IDLE_S:
                 await self._drop(self._idle.pop(0)[0].connection)
+
+    async def ask(self, frame: bytes) -> Reply:
+        """Send one packed command, and return its reply. Raise like :meth:`take`, or ``ConnectionBroken``."""
+        wire = await self.take()
+        try:
+            (reply,) = await wire.exchange([frame], 1, self._timeout_s)
+            return reply
+        finally:
+            await self.give_back(wire)
 
     async def detach_idle(self) -> Stream | None:
         """Remove an idle connection from the pool, and return it for use without an event loop."""
@@ -233,16 +243,11 @@ class SentinelServer(Server):
     """The current master of a Sentinel service, looked up again for each new connection."""
 
     def __init__(self, endpoint: Endpoint) -> None:
-        timeouts = {name: value for name, value in endpoint.options.items() if name.startswith("socket_")}
-        self._sentinels = Sentinel(  # type: ignore[no-untyped-call]
-            list(endpoint.hosts),
-            sentinel_kwargs={
-                **timeouts,
-                **endpoint.sentinel,
-                **_tls_options(endpoint),
-                "retry": Retry(NoBackoff(), 0),
-            },
-        )
+        shared = {
+            name: value for name, value in endpoint.options.items() if name.startswith(("socket_", "ssl_"))
+        }
+        options = {**shared, **endpoint.sentinel, "ssl": endpoint.tls, "retry": Retry(NoBackoff(), 0)}
+        self._sentinels = Sentinel(list(endpoint.hosts), sentinel_kwargs=options)  # type: ignore[no-untyped-call]
         for sentinel in self._sentinels.sentinels:  # the client class takes no parser_class argument
             sentinel.connection_pool.connection_kwargs["parser_class"] = Parser
             share_context(sentinel.connection_pool)
@@ -257,12 +262,3 @@ class SentinelServer(Server):
         await asyncio.gather(
             *(sentinel.aclose() for sentinel in self._sentinels.sentinels), return_exceptions=True
         )
-
-
-def _tls_options(endpoint: Endpoint) -> dict[str, Any]:
-    if not endpoint.tls:
-        return {}
-    return {
-        "ssl": True,
-        **{name: value for name, value in endpoint.options.items() if name.startswith("ssl_")},
-    }

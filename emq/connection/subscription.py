@@ -50,9 +50,6 @@ class Subscription(asyncio.Protocol):
         self._next_owner_check_at = self._now() + OWNER_CHECK_INTERVAL_S
         self._server = server
         self._wire = wire
-        writer = wire.connection._writer
-        assert writer is not None, "the connection must be open"  # noqa: S101
-        self._transport: Any = writer.transport
         self._reader = reader()
         self._messages: deque[bytes] = deque(maxlen=MAX_BUFFERED_MESSAGES)
         self._wakeup = asyncio.Event()
@@ -61,7 +58,7 @@ class Subscription(asyncio.Protocol):
         self._ping_interval_s = ping_interval_s
         self._received_at = self._now()
         self._timer: asyncio.TimerHandle | None = None
-        self._transport.set_protocol(self)
+        self._transport = wire.hand_over(self)
 
     async def subscribe(self, channel: str, timeout_s: float) -> None:
         """Subscribe and wait for the server's confirmation.

@@ -6,43 +6,19 @@ import asyncio
 from bisect import bisect_right
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Any, TypeAlias
 
 from ..errors import NotSent, Uncertain, Unreachable
 from ..keys import VERSION_KEY, slot
 from .delivery import Delivery
 from .handshake import check_version
-from .resp import Reply, ServerError, pack
+from .resp import ServerError, pack
 from .server import SentinelServer, Server, server_at_address, standalone_server
 from .tls import FILE_OPTIONS
 from .urls import Endpoint, Kind
 from .wire import ConnectionBroken
 
 _CLUSTER_SLOTS = pack(("CLUSTER", "SLOTS"))
-
-
-class Topology(Protocol):
-    """Finds the server that owns a hash slot."""
-
-    clustered: bool
-
-    async def server(self, slot: int) -> Server:
-        """Return the primary for ``slot``."""
-
-    def at(self, address: str, redirecting_server: Server) -> Server:
-        """Return the target of a redirection. An address without a host refers to the redirecting server's host."""
-
-    def moved(self, slot: int, server: Server) -> None:
-        """Record a MOVED redirection."""
-
-    async def primaries(self) -> list[Server]:
-        """Return all known primaries."""
-
-    async def refresh(self) -> None:
-        """Rediscover which server owns each slot."""
-
-    async def close(self) -> None:
-        """Close all connections."""
 
 
 class Single:
@@ -142,7 +118,7 @@ class Cluster:
             failure: Exception | None = None
             for address in dict.fromkeys([*self._servers, *self._endpoint.hosts]):
                 try:
-                    reply = await self._fetch_slot_map(self._server_at(*address))
+                    reply = await self._server_at(*address).ask(_CLUSTER_SLOTS)
                 except (NotSent, ConnectionBroken) as error:
                     failure = error
                     continue
@@ -159,14 +135,6 @@ class Cluster:
     async def close(self) -> None:
         """Close the connections to all nodes."""
         await asyncio.gather(*(server.close() for server in self._servers.values()))
-
-    async def _fetch_slot_map(self, server: Server) -> Reply:
-        wire = await server.take()
-        try:
-            (reply,) = await wire.exchange([_CLUSTER_SLOTS], 1, self._endpoint.socket_timeout_s)
-            return reply
-        finally:
-            await server.give_back(wire)
 
     def _owner(self, slot: int) -> Server | None:
         index = bisect_right(self._owners, slot, key=lambda owner: owner.first) - 1
@@ -188,6 +156,10 @@ class Cluster:
             server = self._servers[host, port] = server_at_address(self._endpoint, host, port)
             self._addresses[server] = (host, port)
         return server
+
+
+Topology: TypeAlias = Single | Cluster
+"""Finds the server that owns a hash slot."""
 
 
 async def discover(endpoint: Endpoint) -> Topology:

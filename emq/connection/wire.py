@@ -190,6 +190,11 @@ class Wire(asyncio.Protocol):
         self.abort()  # a graceful close would end the TLS session
         return stream
 
+    def hand_over(self, protocol: asyncio.Protocol) -> Any:
+        """Let ``protocol`` receive the connection's events from now on, and return the transport."""
+        self._transport.set_protocol(protocol)
+        return self._transport
+
     def abort(self) -> None:
         """Close the connection immediately, discarding unsent data."""
         self._unwritten_bytes = memoryview(b"")
