@@ -5,15 +5,16 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
-from collections.abc import AsyncIterable, Callable, Sequence
+from collections.abc import AsyncIterable, AsyncIterator, Callable, Sequence
 from dataclasses import asdict
 from enum import StrEnum
 from itertools import zip_longest
-from typing import Annotated, TypeVar
+from typing import Annotated, Any, TypeVar
 
 import typer
 from rich.console import Console, Group
 from rich.live import Live
+from rich.table import Table
 
 from ..connection.connector import Connector
 from ..connection.resp import checked
@@ -27,7 +28,6 @@ from ..queue.declarations import tasks_of_lanes
 from ..queue.lanes import Lanes
 from ..queue.repeats import Repeat
 from ..queue.views import DeadLetter, JobRow, LaneRow, Rate, State
-from ..results import Counts
 from .operate import cancel_repeat
 from .shell import (
     DEFAULT_URL,
@@ -82,7 +82,7 @@ async def _print_rows(
 def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Show the number of jobs and the oldest job's age in each state."""
 
-    async def read(conn: Connector) -> dict[str, object]:
+    async def read(conn: Connector) -> dict[str, Any]:
         admin = Admin(conn, queue)
         counts, ages = await admin.counts(), await admin.ages()
         paused, rate = await admin.steering()
@@ -100,17 +100,19 @@ def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     if as_json:
         print_json(report)
         return
-    oldest_ms = dict(report["oldest_ms"])  # type: ignore[call-overload]
-    rows = [
-        (name, report[name], format_age(oldest_ms.get(name)))
-        for name in ("pending", "in_lanes", "active", "scheduled", "dead", "parents")
-    ]
-    rows += [(name, report[name], "-") for name in ("completed", "failed", "dropped")]
-    show(f"{queue}{' (paused)' if report['paused'] else ''}", ("state", "jobs", "oldest"), rows)
+    _console().print(_state_table(report, "completed", "failed", "dropped"))
     if report["rate"]:
-        echo(f"Rate limit: {format_rate(Rate(**report['rate']))}.")  # type: ignore[arg-type]
-    for note in list(report["notes"]):  # type: ignore[call-overload]
+        echo(f"Rate limit: {format_rate(Rate(**report['rate']))}.")
+    for note in report["notes"]:
         echo(note)
+
+
+def _state_table(report: dict[str, Any], *totals: str) -> Table:
+    """Build the table of `emq stats` and `emq watch`, with a row for each state and each of ``totals``."""
+    names = ("pending", "in_lanes", "active", "scheduled", "dead", "parents", *totals)
+    rows = [(name, report[name], format_age(report["oldest_ms"].get(name))) for name in names]
+    title = f"{report['queue']}{' (paused)' if report['paused'] else ''}"
+    return table(title, ("state", "jobs", "oldest"), rows)
 
 
 def peek(
@@ -336,29 +338,21 @@ _FAILURE_PREFIX = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
 MAX_LANES_SHOWN = 10
 
 
-class QueueSampler:
-    """Reads a queue's statistics for `emq watch`, and computes its throughput since the previous reading."""
-
-    def __init__(self, conn: Connector, queue: str) -> None:
-        self._admin = Admin(conn, queue)
-        self._lanes = Lanes(conn, queue)
-        self._queue = queue
-        self._previous: tuple[float, Counts] | None = None
-
-    async def take(self) -> dict[str, object]:
-        """Return the queue's current counts, job ages, throughput and largest lanes."""
+async def _samples(conn: Connector, queue: str) -> AsyncIterator[dict[str, Any]]:
+    """Yield a queue's counts, job ages, largest lanes, and throughput since the previous sample."""
+    admin, old_counts, old_at = Admin(conn, queue), None, 0.0
+    while True:
         now = asyncio.get_running_loop().time()
-        counts, ages = await self._admin.counts(), await self._admin.ages()
+        counts, ages = await admin.counts(), await admin.ages()
         rates = {"completed_per_s": 0.0, "failed_per_s": 0.0}
-        if self._previous is not None and now > self._previous[0]:
-            elapsed_s, old_counts = now - self._previous[0], self._previous[1]
-            rates["completed_per_s"] = round((counts.completed - old_counts.completed) / elapsed_s, 1)
-            rates["failed_per_s"] = round((counts.failed - old_counts.failed) / elapsed_s, 1)
-        self._previous = (now, counts)
-        depths = sorted((await self._lanes.depths()).items(), key=lambda lane: (-lane[1], lane[0]))
-        return {
-            "queue": self._queue,
-            "paused": await self._admin.paused(),
+        if old_counts is not None and now > old_at:
+            rates["completed_per_s"] = round((counts.completed - old_counts.completed) / (now - old_at), 1)
+            rates["failed_per_s"] = round((counts.failed - old_counts.failed) / (now - old_at), 1)
+        old_counts, old_at = counts, now
+        depths = sorted((await Lanes(conn, queue).depths()).items(), key=lambda lane: (-lane[1], lane[0]))
+        yield {
+            "queue": queue,
+            "paused": await admin.paused(),
             **asdict(counts),
             **rates,
             "oldest_ms": asdict(ages),
@@ -376,11 +370,10 @@ def watch(
     """Show a queue's depth, throughput and largest lanes in real time."""
 
     async def follow(conn: Connector) -> None:
-        sampler, sample_count = QueueSampler(conn, queue), 0
+        sample_count = 0
         with contextlib.ExitStack() as screen:
             live = None if as_json else screen.enter_context(Live(console=_console(), auto_refresh=False))
-            while True:
-                sample = await sampler.take()
+            async for sample in _samples(conn, queue):
                 sample_count += 1
                 if live is None:
                     print_json(sample)
@@ -400,24 +393,13 @@ def _console() -> Console:
     return Console(highlight=False, markup=False)
 
 
-def _render_sample(sample: dict[str, object]) -> Group:
-    oldest_ms = dict(sample["oldest_ms"])  # type: ignore[call-overload]
-    states = [
-        (name, sample[name], format_age(oldest_ms.get(name)))
-        for name in ("pending", "in_lanes", "active", "scheduled", "dead", "parents")
-    ]
-    title = f"{sample['queue']}{' (paused)' if sample['paused'] else ''}"
-    throughput = [
-        (
-            f"{sample['completed_per_s']:,.1f}",
-            f"{sample['failed_per_s']:,.1f}",
-            format_age(oldest_ms.get("overdue")),
-        )
-    ]
-    lanes = [(lane_name(group), depth) for group, depth in dict(sample["lanes"]).items()]  # type: ignore[call-overload]
+def _render_sample(sample: dict[str, Any]) -> Group:
+    rates = (f"{sample['completed_per_s']:,.1f}", f"{sample['failed_per_s']:,.1f}")
+    overdue = format_age(sample["oldest_ms"]["overdue"])
+    lanes = [(lane_name(group), depth) for group, depth in sample["lanes"].items()]
     return Group(
-        table(title, ("state", "jobs", "oldest"), states),
-        table("throughput", ("completed/s", "failed/s", "overdue"), throughput),
+        _state_table(sample),
+        table("throughput", ("completed/s", "failed/s", "overdue"), [(*rates, overdue)]),
         *([table("deepest lanes", ("lane", "waiting"), lanes)] if lanes else []),
     )
 

@@ -25,7 +25,7 @@ from ..connection.native import has_native_commands
 from ..connection.resp import ServerError
 from ..errors import NoNative
 from ..scripts import NATIVE_COMMANDS
-from .shell import Json, echo, print_json
+from .shell import DEFAULT_URL, Json, echo, print_json
 
 COMPILER_FLAGS = (
     "-std=c99", "-O2", "-shared", "-fPIC", "-fvisibility=hidden",
@@ -189,7 +189,6 @@ app: typer.Typer = typer.Typer(
 )
 
 Url = Annotated[str, typer.Argument(envvar="REDIS_URL", help="URL of the queue server.", show_default=True)]
-DEFAULT_URL = "redis://127.0.0.1:6379"
 
 
 @app.command()
@@ -212,23 +211,18 @@ def load(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Load the native module into every primary. It stays loaded until the server restarts."""
     module_path = build_module()
     primaries = asyncio.run(_run_connected(url, lambda conn: load_module(conn, module_path)))
-    _print_status(primaries, as_json)
-    if not as_json:
-        echo(
-            f"To keep it after a restart, add this to each server's configuration:\n    loadmodule {module_path}"
-        )
-    _exit_if_missing(primaries)
+    advice = (
+        f"To keep it after a restart, add this to each server's configuration:\n    loadmodule {module_path}"
+    )
+    _report(primaries, as_json, advice)
 
 
 @app.command()
 def check(url: Url = DEFAULT_URL, as_json: Json = False) -> None:
     """Check that every primary has the native module; exit with 1 if any does not."""
     primaries = asyncio.run(_run_connected(url, native_status))
-    _print_status(primaries, as_json)
-    all_loaded = all(primary.loaded for primary in primaries)
-    if not as_json:
-        echo(f"With wire='auto', leases are extended by {'native commands' if all_loaded else 'scripts'}.")
-    _exit_if_missing(primaries)
+    executor = "native commands" if all(primary.loaded for primary in primaries) else "scripts"
+    _report(primaries, as_json, f"With wire='auto', leases are extended by {executor}.")
 
 
 async def _run_connected(
@@ -245,7 +239,8 @@ def _print_path(path: Path, as_json: bool) -> None:
         echo(path)
 
 
-def _print_status(primaries: list[PrimaryStatus], as_json: bool) -> None:
+def _report(primaries: list[PrimaryStatus], as_json: bool, closing_line: str) -> None:
+    """Print each primary's status, and exit with 1 if any lacks the module."""
     for primary in primaries:
         if as_json:
             print_json(
@@ -254,8 +249,7 @@ def _print_status(primaries: list[PrimaryStatus], as_json: bool) -> None:
             continue
         status = "has the native commands" if primary.loaded else "does not have the native commands"
         echo(f"{primary.address}: {status}{': ' if primary.error else ''}{primary.error}")
-
-
-def _exit_if_missing(primaries: list[PrimaryStatus]) -> None:
+    if not as_json:
+        echo(closing_line)
     if not all(primary.loaded for primary in primaries):
         raise typer.Exit(1)

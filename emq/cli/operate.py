@@ -15,7 +15,7 @@ from ..display import format_count, lane_name
 from ..errors import EmqError, Gone, WrongState
 from ..keys import Keyspace
 from ..queue.admin import Admin
-from ..queue.dead_letters import DeadLetters
+from ..queue.dead_letters import DeadLetters, current_pages
 from ..queue.flow_children import dead_children
 from ..queue.lanes import Lanes
 from ..queue.views import State
@@ -58,37 +58,28 @@ def requeue(
     if bool(ids) == every:
         raise typer.BadParameter("give either job IDs or --all")
 
-    if ids:
-        job_ids = [extract_job_id(id) for id in ids]
-
-        async def requeue_listed(conn: Connector) -> list[str]:
-            outcomes = await DeadLetters(conn, queue).requeue_many(job_ids)
-            failures = _report_requeued(job_ids, outcomes, as_json)
-            await _report_dead_children(conn, queue, await _waiting_parents(conn, queue, job_ids))
-            return failures
-
-        _raise_if_failed(on(url, requeue_listed))
-        return
+    async def requeue_listed(conn: Connector) -> list[str]:
+        job_ids = [extract_job_id(id) for id in ids or ()]
+        failures = _report_requeued(job_ids, await DeadLetters(conn, queue).requeue_many(job_ids), as_json)
+        await _report_dead_children(conn, queue, await _waiting_parents(conn, queue, job_ids))
+        return failures
 
     async def requeue_all(conn: Connector) -> list[str]:
         letters, failures, examined_count = DeadLetters(conn, queue), [], 0
-        total, after = await letters.count(), ""
         parents: list[str] = []
         with show_progress("dead letters requeued", quiet=as_json) as progress:
-            while examined_count < total and (
-                page := await letters.ids(min(_REQUEUE_BATCH_SIZE, total - examined_count), after=after)
-            ):
+            async for page in current_pages(letters, _REQUEUE_BATCH_SIZE):
                 outcomes = await letters.requeue_many(page)
                 failures += _report_requeued(page, outcomes, as_json, verbose=False)
                 parents += await _waiting_parents(conn, queue, page)
-                examined_count, after = examined_count + len(page), page[-1]
+                examined_count += len(page)
                 progress(examined_count - len(failures))
         if not as_json:
             echo(f"Requeued {format_count(examined_count - len(failures), 'dead letter')} in {queue}.")
         await _report_dead_children(conn, queue, parents)
         return failures
 
-    _raise_if_failed(on(url, requeue_all))
+    _raise_if_failed(on(url, requeue_all if every else requeue_listed))
 
 
 def remove(
@@ -130,7 +121,7 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
         return await conn.queue(queue).repeats.cancel(name), bool(is_declared)
 
     existed, is_declared = on(url, cancel_and_look)
-    target = {"queue": queue, "lane": None}
+    target = _target_fields(queue)
     if not existed:
         if as_json:
             print_result(as_json, "", target, "gone", name=name)
@@ -157,14 +148,7 @@ def purge(
         with show_progress("dead letters deleted", quiet=as_json) as progress:
             return await DeadLetters(conn, queue).purge(before=cutoff, progress=progress)
 
-    removed_count = on(url, purge_dead_letters)
-    print_result(
-        as_json,
-        f"Deleted {format_count(removed_count, 'dead letter')} from {queue}.",
-        _target_fields(queue),
-        "removed",
-        jobs=removed_count,
-    )
+    _report_deleted(on(url, purge_dead_letters), "dead letter", as_json, queue)
 
 
 def pause(queue: Queue, url: Url = DEFAULT_URL, lane: Lane = "", as_json: Json = False) -> None:
@@ -205,14 +189,10 @@ def limit(
     if ordered and at_most != 1:
         raise typer.BadParameter(f"--ordered requires a limit of 1, not {at_most}")
 
-    async def apply(conn: Connector) -> None:
-        lanes = Lanes(conn, queue)
-        if at_most:
-            await lanes.limit(lane, at_most, ordered=ordered)
-        else:
-            await lanes.unlimit(lane)
-
-    on(url, apply)
+    if at_most:
+        on(url, lambda conn: Lanes(conn, queue).limit(lane, at_most, ordered=ordered))
+    else:
+        on(url, lambda conn: Lanes(conn, queue).unlimit(lane))
     message = f"Concurrency limit of {lane_name(lane)}: {at_most or 'none'}{', ordered' if ordered else ''}."
     outcome = "limited" if at_most else "unlimited"
     print_result(as_json, message, _target_fields(queue, lane), outcome, limit=at_most or None)
@@ -230,23 +210,14 @@ def rate(
 ) -> None:
     """Set the rate limit of a queue or a lane."""
     per_ms = 1_000 * _parse_duration_s(per, "--per")
-
-    async def apply(conn: Connector) -> None:
-        if lane:
-            await Lanes(conn, queue).rate(lane, jobs, per_ms=per_ms)
-        else:
-            await Admin(conn, queue).rate(jobs, per_ms=per_ms)
-
-    on(url, apply)
+    if lane:
+        on(url, lambda conn: Lanes(conn, queue).rate(lane, jobs, per_ms=per_ms))
+    else:
+        on(url, lambda conn: Admin(conn, queue).rate(jobs, per_ms=per_ms))
     limit_text, outcome = (f"{format_count(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
     message = f"Rate limit of {_target_name(queue, lane)}: {limit_text}."
-    print_result(
-        as_json,
-        message,
-        _target_fields(queue, lane),
-        outcome,
-        rate={"jobs": jobs, "per_ms": per_ms} if jobs else None,
-    )
+    new_rate = {"jobs": jobs, "per_ms": per_ms} if jobs else None
+    print_result(as_json, message, _target_fields(queue, lane), outcome, rate=new_rate)
 
 
 def recount(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
@@ -276,14 +247,7 @@ def drain(
                 return await Lanes(conn, queue).drain(lane, progress=progress)
             return await Admin(conn, queue).drain(scheduled=scheduled, lanes=lanes, progress=progress)
 
-    removed_count = on(url, delete_waiting)
-    print_result(
-        as_json,
-        f"Deleted {format_count(removed_count, 'job')} from {_target_name(queue, lane)}.",
-        _target_fields(queue, lane),
-        "removed",
-        jobs=removed_count,
-    )
+    _report_deleted(on(url, delete_waiting), "job", as_json, queue, lane)
 
 
 def obliterate(
@@ -323,6 +287,11 @@ def _target_name(queue: str, lane: str) -> str:
 def _target_fields(queue: str, lane: str = "") -> dict[str, str | None]:
     """Return the JSON fields that identify a queue or a lane."""
     return {"queue": queue, "lane": lane or None}
+
+
+def _report_deleted(count: int, noun: str, as_json: bool, queue: str, lane: str = "") -> None:
+    message = f"Deleted {format_count(count, noun)} from {_target_name(queue, lane)}."
+    print_result(as_json, message, _target_fields(queue, lane), "removed", jobs=count)
 
 
 def _report_requeued(
@@ -381,9 +350,6 @@ def _report_failure(as_json: bool, message: str, id: str, outcome: str) -> str:
 
 def _raise_if_failed(failures: list[str]) -> None:
     if failures:
-        suffix = (
-            f"; and {len(failures) - _MAX_LISTED_FAILURES:,} more"
-            if len(failures) > _MAX_LISTED_FAILURES
-            else ""
-        )
+        unlisted_count = len(failures) - _MAX_LISTED_FAILURES
+        suffix = f"; and {unlisted_count:,} more" if unlisted_count > 0 else ""
         raise EmqError("; ".join(failures[:_MAX_LISTED_FAILURES]) + suffix)

@@ -13,6 +13,7 @@ from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..display import format_count, lane_name, text
 from ..errors import EmqError, Gone, MalformedId, MalformedQueue, NotSent, Uncertain, WrongState, reason_of
 from ..previews import PAGE_LOG_BYTES, Previews
+from ..queue.dead_letters import current_pages
 from ..queue.declarations import tasks_of_lanes
 from ..queue.flow_children import dead_children
 from ..queue.jobs import Queue
@@ -269,13 +270,9 @@ class Site:
 
     async def _requeue_all(self, queue: Queue) -> str:
         """Requeue the current dead letters, but not jobs that fail in the meantime."""
-        letters, outcomes, after = queue.dead_letters, list[object](), ""
-        total = await letters.count()
-        while len(outcomes) < total and (
-            page := await letters.ids(min(pages.JOBS_PER_PAGE * 8, total - len(outcomes)), after=after)
-        ):
-            outcomes += await letters.requeue_many(page)
-            after = page[-1]
+        outcomes: list[object] = []
+        async for page in current_pages(queue.dead_letters, pages.JOBS_PER_PAGE * 8):
+            outcomes += await queue.dead_letters.requeue_many(page)
         return _requeue_summary(outcomes)
 
 

@@ -24,7 +24,7 @@ from .child import DUMP_SIGNAL, USAGE_ERROR_EXIT_CODE
 from .config import Config
 from .group import Totals
 from .loading import LoadError
-from .shutdown import STOP_SIGNALS
+from .shutdown import STOP_SIGNALS, restore_default_signals
 
 RESTART_DELAY_MS = doubling(250, 30_000)
 
@@ -106,8 +106,7 @@ class Supervisor:
         return reasons[0] if len(reasons) >= self._size and all(reasons) else None
 
     def _on_signal(self) -> None:
-        for signum in STOP_SIGNALS:  # a second signal kills the supervisor, and the workers exit with it
-            signal.signal(signum, signal.SIG_DFL)
+        restore_default_signals()  # a second signal kills the supervisor, and the workers exit with it
         self._stop()
 
     def _stop(self) -> None:
