@@ -36,40 +36,33 @@ def tag(element: str, /, *children: Content, **attributes: str | int | bool | No
             assignment = "" if value is True else f'="{html.escape(printable(str(value)))}"'
             words.append(key.rstrip("_").replace("_", "-") + assignment)
     start = f"<{' '.join(words)}>"
-    return Html(start if element in _VOID_ELEMENTS else f"{start}{join(children)}</{element}>")
+    return Html(start if element in _VOID_ELEMENTS else f"{start}{join(*children)}</{element}>")
 
 
-def join(content: Content) -> Html:
+def join(*parts: Content) -> Html:
     """Concatenate markup and text, escaping the text."""
+    return Html("".join(map(_escape, parts)))
+
+
+def _escape(content: Content) -> Html:
     if content is None or isinstance(content, Html):
         return content or Html()
     if isinstance(content, str | int):
         return Html(html.escape(printable(f"{content:,}" if isinstance(content, int) else content)))
-    return Html("".join(map(join, content)))
+    return join(*content)
 
 
 def table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empty_message: str = "") -> Html:
     """Build a table, whose rows become cards on a phone. ``empty_message`` is shown if there are no rows."""
     if not rows:
         return tag("p", empty_message, class_="empty")
-    return tag(
-        "table",
-        tag("thead", tag("tr", [tag("th", column, scope="col") for column in columns])),
-        tag(
-            "tbody",
-            [
-                tag(
-                    "tr",
-                    [
-                        tag("td", cell, data_label=column, class_="number" if type(cell) is int else None)
-                        for column, cell in zip(columns, row, strict=True)
-                    ],
-                )
-                for row in rows
-            ],
-        ),
-        class_="wide" if len(columns) > 3 else None,
-    )
+    head = tag("tr", [tag("th", column, scope="col") for column in columns])
+    body = [tag("tr", [_cell(*pair) for pair in zip(columns, row, strict=True)]) for row in rows]
+    return tag("table", tag("thead", head), tag("tbody", body), class_="wide" if len(columns) > 3 else None)
+
+
+def _cell(column: str, value: Content) -> Html:
+    return tag("td", value, data_label=column, class_="number" if type(value) is int else None)
 
 
 def ago(ms: int | None) -> Html | None:
@@ -77,31 +70,20 @@ def ago(ms: int | None) -> Html | None:
     if ms is None:
         return None
     elapsed_ms = round(time.time() * 1_000) - ms
-    return tag(
-        "time",
-        f"{format_age(elapsed_ms)} ago" if elapsed_ms >= 0 else f"in {format_age(-elapsed_ms)}",
-        title=f"{format_timestamp(ms)} UTC",
-    )
+    label = f"{format_age(elapsed_ms)} ago" if elapsed_ms >= 0 else f"in {format_age(-elapsed_ms)}"
+    return tag("time", label, title=f"{format_timestamp(ms)} UTC")
 
 
 def button(label: str, action: str, *, confirm: str = "", **attributes: str) -> Html:
     """Build a submit button for ``action``. If ``confirm`` is given, the user is asked that question first."""
+    submit = tag("button", label, name="do", value=action, **attributes)
     if not confirm:
-        return tag("button", label, name="do", value=action, **attributes)
+        return submit
     name = f"sure-{action}"
+    decline = tag("button", "No", type="button", popovertarget=name, popovertargetaction="hide")
     return join(
-        [
-            tag("button", f"{label} …", type="button", popovertarget=name, **attributes),
-            tag(
-                "div",
-                tag("p", confirm),
-                tag("button", label, name="do", value=action, **attributes),
-                tag("button", "No", type="button", popovertarget=name, popovertargetaction="hide"),
-                id=name,
-                popover=True,
-                class_="sure",
-            ),
-        ]
+        tag("button", f"{label} …", type="button", popovertarget=name, **attributes),
+        tag("div", tag("p", confirm), submit, decline, id=name, popover=True, class_="sure"),
     )
 
 
@@ -126,6 +108,27 @@ def chart(
         lines: the data series. The first is drawn as a filled area; an optional second one shows errors.
         format_value: formats a value.
     """
+    paths, span, top = _plot(lines)
+    scale = format_value(top)
+    image = _svg(paths, f"{title}: {current_value} now, the scale ends at {scale}")
+    return tag(
+        "figure",
+        tag("figcaption", tag("span", title), tag("strong", current_value)),
+        tag("div", tag("span", scale), image, class_="plot"),
+        tag("p", tag("span", f"{format_age(round(span * 1_000))} ago"), tag("span", "now"), class_="scale"),
+        title=tooltip or None,
+        class_="chart",
+    )
+
+
+def sparkline(line: Points) -> Html:
+    """Build a small line chart without axes or labels."""
+    paths, _, _ = _plot([line] if len(line) > 1 else [])
+    return _svg(paths, "")
+
+
+def _plot(lines: Sequence[Points]) -> tuple[list[Html], float, float]:
+    """Return the SVG paths of some lines, the seconds that they span, and the top of their scale."""
     points = [point for line in lines for point in line]
     end_s = points[-1][0] if points else 0.0
     span = max(_MIN_SPAN_S, end_s - points[0][0]) if points else _MIN_SPAN_S
@@ -136,36 +139,7 @@ def chart(
         for kind, path in _svg_paths(line, end_s - span, span, top).items()
         if path and (kind == "line" or index == 0)
     ]
-    scale = format_value(top)
-    return tag(
-        "figure",
-        tag("figcaption", tag("span", title), tag("strong", current_value)),
-        tag(
-            "div",
-            tag("span", scale),
-            _svg(paths, f"{title}: {current_value} now, the scale ends at {scale}"),
-            class_="plot",
-        ),
-        tag("p", tag("span", f"{format_age(round(span * 1_000))} ago"), tag("span", "now"), class_="scale"),
-        title=tooltip or None,
-        class_="chart",
-    )
-
-
-def sparkline(line: Points) -> Html:
-    """Build a small line chart without axes or labels."""
-    if len(line) < 2:
-        return _svg([], "")
-    span = max(_MIN_SPAN_S, line[-1][0] - line[0][0])
-    top = _round_up(max((value for _, value in line if value is not None), default=0.0))
-    paths = _svg_paths(line, line[-1][0] - span, span, top)
-    return _svg(
-        [
-            tag("path", d=path, class_=f"{kind}0", vector_effect="non-scaling-stroke")
-            for kind, path in paths.items()
-        ],
-        "",
-    )
+    return paths, span, top
 
 
 def _svg(content: Content, label: str) -> Html:

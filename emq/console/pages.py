@@ -61,18 +61,9 @@ def queues(history: History) -> Html:
             key=lambda name: (not _no_worker_hints(name, latest[name]), -latest[name].counts.waiting, name),
         )
     ]
-    cards += [
-        tag(
-            "li",
-            tag(
-                "div",
-                tag("h2", name),
-                tag("p", f"Cannot count its jobs: {reason}", class_="note"),
-                class_="card",
-            ),
-        )
-        for name, reason in sorted(history.errors_by_queue.items())
-    ]
+    for name, reason in sorted(history.errors_by_queue.items()):
+        problem = tag("p", f"Cannot count its jobs: {reason}", class_="note")
+        cards.append(tag("li", tag("div", tag("h2", name), problem, class_="card")))
     overflow_note = (
         f"{history.more:,} more queues are not shown. To see them, start the console with their names."
     )
@@ -151,24 +142,36 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
         )
         for path, label in TABS.items()
     ]
-    pause_button = button("Resume", "resume", class_="good") if sample.paused else button("Pause", "pause")
     job_id_input = tag(
         "input", name="id", placeholder="JOB…", aria_label="Find a job by ID", required=True, size=16
     )
     return join(
-        [
-            tag(
-                "header",
-                tag("p", tag("a", "Queues", href="/"), " /"),
-                tag("h1", name),
-                live("paused", tag("em", "paused") if sample.paused else None, element="span"),
-                tag("form", job_id_input, tag("button", "Find"), action=f"/queue/{name}/job", class_="find"),
-                live("steer", pause_button, element="form", method="post", action=f"/queue/{name}"),
-                class_="title",
+        tag(
+            "header",
+            tag("p", tag("a", "Queues", href="/"), " /"),
+            tag("h1", name),
+            live("paused", tag("em", "paused") if sample.paused else None, element="span"),
+            tag("form", job_id_input, tag("button", "Find"), action=f"/queue/{name}/job", class_="find"),
+            live(
+                "steer", _pause_button(sample.paused), element="form", method="post", action=f"/queue/{name}"
             ),
-            tag("nav", live("tabs", tabs), class_="tabs", aria_label="Pages of this queue"),
-        ]
+            class_="title",
+        ),
+        tag("nav", live("tabs", tabs), class_="tabs", aria_label="Pages of this queue"),
     )
+
+
+def _pause_button(is_paused: bool) -> Html:
+    return button("Resume", "resume", class_="good") if is_paused else button("Pause", "pause")
+
+
+def _form(field: str, value: str, control: Html) -> Html:
+    """Build the form of one table row, with a hidden field that identifies the row."""
+    return tag("form", tag("input", type="hidden", name=field, value=value), control, method="post")
+
+
+def _collapsed(summary: str, content: Html) -> Html:
+    return tag("details", tag("summary", summary), content)
 
 
 def overview(
@@ -263,7 +266,7 @@ def jobs(name: str, state: str, job_rows: Sequence[JobRow]) -> Html:
         )
         for job in job_rows
     ]
-    return join([table(columns, rows, _EMPTY_MESSAGES[state]), _next_page_link(job_rows, "before")])
+    return join(table(columns, rows, _EMPTY_MESSAGES[state]), _next_page_link(job_rows, "before"))
 
 
 def _preview(payload: bytes) -> Html:
@@ -318,38 +321,29 @@ def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
         f"{format_count(letter.stalled, 'lease')} expired" if letter.stalled else None,
     ]
     return join(
-        [
-            tag("input", type="checkbox", name="id", value=letter.id, aria_label=f"Select {letter.id}"),
+        tag("input", type="checkbox", name="id", value=letter.id, aria_label=f"Select {letter.id}"),
+        tag(
+            "div",
+            tag("h3", text(letter.reason, ERROR_LENGTH) or "No reason was recorded."),
             tag(
-                "div",
-                tag("h3", text(letter.reason, ERROR_LENGTH) or "No reason was recorded."),
-                tag(
-                    "p",
-                    job_link(name, letter.id),
-                    tag("span", "failed ", ago(letter.died_ms)) if letter.died_ms else None,
-                    [tag("span", fact) for fact in facts if fact],
-                ),
-                _preview(letter.payload) if letter.payload else None,
-                failures(letter.history, text(letter.traceback, _DETAIL_CHARS)),
+                "p",
+                job_link(name, letter.id),
+                tag("span", "failed ", ago(letter.died_ms)) if letter.died_ms else None,
+                [tag("span", fact) for fact in facts if fact],
             ),
-        ]
+            _preview(letter.payload) if letter.payload else None,
+            failures(letter.history, text(letter.traceback, _DETAIL_CHARS)),
+        ),
     )
 
 
 def failures(attempts: Sequence[Failure], traceback: str) -> Html:
     """Render a job's traceback and failure history, collapsed."""
     rows = [(ago(failure.at_ms), failure.token, failure.reason) for failure in attempts]
+    summary = format_count(len(rows), "failure")
     return join(
-        [
-            tag("details", tag("summary", "Traceback"), tag("pre", traceback)) if traceback else None,
-            tag(
-                "details",
-                tag("summary", format_count(len(rows), "failure")),
-                table(("When", "Claim", "Reason"), rows, ""),
-            )
-            if rows
-            else None,
-        ]
+        _collapsed("Traceback", tag("pre", traceback)) if traceback else None,
+        _collapsed(summary, table(("When", "Claim", "Reason"), rows)) if rows else None,
     )
 
 
@@ -368,12 +362,7 @@ def lanes(lane_rows: Sequence[LaneRow], tasks: Mapping[str, str]) -> Html:
             lane.limit,
             format_rate(lane.rate) if lane.rate else None,
             lane.weight if lane.weight > 1 else None,
-            tag(
-                "form",
-                tag("input", type="hidden", name="group", value=lane.group),
-                button("Resume", "resume", class_="good") if lane.paused else button("Pause", "pause"),
-                method="post",
-            ),
+            _form("group", lane.group, _pause_button(lane.paused)),
         )
         for lane in lane_rows
     ]
@@ -383,6 +372,7 @@ def lanes(lane_rows: Sequence[LaneRow], tasks: Mapping[str, str]) -> Html:
 
 def repeats(repeat_rows: Sequence[Repeat]) -> Html:
     """Return a table of repeats, each with a button to cancel it."""
+    cancel = _collapsed("Cancel", button("Cancel this repeat", "cancel", class_="bad"))
     rows = [
         (
             text(repeat.name, _PREVIEW_CHARS),
@@ -390,17 +380,8 @@ def repeats(repeat_rows: Sequence[Repeat]) -> Html:
             ago(repeat.next_ms),
             repeat.group and lane_name(repeat.group),
             _preview(repeat.payload),
-            tag(
-                "form",
-                # Percent-encode the name, so that control characters survive the round trip through the form.
-                tag("input", type="hidden", name="quoted_name", value=quote(repeat.name)),
-                tag(
-                    "details", tag("summary", "Cancel"), button("Cancel this repeat", "cancel", class_="bad")
-                ),
-                method="post",
-            )
-            if len(repeat.name) <= REPEAT_CHARS
-            else None,
+            # Percent-encode the name, so that control characters survive the round trip through the form.
+            _form("quoted_name", quote(repeat.name), cancel) if len(repeat.name) <= REPEAT_CHARS else None,
         )
         for repeat in repeat_rows
     ]
@@ -427,32 +408,24 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
         ("Result", previews.get("result")),
     ]
     return join(
-        [
-            tag("h2", id, class_="id"),
-            tag("p", previews["last_error"], class_="bad") if previews.get("last_error") else None,
-            tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
-            definition_list(facts),
-            failures(history(row.get("history", b"")), text(row.get("traceback"), _DETAIL_CHARS)),
-            _payload(payload)
-            if payload is not None
-            else tag("p", "The payload is deleted; the ID is kept for deduplication.", class_="empty"),
-        ]
+        tag("h2", id, class_="id"),
+        tag("p", previews["last_error"], class_="bad") if previews.get("last_error") else None,
+        tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
+        definition_list(facts),
+        failures(history(row.get("history", b"")), text(row.get("traceback"), _DETAIL_CHARS)),
+        _payload(payload)
+        if payload is not None
+        else tag("p", "The payload is deleted; the ID is kept for deduplication.", class_="empty"),
     )
 
 
 def _action_buttons(state: State) -> Html:
-    remove_button = button(
-        "Remove",
-        "remove",
-        confirm="Permanently remove this job? A worker that is running it can no longer complete it.",
-        class_="bad",
-    )
+    question = "Permanently remove this job? A worker that is running it can no longer complete it."
+    remove_button = button("Remove", "remove", confirm=question, class_="bad")
     if state is State.DEAD:
-        return join([button("Requeue", "requeue", class_="good"), remove_button])
-    cancel_button = button(
-        "Cancel", "cancel", confirm="Cancel this job? If it is running, its handler is stopped."
-    )
-    return join([cancel_button, remove_button])
+        return join(button("Requeue", "requeue", class_="good"), remove_button)
+    question = "Cancel this job? If it is running, its handler is stopped."
+    return join(button("Cancel", "cancel", confirm=question), remove_button)
 
 
 def _parent_link(name: str, row: Mapping[str, str]) -> Html | None:
@@ -486,11 +459,8 @@ def children(name: str, outcomes: Children) -> Html | None:
     if not outcomes.results and not outcomes.failures:
         return None
     rows = [
-        (job_link(name, id), "done", tag("code", text(result, _PREVIEW_CHARS)))
-        for id, result in outcomes.results.items()
-    ]
-    rows += [
-        (job_link(name, id), "dead", tag("code", text(reason, _PREVIEW_CHARS)))
-        for id, reason in outcomes.failures.items()
+        (job_link(name, id), outcome, tag("code", text(value, _PREVIEW_CHARS)))
+        for outcome, values in (("done", outcomes.results), ("dead", outcomes.failures))
+        for id, value in values.items()
     ]
     return tag("section", tag("h2", "Finished children"), table(("Job", "Outcome", "Result"), rows))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import secrets
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TypeAlias
 
@@ -118,13 +118,8 @@ class Site:
         """Build the full HTML document for a page, with the menu and the result message of the last action."""
         current_path = request.path[0] if request.path else next(iter(self._sections))
         menu = [
-            tag(
-                "a",
-                section.title,
-                href=f"/{section.path}",
-                aria_current="true" if section.path == current_path else None,
-            )
-            for section in self._sections.values()
+            tag("a", section.title, href=f"/{path}", aria_current="true" if path == current_path else None)
+            for path, section in self._sections.items()
         ]
         message = self._messages.get(request.query.get("said", ""))
         return frame(
@@ -170,19 +165,12 @@ class Site:
             return await self._run_action(queue, tab, request)
         sample = await self.known.sample(name)
         if sample is None:
-            return Page(
-                name,
-                tag(
-                    "p", f"Cannot count the jobs in {name}: {self.known.errors_by_queue[name]}", class_="note"
-                ),
-                502,
-            )
+            problem = f"Cannot count the jobs in {name}: {self.known.errors_by_queue[name]}"
+            return Page(name, tag("p", problem, class_="note"), 502)
         body = Html() if request.refresh and tab else await self._render_tab(queue, tab, request, sample)
-        return (
-            _not_found("Page not found.")
-            if body is None
-            else Page(name, Html(pages.head(name, tab, sample) + body))
-        )
+        if body is None:
+            return _not_found("Page not found.")
+        return Page(name, join(pages.head(name, tab, sample), body))
 
     async def _render_tab(self, queue: Queue, tab: str, request: Request, sample: Snapshot) -> Html | None:
         name, previews, pager = queue.name, Previews(queue), Pager(request.query)
@@ -206,12 +194,12 @@ class Site:
             case "lanes":
                 lanes = await queue.admin.browse_lanes(pager.end + 1)
                 tasks = await tasks_of_lanes(queue, [lane.group for lane in pager.rows(lanes)])
-                return join([pages.lanes(pager.rows(lanes), tasks), pager.links(len(lanes), exact=False)])
+                return join(pages.lanes(pager.rows(lanes), tasks), pager.links(len(lanes), exact=False))
             case "repeats":
                 # Sort by name, because due times can change between page loads.
                 schedule = sorted(await queue.repeats.schedule())
                 repeats = [repeat async for repeat in previews.repeats(pager.rows(schedule))]
-                return join([pages.repeats(repeats), pager.links(len(schedule))])
+                return join(pages.repeats(repeats), pager.links(len(schedule)))
             case "job":
                 return await _job_page(queue, request.query)
         return None
@@ -234,12 +222,9 @@ class Site:
                 return f"Resumed lane {lane_name(request.one('group'))}."
             case "repeats", "cancel":
                 name = unquote(request.one("quoted_name").encode()) or request.one("name")
-                was_cancelled = await queue.repeats.cancel(name)
-                return (
-                    f"Cancelled the repeat {text(name)}."
-                    if was_cancelled
-                    else f"There is no repeat {text(name)}."
-                )
+                if await queue.repeats.cancel(name):
+                    return f"Cancelled the repeat {text(name)}."
+                return f"There is no repeat {text(name)}."
             case "dead", "requeue-all":
                 return await self._requeue_all(queue)
             case "dead", _ if not ids:
@@ -284,42 +269,32 @@ async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
     children, count = await previews.children(id, child_pager.offset, ROWS_PER_PAGE)
     log = await previews.log(id, log_pager.offset, ROWS_PER_PAGE, PAGE_LOG_BYTES)
     return join(
-        [
-            pages.job(queue.name, id, state, row),
-            pages.children(queue.name, children),
-            child_pager.links(count),
-            pages.log(log.lines),
-            log_pager.links(log.total, from_end=True),
-        ]
+        pages.job(queue.name, id, state, row),
+        pages.children(queue.name, children),
+        child_pager.links(count),
+        pages.log(log.lines),
+        log_pager.links(log.total, from_end=True),
     )
 
 
-def _requeue_summary(outcomes: Iterable[object]) -> str:
-    results = [*map(str, outcomes)]
-    requeued_count = results.count(str(Requeued.REQUEUED))
-    other_results = sorted({word for word in results if word != str(Requeued.REQUEUED)})
-    message = f"Requeued {format_count(requeued_count, 'job')}."
-    return (
-        f"{message} Skipped {len(results) - requeued_count:,}: {', '.join(other_results)}."
-        if other_results
-        else message
-    )
+def _requeue_summary(outcomes: Sequence[object]) -> str:
+    skipped = [str(outcome) for outcome in outcomes if outcome is not Requeued.REQUEUED]
+    message = f"Requeued {format_count(len(outcomes) - len(skipped), 'job')}."
+    if skipped:
+        message += f" Skipped {len(skipped):,}: {', '.join(sorted(set(skipped)))}."
+    return message
 
 
 async def _remove_dead_letters(queue: Queue, ids: Sequence[str]) -> str:
     removed_count = 0
     for id in ids:
-        try:
+        with contextlib.suppress(Gone, WrongState):  # already removed or requeued
             await queue.dead_letters.remove(id)
             removed_count += 1
-        except (Gone, WrongState):  # already removed or requeued
-            continue
-    skipped_note = (
-        f" Skipped {format_count(len(ids) - removed_count, 'job')} no longer in the dead letters."
-        if removed_count < len(ids)
-        else ""
-    )
-    return f"Removed {format_count(removed_count, 'job')}.{skipped_note}"
+    message = f"Removed {format_count(removed_count, 'job')}."
+    if removed_count < len(ids):
+        message += f" Skipped {format_count(len(ids) - removed_count, 'job')} no longer in the dead letters."
+    return message
 
 
 def _error_page(error: EmqError) -> Page:
