@@ -516,18 +516,18 @@ class Connector:
         delivery = Delivery(self._topology, slot(key), (), None, self._timeout_s, pool=self._pool, share=True)
         await delivery.connect()
 
-    async def _lend_stream(self, key: str) -> tuple[Server, Stream] | None:
-        """Give up an idle connection to the server of ``key``. It counts against the limit until `_end_loan`."""
+    async def _lend_stream(self, key: str) -> tuple[Server, Stream, Callable[[], None]] | None:
+        """Give up an idle connection to the server of ``key``.
+
+        It counts against the limit until the returned function is called.
+        """
         server = await self._topology.server(slot(key))
         if not await self._pool.reserve():
             return None
         if (stream := await server.detach_idle()) is None:
-            self._end_loan()
+            self._pool.release()
             return None
-        return server, stream
-
-    def _end_loan(self) -> None:
-        self._pool.release()
+        return server, stream, self._pool.release
 
     def _delivery(
         self,

@@ -63,8 +63,10 @@ class _Line:
         is_clean: whether it can be used. This is false during an exchange, and so after an interrupted one.
     """
 
-    def __init__(self, server: Server, stream: Stream, timeout_s: float) -> None:
-        self.server, self.stream = server, stream
+    def __init__(
+        self, server: Server, stream: Stream, end_loan: Callable[[], None], timeout_s: float
+    ) -> None:
+        self.server, self.stream, self.end_loan = server, stream, end_loan
         self.lock = threading.Lock()
         self.is_clean = True
         self._lost_before = server.lost
@@ -183,5 +185,5 @@ class DirectConnector:
                 if not line.is_clean:
                     line.close()
                     lines.remove(line)
-                    self._conn._end_loan()
+                    line.end_loan()
                 line.lock.release()

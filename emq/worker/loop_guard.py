@@ -52,9 +52,9 @@ class LoopGuard:
         self._queue = queue
         self._lease_s = lease_ms / 1000
         self._limit_s = STUCK_AFTER_LEASES * self._lease_s
-        self._dispatcher = dispatcher
+        self.dispatcher = dispatcher
         self._completer = completer
-        self._loop = asyncio.get_running_loop()
+        self.loop = asyncio.get_running_loop()
         self._loop_thread_id = threading.get_ident()
         self._pinged_at: float | None = None
         self._sampled_at = self._blocker_since = time.monotonic()
@@ -72,18 +72,18 @@ class LoopGuard:
         if time.monotonic() - self._sampled_at > 2 * self._limit_s:
             return True  # the guard is blocked too, as when a handler hangs while it holds the log's lock
         # The blocking job may belong to another worker, which needs a moment to fail it before the process exits.
-        return self._has_given_up and all(
-            guard._has_given_up or guard._is_idle
-            for guard in self._neighbours()
-            if guard._limit_s <= self._limit_s
-        )
+        return self._has_given_up and not any(guard.has_to_act(self._limit_s) for guard in self._neighbours())
+
+    def has_to_act(self, within_s: float) -> bool:
+        """Return whether this guard has jobs that it has yet to give up, and a limit of at most ``within_s``."""
+        return self._limit_s <= within_s and not (self._has_given_up or self._is_idle)
 
     @property
     def _has_given_up(self) -> bool:
         return self._given_up_ping is not None and self._given_up_ping == self._pinged_at
 
     def _neighbours(self) -> list[LoopGuard]:
-        return [guard for guard in list(_guards) if guard._loop is self._loop and guard is not self]
+        return [guard for guard in list(_guards) if guard.loop is self.loop and guard is not self]
 
     async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
         """Sample the loop until cancelled. ``connect`` returns the queue on the keeper's connection."""
@@ -114,7 +114,7 @@ class LoopGuard:
 
     async def _act_for_loop(self, connect: Callable[[], Awaitable[Queue]], blocked_s: float) -> None:
         ping, must_give_up = self._pinged_at, time.monotonic() - self._blocker_since >= self._limit_s
-        self._dispatcher.release_late()
+        self.dispatcher.release_late()
         failed_jobs = self._blocking_jobs(must_give_up) if blocked_s >= self._lease_s / 4 else []
         failures = self._report(failed_jobs, blocked_s)
         if len(self._completer) or failures:
@@ -154,7 +154,7 @@ class LoopGuard:
         )
         reason = f"the event loop of its worker was blocked for at least {blocked_s * 1000:.0f} ms"
         return [
-            self._dispatcher.settler.ending(job, Again(error=reason, traceback=stack)) for job in failed_jobs
+            self.dispatcher.settler.ending(job, Again(error=reason, traceback=stack)) for job in failed_jobs
         ]
 
     def _sample(self) -> float:
@@ -162,13 +162,13 @@ class LoopGuard:
         previous_sample_at, self._sampled_at = self._sampled_at, time.monotonic()
         if (pinged_at := self._pinged_at) is None:
             self._pinged_at = self._blocker_since = self._sampled_at
-            call_on(self._loop, self._pong)
+            call_on(self.loop, self._pong)
             return 0.0
-        task, calls = asyncio.current_task(self._loop), self._dispatcher.running
+        task, calls = asyncio.current_task(self.loop), self.dispatcher.running
         if task is not None and (slot := slot_for_task(task)) is not None:
             culprit = next((call for call in calls if call.slot is slot), None)
         else:  # possibly a task or callback that a handler created
-            is_alone = len(calls) == 1 and not any(guard._dispatcher.running for guard in self._neighbours())
+            is_alone = len(calls) == 1 and not any(guard.dispatcher.running for guard in self._neighbours())
             culprit = calls[0] if is_alone else None
         if (task, culprit) != self._blocker:
             self._blocker, self._blocker_since = (task, culprit), self._sampled_at
@@ -180,4 +180,4 @@ class LoopGuard:
     def _pong(self) -> None:
         self._pinged_at = None
         self._has_logged = False
-        self._is_idle = self._dispatcher.is_idle
+        self._is_idle = self.dispatcher.is_idle
