@@ -6,6 +6,7 @@ To cover a new option, add a function of its name. By default, the workers here 
 from __future__ import annotations
 
 import asyncio
+import dataclasses
 import os
 from datetime import UTC, datetime, timedelta
 from functools import partial
@@ -13,6 +14,7 @@ from functools import partial
 import pytest
 
 import emq
+from emq.app.options import TaskOptions
 from tests.emq.tasks.option_cases import AppCase, Case, DjangoCase
 from tests.emq.tasks.option_tasks import FOLDER_VARIABLE, coroutine, plain
 
@@ -190,3 +192,7 @@ async def test_an_option_has_its_effect_or_is_refused(option, kind, way, jobs, t
                 await EFFECTS[option](case)
         else:
             await EFFECTS[option](case)
+
+
+def test_every_option_is_covered():
+    assert set(EFFECTS) == {field.name for field in dataclasses.fields(TaskOptions)}
