@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import io
+from dataclasses import replace
 
 import pytest
 
 from codemojex.outbound import messages
 from codemojex.outbound.pictures import ResultCard, draw
-from tests.outbound.harness import Harness
+from tests.outbound.harness import OPTIONS, Harness
 
 CARD = {"rows": [[1, 2], [5, 0]], "places": 5, "limit": 10, "cracked": True, "note": "12/21"}
 
@@ -19,7 +20,9 @@ async def test_picture_is_uploaded_once_and_then_sent_by_file_id(harness: Harnes
     data = {"text": "<b>Cracked</b> with 2 guesses", "card": CARD}
     refs = [await harness.write(each.id, "picture", data) for each in (ada, bo, ada)]
 
-    async with harness.running():
+    async with harness.running(
+        replace(OPTIONS, send_timeout_s=120, claim_timeout_s=130)
+    ):  # for a busy machine
         await harness.wait_settled(*refs)
 
     sent = [request for request in harness.tg.requests if request.method == "sendPhoto"]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -44,6 +45,9 @@ def django_project(queue_url: str, queues: list[str], outbox_url: sa.URL | None)
             in_view(lambda: call_command("migrate", database=DATABASE, verbosity=0))
         yield
     finally:
+        for thread in threading.enumerate():  # a stopped relay closes its connection in the background
+            if thread.name.startswith("emq-outbox"):
+                thread.join(5)
         _producer(queue_url).close()
         _producer.cache_clear()
         _queue.cache_clear()
