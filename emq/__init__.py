@@ -91,8 +91,8 @@ from .results import (
 )
 from .scripts import Script
 from .worker.handlers import HeldJob
-from .worker.lease import Lease
-from .worker.lease_keeper import LeaseKeeper
+from .worker.leasing.lease import Lease
+from .worker.leasing.lease_keeper import LeaseKeeper
 from .worker.options import LeaseStats, WorkerOptions, WorkerStats
 from .worker.worker import Worker
 

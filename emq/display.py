@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from .escaping import printable as printable
 from .ids import group_number, is_valid
 from .queue.views import Ages, Rate
 from .results import Counts
+from .support.escaping import printable as printable
 
 
 def format_count(count: int, noun: str) -> str:

@@ -6,8 +6,8 @@ import math
 from datetime import timedelta
 from typing import TypeAlias, overload
 
-from .digits import short_repr
 from .errors import MalformedArgument
+from .support.digits import short_repr
 
 Duration: TypeAlias = float | timedelta
 """A number of seconds, or a `timedelta`."""

@@ -28,11 +28,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from .clock import now as monotonic
 from .compat.calls import argument_aliases
-from .digits import read_number, short_repr
 from .errors import EmqError, MalformedArgument, MalformedId, NodeLapsed
-from .forks import after_fork, notice_fork
+from .support.clock import now as monotonic
+from .support.digits import read_number, short_repr
+from .support.forks import after_fork, notice_fork
 
 EPOCH_MS = 1_704_067_200_000
 """2024-01-01T00:00:00Z in unix milliseconds."""
@@ -296,7 +296,7 @@ class Minter:
         """Use the node id ``node`` from now on, instead of one leased by `emq.connect`.
 
         Ids keep increasing across the change: the first id with the new node id has a later timestamp. Once
-        `emq.clock.now` reaches ``until`` (in seconds), minting raises ``NodeLapsed``.
+        `emq.support.clock.now` reaches ``until`` (in seconds), minting raises ``NodeLapsed``.
         """
         _require_valid_node(node)
         notice_fork()

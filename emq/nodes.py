@@ -17,7 +17,6 @@ import threading
 from collections.abc import Awaitable, Callable, Sequence
 from typing import TypeAlias
 
-from .background import cancel_and_wait, start_task
 from .compat.nodes import NodeLease, lease_node
 from .connection.resp import Reply, Word
 from .errors import EmqError, NoNode, ServerRefused, reason_of
@@ -25,6 +24,7 @@ from .ids import NODES, process_minter, unix_ms
 from .keys import NODE_KEYS
 from .results import Refused
 from .scripts import Script, script
+from .support.background import cancel_and_wait, start_task
 
 __all__ = ["NoNode", "NodeKeeper", "NodeLease", "lease_node"]
 

@@ -18,7 +18,7 @@ from opentelemetry.context import Context
 from .ids import parse
 from .queue.validation import encode_payload
 from .results import Again, Dead, Later
-from .trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
+from .support.trace_context import ENVELOPE_PREFIX, read_carrier, without_envelope
 from .worker.handlers import HeldJob
 
 

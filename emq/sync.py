@@ -14,18 +14,18 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, S
 from types import TracebackType
 from typing import Any, Concatenate, Final, Generic, ParamSpec, TypeVar, cast
 
-from .background import run_now
 from .backoff import until_reached
 from .connection.connector import REMEMBER_MS, Connector, connect, log
 from .connection.loop_thread import CLOSED_MESSAGE, LoopThread
 from .connection.urls import parse_url
 from .durations import Duration, Milliseconds, as_seconds
 from .errors import Closed
-from .forks import after_fork, notice_fork
 from .queue import admin, dead_letters, flows, jobs, lanes, repeats
 from .queue.jobs import Enqueues, send_until_landed
 from .queue.views import State
 from .results import Verdict
+from .support.background import run_now
+from .support.forks import after_fork, notice_fork
 
 P = ParamSpec("P")
 T = TypeVar("T")

@@ -31,7 +31,6 @@ from . import sync
 from .app import App
 from .app.running.apps import tasks
 from .backoff import fixed
-from .clock import unfrozen
 from .connection import connector
 from .connection.connector import Connector, connect
 from .durations import Duration, to_ms
@@ -43,9 +42,10 @@ from .queue.admin import parse_scores
 from .queue.jobs import Queue
 from .queue.validation import encode_payload
 from .results import Again, Children, Dead, Later, Result, described
+from .support.clock import unfrozen
 from .worker.handlers import BatchHandler, EachHandler
 from .worker.job import HeldJob, JobRecords
-from .worker.lease import Lease, now
+from .worker.leasing.lease import Lease, now
 from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
 from .worker.worker import Worker
 from .worker.workload import Workload, is_test

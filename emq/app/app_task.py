@@ -12,7 +12,7 @@ from ..errors import MalformedArgument
 from ..queue.jobs import Queue
 from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
-from ..trace_context import with_trace
+from ..support.trace_context import with_trace
 from ..worker.job import HeldJob
 from .definition import BaseTask
 from .handles import SyncTaskHandle, TaskHandle

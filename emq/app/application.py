@@ -13,13 +13,13 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeAlias, TypeVa
 from zoneinfo import ZoneInfo
 
 from .. import sync
-from ..background import is_async
 from ..backoff import Backoff
 from ..connection.urls import DEFAULT_URL, parse_url
 from ..durations import Duration
 from ..errors import EmqError, MalformedArgument
 from ..keys import Keyspace
 from ..outbox.store import AppOutbox
+from ..support.background import is_async
 from ..worker.job import HeldJob
 from ..worker.options import Lifespan, require_lifespan
 from ..worker.workload import unadopted_apps

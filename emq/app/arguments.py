@@ -11,10 +11,10 @@ from inspect import Parameter
 from types import GenericAlias
 from typing import Any
 
-from ..background import is_async
 from ..errors import MalformedArgument
 from ..results import Dead
-from ..trace_context import TASK_PREFIX, without_envelope
+from ..support.background import is_async
+from ..support.trace_context import TASK_PREFIX, without_envelope
 from ..worker.job import HeldJob
 from .annotations import resolve
 from .codec import Codec, dumps

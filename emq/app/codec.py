@@ -14,7 +14,7 @@ from types import NoneType, UnionType
 from typing import Any, Union, get_args, get_origin
 
 from ..errors import MalformedArgument
-from ..interrupts import reraise_if_interrupt
+from ..support.interrupts import reraise_if_interrupt
 from .conversions import check_conversion
 from .standard_types import JSON_TYPES, DecodedSequence, Reader, UnsupportedType, reader, to_json
 

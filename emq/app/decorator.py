@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, Concatenate, ParamSpec, Protocol, TypeVar, overload
 
-from ..background import is_async
 from ..backoff import Backoff
 from ..durations import Duration
+from ..support.background import is_async
 from ..worker.job import HeldJob
 from .definition import SyncTask, Task
 from .sync_job import SyncJob

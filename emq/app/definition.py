@@ -10,14 +10,14 @@ from datetime import datetime
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, cast, overload
 
-from ..background import is_async
 from ..backoff import Backoff
 from ..durations import Duration
 from ..errors import MalformedArgument
 from ..ids import mint
 from ..queue.jobs import Queue
 from ..queue.send_options import SendOptions
-from ..trace_context import with_trace
+from ..support.background import is_async
+from ..support.trace_context import with_trace
 from ..worker.job import HeldJob
 from .arguments import Arguments
 from .handles import SyncTaskHandle, TaskHandle

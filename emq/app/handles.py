@@ -7,7 +7,6 @@ from collections.abc import Awaitable, Callable
 from functools import cache
 from typing import TYPE_CHECKING, Generic, Self, TypeVar, cast
 
-from ..background import run_now
 from ..durations import Duration, to_ms
 from ..keys import Keyspace
 from ..outbox.store import Store
@@ -15,7 +14,8 @@ from ..outbox.tracking import BlockingTracker, Tracker
 from ..queue.jobs import Queue
 from ..queue.validation import raise_if_refused
 from ..results import Refused
-from ..worker.slots import current_queue
+from ..support.background import run_now
+from ..worker.running.slots import current_queue
 
 if TYPE_CHECKING:
     from .. import sync

@@ -7,13 +7,13 @@ from datetime import timedelta
 from typing import Any, Generic, TypeVar, cast
 
 from ..backoff import fixed
-from ..digits import short_repr
 from ..durations import Duration, optional_ms, to_ms
 from ..errors import MalformedArgument
 from ..ids import group
 from ..queue.declarations import TASK_LANES, Declaration, Limit, Rate, Schedule
 from ..queue.priorities import APP_RANKS, priority_lane
 from ..queue.repeats import require_cron
+from ..support.digits import short_repr
 
 T = TypeVar("T")
 

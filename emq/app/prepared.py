@@ -20,7 +20,7 @@ from ..queue.outgoing import Answers, Batch, Outgoing, resending, send_batch
 from ..queue.send_options import SendOptions
 from ..queue.validation import encode_payload, raise_if_refused, require_keys
 from ..results import DUPLICATE, ENQUEUED, Refused
-from ..trace_context import with_trace
+from ..support.trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 
 if TYPE_CHECKING:

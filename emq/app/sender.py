@@ -9,7 +9,7 @@ from ..errors import MalformedArgument
 from ..queue.jobs import Queue
 from ..queue.outgoing import send_one
 from ..queue.send_options import SendOptions
-from ..trace_context import with_trace
+from ..support.trace_context import with_trace
 from .handles import SyncTaskHandle, TaskHandle
 from .sync_calls import watched
 

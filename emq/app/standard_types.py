@@ -17,7 +17,7 @@ from pathlib import Path, PurePath
 from typing import Any, NamedTuple, get_args, get_origin, get_type_hints
 from uuid import UUID
 
-from ..interrupts import reraise_if_interrupt
+from ..support.interrupts import reraise_if_interrupt
 
 JSON_TYPES = (str, int, float, bool, type(None), list, dict)
 

@@ -18,11 +18,11 @@ from functools import cache
 from types import CoroutineType
 from typing import Any, TypeVar, cast
 
-from ..background import current_loop
 from ..errors import EmqError
-from ..loggers import enable_loggers
 from ..queue.dead_letter_log import task_name
 from ..results import Dead
+from ..support.background import current_loop
+from ..support.loggers import enable_loggers
 
 T = TypeVar("T")
 

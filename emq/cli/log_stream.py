@@ -7,7 +7,7 @@ import sys
 from collections import deque
 from typing import Any
 
-from ..forks import after_fork
+from ..support.forks import after_fork
 
 MAX_BACKLOG = 1_000
 """How many lines may wait for a slow reader. Beyond that, the threads that log wait too."""

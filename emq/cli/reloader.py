@@ -12,7 +12,7 @@ import threading
 from collections.abc import Iterator, Sequence
 
 from ..errors import EmqError
-from ..worker.subprocesses import describe_exit, die_with_parent
+from ..support.subprocesses import describe_exit, die_with_parent
 from .runner.config import start_worker_logging
 from .runner.shutdown import STOP_SIGNALS, restore_default_signals
 

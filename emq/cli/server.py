@@ -9,9 +9,9 @@ from typing import Annotated
 
 import typer
 
-from ..background import wait_at_most
 from ..embedded.server import EmbeddedServer
 from ..errors import NoServer
+from ..support.background import wait_at_most
 from .shell import Json, print_result
 
 HEALTH_CHECK_INTERVAL_S = 1.0

@@ -23,9 +23,9 @@ from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..connection.urls import DEFAULT_URL as DEFAULT_URL
 from ..connection.urls import parse_url
 from ..errors import EmqError
-from ..escaping import SafeFormatter, printable
 from ..ids import gate, group, is_valid
 from ..queue.batches import Progress
+from ..support.escaping import SafeFormatter, printable
 from .log_stream import SharedStreamHandler
 
 T = TypeVar("T")

@@ -15,8 +15,8 @@ from ..connection.connector import REMEMBER_MS
 from ..connection.urls import parse_url
 from ..durations import optional_ms, to_ms
 from ..keys import Keyspace
+from ..worker.claiming.prefetch import MAX_PREFETCHED
 from ..worker.options import BACKOFF_MS, COMMAND_GRACE_MS, CONCURRENCY, LEASE_MS, MAX_ATTEMPTS, MAX_DELAY_MS
-from ..worker.prefetch import MAX_PREFETCHED
 from .reloader import reload_on_changes
 from .runner.config import Config, start_worker_logging
 from .runner.group import Totals

@@ -14,13 +14,13 @@ import secrets
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from ..background import start_task
-from ..clock import now
 from ..durations import Duration, as_seconds
 from ..errors import Closed, EmqError, MalformedArgument, NoNode
 from ..ids import NODES, Minter, process_minter
 from ..keys import NODE_KEYS
 from ..scripts import script
+from ..support.background import start_task
+from ..support.clock import now
 
 if TYPE_CHECKING:
     from ..connection.connector import Connector

@@ -19,9 +19,9 @@ from typing import TYPE_CHECKING
 import hiredis
 
 from ..errors import Closed, Uncertain
-from ..interrupts import reraise_if_interrupt
 from ..keys import slot
 from ..scripts import Script
+from ..support.interrupts import reraise_if_interrupt
 from .connector import Connector
 from .delivery import has_error
 from .frames import Frames

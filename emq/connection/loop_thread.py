@@ -15,10 +15,10 @@ from collections.abc import Callable, Coroutine
 from contextvars import Context, copy_context
 from typing import Any, Generic, TypeVar
 
-from ..background import call_on, cancel_and_wait
-from ..clock import unfrozen
 from ..errors import Closed, EmqError, Uncertain
-from ..forks import after_fork, notice_fork
+from ..support.background import call_on, cancel_and_wait
+from ..support.clock import unfrozen
+from ..support.forks import after_fork, notice_fork
 from . import greenlets
 from .connector import Connector
 from .direct import INTERRUPTED_MESSAGE, DirectConnector

@@ -22,8 +22,8 @@ from enum import Enum
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from ..digits import read_number
 from ..errors import MalformedUrl
+from ..support.digits import read_number
 
 DEFAULT_URL = "redis://127.0.0.1:6379"
 SOCKET_TIMEOUT_S = 5.0

@@ -16,11 +16,11 @@ from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
-from ..background import cancel_and_wait
 from ..errors import MalformedArgument
 from ..http import server
 from ..http.budget import HEADER_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal
 from ..http.server import Exchange
+from ..support.background import cancel_and_wait
 from .forms import parse_form
 from .markup import Html, tag
 from .site import Request, Site, frame

@@ -20,8 +20,8 @@ from ..ids import mint
 from ..queue.outgoing import Outgoing, send_one
 from ..queue.send_options import SendOptions
 from ..queue.validation import to_unix_ms
+from ..support.trace_context import with_trace
 from ..sync import Producer, Queue
-from ..trace_context import with_trace
 from . import records
 from .calls import Call, ResultId, check_queue_name, to_json
 from .checks import check_backend

@@ -23,10 +23,10 @@ from ..app import Task
 from ..app.running.handler import cannot_run
 from ..app.running.runner import Runner
 from ..errors import EmqError, LeaseLost
-from ..escaping import printable
 from ..results import Again, Dead, Later, Result, described
+from ..support.escaping import printable
 from ..worker.job import HeldJob
-from ..worker.slots import start_with
+from ..worker.running.slots import start_with
 from ..worker.workload import Workload
 from .calls import Call, to_json
 from .declarations import check_arguments, options_of

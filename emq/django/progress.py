@@ -7,9 +7,9 @@ import contextlib
 from contextvars import ContextVar
 from types import TracebackType
 
-from ..background import start_task
 from ..errors import EmqError
 from ..limits import NOTE_BYTES
+from ..support.background import start_task
 from ..worker.job import HeldJob
 from .calls import to_json
 

@@ -12,13 +12,13 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..app.arguments import parse_payload
-from ..digits import read_number
 from ..keys import Keyspace
 from ..limits import ellipsize
 from ..queue.jobs import Queue
 from ..queue.settling import is_lingering
 from ..queue.views import history
 from ..results import Dead
+from ..support.digits import read_number
 from .calls import Call
 
 TRACEBACK_CHARS = 20_000

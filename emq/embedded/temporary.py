@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 
 import redis
 
-from ..clock import unfrozen
+from ..support.clock import unfrozen
 from .server import EmbeddedServer
 
 T = TypeVar("T")

@@ -17,7 +17,7 @@ from collections.abc import Callable
 from http import HTTPStatus
 from itertools import islice
 
-from ..background import start_task
+from ..support.background import start_task
 from .budget import Budget, Refusal
 from .connection import Connection, Connections, connection_limit_error
 

@@ -10,8 +10,8 @@ from http import HTTPStatus
 from typing import cast
 from urllib.parse import SplitResult, urlsplit
 
-from ..background import cancel_and_wait, start_task
 from ..errors import MalformedArgument
+from ..support.background import cancel_and_wait, start_task
 from .budget import HEAD_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal, closing_response, response_head
 from .connection import Connection
 from .listener import Listener, bind

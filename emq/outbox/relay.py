@@ -13,9 +13,7 @@ from contextvars import copy_context
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..background import start_task
 from ..backoff import OUTAGE_FIRST_DELAY_MS, OUTAGE_MAX_DELAY_MS, exponential
-from ..clock import now
 from ..connection.connector import Connector
 from ..connection.urls import Kind, parse_url
 from ..errors import EmqError, NotSent, ServerRefused, Uncertain
@@ -23,6 +21,8 @@ from ..ids import unix_ms
 from ..queue.metrics import Metric, _outbox_metrics
 from ..queue.outgoing import Batch, Outgoing, send_batch
 from ..results import Refused, described
+from ..support.background import start_task
+from ..support.clock import now
 from .rows import KEPT_ID_MS, RESEND_AFTER_MS, RESEND_UNTIL_MS, Row
 from .store import Backlog, RunBlocking, Store, Table, database_errors
 from .waker import wake_key

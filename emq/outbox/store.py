@@ -9,8 +9,8 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequen
 from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
 
 from ..errors import OutboxError
-from ..interrupts import reraise_if_interrupt
 from ..results import described
+from ..support.interrupts import reraise_if_interrupt
 from ..sync import Producer
 from .rows import Row
 

@@ -9,11 +9,11 @@ from collections.abc import Awaitable, Callable, Iterator
 from typing import TypeVar
 
 from .. import sync
-from ..clock import now
 from ..errors import Gone, NotSent, Uncertain
 from ..keys import Keyspace
 from ..queue.jobs import Queue
 from ..queue.views import State
+from ..support.clock import now
 from .rows import Row
 from .store import Store, Table, database_errors
 
@@ -121,7 +121,7 @@ class Tracker:
 
 
 class BlockingTracker(Tracker):
-    """A tracker whose coroutines block instead of suspending. Run them with `emq.background.run_now`."""
+    """A tracker whose coroutines block instead of suspending. Run them with `emq.support.background.run_now`."""
 
     async def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> T:
         return self._queue.call(operation)

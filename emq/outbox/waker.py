@@ -9,11 +9,11 @@ import asyncio
 from collections.abc import Iterable
 from weakref import WeakKeyDictionary
 
-from ..background import start_task
 from ..connection.loop_thread import LoopThread
 from ..errors import EmqError
-from ..interrupts import reraise_if_interrupt
 from ..keys import SHARED_BASE
+from ..support.background import start_task
+from ..support.interrupts import reraise_if_interrupt
 from ..sync import Producer
 
 PAUSE_S = 0.01

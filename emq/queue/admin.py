@@ -8,7 +8,6 @@ from typing import Any, Literal
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, checked, pairs
-from ..digits import short_repr
 from ..durations import Duration, Milliseconds, as_ms, as_seconds
 from ..errors import Gone, MalformedArgument
 from ..ids import gate, is_valid, parse
@@ -16,9 +15,10 @@ from ..keys import Keyspace
 from ..limits import note
 from ..results import Counts
 from ..scripts import script
+from ..support.digits import short_repr
 from .batches import Progress
 from .events import Events
-from .flow_outbox import empty_outboxes
+from .flow_signals import deliver_signals
 from .lanes import LANES_SLICE, Lanes, drain, set_rate
 from .repair import Orphan, repair_lanes, repair_orphans
 from .tokens import about
@@ -297,7 +297,7 @@ class Admin:
                 progress(removed_count)
             if cursor == b"0":
                 if outboxes:
-                    await empty_outboxes(self._conn, k.queue)
+                    await deliver_signals(self._conn, k.queue)
                     await self._conn.command("DEL", k.poison)
                 return True
         return False

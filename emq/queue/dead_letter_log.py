@@ -8,7 +8,7 @@ import logging
 import re
 from collections.abc import Iterable, Sequence
 
-from ..escaping import sanitize_record
+from ..support.escaping import sanitize_record
 
 log: logging.Logger = logging.getLogger("emq.worker")
 log.addFilter(sanitize_record)  # a reason often quotes the payload

@@ -25,7 +25,7 @@ from ..limits import FLOW_DEPTH, FLOW_JOBS
 from ..results import Admission, Children, Refused, Verdict
 from ..scripts import script
 from .batches import CHUNK_BYTES, MAX_UNANSWERED_CALLS, read_verdict
-from .flow_outbox import Outbox, finish_cancellations
+from .flow_signals import FlowSignals, finish_cancellations
 from .validation import (
     NOT_A_GROUP,
     NOT_A_JOB,
@@ -207,8 +207,8 @@ class Flows:
         Source: lua/flow_deliver.lua
         Source: lua/flow_cancel.lua
         """
-        async with contextlib.aclosing(Outbox(self._conn, self._keys.queue)) as outbox:
-            delivered_count = await outbox.deliver(require_positive(limit, "limit"))
+        async with contextlib.aclosing(FlowSignals(self._conn, self._keys.queue)) as signals:
+            delivered_count = await signals.deliver(require_positive(limit, "limit"))
         await finish_cancellations(self._conn, self._keys.queue)
         return delivered_count
 

@@ -15,7 +15,7 @@ from ..results import Claim, Counts, Refused, Verdict
 from ..scripts import script
 from .enqueueing import Enqueueing
 from .events import Events
-from .flow_outbox import finish_cancellations
+from .flow_signals import finish_cancellations
 from .lanes import Lanes
 from .tokens import about
 

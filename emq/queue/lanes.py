@@ -8,13 +8,13 @@ from typing import Literal, overload
 
 from ..connection.connector import Connector
 from ..connection.resp import checked
-from ..digits import short_repr
 from ..durations import Milliseconds, as_ms
 from ..errors import EmptyPipeline, Gone, MalformedArgument
 from ..ids import gate_group, is_valid, surely_valid
 from ..keys import Keyspace
 from ..results import Admission, Claim, KeyVerdict, Verdict
 from ..scripts import script
+from ..support.digits import short_repr
 from .base import QueueBase
 from .batches import Progress, Source, claim_from, read_verdict
 from .core import MOVE_SLICE

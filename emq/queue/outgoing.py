@@ -7,11 +7,11 @@ from collections.abc import Awaitable, Callable, Hashable, Sequence
 from functools import partial
 from typing import NamedTuple, TypeAlias
 
-from ..clock import now
 from ..connection.connector import Connector
 from ..errors import EmqError, NotSent, Uncertain, reason_of
 from ..ids import mint
 from ..results import DUPLICATE, ENQUEUED, Refused, Verdict
+from ..support.clock import now
 from .flows import Child, Flow
 from .jobs import Queue
 from .send_options import SendOptions

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from ..digits import short_repr
 from ..errors import MalformedArgument
 from ..ids import group
+from ..support.digits import short_repr
 
 MAX_PRIORITY = 100
 

@@ -11,14 +11,14 @@ from zoneinfo import ZoneInfo
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, ServerError, checked
-from ..digits import read_number
 from ..errors import EmqError, MalformedArgument, ServerRefused
-from ..escaping import sanitize_record
 from ..ids import gate_group, mint, unix_ms
 from ..keys import Keyspace
 from ..limits import REPEAT_CHARS, require_length
 from ..results import Refused
 from ..scripts import script
+from ..support.digits import read_number
+from ..support.escaping import sanitize_record
 from .admin import parse_scores
 from .validation import encode_payload, require_positive
 

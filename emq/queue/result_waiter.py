@@ -6,10 +6,10 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 
-from ..background import cancel_and_wait, start_task, wait_at_most
 from ..connection.connector import Connector
 from ..errors import Cancelled, Died, Gone
 from ..keys import Keyspace
+from ..support.background import cancel_and_wait, start_task, wait_at_most
 from .events import Events
 from .settling import is_lingering
 

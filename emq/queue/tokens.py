@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
 from ..connection.resp import Reply, checked
-from ..digits import short_repr
 from ..errors import (
     EmptyPipeline,
     Gone,
@@ -20,6 +19,7 @@ from ..errors import (
 )
 from ..ids import is_valid, surely_valid
 from ..results import Held, Refused, Settlement
+from ..support.digits import short_repr
 
 NOT_AN_ID = Refused("kind", "not a valid job id")
 

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime
 from typing import cast
 
-from ..digits import short_repr
 from ..durations import Milliseconds, as_ms
 from ..errors import MalformedArgument, MalformedPayload, ServerRefused
 from ..ids import is_valid, surely_valid
 from ..limits import KEY_CHARS, MIB, VALUE_BYTES, is_oversized, require_length
 from ..results import Admission, Refused, Verdict
+from ..support.digits import short_repr
 
 
 def require_positive(number: int, name: str) -> int:

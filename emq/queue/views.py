@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from ..digits import read_number
 from ..ids import is_valid, parse
+from ..support.digits import read_number
 
 
 class State(StrEnum):

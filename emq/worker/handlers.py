@@ -12,12 +12,12 @@ from functools import partial
 from types import FrameType
 from typing import Any, TypeAlias, cast
 
-from ..background import is_async
 from ..errors import MalformedArgument
-from ..escaping import sanitize_record
 from ..queue.dead_letter_log import describe_job
 from ..results import DONE, Again, Dead, Done, Later, Outcome, Result, described, format_traceback
-from .flask_contexts import in_own_context
+from ..support.background import is_async
+from ..support.escaping import sanitize_record
+from .integrations.flask_contexts import in_own_context
 from .job import HeldJob as HeldJob  # also a public import path
 from .job import JobRecords as JobRecords
 

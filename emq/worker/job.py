@@ -17,10 +17,10 @@ from ..queue.jobs import Queue
 from ..queue.leases import checkpoint_call, require_checkpoint
 from ..results import Children, brief
 from ..scripts import script
-from ..trace_context import without_envelope
-from .batcher import Batcher
-from .lease import Lease, now
-from .notes import NoteWriter
+from ..support.batcher import Batcher
+from ..support.trace_context import without_envelope
+from .leasing.lease import Lease, now
+from .running.notes import NoteWriter
 
 R = TypeVar("R", covariant=True)
 

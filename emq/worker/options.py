@@ -12,10 +12,10 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..backoff import Backoff, exponential, fixed
-from ..digits import short_repr
 from ..durations import as_ms
 from ..errors import MalformedArgument
 from ..results import Claim
+from ..support.digits import short_repr
 from .handlers import Middleware
 
 LEASE_MS = 30_000

@@ -11,7 +11,7 @@ from typing import Any, TypeAlias, cast
 from ..backoff import Backoff
 from ..results import Claim, Unrunnable
 from .job import HeldJob
-from .lease import Lease
+from .leasing.lease import Lease
 from .options import WorkerOptions, require_backoff, require_count
 from .workload import Workload
 

@@ -7,9 +7,9 @@ import logging
 from collections.abc import Awaitable
 from typing import TypeVar
 
-from ..background import wait_at_most
 from ..backoff import Outage
 from ..errors import NotSent, Uncertain
+from ..support.background import wait_at_most
 
 T = TypeVar("T")
 

@@ -12,37 +12,40 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Literal, cast, overload
 
-from ..background import start_task
 from ..compat.calls import argument_aliases
 from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
 from ..durations import Milliseconds
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain
 from ..keys import Keyspace
-from ..loggers import enable_loggers
 from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
 from ..queue.validation import non_negative_ms
 from ..results import Claim
-from . import flask_contexts, handlers, isolation, job_log, sentry
-from .cancellations import watch_cancellations
-from .completer import Completer
-from .declarer import Declarer
-from .dispatcher import Dispatcher
-from .finishing import Finishing
+from ..support.background import start_task
+from ..support.loggers import enable_loggers
+from . import handlers
+from .claiming import isolation
+from .claiming.starter import Starter
 from .handlers import BatchHandler, EachHandler
-from .health import Stuck, has_stuck_handler
+from .integrations import flask_contexts, sentry
 from .job import JobRecords
-from .lease import Lease
-from .lease_gate import LeaseGate
-from .lease_keeper import LeaseKeeper
-from .loop_guard import LoopGuard
-from .maintenance import Maintenance
+from .leasing.lease import Lease
+from .leasing.lease_gate import LeaseGate
+from .leasing.lease_keeper import LeaseKeeper
 from .options import CONCURRENCY, WorkerOptions, WorkerStats
 from .policy import Policies
-from .relay import Relay
 from .retries import SHORT_WAIT_S, Retries
-from .starter import Starter
+from .running import job_log
+from .running.cancellations import watch_cancellations
+from .running.dispatcher import Dispatcher
+from .running.finishing import Finishing
+from .running.health import Stuck, has_stuck_handler
+from .running.loop_guard import LoopGuard
+from .settling.completer import Completer
+from .upkeep.declarer import Declarer
+from .upkeep.flow_delivery import FlowDelivery
+from .upkeep.maintenance import Maintenance
 
 KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
@@ -119,8 +122,8 @@ class Worker:
         self._stopping = asyncio.Event()
         self._retries = Retries(queue.name, self._stopping)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
-        self._relay = Relay(queue, self._retries)
-        self._maintenance = Maintenance(queue, self._options, self._retries, self._relay.wake)
+        self._flow_delivery = FlowDelivery(queue, self._retries)
+        self._maintenance = Maintenance(queue, self._options, self._retries, self._flow_delivery.wake)
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._completer = Completer(self._jobs, self._retries, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
@@ -256,7 +259,7 @@ class Worker:
             await asyncio.gather(guard.watch(connect), gate.watch(connect), return_exceptions=True)
 
         self._keeper.start(guard, watch_from_keeper)
-        parts = (self._declarer, self._relay, self._completer, self._publisher)
+        parts = (self._declarer, self._flow_delivery, self._completer, self._publisher)
         watch = watch_cancellations(self._queue, self._dispatcher, self._has_claimed, self._options.lease_ms)
         upkeep = start_task(self._declarer.when_ready(self._maintenance.run))
         helpers = [upkeep, *(start_task(part.run()) for part in parts), start_task(watch)]
@@ -344,7 +347,7 @@ class Worker:
             is_idle = until_empty and suspects_due_s <= 0 and not self._dispatcher.count_unfinished()
             if is_idle:
                 await self._maintenance.reap_now()
-                is_idle = await self._relay.deliver()
+                is_idle = await self._flow_delivery.deliver()
                 if self._outbox_relay is not None:
                     is_idle &= await self._outbox_relay.drain()
                 await self._maintenance.promote_now()
@@ -388,7 +391,7 @@ class Worker:
 
     async def _promote_due_work(self) -> bool:
         """Promote due jobs after a wake token yielded no job to claim. Return whether any job became ready."""
-        self._relay.wake()
+        self._flow_delivery.wake()
         return await self._maintenance.promote_now()
 
     async def _claim(self, capacity: int) -> bool:

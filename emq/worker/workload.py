@@ -49,7 +49,7 @@ class Workload:
         finishing: the names of the tasks that a stopping worker waits for.
         finishes_single_attempts: whether it also waits for every job that could not run again.
         turn: a lock that each call holds, so that the workers of several queues run one job at a time between them.
-        marks_start: whether the handler calls `emq.worker.slots.start_with`, so that the worker need not mark its jobs.
+        marks_start: whether the handler calls `emq.worker.running.slots.start_with` to mark its own jobs.
         in_test_thread: runs a blocking call in the only thread that sees a test's transaction.
         refusal_for: returns why the handler cannot run a job, if it can tell in advance.
         on_stop: frees the handler's resources, such as child processes, when its worker stops.

@@ -5,9 +5,9 @@ import asyncio
 import pytest
 
 import emq
-from emq.clock import now
 from emq.console import Site
 from emq.metrics import of_queue
+from emq.support.clock import now
 from emq.testing import held_job
 
 

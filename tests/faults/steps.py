@@ -110,14 +110,14 @@ SEAMS = (
     Seam(
         "completing",
         "worker",
-        "emq.worker.completer:Completer._send",
+        "emq.worker.settling.completer:Completer._send",
         "before",
         "jobs are about to be completed",
     ),
     Seam(
         "completed",
         "worker",
-        "emq.worker.completer:Completer._send",
+        "emq.worker.settling.completer:Completer._send",
         "after",
         "jobs are completed",
     ),

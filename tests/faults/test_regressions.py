@@ -15,9 +15,9 @@ from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import schema
 from codemojex.store.engine import Store, StoreDown
 from emq.testing import LocalRecords
-from emq.worker.dispatcher import Dispatcher
-from emq.worker.lease import Lease
+from emq.worker.leasing.lease import Lease
 from emq.worker.policy import Policies
+from emq.worker.running.dispatcher import Dispatcher
 from tests.bot.harness import ADA, IntakeHarness
 from tests.play.makers import open_table, rows
 from tests.scoring.test_bursts import admit_guesses, running

@@ -7,7 +7,7 @@ ROWS = {
     "emq.results.ERROR_CHARS": "Error raised by a handler",
     "emq.queue.settling.ERROR_LENGTH": "Error passed to `retry`",
     "emq.queue.settling.TRACEBACK_LENGTH": "Stored traceback",
-    "emq.escaping.RECORD_CHARS": "Message or traceback in a worker's log",
+    "emq.support.escaping.RECORD_CHARS": "Message or traceback in a worker's log",
     "emq.limits.QUEUE_CHARS": "Queue name",
     "emq.limits.KEY_CHARS": "Natural key",
     "emq.limits.REPEAT_CHARS": "Repeat name or cron expression",

@@ -80,7 +80,7 @@ async def handler_error(case: Case) -> None:
     assert (len(letter.reason), letter.reason[-1]) == (case.limit, "…")
 
 
-@exceeds("emq.escaping.RECORD_CHARS")
+@exceeds("emq.support.escaping.RECORD_CHARS")
 async def worker_log(case: Case) -> None:
     log = await fail_in_a_worker(case.queue)
     assert "characters truncated" in log

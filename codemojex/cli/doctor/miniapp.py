@@ -120,7 +120,7 @@ def _probe_init_data(token: str) -> str:
     """
     from codemojex.local.telegram.init_data import sign
     from codemojex.miniapp.auth import INIT_DATA_LIFETIME
-    from emq.digits import read_number
+    from emq.support.digits import read_number
 
     bot_id = token.partition(":")[0]
     user = {"id": read_number(bot_id) or 0, "first_name": "doctor"}

@@ -22,16 +22,16 @@ from functools import cache
 from types import ModuleType
 from typing import Any, cast
 
-from ...background import run_now
-from ...escaping import SafeFormatter
-from ...output import LOG_LAYOUT_WITH_PID, print_promptly
 from ...results import DONE
-from ...worker.flask_contexts import note_inherited, own_context
-from ...worker.subprocesses import die_with_parent
+from ...support.background import run_now
+from ...support.escaping import SafeFormatter
+from ...support.output import LOG_LAYOUT_WITH_PID, print_promptly
+from ...support.subprocesses import die_with_parent
+from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
+from ...worker.integrations.flask_contexts import note_inherited, own_context
 from ..arguments import parse_payload
 from ..definition import Task
 from .child_protocol import LENGTH_PREFIX, Location, encode_raised, encode_returned, frame_message
-from .django_connections import call_with_fresh_connections, with_fresh_connections
 from .runner import Runner
 
 

@@ -12,7 +12,7 @@ from ...results import WAIT_FOR_WORKER, Again, Claim, Dead, Unrunnable
 from ...worker.handlers import EachHandler
 from ...worker.job import HeldJob
 from ...worker.policy import JobPolicy
-from ...worker.slots import apply_policy, current_queue
+from ...worker.running.slots import apply_policy, current_queue
 from ...worker.workload import ATTRIBUTE, Workload, is_test, warn_of_hidden
 from ..arguments import PAYLOAD_PREFIX, parse_payload
 from ..returns import RefusedResult

@@ -21,9 +21,9 @@ from typing import Any, TypeAlias
 
 from ...errors import MalformedArgument, ProcessDied
 from ...results import DONE, Again
+from ...support.subprocesses import describe_exit
 from ...worker.job import HeldJob
 from ...worker.policy import JobPolicy
-from ...worker.subprocesses import describe_exit
 from ..definition import BaseTask
 from .child_protocol import LENGTH_PREFIX, Location, decode_reply, frame_message
 from .runner import Runner

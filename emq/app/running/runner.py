@@ -11,15 +11,15 @@ from contextvars import copy_context
 from functools import partial
 from typing import TYPE_CHECKING, Any, cast
 
-from ...background import is_async
 from ...backoff import _doubtful_ms
 from ...results import DONE, Again, Later
-from ...worker.flask_contexts import is_inherited, own_context
+from ...support.background import is_async
 from ...worker.handlers import with_middleware
+from ...worker.integrations.django_connections import call_with_fresh_connections, with_fresh_connections
+from ...worker.integrations.flask_contexts import is_inherited, own_context
 from ...worker.job import HeldJob
 from ...worker.policy import JobPolicy
 from ..sync_calls import call_checked, worker_loop
-from .django_connections import call_with_fresh_connections, with_fresh_connections
 
 if TYPE_CHECKING:
     from ..definition import BaseTask

@@ -21,7 +21,7 @@ import sys
 import threading
 
 from ...errors import EmqError
-from ...worker.subprocesses import die_with_parent
+from ...support.subprocesses import die_with_parent
 from .config import Config
 from .loading import LoadError
 from .process import run_process

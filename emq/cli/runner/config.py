@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 
 from ...backoff import exponential, fixed
 from ...connection.connector import REMEMBER_MS
-from ...loggers import enable_loggers
-from ...output import LOG_LAYOUT, LOG_LAYOUT_WITH_PID
-from ...worker.health import STUCK_AFTER_LEASES
+from ...support.loggers import enable_loggers
+from ...support.output import LOG_LAYOUT, LOG_LAYOUT_WITH_PID
 from ...worker.options import WorkerOptions
+from ...worker.running.health import STUCK_AFTER_LEASES
 from ..shell import start_logging
 
 CLEANUP_TIMEOUT_S = 2.0

@@ -8,11 +8,11 @@ from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
 from typing import Any, TypeAlias
 
-from ...background import start_task
 from ...errors import EmqError
 from ...queue.jobs import Queue
 from ...queue.metrics import Metric, of_queue, of_worker
-from ...worker.health import Stuck
+from ...support.background import start_task
+from ...worker.running.health import Stuck
 from ...worker.worker import Worker
 
 COUNTED_STATS = ("claimed", "completed", "retried", "dead")

@@ -12,11 +12,11 @@ from difflib import get_close_matches
 from operator import attrgetter
 from typing import Any
 
-from ...background import is_async
 from ...connection.connector import Connector
 from ...connection.urls import parse_url
 from ...errors import EmqError, MalformedArgument
 from ...results import described
+from ...support.background import is_async
 from ...worker.handlers import require_async
 from ...worker.options import WorkerOptions
 from ...worker.workload import Workload

@@ -12,20 +12,20 @@ from collections.abc import AsyncIterator, Callable
 from dataclasses import replace
 from typing import Any, cast
 
-from ...background import start_task
 from ...connection.connector import connect
 from ...connection.direct import one_line_per_producer
 from ...connection.urls import parse_url
 from ...errors import EmqError
 from ...outbox.relay import OutboxRelay
-from ...output import print_promptly
 from ...queue.jobs import Queue
 from ...queue.metrics import Metric
 from ...results import described
-from ...worker.finishing import Finishing
+from ...support.background import start_task
+from ...support.output import print_promptly
 from ...worker.job import HeldJob
 from ...worker.options import Lifespan, WorkerOptions
-from ...worker.slots import has_busy_threads
+from ...worker.running.finishing import Finishing
+from ...worker.running.slots import has_busy_threads
 from ...worker.worker import Worker
 from ...worker.workload import Workload
 from .config import LIFESPAN_TIMEOUT_S, Config, start_worker_logging

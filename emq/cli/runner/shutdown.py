@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from types import FrameType
 from typing import NoReturn
 
-from ...background import call_on
+from ...support.background import call_on
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 

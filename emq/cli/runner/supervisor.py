@@ -16,10 +16,10 @@ from collections import Counter
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from ...background import wait_at_most
 from ...backoff import doubling
 from ...errors import EmqError
-from ...worker.subprocesses import describe_exit
+from ...support.background import wait_at_most
+from ...support.subprocesses import describe_exit
 from .child import DUMP_SIGNAL, USAGE_ERROR_EXIT_CODE
 from .config import Config
 from .group import Totals

@@ -8,7 +8,7 @@ import os
 import threading
 from collections.abc import Callable, Iterator
 
-from ...worker.health import Stuck
+from ...worker.running.health import Stuck
 from .config import Config
 from .shutdown import exit_now
 

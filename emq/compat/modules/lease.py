@@ -1,6 +1,6 @@
 """A backward-compatible alias that keeps imports from ``emq.lease`` working."""
 
-from emq.clock import now
-from emq.worker.lease import Lease
+from emq.support.clock import now
+from emq.worker.leasing.lease import Lease
 
 __all__ = ["Lease", "now"]

@@ -14,7 +14,7 @@ from emq.ids import Minter, process_minter
 from emq.keys import Keyspace
 from emq.queue.views import dead_letter
 from emq.scripts import script
-from emq.worker.lease_keeper import LeaseKeeper
+from emq.worker.leasing.lease_keeper import LeaseKeeper
 
 ID = "JOB0KHTOWnGLuA"
 

@@ -35,7 +35,7 @@ def no_late_release(monkeypatch: pytest.MonkeyPatch) -> None:
 
     Otherwise a pause of 200 ms on a busy machine makes the worker release them and claim them again.
     """
-    monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", 600)
+    monkeypatch.setattr("emq.worker.running.dispatcher.MAX_WAIT_S", 600)
 
 
 async def until(condition: Callable[[], bool], within_s: float = 60.0) -> None:

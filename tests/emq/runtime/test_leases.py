@@ -17,8 +17,8 @@ import pytest
 
 import emq
 from emq.errors import LeaseLost
-from emq.worker.lease import now
-from emq.worker.lease_keeper import Lease, LeaseKeeper
+from emq.worker.leasing.lease import now
+from emq.worker.leasing.lease_keeper import Lease, LeaseKeeper
 from tests.emq.runtime.conftest import enqueued, expire_lease, steal, until
 from tests.log_events import records
 from tests.proxy import FaultProxy
@@ -409,7 +409,7 @@ def test_zero_lease_length_is_refused() -> None:
 FROZEN = """
 import asyncio, sys, time
 import emq
-from emq.worker.lease_keeper import LeaseKeeper
+from emq.worker.leasing.lease_keeper import LeaseKeeper
 
 async def claim(url, queue):
     async with await emq.connect(url) as conn:

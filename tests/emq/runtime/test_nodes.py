@@ -15,7 +15,7 @@ import emq
 from emq import ids, nodes
 from emq.connection.connector import open_connector
 from emq.ids import ECHOMQ_NODE, NODES, process_minter
-from emq.worker.lease_keeper import LeaseKeeper
+from emq.worker.leasing.lease_keeper import LeaseKeeper
 from tests.emq.runtime.conftest import until
 from tests.proxy import FaultProxy
 from tests.servers import ServerProcess

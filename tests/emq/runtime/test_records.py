@@ -143,10 +143,10 @@ async def test_a_silent_server_does_not_stall_a_job_and_gets_the_newest_lines_in
         job, next_job = await job_behind(conn, direct_jobs), await job_behind(conn, direct_jobs)
         proxy.freeze()
 
-        monkeypatch.setattr("emq.worker.notes.MAX_BACKLOG", 3)
-        monkeypatch.setattr("emq.worker.notes.MAX_WAIT_S", 0.01)
+        monkeypatch.setattr("emq.worker.running.notes.MAX_BACKLOG", 3)
+        monkeypatch.setattr("emq.worker.running.notes.MAX_WAIT_S", 0.01)
         await job.log("0")
-        monkeypatch.setattr("emq.worker.notes.MAX_WAIT_S", 3_600)  # no later call may wait at all
+        monkeypatch.setattr("emq.worker.running.notes.MAX_WAIT_S", 3_600)  # no later call may wait at all
         await asyncio.sleep(STALLED_AFTER_S)  # the next job's line then takes a new connection
         async with asyncio.timeout(60):
             for number in range(1, 10):

@@ -17,7 +17,7 @@ import emq
 from emq.backoff import Outage
 from emq.connection.wire import Wire
 from emq.errors import HandshakeRefused, VersionMismatch
-from emq.worker.lease_keeper import LeaseKeeper
+from emq.worker.leasing.lease_keeper import LeaseKeeper
 from tests.emq.core.makers import load_scripts, pairs
 from tests.emq.runtime.conftest import until
 

@@ -8,9 +8,9 @@ from collections.abc import Sequence
 import pytest
 
 import emq
-from emq.queue.flow_outbox import Outbox
+from emq.queue.flow_signals import FlowSignals
 from emq.testing import run_until_empty
-from emq.worker.maintenance import Maintenance
+from emq.worker.upkeep.maintenance import Maintenance
 from tests.emq.runtime.conftest import enqueued, expire_lease
 from tests.proxy import FaultProxy
 
@@ -70,12 +70,12 @@ async def test_until_empty_returns_even_if_outbox_delivery_is_refused(
 ) -> None:
     """The parents are in a queue that the worker's user may not write to."""
 
-    async def refused(outbox: Outbox, limit: int) -> int:
+    async def refused(outbox: FlowSignals, limit: int) -> int:
         raise emq.ServerRefused("NOPERM", "no permissions to access one of the keys")
 
     async def handle(job: emq.HeldJob) -> None: ...
 
-    monkeypatch.setattr(Outbox, "deliver", refused)
+    monkeypatch.setattr(FlowSignals, "deliver", refused)
     await enqueued(jobs, 1)
 
     stats = await asyncio.wait_for(run_until_empty(conn.queue(queue), handle), 20)

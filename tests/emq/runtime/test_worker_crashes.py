@@ -104,7 +104,7 @@ async def test_jobs_of_a_killed_worker_rerun_concurrently_without_using_an_attem
 async def test_suspects_run_one_at_a_time_while_every_queue_keeps_working(
     make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.worker.isolation.SUSPECT_DELAY_S", (0.03, 0.03))
+    monkeypatch.setattr("emq.worker.claiming.isolation.SUSPECT_DELAY_S", (0.03, 0.03))
     other = Maker(make.conn, make.jobs.name + ".other")
     ids = [*await suspects(make, 7), *await suspects(other, 1)]
     go, on_trial, runs = asyncio.Event(), set[str](), list[tuple[int, int]]()

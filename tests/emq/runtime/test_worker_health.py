@@ -9,8 +9,8 @@ from datetime import timedelta
 import pytest
 
 import emq
-from emq.worker import health, loop_guard
-from emq.worker.health import Stuck
+from emq.worker.running import health, loop_guard
+from emq.worker.running.health import Stuck
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.processes import eventually
 from tests.emq.runtime.working import running

@@ -9,7 +9,8 @@ import pytest
 
 import emq
 from emq.connection.delivery import Delivery
-from emq.worker import cancellations, loop_guard, maintenance
+from emq.worker.running import cancellations, loop_guard
+from emq.worker.upkeep import maintenance
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
 

@@ -68,7 +68,7 @@ async def until_extended(make: Maker, key: str) -> None:
 async def test_timed_out_handler_keeps_its_ordered_lane(
     make: Maker, handler: Overrun, attempts: int, in_thread: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.worker.dispatcher.CANCEL_TIMEOUT_S", 0.01)
+    monkeypatch.setattr("emq.worker.running.dispatcher.CANCEL_TIMEOUT_S", 0.01)
     await make.jobs.lanes.limit(A, 1, ordered=True)
     first, second = await fill(make.jobs.lanes, A, 2)
     handler.in_thread = in_thread

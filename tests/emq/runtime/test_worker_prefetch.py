@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import emq
-from emq.worker.prefetch import Prefetch
+from emq.worker.claiming.prefetch import Prefetch
 from tests.emq.lanes.consistency import A
 from tests.emq.runtime.conftest import enqueued, steal, until, until_saturated
 from tests.emq.runtime.working import running
@@ -118,7 +118,7 @@ async def test_a_stopping_worker_completes_or_releases_every_prefetched_batch(
 async def test_large_payloads_are_not_prefetched(
     jobs: emq.Queue, in_lanes: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.worker.prefetch.PREFETCH_WINDOW_S", 600)
+    monkeypatch.setattr("emq.worker.claiming.prefetch.PREFETCH_WINDOW_S", 600)
     items = [(emq.mint("JOB"), b"x" * size) for size in [100] * 50 + [600_000] * 8]
     await (jobs.lanes.enqueue_many([(A, *item) for item in items]) if in_lanes else jobs.enqueue_many(items))
     go, large = asyncio.Event(), list[str]()

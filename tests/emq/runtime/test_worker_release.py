@@ -9,7 +9,7 @@ from collections.abc import Sequence
 import pytest
 
 import emq
-from emq.worker.dispatcher import MAX_WAIT_S
+from emq.worker.running.dispatcher import MAX_WAIT_S
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import running
 
@@ -158,7 +158,7 @@ async def test_a_cancelled_job_that_was_prefetched_does_not_start(jobs: emq.Jobs
 async def test_jobs_start_even_if_the_event_loop_always_lags(
     jobs: emq.Jobs, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.worker.dispatcher.MAX_WAIT_S", MAX_WAIT_S / 100)
+    monkeypatch.setattr("emq.worker.running.dispatcher.MAX_WAIT_S", MAX_WAIT_S / 100)
     await enqueued(jobs, 2)
 
     async def host() -> None:

@@ -14,7 +14,7 @@ import emq
 from emq.keys import Keyspace
 from emq.scripts import script
 from emq.worker.policy import JobPolicy
-from emq.worker.slots import start_with
+from emq.worker.running.slots import start_with
 from emq.worker.workload import ATTRIBUTE, Workload
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
@@ -262,7 +262,7 @@ async def test_a_shutdown_releases_a_job_whose_mark_is_unconfirmed(
 async def test_prefetched_jobs_are_not_marked_and_marks_are_sent_together(
     make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.worker.prefetch.PREFETCH_WINDOW_S", 600)
+    monkeypatch.setattr("emq.worker.claiming.prefetch.PREFETCH_WINDOW_S", 600)
     ids, held, batches = await enqueued(make.jobs, 30), list[int](), list[int]()
     mark_started = emq.Lanes.mark_started
 
@@ -324,7 +324,7 @@ async def test_a_first_checkpoint_replaces_the_mark_unless_it_fails(
         return is_stored
 
     if is_stored:
-        monkeypatch.delattr("emq.worker.starter.Starter.mark")
+        monkeypatch.delattr("emq.worker.claiming.starter.Starter.mark")
     await jobs.enqueue(emq.mint("JOB"), "")
     handler = MarksItself(first_checkpoint)
 

@@ -18,7 +18,7 @@ from emq.queue.dead_letters import DeadLetters
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.policy import JobPolicy
-from emq.worker.slots import apply_policy
+from emq.worker.running.slots import apply_policy
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import WorkerProcess, running

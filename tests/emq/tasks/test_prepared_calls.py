@@ -10,8 +10,8 @@ import pytest
 
 import emq
 from emq.scripts import script
+from emq.support.trace_context import read_carrier
 from emq.testing import held_job
-from emq.trace_context import read_carrier
 from tests.emq.core.makers import load_scripts
 from tests.log_events import records
 from tests.proxy import FaultProxy

@@ -11,7 +11,7 @@ import pytest
 import emq
 from emq.queue.declarations import Declarations, Limit, Rate, tasks_of_lanes
 from emq.testing import run_until_empty
-from emq.worker import declarer
+from emq.worker.upkeep import declarer
 from tests.emq.runtime.conftest import until, until_idle
 from tests.emq.runtime.working import running
 from tests.log_events import records

@@ -12,8 +12,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from emq.queue.views import DeadLetter
-from emq.worker.settler import INTERRUPTED_REASON
-from emq.worker.triage import LEASE_EXPIRED_REASON
+from emq.worker.claiming.triage import LEASE_EXPIRED_REASON
+from emq.worker.settling.settler import INTERRUPTED_REASON
 from tests.faults.outbox.fleet import LEASE_S
 from tests.faults.outbox.journal import Event
 from tests.faults.outbox.outages import DATABASE_OUTAGES, FAILOVERS

@@ -10,7 +10,7 @@ from enum import StrEnum
 from functools import cached_property
 
 import emq
-from emq.clock import now
+from emq.support.clock import now
 from emq.worker.handlers import EachHandler
 from emq.worker.policy import JobPolicy
 from tests.faults.workers import releases

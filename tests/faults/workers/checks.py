@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from emq.queue.views import State
-from emq.worker.settler import INTERRUPTED_REASON
-from emq.worker.triage import LEASE_EXPIRED_REASON
+from emq.worker.claiming.triage import LEASE_EXPIRED_REASON
+from emq.worker.settling.settler import INTERRUPTED_REASON
 from tests.faults.workers.app import DOOMED, STUCK, Kind
 from tests.faults.workers.journal import Run
 from tests.faults.workers.load import (

@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from emq.cli.runner.supervisor import FROZEN_REASON
-from emq.worker.health import Stuck
+from emq.worker.running.health import Stuck
 from tests.faults.workers import releases
 from tests.faults.workers.app import CRASH_CODE, SERVICE_VARIABLE, TOO_OLD
 

@@ -1,4 +1,4 @@
-"""A file in which the handlers of all processes record their runs. Times are in seconds of `emq.clock.now`."""
+"""A file in which the handlers of all processes record their runs. Times are in seconds of `emq.support.clock.now`."""
 
 from __future__ import annotations
 

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 import emq
-from emq.clock import now
 from emq.errors import Gone, WrongState
+from emq.support.clock import now
 from tests.faults.workers import releases
 from tests.faults.workers.app import DOOMED, Kind
 

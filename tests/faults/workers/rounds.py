@@ -13,11 +13,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import emq
-from emq.clock import now
 from emq.keys import Keyspace
 from emq.queue.views import State
-from emq.worker.settler import INTERRUPTED_REASON
-from emq.worker.triage import LEASE_EXPIRED_REASON
+from emq.support.clock import now
+from emq.worker.claiming.triage import LEASE_EXPIRED_REASON
+from emq.worker.settling.settler import INTERRUPTED_REASON
 from tests.compat.rolling.releases import NEW, OLD
 from tests.faults.workers import journal
 from tests.faults.workers.app import LEASE_VARIABLE, STUCK, Kind

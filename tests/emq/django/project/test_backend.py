@@ -20,11 +20,11 @@ from freezegun import freeze_time
 
 import emq
 from emq.app.options import TaskOptions
-from emq.app.running.django_connections import fresh_connections
 from emq.django import EmqBackend, options, report_progress
 from emq.django.handler import project_handler
 from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
+from emq.worker.integrations.django_connections import fresh_connections
 
 
 @pytest.fixture

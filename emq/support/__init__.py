@@ -1,0 +1,1 @@
+"""Small internal helpers. They import nothing from the rest of emq."""

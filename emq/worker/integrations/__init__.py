@@ -1,0 +1,1 @@
+"""Support for the libraries that an application has loaded. Importing these modules loads none of them."""

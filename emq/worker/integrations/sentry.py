@@ -1,0 +1,103 @@
+"""Reports each job that dies to Sentry, if the application uses it. This module never loads the SDK itself."""
+
+from __future__ import annotations
+
+import functools
+import logging
+import sys
+from collections import deque
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from ...errors import LeaseLost
+from ...queue.dead_letter_log import task_name
+from ...results import Again, Dead, Later, Unrunnable
+from ..handlers import Middleware
+from ..job import HeldJob
+
+_reported_ids: deque[str] = deque(maxlen=1_000)
+"""The latest jobs whose final exception was reported. Their dead letters need no second event."""
+
+
+def middleware() -> list[Middleware]:
+    """Return the middleware that a worker needs: none, unless sentry-sdk 2 or later has been imported."""
+    if not hasattr(sys.modules.get("sentry_sdk"), "isolation_scope"):
+        return []
+    _watch_dead_letters()
+    return [_report_errors]
+
+
+async def _report_errors(given: Any, call_next: Callable[[Any], Awaitable[object]]) -> object:
+    """Run a handler call in a scope of its own, and capture its exception there unless the job will be retried."""
+    import sentry_sdk
+
+    if not sentry_sdk.get_client().is_active():
+        return await call_next(given)
+    jobs = [given] if isinstance(given, HeldJob) else given
+    first = jobs[0]
+    with sentry_sdk.isolation_scope() as scope:
+        scope.clear_breadcrumbs()
+        scope.add_event_processor(_once_per_exception())
+        scope.set_tag("emq.queue", first.queue)
+        scope.set_context("emq", {"job": first.id, "attempt": first.attempt, "batch_size": len(jobs)})
+        if name := task_name(first.payload):
+            scope.set_tag("emq.task", name)
+            sentry_sdk.get_current_scope().set_transaction_name(name, source="task")
+        try:
+            return await call_next(given)
+        except (Later, Unrunnable, LeaseLost):
+            raise
+        except (Exception, SystemExit, KeyboardInterrupt) as error:
+            dying_ids = [job.id for job in jobs if isinstance(error, Dead) or job.attempt >= job.max_attempts]
+            if dying_ids and (not isinstance(error, Again) or error.__cause__ or error.__context__):
+                sentry_sdk.capture_exception(error)
+                _reported_ids.extend(dying_ids)
+            raise
+
+
+def _once_per_exception() -> Callable[[Any, Any], Any]:
+    """Return an event processor that drops an exception's second event, as when Django has already logged it.
+
+    sentry-sdk 2 does this too, but not if the events come from different threads.
+    """
+    latest: BaseException | None = None
+
+    def process(event: Any, hint: Any) -> Any:
+        nonlocal latest
+        error = (hint.get("exc_info") or (None, None))[1]
+        if error is not None and error is latest:
+            return None
+        latest = error or latest
+        return event
+
+    return process
+
+
+@functools.cache
+def _watch_dead_letters() -> None:
+    """Report each dead letter that had no exception, as after a timeout or a crash, in place of its log event."""
+    import sentry_sdk
+
+    def report(record: Any) -> bool:
+        if not _is_dead_letter(record):
+            return True
+        try:
+            _reported_ids.remove(record.job_id)  # if it is requeued and dies again, that is a new event
+        except ValueError:
+            sentry_sdk.capture_message(
+                record.getMessage(),
+                "error",
+                tags={"emq.task": record.job_task} if record.job_task else {},
+                fingerprint=[record.event_key, str(record.job_task)],
+            )
+        return True
+
+    def drop_log_event(event: Any, hint: Any) -> Any:
+        return None if _is_dead_letter(hint.get("log_record")) else event
+
+    logging.getLogger("emq.worker").addFilter(report)
+    sentry_sdk.get_global_scope().add_event_processor(drop_log_event)
+
+
+def _is_dead_letter(record: object) -> bool:
+    return getattr(record, "event_key", None) == "emq.worker.dead_lettered"

@@ -1,0 +1,1 @@
+"""Keeps the leases of claimed jobs."""

@@ -1,0 +1,82 @@
+"""Keeps a worker from claiming jobs while its lease keeper cannot connect.
+
+A changed password or a full server refuses only new connections. The worker could go on claiming over its old ones,
+and every long job would lose its lease and run again.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Awaitable, Callable
+
+from ...connection import greenlets
+from ...errors import Closed, reason_of
+from ...keys import Keyspace
+from ...queue.jobs import Queue
+from ...support.background import call_on
+from ..retries import Retries
+
+CHECK_INTERVAL_S = 1.0
+"""How often the keeper looks at its connection. This sends no command while the connection is open."""
+
+REPORT_AFTER_FAILURES = 5
+"""A restart of the server usually ends sooner, and is logged as an outage."""
+
+log: logging.Logger = logging.getLogger("emq.leases")
+
+
+class LeaseGate:
+    """Connects the lease keeper in advance, and tells the worker's loop whether that works.
+
+    Args:
+        queue: the name of the worker's queue.
+        retries: logs the outage and its end.
+        changed: set when the gate opens.
+
+    Attributes:
+        is_open: whether the worker may claim jobs.
+    """
+
+    def __init__(self, queue: str, retries: Retries, changed: asyncio.Event) -> None:
+        self._queue = queue
+        self._retries = retries
+        self._changed = changed
+        self._loop = asyncio.get_running_loop()
+        self._failures = 0
+        # Under gevent the keeper fails to start, with a traceback, but jobs shorter than a lease still work.
+        self.is_open: bool = greenlets.is_patched()
+
+    async def watch(self, connect: Callable[[], Awaitable[Queue]]) -> None:
+        """Run on the keeper's thread until cancelled. ``connect`` returns the queue on the keeper's connection."""
+        key, was_connected = Keyspace(self._queue).base, False
+        while True:
+            try:
+                await (await connect()).conn._ensure_connected(key)
+            except Closed:
+                pass  # the keeper is replacing its connector
+            except Exception as error:
+                was_connected = False
+                call_on(self._loop, self._close, error)
+            else:
+                if not was_connected:
+                    was_connected = True
+                    call_on(self._loop, self._open)
+            await asyncio.sleep(CHECK_INTERVAL_S)
+
+    def _open(self) -> None:
+        self.is_open, self._failures = True, 0
+        self._retries.succeeded("claiming")
+        self._changed.set()
+
+    def _close(self, error: Exception) -> None:
+        self.is_open = False
+        self._failures += 1
+        self._retries.failed("claiming", error)
+        if self._failures == REPORT_AFTER_FAILURES:
+            log.warning(
+                "the worker of %s claims no jobs until it can open a connection to extend their leases: %s",
+                self._queue,
+                reason_of(error),
+                extra={"event_key": "emq.leases.cannot_connect"},
+            )

@@ -1,0 +1,396 @@
+"""Extends the leases of claimed jobs from a thread of its own, so that a blocked event loop does not lose them."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import math
+import threading
+import time
+from collections import Counter
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from operator import attrgetter
+from typing import TypeAlias
+
+from ...backoff import exponential
+from ...connection.connector import Connector, open_connector
+from ...connection.native import Executor, Wire
+from ...durations import Duration, Milliseconds, as_ms, as_seconds
+from ...errors import EmqError, ServerRefused, reason_of
+from ...queue.jobs import Jobs
+from ...support.background import call_on, cancel_and_wait, current_loop, wait_at_most
+from ..job import mark_cancelled
+from ..options import LEASE_MS, LeaseStats
+from .lease import Lease, OnLost, now
+
+log: logging.Logger = logging.getLogger("emq.leases")
+
+
+_get_renew_at = attrgetter("renew_at")
+
+
+class LeaseTable:
+    """The leases that one keeper tracks. Any thread may add or drop leases; only the keeper's thread renews them.
+
+    Args:
+        lease_s: the length of a lease in seconds.
+
+    Attributes:
+        extended: the number of extensions.
+        lost: the number of leases that were lost while tracked.
+    """
+
+    def __init__(self, lease_s: float) -> None:
+        self._lease_s = lease_s
+        self._leases: dict[Lease, None] = {}
+        self._lock = threading.Lock()
+        self._wake_at = -math.inf
+        self.extended: int = 0
+        self.lost: int = 0
+
+    def __len__(self) -> int:
+        return len(self._leases)
+
+    def add(self, leases: Sequence[Lease]) -> bool:
+        """Track leases. Return whether one must be renewed before the time that ``next_wake`` returned."""
+        with self._lock:
+            self._leases.update(dict.fromkeys(leases))
+            return min(map(_get_renew_at, leases), default=math.inf) < self._wake_at
+
+    def drop(self, leases: Iterable[Lease]) -> None:
+        """Stop tracking leases, without reporting them as lost."""
+        with self._lock:
+            for lease in leases:
+                self._leases.pop(lease, None)
+
+    def next_wake(self, not_before: float) -> float:
+        """Return the time of the next renewal or expiry. A renewal is not scheduled before ``not_before``."""
+        with self._lock:
+            renewal = min((lease.renew_at for lease in self._leases), default=math.inf)
+            expiry = min((lease.until for lease in self._leases), default=math.inf)
+            self._wake_at = min(max(renewal, not_before), expiry)
+            return self._wake_at
+
+    def collect_held_leases(self) -> list[Lease]:
+        """Return the leases that are still held, and mark the expired ones as lost."""
+        with self._lock:
+            self._wake_at = -math.inf  # the keeper is running, so `add` need not wake it
+            leases = list(self._leases)
+        self.lose([lease for lease in leases if not lease.held])
+        return [lease for lease in leases if lease.held]
+
+    def apply_reply(self, leases: Sequence[Lease], failed_ids: Sequence[str], sent_at: float) -> None:
+        """Renew ``leases``, counting from ``sent_at``. Mark those with an id in ``failed_ids`` as lost."""
+        refusal_counts = Counter(failed_ids)
+        lost_leases = []
+        # A job may be tracked under two tokens. In that case, a refusal applies to the older token.
+        for lease in sorted(leases, key=lambda lease: lease.token):
+            if refusal_counts[lease.id] > 0:
+                refusal_counts[lease.id] -= 1
+                lost_leases.append(lease)
+            elif lease.renew(sent_at + self._lease_s, sent_at + self._lease_s / 3):
+                self.extended += 1
+            else:
+                lost_leases.append(lease)
+        self.lose(lost_leases)
+
+    def lose(self, leases: Sequence[Lease]) -> None:
+        """Stop tracking leases and report them as lost."""
+        for lease in leases:
+            with self._lock:
+                # A lease that was dropped during the extension call belongs to a settled job, so a refusal is expected.
+                is_tracked = lease in self._leases
+                self._leases.pop(lease, None)
+            if is_tracked:
+                self.lost += 1
+                lease.lose()
+
+
+__all__ = ["Lease", "LeaseKeeper"]
+
+STOP_TIMEOUT_S = 5.0
+_POLL_INTERVAL_S = 0.005
+
+Guard: TypeAlias = Callable[[Jobs, Sequence[Lease]], Awaitable[Sequence[Lease]]]
+"""A hook that runs on the keeper's thread before each extension, and returns the leases to stop extending."""
+
+Watch: TypeAlias = Callable[[Callable[[], Awaitable[Jobs]]], Coroutine[None, None, None]]
+"""A coroutine function that runs on the keeper's thread until the keeper stops. Its argument returns the queue."""
+
+
+class LeaseKeeper:
+    """Extends all tracked leases with one ``extend_locks`` call, three times per lease period.
+
+    The keeper has its own thread, event loop and connection. A lease that the server refuses to extend is lost, and its
+    callback is called once. A failed call is retried until the lease has expired by the local clock.
+
+    Args:
+        url: the queue server, as for ``emq.connect``.
+        queue: the queue's name.
+        lease_ms: the lease duration in milliseconds, which should match the duration used to claim the jobs.
+        wire: as for ``emq.connect``.
+
+    Attributes:
+        failed: the number of failed extension calls.
+        executor: how leases were last extended: ``native`` or ``scripts``.
+    """
+
+    def __init__(
+        self, url: str, queue: str, lease_ms: Milliseconds = LEASE_MS, *, wire: Wire = "auto"
+    ) -> None:
+        lease_ms = as_ms(lease_ms, "lease_ms")
+        if lease_ms <= 0:
+            raise ValueError(f"lease_ms must be at least 1, not {lease_ms}")
+        self._url = url
+        self._queue = queue
+        self._wire: Wire = wire
+        self._lease_ms = lease_ms
+        self._lease_table = LeaseTable(lease_ms / 1000)
+        self._renewer: _RenewalThread | None = None
+        self._calls_by_executor: dict[Executor, int] = {"native": 0, "scripts": 0}
+        self.failed: int = 0
+        self.executor: Executor = "scripts"
+
+    def __repr__(self) -> str:
+        return f"<LeaseKeeper of {self._queue}, {len(self)} leases>"
+
+    def __len__(self) -> int:
+        """How many leases are tracked."""
+        return len(self._lease_table)
+
+    @property
+    def beats(self) -> int:
+        """The number of successful extension calls."""
+        return sum(self._calls_by_executor.values())
+
+    @property
+    def stats(self) -> LeaseStats:
+        """The counters since the keeper was created."""
+        return LeaseStats(
+            tracked=len(self._lease_table),
+            native=self._calls_by_executor["native"],
+            scripts=self._calls_by_executor["scripts"],
+            failed=self.failed,
+            extended=self._lease_table.extended,
+            lost=self._lease_table.lost,
+        )
+
+    @property
+    def lost(self) -> int:
+        """How many leases were lost while they were tracked."""
+        return self._lease_table.lost
+
+    def start(self, guard: Guard | None = None, watch: Watch | None = None) -> None:
+        """Start the thread, unless it is already running. If ``guard`` is omitted, every tracked lease is extended."""
+        if self._renewer is None:
+            self._renewer = _RenewalThread(self, self._lease_table, self._lease_ms, guard, watch)
+
+    def stop(self) -> None:
+        """Stop the thread and close its connection, blocking briefly. Tracked leases then expire."""
+        renewer, self._renewer = self._renewer, None
+        if renewer is not None:
+            renewer.signal()
+            renewer.thread.join(STOP_TIMEOUT_S)
+
+    def signal(self) -> None:
+        """Tell the thread to stop, without waiting. Call :meth:`stopped` or :meth:`stop` afterwards."""
+        if self._renewer is not None:
+            self._renewer.signal()
+
+    async def stopped(self, within_s: Duration = STOP_TIMEOUT_S) -> None:
+        """Wait up to ``within_s`` seconds for the thread to end. Waiting does not use an executor thread."""
+        renewer, self._renewer = self._renewer, None
+        deadline = time.monotonic() + as_seconds(within_s)
+        while renewer is not None and renewer.thread.is_alive() and time.monotonic() < deadline:  # noqa: ASYNC110
+            await asyncio.sleep(_POLL_INTERVAL_S)
+
+    def track(self, id: str, token: int, leased_at: float, on_lost: OnLost | None = None) -> Lease:
+        """Start extending the lease of a claimed job. Thread-safe and non-blocking.
+
+        Args:
+            id: the job id.
+            token: the fencing token that the claim returned.
+            leased_at: the value of ``time.monotonic()`` before the claim was sent.
+            on_lost: called once when the lease is lost, on the caller's event loop if there is one, and otherwise on
+                the keeper's thread.
+        """
+        (lease,) = self.track_many([(id, token, on_lost)], leased_at)
+        return lease
+
+    def track_many(self, held: Iterable[tuple[str, int, OnLost | None]], leased_at: float) -> list[Lease]:
+        """Like :meth:`track`, for several jobs that were claimed together, each passed as (id, token, callback)."""
+        lease_start = now() - (time.monotonic() - leased_at)
+        expires_at, renew_at = lease_start + self._lease_ms / 1000, lease_start + self._lease_ms / 3000
+        loop = current_loop()
+        leases = [Lease(id, token, expires_at, renew_at, on_lost, loop) for id, token, on_lost in held]
+        if self._lease_table.add(leases) and self._renewer is not None:
+            self._renewer.wake()
+        return leases
+
+    def track_copy(self, lease: Lease) -> Lease:
+        """Start extending a second lease for the same claim, which stays held if the first is marked as lost."""
+        return self.track(
+            lease.id, lease.token, time.monotonic() + lease.until - now() - self._lease_ms / 1000
+        )
+
+    def untrack(self, *leases: Lease) -> None:
+        """Stop extending leases, without reporting them as lost. Thread-safe and non-blocking."""
+        self._lease_table.drop(leases)
+
+    async def connect(self) -> tuple[Connector, Jobs]:
+        """Open a connection for the keeper's thread."""
+        conn = await open_connector(self._url, self._wire)
+        try:
+            await conn.look_for_native()  # check now; an extension may have no time for an extra round trip
+        except BaseException:
+            await conn.close()
+            raise
+        return conn, Jobs(conn, self._queue)
+
+    def note(self, failure: Exception | None, failures: int) -> None:
+        """Count an extension call. Log the first failure in a series, and log the recovery."""
+        if failure is None:
+            self._calls_by_executor[self.executor] += 1
+            if failures:
+                log.info(
+                    "the leases of %s are renewed again, after %d failed calls",
+                    self._queue,
+                    failures,
+                    extra={"event_key": "emq.leases.extension_recovered"},
+                )
+            return
+        self.failed += 1
+        if failures == 0:
+            is_expected = isinstance(failure, EmqError | OSError)  # a TimeoutError is an OSError
+            log.warning(
+                "the leases of %s could not be renewed (%s); trying again",
+                self._queue,
+                reason_of(failure),
+                exc_info=not is_expected,
+                extra={"event_key": "emq.leases.extension_failed"},
+            )
+
+
+class _RenewalThread:
+    """The keeper's thread, with its event loop and connection."""
+
+    def __init__(
+        self,
+        keeper: LeaseKeeper,
+        lease_table: LeaseTable,
+        lease_ms: int,
+        guard: Guard | None,
+        watch: Watch | None,
+    ) -> None:
+        self._keeper = keeper
+        self._lease_table = lease_table
+        self._lease_ms = lease_ms
+        self._guard = guard
+        self._watch = watch
+        self._backoff = exponential(max(lease_ms // 30, 1), max(lease_ms // 10, 1))
+        self._loop = asyncio.new_event_loop()
+        self._wakeup = asyncio.Event()
+        self._task: asyncio.Task[None] | None = None
+        self._stopping = False
+        self._connect_task: asyncio.Task[tuple[Connector, Jobs]] | None = None
+        self._failures = 0
+        self.thread = threading.Thread(target=self._main, name="emq-leases", daemon=True)
+        self.thread.start()
+
+    def signal(self) -> None:
+        call_on(self._loop, self._cancel)
+
+    def wake(self) -> None:
+        call_on(self._loop, self._wakeup.set)
+
+    def _cancel(self) -> None:
+        # Set the flag and cancel in one step on the loop's thread. A task that saw the flag first would be cancelled
+        # while it closes its connection.
+        self._stopping = True
+        if self._task is not None:
+            self._task.cancel()
+
+    def _main(self) -> None:
+        with (
+            asyncio.Runner(loop_factory=lambda: self._loop) as runner,
+            contextlib.suppress(asyncio.CancelledError),
+        ):
+            runner.run(self._run())
+
+    async def _run(self) -> None:
+        self._task = asyncio.current_task()
+        not_before = -math.inf
+        watch_tasks = [] if self._watch is None else [asyncio.create_task(self._watch(self._queue))]
+        try:
+            while not self._stopping:
+                await self._sleep_until(self._lease_table.next_wake(not_before))
+                leases = self._lease_table.collect_held_leases()
+                if leases:
+                    self._connection()  # connect now, so that a slow connection is ready when a renewal is due
+                renew_at = min((lease.renew_at for lease in leases), default=math.inf)
+                if max(renew_at, not_before) <= now():
+                    await self._renew(leases)
+                    not_before = now() + self._backoff(self._failures) / 1000 if self._failures else -math.inf
+        finally:
+            await cancel_and_wait(*watch_tasks)
+            await self._disconnect(self._connect_task)
+
+    async def _queue(self) -> Jobs:
+        _, jobs = await asyncio.shield(self._connection())
+        return jobs
+
+    def _connection(self) -> asyncio.Task[tuple[Connector, Jobs]]:
+        """Return the task that opens the connection. Connecting may outlast one extension call."""
+        connect_task = self._connect_task
+        if connect_task is None or (
+            connect_task.done() and (connect_task.cancelled() or connect_task.exception() is not None)
+        ):
+            connect_task = self._connect_task = asyncio.create_task(self._keeper.connect())
+        return connect_task
+
+    async def _disconnect(self, connect_task: asyncio.Task[tuple[Connector, Jobs]] | None) -> None:
+        if connect_task is None:
+            return
+        connect_task.cancel()
+        (connect_result,) = await asyncio.gather(connect_task, return_exceptions=True)
+        if not isinstance(connect_result, BaseException):
+            await connect_result[0].close()
+
+    async def _reconnect(self, connect_task: asyncio.Task[tuple[Connector, Jobs]]) -> tuple[Connector, Jobs]:
+        await self._disconnect(connect_task)
+        return await self._keeper.connect()
+
+    async def _sleep_until(self, moment: float) -> None:
+        self._wakeup.clear()
+        await wait_at_most(None if moment == math.inf else max(0.0, moment - now()), self._wakeup)
+
+    async def _renew(self, leases: Sequence[Lease]) -> None:
+        """Try once to extend all leases. The timeout is a quarter of the lease duration, leaving time to retry."""
+        sent_at = 0.0
+        try:
+            connect_task = self._connection()
+            expiry = min(lease.until for lease in leases)
+            async with asyncio.timeout(expiry - now()):
+                conn, jobs = await asyncio.shield(connect_task)
+            async with asyncio.timeout(self._lease_ms / 4000):
+                sent_at = now()
+                if self._guard is not None and (abandoned_leases := await self._guard(jobs, leases)):
+                    self._lease_table.lose(abandoned_leases)
+                    leases = [lease for lease in leases if lease.held]
+                failed_ids = await jobs.extend_locks(
+                    [(lease.id, lease.token) for lease in leases], self._lease_ms
+                )
+                self._keeper.executor = conn.executor
+                if failed_ids:
+                    await mark_cancelled(jobs, [lease for lease in leases if lease.id in failed_ids])
+        except Exception as error:  # catch everything: if this thread ended, every lease would expire
+            self._keeper.note(error, self._failures)
+            self._failures += 1
+            if sent_at and not isinstance(error, ServerRefused):
+                # Reconnect in the background: a slow network may need longer than one call allows.
+                self._connect_task = asyncio.create_task(self._reconnect(connect_task))
+        else:
+            self._keeper.note(None, self._failures)
+            self._failures = 0
+            self._lease_table.apply_reply(leases, failed_ids, sent_at)

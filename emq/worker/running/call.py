@@ -1,0 +1,94 @@
+"""One call of a worker's handler, and how claimed jobs are grouped into calls."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from itertools import repeat
+
+from ...results import Again, Claim
+from ..job import HeldJob, JobRecords
+from ..leasing.lease import Lease
+from ..leasing.lease_keeper import LeaseKeeper
+from ..policy import Admitted
+from ..settling.endings import Postponed, Release
+from .slots import Slot
+
+
+@dataclass(eq=False, slots=True)
+class Call:
+    """One call of the handler, from the claim of its jobs to its end. Times are in seconds of ``time.monotonic()``."""
+
+    claim: Claim  # of its first job
+    start_by: float
+    cancel: Callable[[Slot], None]
+    jobs: Sequence[HeldJob] = ()  # empty once the call is over
+    slot: Slot | None = None
+    started_at: float = 0.0
+    timeout_s: float = math.inf
+    blocked_s: float = 0.0  # how long the call was held back, or has waited for a blocked event loop
+    lost: int = 0
+    needs_mark: bool = False  # it is held back until the server has marked its jobs as started
+    is_trial: bool = False
+    timer: asyncio.TimerHandle | None = None
+    override: Again | Postponed | Release | None = None  # replaces the handler's outcome, as after a timeout
+
+    @property
+    def time_left_s(self) -> float:
+        """The time until the call times out."""
+        return self.started_at + self.timeout_s + self.blocked_s - time.monotonic()
+
+    def set_timer(self, seconds: float, callback: Callable[[Slot], None], slot: Slot) -> None:
+        """Replace the call's timer."""
+        self.cancel_timer()
+        self.timer = asyncio.get_running_loop().call_later(seconds, callback, slot)
+
+    def cancel_timer(self) -> None:
+        """Cancel the call's timer, if it has one."""
+        if self.timer is not None:
+            self.timer.cancel()
+
+    def on_lease_lost(self, lease: Lease) -> None:
+        """Count a lost lease, and cancel the call once the leases of all its jobs are lost."""
+        self.lost += 1
+        if self.lost == len(self.jobs) and self.slot is not None and self.override is None:
+            self.cancel(self.slot)
+
+
+@dataclass(frozen=True, slots=True)
+class CallBuilder:
+    """Groups claimed jobs into calls of at most ``size`` jobs, and starts extending their leases."""
+
+    size: int
+    keeper: LeaseKeeper
+    records: JobRecords
+    cancel: Callable[[Slot], None]
+
+    def build(self, admitted: Sequence[Admitted], leased_at: float, start_by: float) -> list[Call]:
+        """Return the calls for one or more jobs, in order."""
+        (claims, limits, timeouts), size = zip(*admitted, strict=True), self.size
+        calls = list(map(Call, claims[::size], repeat(start_by), repeat(self.cancel)))
+        held = [
+            (claim.id, claim.token, calls[index // size].on_lease_lost) for index, claim in enumerate(claims)
+        ]
+        jobs = _held_jobs(claims, limits, self.keeper.track_many(held, leased_at), self.records)
+        has_options = min(timeouts) < math.inf or 1 in limits
+        for index, call in zip(range(0, len(claims), size), calls, strict=True):
+            call.jobs = jobs[index : index + size]
+            if has_options:
+                call.timeout_s = max(timeouts[index : index + size])
+                call.needs_mark = 1 in limits[index : index + size]
+        return calls
+
+
+def _held_jobs(
+    claims: Sequence[Claim], limits: Sequence[int], leases: Sequence[Lease], records: JobRecords
+) -> list[HeldJob]:
+    new_tuple = tuple.__new__  # a named tuple's own constructor takes twice as long
+    return [
+        new_tuple(HeldJob, (id, payload, token, token - uncounted, group, lease, limit, records))
+        for (id, payload, token, group, uncounted), limit, lease in zip(claims, limits, leases, strict=True)
+    ]

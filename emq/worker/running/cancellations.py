@@ -1,0 +1,63 @@
+"""Stops running jobs that have been cancelled or removed.
+
+The worker polls while it holds jobs, because an event can be lost and not every client publishes one. It also keeps
+the lane places of such jobs until their handlers end.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+
+from ...errors import EmqError
+from ...keys import Keyspace
+from ...queue.jobs import Queue
+from .dispatcher import Dispatcher
+
+POLL_INTERVAL_S = 0.25
+"""The interval between checks for cancelled jobs. A handler call is checked only once it has run for this long, so fast
+jobs cause no requests."""
+
+
+async def watch_cancellations(
+    queue: Queue, dispatcher: Dispatcher, claimed: asyncio.Event, lease_ms: int
+) -> None:
+    """Poll until this task is cancelled. Mark the lease of each cancelled job as lost, which cancels its handler.
+
+    Args:
+        claimed: set when the worker has claimed jobs.
+    """
+    while True:
+        if dispatcher.is_idle:
+            claimed.clear()
+            await claimed.wait()
+        await asyncio.sleep(POLL_INTERVAL_S)
+        with contextlib.suppress(EmqError, OSError):  # the lease keeper reports outages
+            await _check_running_jobs(queue, dispatcher)
+            await queue.vacate(_stopping_jobs(dispatcher), after_ms=lease_ms)
+
+
+async def _check_running_jobs(queue: Queue, dispatcher: Dispatcher) -> None:
+    start_cutoff, active_key = time.monotonic() - POLL_INTERVAL_S, Keyspace(queue.name).active
+    jobs = [
+        (call, job) for call in dispatcher.running if call.started_at <= start_cutoff for job in call.jobs
+    ]
+    if not jobs:
+        return
+    deadlines = await queue.conn.command("ZMSCORE", active_key, *(job.id for _, job in jobs))
+    missing_jobs = [entry for entry, deadline in zip(jobs, deadlines, strict=True) if deadline is None]
+    states = await queue.admin.states(job.id for _, job in missing_jobs)
+    for (call, job), state in zip(missing_jobs, states, strict=True):
+        # A call without jobs has ended.
+        if call.jobs and job.lease.held and state in ("cancelled", "absent"):
+            job.lease.cancelled = state == "cancelled"
+            job.lease.lose()
+
+
+def _stopping_jobs(dispatcher: Dispatcher) -> list[tuple[str, int, str]]:
+    """Return the id, token and group of each lane job whose handler still runs without a lease."""
+    jobs = [(job, job.lease) for call in dispatcher.running for job in call.jobs]
+    withheld = [(ending.job, ending.lease) for ending in dispatcher.settler.withheld]
+    stopping = [job for job, lease in (*jobs, *withheld) if lease is None or not lease.held]
+    return [(job.id, job.token, job.group) for job in stopping if job.group]

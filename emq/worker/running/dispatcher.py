@@ -1,0 +1,467 @@
+"""Runs a worker's handler on claimed jobs, within the concurrency limit, and passes the outcomes to the settler.
+
+docs/contributing/emq/workers.md has a diagram of the states that a job passes through here.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import math
+import time
+from collections import deque
+from collections.abc import Awaitable, Callable, Sequence
+from contextvars import Context, copy_context
+from functools import partial
+from typing import cast
+
+from ...results import Again, Claim, Dead, Later
+from ...support.background import start_task
+from ..claiming import isolation
+from ..claiming.prefetch import CLAIM_BATCH_SIZE, Prefetch
+from ..claiming.starter import Starter
+from ..claiming.triage import dead_letter_reason, must_run_alone, triage
+from ..handlers import Outcomes, describe_jobs, format_task_stack
+from ..job import HeldJob, JobRecords
+from ..leasing.lease_keeper import LeaseKeeper
+from ..options import WorkerOptions
+from ..policy import Admitted, JobPolicy, Policies
+from ..settling.completer import Completer
+from ..settling.endings import Ending, Postponed, Release
+from ..settling.settler import Overdue, Settler
+from .call import Call, CallBuilder
+from .slots import Slot, SlotPool
+
+CANCEL_TIMEOUT_S = 1.0
+"""How long a cancelled handler has to clean up."""
+
+YIELD_AFTER_S = 0.001
+"""How long one task may call handlers back to back before it yields to the event loop."""
+
+MAX_WAIT_S = 0.2
+"""A claimed job that has not started within this time is released."""
+
+SLOW_CLAIM_S = 0.8
+"""If a claim takes longer than this, the excess is deducted from the time that its jobs may wait to start
+(`MAX_WAIT_S`), because they may have been cancelled while the reply was delayed."""
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+Work = Callable[[Sequence[HeldJob]], Awaitable[Outcomes]]
+
+
+class Dispatcher:
+    """Runs a bounded number of handler calls concurrently, each with at most ``jobs_per_call`` jobs.
+
+    A call is *waiting* until a slot is free. While handlers are fast, the worker prefetches jobs, so that they do not
+    wait for claims. A job that does not start promptly is released, because another worker may be idle.
+
+    A call that has a slot is *held back* if it is a suspect's trial, must take turns with other workers, or has a
+    job with a single attempt. It is *running* once the server has marked its jobs as started.
+
+    Args:
+        work: runs the handler and returns an outcome for each job.
+        jobs_per_call: the most jobs in one call.
+        keeper: extends the leases of held jobs.
+        starter: marks jobs as started.
+        isolator: prepares the trials of suspects.
+        completer: settles jobs.
+        options: the worker's options.
+        records: stores what handlers record about their jobs.
+        policies: resolves the options of each job.
+
+    Attributes:
+        changed: set when a call ends or a slot becomes free.
+    """
+
+    def __init__(
+        self,
+        work: Work,
+        jobs_per_call: int,
+        keeper: LeaseKeeper,
+        starter: Starter,
+        isolator: isolation.Isolator,
+        completer: Completer,
+        options: WorkerOptions,
+        records: JobRecords,
+        policies: Policies,
+    ) -> None:
+        self._work = work
+        self._jobs_per_call = jobs_per_call
+        self._starter = starter
+        self._isolator = isolator
+        self._completer = completer
+        self._options = options
+        self._policies = policies
+        self._calls = CallBuilder(jobs_per_call, keeper, records, self._cancel)
+        # The loop guard's thread also takes calls from these two. The thread that removes a call owns it.
+        self._waiting_calls: deque[Call] = deque()
+        self._held_back_calls: set[Call] = set()
+        self._call_by_slot: dict[Slot, Call] = {}
+        self._starting_slots: set[Slot] = set()
+        self._context = copy_context()
+        self._allowed_wait_s = MAX_WAIT_S
+        self._waiting_timer: asyncio.TimerHandle | None = None
+        self._released_at = -math.inf
+        self.prefetch: Prefetch = Prefetch(options, jobs_per_call)
+        self.settler: Settler = Settler(keeper, completer, policies)
+        self.slots: SlotPool = SlotPool(records.queue, cast(int, options.concurrency), self._on_slot_free)
+        self.changed: asyncio.Event = asyncio.Event()
+
+    @property
+    def capacity(self) -> int:
+        """How many jobs the worker may claim now."""
+        prefetch = self.prefetch.calls(self.slots.size)
+        free_calls = self.slots.free + len(self._starting_slots) - len(self._waiting_calls) + prefetch
+        # A worker with a single slot confirms its outcomes before it claims, so the next job sees them counted.
+        is_serial = self.slots.size == self._jobs_per_call == 1
+        max_unsettled = 1 if is_serial else 2 * (self.slots.size + prefetch) * self._jobs_per_call
+        if (
+            free_calls <= prefetch // 2  # claim in bulk: a claim per free slot is slower than a fast handler
+            or len(self._completer) >= max_unsettled
+            or self._completer.releasing  # a claim now would overtake the jobs being released
+        ):
+            return 0
+        limit = max(self._options.batch, min(prefetch * self._jobs_per_call, CLAIM_BATCH_SIZE))
+        return min(free_calls * self._jobs_per_call, limit)
+
+    @property
+    def running(self) -> list[Call]:
+        """The calls that have a slot. Thread-safe."""
+        return list(self._call_by_slot.values())
+
+    @property
+    def held(self) -> int:
+        """The number of jobs that are waiting, held back, running or overdue."""
+        calls = (*self.running, *self._waiting_calls)
+        return sum(len(call.jobs) for call in calls) + len(self.settler.withheld)
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the worker has no job and no running handler. Only :meth:`dispatch` ends this state."""
+        return not (self.count_unfinished() or self.settler.overdue)
+
+    def count_unfinished(self) -> int:
+        """Return the number of jobs that are held or unsettled."""
+        return self.held + len(self._completer)
+
+    def dispatch(self, claims: Sequence[Claim], leased_at: float, *, start: bool = True) -> None:
+        """Track the leases of claimed jobs, and queue the jobs for the handler.
+
+        Args:
+            leased_at: ``time.monotonic()`` from before the claim.
+            start: if false, release the jobs instead.
+        """
+        # If older jobs were released while this claim was in flight, release these too, to preserve the job order.
+        if not start or leased_at < self._released_at or isolation.in_progress():
+            self._release_claims(claims)
+            return
+        start_by = min(time.monotonic(), leased_at + SLOW_CLAIM_S) + self._allowed_wait_s
+        jobs, suspects = triage(claims, self._policies, self._completer)
+        for suspect in suspects:
+            self._try_suspect(suspect, leased_at, start_by)
+        if isolation.in_progress():
+            self._release_claims([claim for claim, _, _ in jobs])
+        elif jobs:
+            self.prefetch.record_claim(claims)
+            self._enqueue(self._calls.build(jobs, leased_at, start_by))
+
+    def release_waiting(self) -> None:
+        """Release every job that is waiting or held back. Thread-safe."""
+        jobs: list[HeldJob] = []
+        for take in (self._held_back_calls.pop, self._waiting_calls.popleft):
+            with contextlib.suppress(LookupError):
+                while True:
+                    call = take()
+                    jobs += call.jobs
+                    call.jobs = ()
+        if jobs:
+            self._released_at = time.monotonic()
+            self.prefetch.record_wait(MAX_WAIT_S)
+            self.settler.release(jobs, Release.UNSTARTED)
+
+    def release_late(self) -> None:
+        """Call :meth:`release_waiting` if a job should have started by now, for a blocked event loop. Thread-safe."""
+        if any(time.monotonic() >= call.start_by for call in (*self._held_back_calls, *self._waiting_calls)):
+            self.release_waiting()
+
+    async def idle(self) -> None:
+        """Wait until the worker holds no job."""
+        while self._call_by_slot or self.held:
+            self.changed.clear()
+            await self.changed.wait()
+
+    async def interrupt(self) -> None:
+        """Cancel the running handlers, wait briefly for their cleanup, and give up every held job.
+
+        A job whose handler had already timed out is charged for that. The others are released.
+        """
+        self.release_waiting()
+        for call in self.running:
+            call.cancel_timer()
+            call.override = call.override or Release.INTERRUPTED
+        tasks = [slot.task for slot in (*self._call_by_slot, *self._starting_slots)]
+        for task in tasks:
+            task.cancel()
+        try:
+            if tasks:
+                await asyncio.wait(tasks, timeout=CANCEL_TIMEOUT_S)
+        finally:
+            for slot in list(self._call_by_slot):
+                self._abandon(slot)
+            self.settler.settle_overdue(even_if_running=True)
+
+    # From a claim to a slot
+
+    def _release_claims(self, claims: Sequence[Claim]) -> None:
+        self._completer.release([Ending.of(claim, Release.UNSTARTED) for claim in claims])
+
+    def _try_suspect(self, suspect: Admitted, leased_at: float, start_by: float) -> None:
+        """Queue a suspect for its trial, or postpone it if this process has another."""
+        (call,), (claim, limit, _) = self._calls.build([suspect], leased_at, start_by), suspect
+        if isolation.begin_trial(call, is_alone=must_run_alone(claim, limit)):
+            self._enqueue([call])
+        else:
+            self.settler.settle(call.jobs, {claim.id: isolation.postponement()})
+
+    def _enqueue(self, calls: Sequence[Call]) -> None:
+        self._context = copy_context()
+        self._waiting_calls += calls
+        if self.slots.free:
+            # Double the allowed wait until a call starts, which resets it. Otherwise a loop that lags by more than
+            # MAX_WAIT_S would never start a job.
+            self._allowed_wait_s *= 2
+        self._fill_slots()
+        if self._waiting_timer is None:
+            self._watch_waiting()
+
+    def _watch_waiting(self) -> None:
+        """If the first waiting job is late, release all waiting jobs, to preserve their order."""
+        self._waiting_timer = None
+        with contextlib.suppress(IndexError):
+            if (wait_s := min(self._waiting_calls[0].start_by - time.monotonic(), MAX_WAIT_S)) <= 0:
+                self.release_waiting()
+            else:
+                self._waiting_timer = asyncio.get_running_loop().call_later(wait_s, self._watch_waiting)
+
+    def _fill_slots(self) -> None:
+        for _ in range(min(self.slots.free, len(self._waiting_calls) - len(self._starting_slots))):
+            slot = self.slots.take()
+            slot.on_policy, slot.on_start = self._apply_policy, self._start_with
+            self._starting_slots.add(slot)
+            slot.task = start_task(self._run(slot), context=self._context.copy())
+            slot.task.add_done_callback(partial(self._on_task_done, slot))
+
+    # In a slot
+
+    async def _run(self, slot: Slot) -> None:
+        """Run handler calls in one slot.
+
+        Creating a task per call is expensive, so this task runs further calls as long as they are fast and leave no
+        threads or context variables behind.
+        """
+        self._starting_slots.discard(slot)
+        slot.enter()
+        context, workload = copy_context(), self._policies.workload
+        while (call := self._start_next(slot)) is not None:
+            must_wait = (call.needs_mark and (call.is_trial or not workload.marks_start)) or workload.turn
+            self._end_call(slot, await (self._wait_and_call if must_wait else self._call)(slot, call))
+            if (
+                slot.task.cancelling()
+                or slot.threads
+                or not slot.open
+                or time.monotonic() > slot.resumed_at + YIELD_AFTER_S
+                or not _same_context(copy_context(), context)
+            ):
+                return
+
+    def _start_next(self, slot: Slot) -> Call | None:
+        """Give the slot to the next waiting call and return it, or return ``None`` if there is none to start.
+
+        If the call has waited too long, as when an earlier handler blocked the loop, release all waiting jobs instead.
+        """
+        try:
+            call = self._waiting_calls.popleft()
+        except IndexError:
+            return None
+        call.started_at = time.monotonic()
+        if call.started_at > call.start_by:
+            self._waiting_calls.appendleft(call)
+            self.release_waiting()
+            return None
+        call.slot, self._call_by_slot[slot] = slot, call
+        slot.task.set_name(f"emq-{call.claim.id}")
+        return call
+
+    async def _wait_and_call(self, slot: Slot, call: Call) -> Outcomes:
+        """Hold a call back until its trial is prepared, it has its turn, and the server knows of its start."""
+        self._hold_back(call)
+        if call.is_trial and (postponement := await self._isolator.prepare(call)):
+            self._let_go(call, postponement)
+            return {}
+        async with self._policies.workload.turn or contextlib.nullcontext():
+            return await self._call(slot, call) if await self._mark_started(call) else {}
+
+    def _hold_back(self, call: Call) -> None:
+        call.override = Release.UNSTARTED
+        self._held_back_calls.add(call)
+
+    async def _mark_started(self, call: Call) -> bool:
+        """Return whether a call that is held back may proceed. If not, its jobs have been released."""
+        if call.jobs and not await self._starter.mark(call.jobs):
+            self.release_waiting()
+        return self._let_go(call, None)
+
+    def _let_go(self, call: Call, override: Postponed | None) -> bool:
+        """Stop holding a call back. Return false if it has been released."""
+        try:
+            self._held_back_calls.remove(call)
+        except KeyError:
+            return False
+        call.override, call.blocked_s = override, time.monotonic() - call.started_at
+        return True
+
+    async def _call(self, slot: Slot, call: Call) -> Outcomes:
+        """Call the handler with the jobs whose leases are still held."""
+        jobs, self._allowed_wait_s = call.jobs, MAX_WAIT_S
+        if len(jobs) != 1 or not jobs[0].lease.held:
+            jobs = [job for job in jobs if job.lease.held]
+        if call.timeout_s < math.inf:
+            call.set_timer(call.timeout_s, self._time_out, slot)
+        return await self._work(jobs) if jobs else {}
+
+    async def _apply_policy(self, slot: Slot, job: HeldJob, policy: JobPolicy) -> HeldJob:
+        """See `emq.worker.running.slots.apply_policy`."""
+        call, policies = self._call_by_slot.get(slot), self._policies
+        if call is None or self._jobs_per_call > 1 or call.override or call.jobs[0].lease is not job.lease:
+            return job
+        if policies.has_policy(call.claim, job.payload):
+            return job
+        # The next claim is judged by the worker's limit, so a higher one could not take effect.
+        limit = min(policy.max_attempts or job.max_attempts, job.max_attempts)
+        # Change the list in place, because the handler's wrapper reads it to report a failure.
+        cast("list[HeldJob]", call.jobs)[0] = call.jobs[0]._replace(max_attempts=limit)
+        if reason := dead_letter_reason(call.claim, limit, policies.is_at_most_once(limit)):
+            raise Dead(reason)
+        if limit == 1 and not call.needs_mark:
+            await self._mark_running(call)
+        policies.late[job.lease] = policy
+        if policy.timeout_ms is not None:
+            call.timeout_s = policy.timeout_ms / 1000
+            call.set_timer(call.time_left_s, self._time_out, slot)
+        return job._replace(max_attempts=limit)
+
+    async def _start_with(self, slot: Slot, first_checkpoint: Awaitable[bool]) -> None:
+        """See `emq.worker.running.slots.start_with`. Meanwhile the job cannot time out, and a shutdown releases it."""
+        call = self._call_by_slot.get(slot)
+        if call is None or call.override or not call.needs_mark:
+            await first_checkpoint
+            return
+        call.cancel_timer()
+        call.override = Release.UNSTARTED
+        try:
+            if not await first_checkpoint:
+                await self._mark_running(call)
+        except Exception:
+            call.override = None
+            raise
+        call.override, call.blocked_s = None, time.monotonic() - call.started_at
+        if call.timeout_s < math.inf:
+            call.set_timer(call.timeout_s, self._time_out, slot)
+
+    async def _mark_running(self, call: Call) -> None:
+        """Mark the job of a handler that has been called, or release it and end the handler."""
+        self._hold_back(call)
+        if not await self._mark_started(call):
+            raise Later(0)
+
+    # The end of a call
+
+    def _time_out(self, slot: Slot) -> None:
+        call = self._call_by_slot[slot]
+        if (remaining_s := call.time_left_s) > 0:
+            call.set_timer(remaining_s, self._time_out, slot)
+        elif not slot.task.done():
+            reason = f"the handler took longer than {call.timeout_s * 1000:.0f} ms"
+            stack = format_task_stack(slot.task) + slot.format_thread_stacks()
+            log.warning(
+                "%s for %s, and is cancelled. It waited here:\n%s",
+                reason,
+                describe_jobs(call.jobs),
+                stack,
+                extra={"event_key": "emq.worker.timeout"},
+            )
+            call.override = Again(error=reason, traceback=stack)
+            self._cancel(slot)
+
+    def _cancel(self, slot: Slot) -> None:
+        slot.task.cancel()
+        cleanup_s = min(CANCEL_TIMEOUT_S, self._options.lease_ms / 2000)
+        self._call_by_slot[slot].set_timer(cleanup_s, self._abandon, slot)
+
+    def _abandon(self, slot: Slot) -> None:
+        """Stop waiting for a handler that ignores its cancellation: end its call and close its slot."""
+        if slot.task.done():  # its callback is about to end the call
+            return
+        log.error(
+            "the handler of %s ignored its cancellation and was abandoned",
+            describe_jobs(self._call_by_slot[slot].jobs),
+            extra={"event_key": "emq.worker.handler_abandoned"},
+        )
+        slot.task.cancel()  # cancel again, in case the handler is stuck in its cleanup code
+        self._end_call(slot, {}, abandoned=True)
+        self.slots.close(slot)
+
+    def _on_task_done(self, slot: Slot, task: asyncio.Task[None]) -> None:
+        if not task.cancelled() and (error := task.exception()) is not None:
+            log.error(
+                "internal error in the worker; the leases of its jobs will expire",
+                exc_info=error,
+                extra={"event_key": "emq.worker.internal_error"},
+            )
+        self._starting_slots.discard(slot)
+        try:
+            self._end_call(slot, {})
+        finally:
+            self.slots.close(slot)
+        if self.settler.overdue:  # an abandoned handler has no slot left to free
+            self._on_slot_free()
+
+    def _on_slot_free(self) -> None:
+        self.settler.settle_overdue()
+        self._fill_slots()
+        self.changed.set()
+
+    def _end_call(self, slot: Slot, outcomes: Outcomes, abandoned: bool = False) -> None:
+        """Settle the jobs of the slot's call, if it still has one."""
+        if (call := self._call_by_slot.pop(slot, None)) is None:
+            return
+        call.cancel_timer()
+        self.prefetch.record_call(time.monotonic() - call.started_at)
+        # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.
+        jobs, call.jobs, call.slot, override = call.jobs, (), None, call.override
+        try:
+            if override is not None:
+                if isinstance(override, Release):
+                    self.settler.release(jobs, override)
+                    return
+                outcomes = dict.fromkeys([job.id for job in jobs], override)
+            if abandoned or slot.threads:
+                self.settler.settle_running(
+                    Overdue(jobs, time.monotonic(), override is not None, slot), outcomes
+                )
+            else:
+                self.settler.settle(jobs, outcomes)
+        finally:
+            if self._policies.late and jobs:
+                self._policies.late.pop(jobs[0].lease, None)
+            self.changed.set()  # wake the claim loop last, so that the settlement is sent before a claim
+
+
+def _same_context(first: Context, second: Context) -> bool:
+    """Return whether two contexts hold the same objects. Compare by identity, because ``==`` could run user code."""
+    if (size := len(first)) != len(second):
+        return False
+    # A context of size 1 holds only the worker's own slot variable, so there is nothing to compare.
+    return size == 1 or all(second.get(var) is value for var, value in first.items())

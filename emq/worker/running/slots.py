@@ -1,0 +1,216 @@
+"""Concurrency slots, and the threads that handlers start in them.
+
+``asyncio.to_thread`` uses the event loop's default executor, which may have fewer threads than the worker has slots.
+Jobs would queue there while their timeouts run. Replacing that executor would affect the host application, so the
+worker wraps ``loop.run_in_executor`` instead and diverts only the calls that its handlers make.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+import sys
+import threading
+import time
+import traceback
+from collections.abc import Awaitable, Callable, Iterator
+from concurrent.futures import Executor
+from contextvars import ContextVar
+from functools import partial
+from typing import Any
+
+from ..job import HeldJob
+from ..policy import JobPolicy
+from .threads import JobThreads
+
+_current_slot: ContextVar[Slot | None] = ContextVar("emq_slot", default=None)
+_slot_by_task: dict[asyncio.Task[Any], Slot] = {}
+_slot_by_thread_id: dict[int, Slot] = {}
+
+
+class Slot:
+    """One unit of a worker's concurrency. It is occupied until its task and all of its threads have finished.
+
+    Attributes:
+        threads: the number of its blocking calls that have not ended.
+        resumed_at: when its task is last known to have let the event loop run, in seconds of ``time.monotonic()``.
+    """
+
+    __slots__ = ("on_policy", "on_start", "open", "pool", "resumed_at", "task", "threads")
+
+    task: asyncio.Task[None]
+    on_policy: Callable[[Slot, HeldJob, JobPolicy], Awaitable[HeldJob]]
+    on_start: Callable[[Slot, Awaitable[bool]], Awaitable[object]]
+
+    def __init__(self, pool: SlotPool) -> None:
+        self.pool: SlotPool = pool
+        self.open: bool = True
+        self.threads: int = 0
+        self.resumed_at: float = 0.0
+
+    @property
+    def is_running(self) -> bool:
+        """Whether the slot's task or one of its threads has not finished."""
+        return bool(self.threads) or not self.task.done()
+
+    def enter(self) -> None:
+        """Make this the slot of the current task and of the tasks that it creates."""
+        _current_slot.set(self)
+        _slot_by_task[self.task] = self
+        self.resumed_at = time.monotonic()
+
+    def format_thread_stacks(self) -> str:
+        """Format the current stack of each of the slot's threads, without the thread pool's frames."""
+        lines: list[str] = []
+        for thread_id, innermost in sys._current_frames().items():
+            if _slot_by_thread_id.get(thread_id) is self:
+                frames = itertools.takewhile(
+                    lambda entry: entry[0].f_code is not _run_in_slot.__code__,
+                    traceback.walk_stack(innermost),
+                )
+                lines += ["In its thread:\n", *traceback.StackSummary.extract(reversed([*frames])).format()]
+        return "".join(lines)
+
+
+def _run_in_slot(slot: Slot, function: Callable[..., Any], *args: Any) -> Any:
+    _slot_by_thread_id[threading.get_ident()] = slot
+    try:
+        return function(*args)
+    finally:
+        del _slot_by_thread_id[threading.get_ident()]
+
+
+def has_busy_threads() -> bool:
+    """Return whether a thread of this process is running a handler's code."""
+    return bool(_slot_by_thread_id)
+
+
+def current_queue() -> str | None:
+    """Return the name of the queue whose job the caller is running, if any."""
+    slot = _current_slot.get()
+    return slot.pool.queue if slot is not None and slot.open else None
+
+
+async def apply_policy(job: HeldJob, policy: JobPolicy) -> HeldJob:
+    """Apply a policy to the running job, if the worker could not find it at the claim. Return the job to use.
+
+    A wrapper around a handler hides its ``job_policy``, and a payload may be readable only after a middleware.
+
+    Raises:
+        Dead: the policy does not allow this attempt.
+        Later: the job has a single attempt, and could not be marked as started.
+    """
+    slot = _current_slot.get()
+    return job if slot is None else await slot.on_policy(slot, job, policy)
+
+
+def start_with(first_checkpoint: Awaitable[bool]) -> Awaitable[object]:
+    """Let the running job's first checkpoint serve as its start mark, which saves a round trip.
+
+    Args:
+        first_checkpoint: returns whether the server stored it. If not, the worker sends the ordinary mark.
+
+    Raises:
+        Later: the job has a single attempt, and could not be marked as started.
+    """
+    slot = _current_slot.get()
+    return first_checkpoint if slot is None else slot.on_start(slot, first_checkpoint)
+
+
+def slot_for_task(task: asyncio.Task[Any]) -> Slot | None:
+    """Return the slot that a task belongs to. For tasks that a handler creates, this needs Python 3.12 or later."""
+    if task not in _slot_by_task and hasattr(task, "get_context"):
+        slot: Slot | None = task.get_context().get(_current_slot)
+        return slot
+    return _slot_by_task.get(task)
+
+
+class SlotPool:
+    """The slots of one worker, with a thread for each.
+
+    Args:
+        queue: the name of the worker's queue.
+        size: the worker's concurrency.
+        on_free: called when a slot becomes free.
+    """
+
+    def __init__(self, queue: str, size: int, on_free: Callable[[], None]) -> None:
+        self.queue = queue
+        self.size = size
+        self._on_free = on_free
+        self._occupied_slots: set[Slot] = set()
+        self._threads = JobThreads(size)
+
+    @property
+    def free(self) -> int:
+        """The number of free slots."""
+        return self.size - len(self._occupied_slots)
+
+    def take(self) -> Slot:
+        """Occupy a slot."""
+        slot = Slot(self)
+        self._occupied_slots.add(slot)
+        return slot
+
+    def close(self, slot: Slot) -> None:
+        """Free a slot whose task has finished or was abandoned, as soon as its threads have finished."""
+        slot.open = False
+        _slot_by_task.pop(slot.task, None)
+        self._free_if_unused(slot)
+
+    def submit(self, slot: Slot, function: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
+        """Run a function in a thread that counts against ``slot``."""
+        call, on_end = partial(_run_in_slot, slot, function, *args), partial(self._on_thread_done, slot)
+        future = self._threads.submit(call, on_end, is_extra=slot.threads > 0)
+        slot.threads += 1
+        return future
+
+    @contextlib.contextmanager
+    def serving(self) -> Iterator[None]:
+        """Route handlers' ``run_in_executor`` calls to this pool. Exiting the block does not wait for the threads."""
+        try:
+            with _ExecutorRouter.installed(asyncio.get_running_loop()):
+                yield
+        finally:
+            self._threads.close()
+
+    def _on_thread_done(self, slot: Slot) -> None:
+        slot.threads -= 1
+        slot.resumed_at = time.monotonic()
+        self._free_if_unused(slot)
+
+    def _free_if_unused(self, slot: Slot) -> None:
+        if not slot.open and not slot.threads and slot in self._occupied_slots:
+            self._occupied_slots.remove(slot)
+            self._on_free()
+
+
+class _ExecutorRouter:
+    """Replaces a loop's ``run_in_executor`` while at least one worker runs on that loop."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
+        self._loop = loop
+        self._original_run_in_executor = loop.run_in_executor
+        self._workers = 0
+
+    def __call__(
+        self, executor: Executor | None, func: Callable[..., Any], *args: Any
+    ) -> asyncio.Future[Any]:
+        slot = _current_slot.get()
+        if executor is None and slot is not None and slot.open and slot.task.get_loop() is self._loop:
+            return slot.pool.submit(slot, func, *args)
+        return self._original_run_in_executor(executor, func, *args)
+
+    @classmethod
+    @contextlib.contextmanager
+    def installed(cls, loop: Any) -> Iterator[None]:
+        if not isinstance(router := loop.run_in_executor, cls):
+            router = loop.run_in_executor = cls(loop)
+        router._workers += 1
+        try:
+            yield
+        finally:
+            router._workers -= 1
+            if not router._workers and loop.run_in_executor is router:
+                loop.run_in_executor = router._original_run_in_executor

@@ -1,0 +1,219 @@
+"""The requests that settle claimed jobs, and how they are sent to the server."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Sequence
+from enum import Enum
+from functools import partial
+from typing import Literal, NamedTuple, TypeAlias, cast
+
+from ...errors import Gone, NotSent, ServerRefused, Stale, Uncertain
+from ...keys import Keyspace
+from ...queue.base import QueueBase
+from ...queue.dead_letter_log import log_dead_letter
+from ...results import (
+    DONE,
+    Again,
+    Claim,
+    Dead,
+    Later,
+    Outcome,
+    Refused,
+    Result,
+    Settlement,
+    Unrunnable,
+    cause_of,
+    error_text,
+    shortened,
+)
+from ..job import HeldJob
+from ..leasing.lease import Lease
+
+MAX_CONCURRENT_RETRIES = 8
+
+UNRUNNABLE_DELAY_MS = (500, 1_500)
+"""The range of the first delay of a job that this worker cannot run. It is random, so that such jobs spread out."""
+
+Answer: TypeAlias = Settlement | Refused | Literal["scheduled", "delayed", "dead", "vacated"] | Exception
+
+
+class Release(Enum):
+    """Why a job goes back to the queue without using up an attempt."""
+
+    UNSTARTED = "unstarted"
+    INTERRUPTED = "interrupted"
+
+
+class Place(Enum):
+    """A request about the place in its lane that a job keeps if it is cancelled while a worker holds it."""
+
+    VACATE = "vacate"
+
+
+class Postponed(Later):
+    """A suspect that has not started waits for its trial."""
+
+
+class Ending(NamedTuple):
+    """A request to settle one claimed job: to complete, retry, delay, release or dead-letter it.
+
+    Attributes:
+        delay_ms: for ``Again``, the milliseconds until the next attempt.
+        max_attempts: for ``Again``, the attempt after which the job is dead.
+        lease: the job's lease, which the worker keeps extending until the server has answered this request.
+        maybe_settled: the ending was sent before and the reply was lost, so the job may already be settled.
+    """
+
+    id: str
+    token: int
+    outcome: Outcome | Release | Place
+    job: Claim | HeldJob
+    delay_ms: int = 0
+    max_attempts: int = 1
+    lease: Lease | None = None
+    maybe_settled: bool = False
+
+    @classmethod
+    def of(cls, job: Claim | HeldJob, outcome: Outcome | Release | Place) -> Ending:
+        """Return the request for a job whose lease is not being extended."""
+        return cls(job.id, job.token, outcome, job)
+
+    @classmethod
+    def done(cls, job: HeldJob) -> Ending:
+        """Return the request that completes a job without a result."""
+        return cls(job.id, job.token, DONE, job, lease=job.lease)
+
+    @property
+    def is_fatal(self) -> bool:
+        """Whether this request is certain to dead-letter the job."""
+        if isinstance(self.outcome, Again) and not isinstance(self.outcome, Unrunnable):
+            return self.job.attempt >= self.max_attempts
+        return isinstance(self.outcome, Dead)
+
+    @property
+    def reason(self) -> str:
+        """For ``Again`` and ``Dead``, the error that is stored with the job."""
+        outcome = cast("Again | Dead", self.outcome)
+        if isinstance(outcome, Unrunnable):
+            return shortened(f"no worker could run it within {outcome.wait_ms / 1000:g} s: {outcome.error}")
+        return shortened(error_text(outcome))
+
+
+async def send_endings(jobs: QueueBase, endings: Sequence[Ending]) -> list[tuple[Ending, Answer]]:
+    """Send endings, those of one kind together. Return each with the server's reply or an error."""
+    batches: defaultdict[_Sender, list[Ending]] = defaultdict(list)
+    for ending in endings:
+        batches[_sender_for(jobs, ending)].append(ending)
+    answered: list[tuple[Ending, Answer]] = []
+    for send, batch in batches.items():
+        answered += zip(batch, await answers_to(send(jobs, batch), len(batch)), strict=True)
+    return answered
+
+
+async def answers_to(request: Awaitable[Sequence[Answer]], count: int) -> Sequence[Answer]:
+    """Return the answers to a request about ``count`` jobs. If it fails, its error answers for the unknown ones."""
+    try:
+        return await request
+    except Uncertain as error:
+        return [settlement or error for settlement in error.settlements] or [error] * count
+    except Gone:
+        return [Settlement.GONE] * count
+    except Stale:
+        return [Settlement.STALE] * count
+    except Exception as error:
+        if isinstance(error, ServerRefused) and not isinstance(error, NotSent):  # HandshakeRefused is both
+            return [Refused(error.code, error.message)] * count
+        return [error] * count
+
+
+def _sender_for(jobs: QueueBase, ending: Ending) -> _Sender:
+    outcome, lease = ending.outcome, ending.lease
+    if outcome is DONE or isinstance(outcome, Result):
+        must_keep_id = lease is not None and lease.kept_id_ms > jobs.remember_ms
+        return _complete_and_keep_ids if must_keep_id else _complete
+    return _SENDERS[outcome] if isinstance(outcome, Enum) else _settle_each
+
+
+async def _complete(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
+    return await jobs.complete_many(endings, _results_of(endings))
+
+
+async def _complete_and_keep_ids(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
+    kept_id_ms = max(ending.lease.kept_id_ms for ending in endings if ending.lease)
+    return await jobs._complete_many(endings, _results_of(endings), linger_ms=kept_id_ms - jobs.remember_ms)
+
+
+def _results_of(endings: Sequence[Ending]) -> dict[str, str | bytes]:
+    return {ending.id: ending.outcome.value for ending in endings if isinstance(ending.outcome, Result)}
+
+
+async def _release(jobs: QueueBase, endings: Sequence[Ending], started: bool) -> Sequence[Answer]:
+    return await jobs.release_many(endings, started=started)
+
+
+async def _vacate(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
+    await jobs.vacate((ending.id, ending.token, cast(str, ending.job.group)) for ending in endings)
+    return ["vacated"] * len(endings)
+
+
+async def _settle_each(jobs: QueueBase, endings: Sequence[Ending]) -> Sequence[Answer]:
+    """Retry, delay or dead-letter jobs, with one request for each."""
+    semaphore = asyncio.Semaphore(MAX_CONCURRENT_RETRIES)
+
+    async def settle(ending: Ending) -> Answer:
+        async with semaphore:
+            (answer,) = await answers_to(_settle(jobs, ending), 1)
+        if answer == "dead":
+            cause = cause_of(cast("Again | Dead", ending.outcome))
+            log_dead_letter(jobs.name, ending.id, ending.job.payload, ending.reason, cause)
+        return answer
+
+    return await asyncio.gather(*map(settle, endings))
+
+
+async def _settle(jobs: QueueBase, ending: Ending) -> tuple[Answer]:
+    id, token, outcome = ending.id, ending.token, cast("Again | Later | Dead", ending.outcome)
+    if isinstance(outcome, Later):
+        postpone = jobs.defer if isinstance(outcome, Postponed) else jobs.delay
+        await postpone(id, token, delay_ms=outcome.delay_ms)
+        return ("delayed",)
+    try:
+        if isinstance(outcome, Unrunnable) and await jobs.defer(
+            id,
+            token,
+            delay_ms=random.randint(*UNRUNNABLE_DELAY_MS),
+            wait_ms=outcome.wait_ms,
+            reason=shortened(outcome.error),
+        ):
+            return ("delayed",)
+        answer = await jobs.retry(
+            id,
+            token,
+            delay_ms=ending.delay_ms,
+            max_attempts=1 if isinstance(outcome, Dead | Unrunnable) else ending.max_attempts,
+            error=ending.reason,
+            traceback=outcome.traceback,
+        )
+    except Stale:
+        if not (ending.maybe_settled and await _was_dead_lettered(jobs, ending)):
+            raise
+        answer = "dead"
+    return (answer,)
+
+
+async def _was_dead_lettered(jobs: QueueBase, ending: Ending) -> bool:
+    """Return whether an earlier request with this token, whose reply was lost, dead-lettered the job."""
+    state, spent = await jobs.conn.command("HMGET", Keyspace(jobs.name).job(ending.id), "state", "spent")
+    return (state, spent) == (b"dead", b"%d" % ending.token)
+
+
+_Sender: TypeAlias = Callable[[QueueBase, Sequence[Ending]], Awaitable[Sequence[Answer]]]
+
+_SENDERS: dict[Enum, _Sender] = {
+    Release.UNSTARTED: partial(_release, started=False),
+    Release.INTERRUPTED: partial(_release, started=True),
+    Place.VACATE: _vacate,
+}

@@ -1,0 +1,212 @@
+"""A worker's periodic upkeep: it reaps expired leases, promotes due jobs, fires repeats and runs repair sweeps."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import random
+import time
+from collections.abc import Awaitable, Callable
+from functools import partial
+
+from ...keys import Keyspace
+from ...queue.flow_sweep import sweep_page
+from ...queue.jobs import Queue
+from ...queue.lane_sweep import LaneSweep
+from ..options import WorkerOptions
+from ..retries import Retries
+
+BATCH_SIZE = 1_000
+
+MIN_SLEEP_S = 0.01
+"""The shortest pause between promotions, so that jobs due close together are promoted in one call."""
+
+SWEEP_INTERVAL_TICKS = 5
+"""The number of ticks between sweeps. A sweep checks one page per tick, or more if it finds problems."""
+
+log: logging.Logger = logging.getLogger("emq.worker")
+
+
+class _Sweep:
+    """A periodic scan, as for damage that another client has caused.
+
+    Args:
+        subject: what is scanned, for the log.
+        page: checks the page at a cursor. It returns the next cursor, empty at the end, and the number of repairs.
+    """
+
+    def __init__(
+        self, subject: str, page: Callable[[bytes], Awaitable[tuple[bytes, int]]], interval_s: float
+    ) -> None:
+        self._subject = subject
+        self._page = page
+        self._interval_s = interval_s
+        self._cursor, self._next_at = b"", -math.inf
+
+    async def step(self) -> bool:
+        """Check a page, if a sweep is due. Return whether to check the next page immediately."""
+        if not self._cursor and time.monotonic() < self._next_at:
+            return False
+        self._next_at = time.monotonic() + self._interval_s
+        try:
+            self._cursor, problems = await self._page(self._cursor)
+        except Exception as error:  # a sweep is optional, and reaping and promotion already report outages
+            log.debug(
+                "cannot check %s: %s", self._subject, error, extra={"event_key": "emq.flows.check_failed"}
+            )
+            return False
+        return bool(problems and self._cursor)
+
+
+async def _purge_dead_letters(queue: Queue, keep_ms: int, cursor: bytes) -> tuple[bytes, int]:
+    from ...queue.dead_letters import purge_page  # deferred: most workers do not need it
+
+    keys = Keyspace(queue.name)
+    return await purge_page(queue.conn, keys, await queue.conn.clock(keys.base) - keep_ms, cursor)
+
+
+class Maintenance:
+    """Requeues jobs with expired leases (reaping) and makes due jobs claimable (promotion), even in a busy worker.
+
+    Both steps run at a regular interval, called a tick. Promotion also runs whenever the next scheduled job is due.
+
+    Each promotion reports when the next job or repeat is due. Scheduling a job before that time wakes an idle worker,
+    which runs a promotion and so learns the new due time. If no worker is idle, the next tick finds the job.
+
+    A tick costs one command if the queue has no job that is active or scheduled, no repeat and no signal to relay.
+
+    Args:
+        queue: the queue, with its repeats.
+        options: ``beat_ms`` is the interval between ticks. It has 25% jitter, so that workers started together drift
+            apart.
+        retries: logs outages, and waits before a retry.
+        wake_relay: called at each tick at which the queue's outboxes may have signals.
+    """
+
+    def __init__(
+        self,
+        queue: Queue,
+        options: WorkerOptions,
+        retries: Retries,
+        wake_relay: Callable[[], None],
+    ) -> None:
+        from ...queue.repeat_copies import RepeatCopies  # deferred: producers do not need it
+
+        self._jobs = queue.lanes
+        self._repeats = queue.repeats
+        self._tick_s = options.beat_ms / 1000
+        self._retries = retries
+        self._wake_relay = wake_relay
+        self._conn, keys = queue.conn, Keyspace(queue.name)
+        self._watched_keys = (
+            keys.active,
+            keys.stopping,
+            keys.schedule,
+            keys.repeat,
+            keys.cron,
+            keys.outbox,
+            keys.cancels,
+        )
+        self._due_at = math.inf
+        self._rescheduled = asyncio.Event()
+        self._repeat_copies, self._next_copy_at = RepeatCopies(queue.conn, queue.name), -math.inf
+        interval_s = SWEEP_INTERVAL_TICKS * self._tick_s
+        parents = partial(sweep_page, queue.conn, keys)
+        self._sweeps = [
+            _Sweep(f"the waiting parents of {queue.name}", parents, interval_s),
+            _Sweep(f"the ordered lanes of {queue.name}", LaneSweep(queue.conn, queue.name).page, interval_s),
+        ]
+        if options.keep_dead_ms is not None:
+            purge = partial(_purge_dead_letters, queue, options.keep_dead_ms)
+            self._sweeps.append(_Sweep(f"the dead letters of {queue.name}", purge, interval_s))
+        self.reaped: int = 0
+        self.promoted: int = 0
+
+    async def run(self) -> None:
+        """Run until cancelled."""
+        tick_at = -math.inf
+        while True:
+            is_tick = time.monotonic() >= tick_at
+            if not (is_tick and await self._has_nothing_to_do()) and not await self._move_jobs(is_tick):
+                continue
+            if is_tick:
+                await self._copy_repeats()
+                if sum([await sweep.step() for sweep in self._sweeps]):
+                    continue
+                tick_at = time.monotonic() + self.tick_interval_s()
+            await self._sleep_until(tick_at)
+
+    async def reap_now(self) -> None:
+        """Requeue jobs with expired leases without waiting for the next tick."""
+        await self._retries.attempt("reaping", self._reap(), 0)
+
+    async def promote_now(self) -> bool:
+        """Promote without waiting for the next tick. Return whether any job became ready."""
+        promoted_count = await self._retries.attempt("promoting", self._promote(), 0)
+        self._rescheduled.set()
+        return promoted_count > 0
+
+    def tick_interval_s(self) -> float:
+        """Return the interval between ticks in seconds, with jitter."""
+        return self._tick_s * random.uniform(0.75, 1.25)
+
+    async def _has_nothing_to_do(self) -> bool:
+        # Only a successful reap and promotion end an outage, so never skip them during one.
+        if self._due_at < math.inf or self._retries.lasts:
+            return False
+        try:
+            return not await self._conn.command("EXISTS", *self._watched_keys)
+        except Exception:  # reaping reports the error
+            return False
+
+    async def _move_jobs(self, is_tick: bool) -> bool:
+        """Promote a batch of jobs, and at a tick also reap one. Return false if this must be repeated at once."""
+        counts = []
+        if is_tick:
+            self._wake_relay()
+            counts.append(await self._retries.attempt("reaping", self._reap(), BATCH_SIZE))
+        counts.append(await self._retries.attempt("promoting", self._promote(), BATCH_SIZE))
+        return max(counts) < BATCH_SIZE  # a failure counts as a full batch
+
+    async def _sleep_until(self, tick_at: float) -> None:
+        """Sleep until the next tick or the next due job, whichever comes first."""
+        while True:
+            self._rescheduled.clear()
+            sleep_s = max(min(tick_at, self._due_at) - time.monotonic(), MIN_SLEEP_S)
+            try:
+                async with asyncio.timeout(sleep_s):
+                    await self._rescheduled.wait()
+            except TimeoutError:
+                return
+
+    async def _copy_repeats(self) -> None:
+        if time.monotonic() < self._next_copy_at:
+            return
+        try:
+            await self._repeat_copies.sync()
+        except Exception as error:  # reaping and promotion already report outages
+            log.debug(
+                "cannot copy or restore the repeats of %s: %s",
+                self._jobs.name,
+                error,
+                extra={"event_key": "emq.repeats.copy_failed"},
+            )
+        # Most queues have no repeats, so look for a first one only as often as the sweeps run.
+        interval_s = self._repeat_copies.interval_s or SWEEP_INTERVAL_TICKS * self._tick_s
+        self._next_copy_at = time.monotonic() + interval_s
+
+    async def _reap(self) -> int:
+        reaped_count = await self._jobs.reap(BATCH_SIZE)
+        self.reaped += reaped_count
+        return reaped_count
+
+    async def _promote(self) -> int:
+        """Promote due jobs and record the next due time. Return the number promoted."""
+        promoted_count, next_due_ms = await self._jobs.promote_and_look(BATCH_SIZE)
+        self.promoted += promoted_count
+        if next_due_ms == 0 and promoted_count < BATCH_SIZE and not await self._repeats.fire():
+            next_due_ms = None  # this worker cannot fire the due repeat; the next tick checks again
+        # Add 1 ms, because server time is in whole milliseconds, and waking slightly early would find no job due.
+        self._due_at = math.inf if next_due_ms is None else time.monotonic() + (next_due_ms + 1) / 1000
+        return promoted_count
