@@ -54,7 +54,10 @@ class _Side(asyncio.Protocol):
         self.data_received(b"")
 
     def _forward(self) -> None:
-        if not (data := self._delayed.popleft()):
+        if self.other is self:  # Python 3.11.2 ignores a `pause_reading` in `connection_made`
+            if not self.transport.is_closing():
+                asyncio.get_running_loop().call_later(0.001, self._forward)
+        elif not (data := self._delayed.popleft()):
             self.other.transport.close()
         elif not self.other.transport.is_closing():
             self.other.transport.write(data)
