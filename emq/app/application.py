@@ -178,6 +178,7 @@ class App:
         cron: str | None = None,
         tz: str | ZoneInfo | None = None,
         every: Duration | None = None,
+        overlap: bool = True,
         priority: int = 0,
         limit: int | None = None,
         rate: tuple[int, Duration] | None = None,
@@ -198,6 +199,7 @@ class App:
             finish: a stopping worker waits for a running job, instead of interrupting it after the grace period.
             cron, tz: enqueue a call without arguments on this schedule, such as ``0 9 * * 1-5``, by default in UTC.
             every: enqueue such a call at this interval.
+            overlap: if false, skip an occurrence while the previous one is waiting, running or being retried.
             priority: from -100 to 100. Among the waiting jobs of a queue, the highest priority starts first.
             limit: how many of the task's jobs may run at once, across all workers.
             rate: how many may start in a period, across all workers: ``(100, timedelta(minutes=1))``.

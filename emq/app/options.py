@@ -45,6 +45,7 @@ class TaskOptions:
     cron: str | None = None
     tz: Any = None
     every: Duration | None = None
+    overlap: bool = True
     priority: int = 0
     limit: int | None = None
     rate: Any = None
@@ -67,6 +68,10 @@ class TaskOptions:
         if self.cron is not None:
             require_cron(self.cron, self.tz)
         self.every_ms: int | None = optional_ms(self.every, "every", allow_zero=False)
+        if type(self.overlap) is not bool:
+            raise MalformedArgument(f"overlap must be True or False, not {short_repr(self.overlap)}")
+        if not (self.overlap or self.is_periodic):
+            raise MalformedArgument("overlap=False applies only to a task with a schedule, such as cron")
         if self.limit is not None:
             _require_jobs(self.limit, "limit")
         self.rate = None if self.rate is None else _parse_rate(self.rate)
@@ -94,7 +99,9 @@ class TaskOptions:
 
     def schedule(self, payload: str) -> Schedule:
         """Return the declaration of a periodic task's repeat."""
-        return Schedule(f"task:{self.name}", payload, self.lane, self.cron, self.tz, self.every_ms or 0)
+        return Schedule(
+            f"task:{self.name}", payload, self.lane, self.cron, self.tz, self.every_ms or 0, self.overlap
+        )
 
     def limits(self) -> list[Declaration]:
         """Return the declarations of the task's limit and rate."""

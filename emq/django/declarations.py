@@ -38,6 +38,7 @@ def options(
     timeout: Duration | None = None,
     backoff: Duration | Backoff | None = None,
     cron: str | None = None,
+    overlap: bool = True,
 ) -> Callable[[T], T]:
     """Set the options that Django's ``@task`` does not have. Other backends ignore them.
 
@@ -49,11 +50,12 @@ def options(
         attempts: how many times the task may run before it fails permanently. The default is 1.
         timeout, backoff: as for `emq.task`.
         cron: run the task, without arguments, on this schedule in the project's ``TIME_ZONE``.
+        overlap: as for `emq.App.task`.
 
     Raises:
         MalformedArgument: an option is invalid.
     """
-    validated = TaskOptions("task", attempts, timeout, backoff, cron=cron)
+    validated = TaskOptions("task", attempts, timeout, backoff, cron=cron, overlap=overlap)
 
     def decorate(target: T) -> T:
         function: Any = getattr(target, "func", target)  # the decorators work in either order

@@ -36,15 +36,21 @@ class Schedule:
     cron: str | None = None
     tz: str = "UTC"
     every_ms: int = 0
+    overlap: bool = True
 
     def __str__(self) -> str:
-        return f"{self.cron} {self.tz}" if self.cron else f"every {self.every_ms / 1_000:.10g} s"
+        times = f"{self.cron} {self.tz}" if self.cron else f"every {self.every_ms / 1_000:.10g} s"
+        return times if self.overlap else f"{times}, without overlap"
 
     async def apply(self, queue: Queue) -> bool:
         """Register the repeat, and return whether its schedule is new."""
         if self.cron:
-            return await queue.repeats.cron(self.name, self.cron, self.payload, tz=self.tz, group=self.lane)
-        return await queue.repeats.every(self.name, self.every_ms, self.payload, group=self.lane)
+            return await queue.repeats.cron(
+                self.name, self.cron, self.payload, tz=self.tz, group=self.lane, overlap=self.overlap
+            )
+        return await queue.repeats.every(
+            self.name, self.every_ms, self.payload, group=self.lane, overlap=self.overlap
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -306,3 +306,16 @@ async def test_a_task_keeps_its_limit_but_not_its_schedule_in_the_queue_that_it_
     await start_and_stop(jobs, app_with(jobs.conn.queue(f"{jobs.name}.new"), limit=2, every=MINUTE))
 
     assert await settings(jobs) == ([], [b"2"], [])
+
+
+async def test_overlap_follows_the_last_worker_to_start(jobs):
+    for overlap in (True, False, True):
+        await start_and_stop(jobs, app_with(jobs, every=MINUTE, overlap=overlap))
+
+        assert [repeat.overlap for repeat in await jobs.repeats.browse()] == [overlap]
+
+
+@pytest.mark.parametrize("options", [{"overlap": False}, {"overlap": "no", "every": 60}])
+async def test_overlap_must_be_a_flag_of_a_schedule(jobs, options):
+    with pytest.raises(emq.MalformedArgument, match="overlap"):
+        app_with(jobs, **options)

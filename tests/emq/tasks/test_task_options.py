@@ -28,7 +28,7 @@ KINDS = {
 WAYS = ["single", "batch", "flow parent", "flow child", "transaction"]
 
 DJANGO_WAYS = ["single", "transaction"]  # its Tasks framework has no batches or flows
-DJANGO_OPTIONS = {"queue", "priority", "attempts", "timeout", "backoff", "cron"}
+DJANGO_OPTIONS = {"queue", "priority", "attempts", "timeout", "backoff", "cron", "overlap"}
 
 HOUR = timedelta(hours=1)
 EFFECTS = {}
@@ -133,6 +133,19 @@ async def every(case: Case):
     before = datetime.now(UTC).replace(microsecond=0)
     due = await run_periodic(case, every=HOUR)
     assert before <= due - HOUR <= datetime.now(UTC)
+
+
+@effect
+async def overlap(case: Case):
+    await case.send(case.task(cron="30 9 29 2 *", overlap=False), "hold")
+    async with case.working():
+        await case.until_started("hold")  # a call that was sent is not a run of the schedule
+        for _ in range(2):
+            await case.make_due()
+            await case.jobs.repeats.fire()
+            await case.until_started("hold periodic")
+        counts = await case.jobs.counts()
+        assert (counts.active, counts.waiting) == (2, 0)
 
 
 @effect
