@@ -38,13 +38,14 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
 def build_result(task: Any, job_id: str, record: Record) -> TaskResult:
     """Return the result of a job. ``task`` is the Django task as it was enqueued."""
     attempts = record.attempts
+    starts = [_to_datetime(attempt.started_ms) for attempt in attempts] or [None]
     result = TaskResult(
         task=task,
         id=str(ResultId(task.queue_name, job_id, record.call.secret)),
         status=base.TaskResultStatus[record.status],
         enqueued_at=_to_datetime(parse(job_id).unix_ms),
-        started_at=_to_datetime(attempts[0].started_ms) if attempts else None,
-        last_attempted_at=_to_datetime(attempts[-1].started_ms) if attempts else None,
+        started_at=starts[0],
+        last_attempted_at=starts[-1],
         finished_at=None if record.finished_ms is None else _to_datetime(record.finished_ms),
         args=record.call.args,
         kwargs=record.call.kwargs,
@@ -53,7 +54,7 @@ def build_result(task: Any, job_id: str, record: Record) -> TaskResult:
         worker_ids=[attempt.worker_id for attempt in attempts],
     )
     object.__setattr__(result, "_return_value", record.return_value)
-    object.__setattr__(result, "progress", json.loads(record.progress or "null"))
+    object.__setattr__(result, "progress", json.loads(record.progress) if record.progress else None)
     return result
 
 

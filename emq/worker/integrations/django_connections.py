@@ -28,9 +28,11 @@ def fresh_connections() -> Iterator[None]:
 
     A connection that is already in a transaction belongs to the caller, such as a ``TestCase``, and is left open.
     """
-    borrowed = [connection for connection in _thread_connections() if connection.in_atomic_block]
+    borrowed = []
     for connection in _thread_connections():
-        if connection not in borrowed:
+        if connection.in_atomic_block:
+            borrowed.append(connection)
+        else:
             with _discard_on_error(connection):
                 _prepare(connection)
     token = _opened.set(None)  # an enclosing async task cannot close this thread's connections
