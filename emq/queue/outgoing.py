@@ -16,7 +16,7 @@ from .flows import Child, Flow
 from .jobs import Queue
 from .send_options import SendOptions
 from .settling import MIN_KEPT_ID_MS
-from .validation import raise_if_refused
+from .validation import raise_if_refused, refuse_invalid_ids
 
 RESEND_WITHIN_S = MIN_KEPT_ID_MS / 2_000
 """A later resend of a task with a single attempt might arrive after the job has run and its id has expired."""
@@ -145,10 +145,14 @@ async def _send_alike(queue: Queue, batch: Batch) -> Answers:
         flows = [Flow((id, payload), steps, group=lane or None) for id, payload, steps, lane in jobs]
         return await queue.flows.enqueue_many(flows), ids
     if first.is_delayed:
-        return await queue._schedule_many(ids, payloads, [None] * len(ids), [*map(_terms, options)]), ids
+        return await queue._schedule_many(
+            ids, payloads, refuse_invalid_ids(ids), [*map(_terms, options)]
+        ), ids
     if first.key is not None:
         keys, ttl_ms, debounce_ms = [each.key for each in options], first.ttl_ms, first.debounce_ms
-        keyed = await queue._enqueue_keyed(ids, payloads, [None] * len(ids), keys, ttl_ms, debounce_ms, lanes)
+        keyed = await queue._enqueue_keyed(
+            ids, payloads, refuse_invalid_ids(ids), keys, ttl_ms, debounce_ms, lanes
+        )
         return [answer.verdict for answer in keyed], [answer.holder for answer in keyed]
     if first.lane is not None:
         return await queue.lanes.enqueue_many(zip(lanes, ids, payloads, strict=True)), ids

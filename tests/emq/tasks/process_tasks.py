@@ -1,6 +1,7 @@
 """Tasks for child processes. This module imports little, so that they start quickly."""
 
 import ctypes
+import gc
 import os
 import signal
 import subprocess
@@ -71,3 +72,9 @@ def give_up(how: str) -> None:
 @emq.task(process=True, attempts=1)
 def give_up_in_child(how: str) -> None:
     give_up(how)
+
+
+def own_options() -> tuple[bool, int | None]:
+    """Return two options of the task that the child has made of this function."""
+    (task,) = [each for each in gc.get_objects() if type(each) is emq.Task and each.function is own_options]
+    return task.strict, task.options.limit

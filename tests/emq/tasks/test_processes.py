@@ -174,3 +174,13 @@ def test_tasks_that_a_child_cannot_run_are_refused_when_the_worker_starts() -> N
         emq.tasks(emq.task(process=True)(local))
     with pytest.raises(MalformedArgument, match=r"cannot take an emq\.HeldJob"):
         emq.tasks(emq.task(process=True)(with_job))
+
+
+async def test_a_child_has_the_options_of_its_task(jobs):
+    app = emq.App(jobs.conn.url)
+    task = app.task(queue=jobs.name, process=True, strict=True, limit=3)(process_tasks.own_options)
+    handle = await task.aenqueue()
+
+    await run_until_empty(jobs, emq.tasks(app))
+
+    assert await handle.result() == (True, 3)
