@@ -68,7 +68,7 @@ ADVICE = {
     "emq.leases.cannot_connect": "Restore the server, raise its `maxclients`, or correct the worker's password.",
     "emq.server.unavailable": "Restore the queue server. It is logged once per outage, and retries continue.",
     "emq.tasks.app_hidden": "Run `emq work MODULE:app`. Until then, jobs in its outbox stay unsent.",
-    "emq.work.url_differs": "Unless both names reach one server, this worker misses the app's jobs. Unset the flag or variable.",
+    "emq.work.url_differs": "Unless both names reach one server, this worker misses the app's jobs.",
     "emq.work.queue_unused": "Check the spelling, and watch the queue empty with `emq stats`.",
     "emq.repeats.piling_up": "Set `overlap=False`, or add workers if the queue has a backlog.",
     "emq.worker.teardown_failed": "Make the teardown function accept a missing value.",
