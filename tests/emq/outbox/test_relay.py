@@ -329,3 +329,13 @@ async def test_a_backlog_without_statistics_is_not_scanned_for_each_batch(shop, 
     assert (
         rows_scanned() < 4 * 8_000
     )  # the first batch may scan; then a row is read to take it and to update it
+
+
+async def test_a_handler_relays_on_a_new_connector_after_its_first_has_closed(shop, valkey_url):
+    handler = shop.handler()
+    for label in ("first", "second"):
+        shop.commit(label)
+        async with emq.connect(valkey_url) as conn, asyncio.timeout(30):
+            await emq.Worker(conn.queue(shop.queue), handler).run(until_empty=True)
+
+    assert shop.ran == ["first", "second"]

@@ -247,3 +247,11 @@ def test_an_async_task_cannot_take_a_blocking_job():
 
     with pytest.raises(emq.MalformedArgument):
         emq.tasks(emq.task(task))
+
+
+async def test_calls_that_differ_only_in_their_queue_reach_their_own(conn, queue):
+    app, names = emq.App(conn.url), [f"{queue}.a", f"{queue}.b"]
+
+    await app.aenqueue_many(app.task(queue=name, name=name)(lambda: None).prepare() for name in names)
+
+    assert [(await conn.queue(name).counts()).pending for name in names] == [1, 1]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from datetime import UTC, datetime
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -145,3 +146,20 @@ async def test_a_time_in_the_past_is_due_at_once_however_the_call_is_sent(jobs, 
     await SENDS[way](app, task.using(at=datetime(year, 1, 1, tzinfo=UTC)))
 
     assert (await run_until_empty(jobs, emq.tasks(app))).completed == 1 + (way == "batch")
+
+
+@pytest.mark.parametrize("attempts", [1, 2])
+async def test_a_flow_is_not_resent_late_if_a_descendant_has_a_single_attempt(jobs, monkeypatch, attempts):
+    lose_reply = AsyncMock(side_effect=emq.Uncertain("the connection was lost"))
+    monkeypatch.setattr(outgoing, "_send_alike", lose_reply)
+    monkeypatch.setattr(outgoing, "RESEND_WITHIN_S", 0)
+    app = emq.App(jobs.conn.url)
+    step, charge = (
+        app.task(name="step")(lambda: None),
+        app.task(name="charge", attempts=attempts)(lambda: None),
+    )
+
+    with pytest.raises(emq.Uncertain):
+        await step.prepare().after(step.prepare().after(charge.prepare())).aenqueue()
+
+    assert lose_reply.call_count == attempts
