@@ -16,7 +16,7 @@ from ..support.trace_context import with_trace
 from ..worker.job import HeldJob
 from .definition import BaseTask
 from .handles import SyncTaskHandle, TaskHandle
-from .options import Option, TaskOptions
+from .options import TaskOptions
 from .prepared import PreparedCall
 from .sync_job import SyncJob
 
@@ -75,7 +75,7 @@ class AppSender(Generic[P, R]):
         )
 
     def _sending(self, args: object, kwargs: object) -> Callable[[Queue], Awaitable[tuple[str, bool]]]:
-        payload, attempts = with_trace(self._task.arguments.encode(args, kwargs)), self._task.options.attempts
+        payload, attempts = with_trace(self._task.arguments.encode(args, kwargs)), self._task.attempts
         return lambda queue: send_one(queue, payload, self._options, resends=True, attempts=attempts)
 
 
@@ -85,22 +85,19 @@ class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
     Attributes:
         app: the app that it belongs to.
         queue_name: the name of its queue.
+        scheduling: the same as ``options``.
         must_finish: whether a stopping worker waits for it.
     """
 
     app: App
-    queue_name: Option[str] = Option("queue")
-    must_finish: Option[bool] = Option("finish")
-
-    @property
-    def scheduling(self) -> TaskOptions:
-        """The same as ``options``, which include its schedule and limits."""
-        return self.options
+    queue_name: str
+    scheduling: TaskOptions
+    must_finish: bool
 
     @property
     def queue(self) -> sync.Queue:
         """The task's queue, for operations such as pausing it or requeueing its dead letters."""
-        return self.app.queue(self.options.queue)
+        return self.app.queue(self.queue_name)
 
     def using(
         self,

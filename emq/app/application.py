@@ -218,7 +218,7 @@ class App:
 
         def decorate(function: Callable[..., Any]) -> AppTask[..., ..., Any]:
             task: AppTask[..., ..., Any] = AppTask(function, queue=queue, finish=finish, **options)
-            task.app = self
+            task.app, task.queue_name, task.must_finish, task.scheduling = self, queue, finish, task.options
             # A module that is imported again replaces its own tasks.
             if (known := self._tasks.get(task.name)) and _origin(known) != _origin(task):
                 raise MalformedArgument(

@@ -21,7 +21,7 @@ from ..support.trace_context import with_trace
 from ..worker.job import HeldJob
 from .arguments import Arguments
 from .handles import SyncTaskHandle, TaskHandle
-from .options import Option, TaskOptions
+from .options import TaskOptions
 from .returns import Returns
 from .running.runner import Runner
 from .sender import Sender, require_sync
@@ -42,18 +42,12 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
 
     Attributes:
         function: the undecorated function.
-        options: all of its options.
+        options: all of its options, as they were declared.
         name: identifies the task in the payloads of its jobs.
         attempts, timeout_ms, backoff: the task's own settings; ``None`` means that the worker's setting applies.
         process: whether a worker runs the task in a child process.
         strict: whether an argument that would not round-trip is rejected instead of converted.
     """
-
-    attempts: Option[int | None] = Option("attempts")
-    timeout_ms: Option[int | None] = Option("timeout_ms")
-    backoff: Option[Backoff | None] = Option("backoff")
-    process: Option[bool] = Option("process")
-    strict: Option[bool] = Option("strict")
 
     def __init__(
         self,
@@ -89,6 +83,12 @@ class BaseTask(Generic[CallParams, EnqueueParams, R]):
         self.options: TaskOptions = TaskOptions(
             self.name, attempts, timeout, backoff, process, strict, **app_options
         )
+        # A test can patch these, so they take precedence over `options`.
+        self.attempts: int | None = attempts
+        self.timeout_ms: int | None = self.options.timeout_ms
+        self.backoff: Backoff | None = self.options.backoff
+        self.process: bool = process
+        self.strict: bool = strict
         self._task: BaseTask[..., EnqueueParams, R] = self  # a task is its own sender
         self._options = SendOptions(lane=self.options.lane)
         self.is_async: bool = is_async(function)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any, Generic, TypeVar, cast
+from typing import Any
 
 from ..backoff import fixed
 from ..durations import Duration, optional_ms, to_ms
@@ -14,8 +14,6 @@ from ..queue.declarations import TASK_LANES, Declaration, Limit, Rate, Schedule
 from ..queue.priorities import APP_RANKS, priority_lane
 from ..queue.repeats import require_cron
 from ..support.digits import short_repr
-
-T = TypeVar("T")
 
 _MAX_RATE_PERIOD_MS = 86_400_000
 _MAX_JOBS = 10**9
@@ -120,19 +118,6 @@ class TaskOptions:
             cure = "give the task its own queue instead of a priority"
             raise _two_lanes(self.name, "a priority and a limit or rate", cure)
         return group(TASK_LANES, f"emq task {self.name}")
-
-
-class Option(Generic[T]):
-    """An attribute of a task that stands for one of its `TaskOptions`."""
-
-    def __init__(self, name: str) -> None:
-        self._name = name
-
-    def __get__(self, task: Any, owner: object = None) -> T:
-        return cast("T", self if task is None else getattr(task.options, self._name))
-
-    def __set__(self, task: Any, value: T) -> None:
-        setattr(task.options, self._name, value)
 
 
 def _two_lanes(task: str, options: str, alternative: str) -> MalformedArgument:

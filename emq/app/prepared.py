@@ -171,7 +171,7 @@ def _outbox_of(calls: Sequence[PreparedCall[Any]]) -> AppOutbox | None:
 async def _send(any_queue: Queue, calls: Sequence[PreparedCall[Any]]) -> Answers:
     """Enqueue calls on the server of ``any_queue``. If a reply is lost, resend them once."""
     batch = Batch(
-        [call._task.options.queue for call in calls],
+        [call._task.queue_name for call in calls],
         [call.id for call in calls],
         [call._outgoing().payload if call._children else call._payload for call in calls],
         [call._options for call in calls],

@@ -60,8 +60,11 @@ class DjangoRunner(Runner):
     """Runs the jobs of one Django task. Its emq task has a `Call` as its only argument."""
 
     def __init__(self, declared: Any, workload: Workload) -> None:
-        task = Task[..., ..., Any](_signature, name=declared.module_path)
-        task.options, task.is_async = options_of(declared), inspect.iscoroutinefunction(declared.func)
+        options, path = options_of(declared), declared.module_path
+        task: Task[..., ..., Any] = Task(
+            _signature, name=path, attempts=options.attempts, timeout=options.timeout, backoff=options.backoff
+        )
+        task.options, task.is_async = options, inspect.iscoroutinefunction(declared.func)
         super().__init__(task)
         self._declared = declared
         self._in_test_thread = workload.in_test_thread

@@ -38,14 +38,14 @@ class TaskResult(base.TaskResult):  # type: ignore[misc]
 def build_result(task: Any, job_id: str, record: Record) -> TaskResult:
     """Return the result of a job. ``task`` is the Django task as it was enqueued."""
     attempts = record.attempts
-    starts = [_to_datetime(attempt.started_ms) for attempt in attempts] or [None]
+    starts = [_to_datetime(attempt.started_ms) for attempt in attempts]
     result = TaskResult(
         task=task,
         id=str(ResultId(task.queue_name, job_id, record.call.secret)),
         status=base.TaskResultStatus[record.status],
         enqueued_at=_to_datetime(parse(job_id).unix_ms),
-        started_at=starts[0],
-        last_attempted_at=starts[-1],
+        started_at=starts[0] if starts else None,
+        last_attempted_at=starts[-1] if starts else None,
         finished_at=None if record.finished_ms is None else _to_datetime(record.finished_ms),
         args=record.call.args,
         kwargs=record.call.kwargs,

@@ -89,10 +89,13 @@ class Runner:
         return await with_fresh_connections(value) if inspect.isawaitable(value) else value
 
     def _call_blocking(self, job: HeldJob, values: Any) -> object:
-        if not self._contexts and not is_inherited():
-            return self.invoke(job, values)
-        with self._entered(job):
-            return self.invoke(job, values)
+        try:
+            if not self._contexts and not is_inherited():
+                return self.invoke(job, values)
+            with self._entered(job):
+                return self.invoke(job, values)
+        except StopIteration as error:  # a future cannot raise it, so its waiter would hang
+            raise RuntimeError("the task raised StopIteration") from error
         return DONE  # a middleware has suppressed the exception
 
     async def _call_in_contexts(self, job: HeldJob, values: Any) -> object:

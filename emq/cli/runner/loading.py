@@ -76,17 +76,16 @@ def apply_workload(config: Config, workload: Workload, has_url_variable: bool) -
 async def check_queues(config: Config, workload: Workload, conn: Connector) -> None:
     """Report each named queue that none of the app's tasks uses. Raise ``LoadError`` if it looks like a mistake."""
     unused = [name for name in config.queues if name not in workload.queues]
-    for name in unused if _names_app(config) else ():
+    for name in unused if workload.apps else ():
         # A server that restarts empty forgets an old queue, which must not stop the work on the others.
-        is_doubtful = len(unused) == len(config.queues) or get_close_matches(
-            name, {*workload.queues} - {*config.queues}
-        )
-        if is_doubtful and not any(astuple(await conn.queue(name).counts())):
+        similar_names = get_close_matches(name, {*workload.queues} - {*config.queues})
+        is_doubtful = similar_names or len(unused) == len(config.queues)
+        if is_doubtful and _names_app(config) and not any(astuple(await conn.queue(name).counts())):
             raise LoadError(
                 f"QUEUE must be one of {', '.join(workload.queues)}, or one that has had jobs, not {name!r}"
             )
         log.warning(
-            "no task uses queue %s, so this worker only drains it; remove it from the command once it is empty",
+            "none of the app's tasks uses queue %s; check its spelling, or stop naming it once it is drained",
             name,
             extra={"event_key": "emq.work.queue_unused"},
         )

@@ -105,16 +105,18 @@ async def test_a_queue_whose_last_task_has_moved_is_drained_and_stays_valid(work
     for shipped in (1, 0):
         code, lines, log = await work("shop:app", "--until-empty")
 
-        assert (code, len(lines), f"no task uses queue {jobs.name}," in log) == (0, shipped, True)
+        assert (code, len(lines), f"tasks uses queue {jobs.name};" in log) == (0, shipped, True)
 
 
-@pytest.mark.parametrize(("name", "code"), [("retired", 0), ("{}.shipp", 2)])
-async def test_an_unknown_queue_stops_the_others_only_if_it_looks_misspelt(work, jobs, name, code):
+@pytest.mark.parametrize(
+    ("handler", "name", "code"), [("app", "retired", 0), ("app", "{}.shipp", 2), ("patient", "{}.shipp", 0)]
+)
+async def test_an_unknown_queue_stops_the_others_only_if_it_looks_misspelt(work, jobs, handler, name, code):
     write_shop(work, jobs.name)
 
-    result = await work("shop:app", name.format(jobs.name), "--until-empty")
+    result = await work(f"shop:{handler}", name.format(jobs.name), "--until-empty")
 
-    assert (result[0], name.rpartition(".")[2] in result[2]) == (code, True)
+    assert (result[0], ("must be one of" if code else "tasks uses") in result[2]) == (code, True)
 
 
 async def test_a_busy_worker_of_three_queues_keeps_few_connections(

@@ -77,4 +77,4 @@ def give_up_in_child(how: str) -> None:
 def own_options() -> tuple[bool, int | None]:
     """Return two options of the task that the child has made of this function."""
     (task,) = [each for each in gc.get_objects() if type(each) is emq.Task and each.function is own_options]
-    return task.strict, task.options.limit
+    return task.options.strict, task.options.limit

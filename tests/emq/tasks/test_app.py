@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import multiprocessing
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from unittest import mock
 
 import pytest
 from fastapi import BackgroundTasks, FastAPI
@@ -16,7 +18,7 @@ from httpx import ASGITransport, AsyncClient
 import emq
 from emq.errors import Cancelled
 from emq.scripts import script
-from emq.testing import run_until_empty
+from emq.testing import held_job, run_until_empty
 from tests.emq.core.makers import load_scripts
 from tests.proxy import FaultProxy
 
@@ -182,3 +184,24 @@ def test_a_frozen_clock_stops_neither_the_producer_nor_the_worker(emq_worker, mo
             handles[0].result(0.01)
 
         assert emq_worker(clocks, skip_delays=True).completed == 2
+
+
+@pytest.mark.parametrize(
+    "name", ["attempts", "timeout_ms", "backoff", "process", "strict", "must_finish", "queue_name"]
+)
+def test_an_attribute_can_be_patched_and_changed_in_a_copy(name):
+    task = emq.App().task(name="work")(lambda: None)
+    before = getattr(task, name)
+
+    with mock.patch.object(task, name, "patched"):
+        assert getattr(task, name) == "patched"
+    setattr(copy.copy(task), name, "changed")
+
+    assert getattr(task, name) == before
+
+
+async def test_a_stop_iteration_fails_a_task_in_any_thread_pool():
+    task = emq.task(name="exhausted")(lambda: next(iter([])))
+
+    with pytest.raises(RuntimeError, match="StopIteration"):
+        await asyncio.wait_for(task.run(held_job(), {}), 20)
