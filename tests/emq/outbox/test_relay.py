@@ -231,7 +231,7 @@ async def test_large_rows_are_sent_in_order_a_few_at_a_time(shop, conn, monkeypa
 
     await shop.work(conn)
 
-    assert [len(call.args[1]) for call in send_batch.call_args_list] == [2, 2]
+    assert [len(call.args[1].ids) for call in send_batch.call_args_list] == [2, 2]
     assert shop.ran == labels
 
 
