@@ -101,6 +101,12 @@ def test_known_conflict_applies_only_to_its_release_and_test_parameters():
     assert not reason_for("2272a5b", f"{test}[1-2]")
 
 
+def test_a_fixture_patches_a_name_where_it_has_moved():
+    source, _, _ = adapt("def patient(monkeypatch): monkeypatch.setattr('emq.connection.wire.pack', 1)", API)
+
+    assert "'emq.connection.resp.pack'" in source
+
+
 FLOW = """def flow(press, winner):
     assert press() == (
         "an old sentence"

@@ -4,8 +4,8 @@
   anything but the standard library, or if it waits for a log message. Uses through the functions, fixtures and
   constants of the test's own module count too.
 * Wording is not compared: ``match=`` is dropped, and an assertion that compares a sentence cannot fail.
-* Shared helpers, such as the fault proxy, may use internal names. One that has moved is imported from its new
-  module, and one that is gone from the release's own copy of emq.
+* Shared helpers, such as the fault proxy, may use internal names. One that has moved is imported from, or
+  patched in, its new module, and one that is gone from the release's own copy of emq.
 """
 
 import ast
@@ -235,6 +235,13 @@ class _Adapter(ast.NodeTransformer):
     def visit_Call(self, node):
         if _is_attribute_of(node.func, "pytest"):
             node.keywords = [keyword for keyword in node.keywords if keyword.arg != "match"]
+        match node:
+            case ast.Call(
+                ast.Attribute(ast.Name("monkeypatch"), "setattr"), [ast.Constant(str(path)) as target, *_]
+            ):
+                module, _, name = path.rpartition(".")
+                if module.startswith("emq."):
+                    target.value = f"{self._api.locate(module, name) or module}.{name}"
         return self.generic_visit(node)
 
     def visit_Attribute(self, node):
