@@ -34,6 +34,8 @@ _IMMUTABLE_HEADERS = {
 }
 # A comment that starts a line. Comments make up over a quarter of the compressed scripts and style sheets.
 _COMMENT = re.compile(rb"^ *(/\*.*?\*/|//[^\n]*)", re.MULTILINE | re.DOTALL)
+# Inside a string, the rest of the line would hold a closing quote.
+_TRAILING_COMMENT = re.compile(rb"(?<=[;,]) // [^\n\"'`]*$", re.MULTILINE)
 _TYPE_CAST = re.compile(rb"/\*\* @type \{[^\n]*?\} \*/ ?")
 _INDENTATION = re.compile(rb"^ +", re.MULTILINE)
 _ACCEPTS_GZIP = re.compile(r"\bgzip\b(?!\s*;\s*q=0(?![.0]*[1-9]))", re.IGNORECASE)
@@ -103,4 +105,4 @@ def load_assets(folder: Path) -> Assets:
 def _shrink(code: bytes) -> bytes:
     """Remove comments and indentation, but no line, so that line numbers in errors still match the source."""
     uncommented_code = _COMMENT.sub(lambda comment: b"\n" * comment[0].count(b"\n"), code)
-    return _INDENTATION.sub(b"", _TYPE_CAST.sub(b"", uncommented_code))
+    return _INDENTATION.sub(b"", _TYPE_CAST.sub(b"", _TRAILING_COMMENT.sub(b"", uncommented_code)))
