@@ -34,7 +34,6 @@ from codemojex.store.clock import machine_time
 from codemojex.store.engine import Store, StoreDown, Work
 from codemojex.store.ranges import ranges
 from codemojex.store.schema import guesses
-from codemojex.texts import texts_in
 from codemojex.upkeep import unreadable_notices
 from codemojex.upkeep.dailies import DailyEndings
 from codemojex.upkeep.pacing import Pacer
@@ -267,6 +266,8 @@ class Sweeper:
 
     async def _end_lapsed_memberships(self, now: datetime) -> None:
         def render(language: str, title: str) -> str:
+            from codemojex.texts import texts_in  # deferred: a worker rarely needs the catalogs
+
             return texts_in(language).contest_lapsed(title)
 
         end = partial(contestants.end_lapsed, mint=mint, now=now, render=render)
