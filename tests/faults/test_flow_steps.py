@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import random
 import time
 from collections import Counter
@@ -90,11 +91,10 @@ async def test_child_results_reach_the_parent_if_the_connection_drops_at_any_com
 
             await cut.command("GET", below.name)
             proxy.cut_after_commands(step, deliver=True)
-            try:
+            cuts = proxy.counts.cuts
+            with contextlib.suppress(emq.EmqError):
                 await cut.queue(below.name).flows.deliver()
-                was_cut = False
-            except emq.EmqError:
-                pass
+            was_cut = proxy.counts.cuts > cuts  # a read that is cut is repeated, and raises nothing
             proxy.heal()
 
             assert await process_all(above, below) == Counter(flow.job[0] for flow in flows), step

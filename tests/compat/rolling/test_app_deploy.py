@@ -46,7 +46,7 @@ async def urgent() -> str:
 # A declaration lasts two seconds instead of a minute.
 HURRY = """
 from emq.queue import declarations
-from emq.worker import declarer
+from emq.worker.upkeep import declarer
 declarations.DECLARATION_TTL_S, declarer.SYNC_INTERVAL_S = 2, 0.2
 """
 
