@@ -21,14 +21,14 @@ def take(table, now_ms):
     return rows
 
 
-async def send_batch(conn, jobs, remember_ms):
-    is_second = [job.id in _sent_before for job in jobs]
+async def send_batch(conn, batch, remember_ms):
+    is_second = [id in _sent_before for id in batch.ids]
     if any(is_second):
         reach("before the second send")
-    answers = await _send_batch(conn, jobs, remember_ms)
-    for job, answer in zip(jobs, answers, strict=True):
-        if job.id in _sent_before and answer.verdict is emq.ENQUEUED:
-            journal.record("restored", id=job.id)
+    answers = await _send_batch(conn, batch, remember_ms)
+    for id, verdict in zip(batch.ids, answers[0], strict=True):
+        if id in _sent_before and verdict is emq.ENQUEUED:
+            journal.record("restored", id=id)
     if any(is_second):
         reach("after the second send")
     if not all(is_second):
