@@ -37,3 +37,9 @@ def test_every_log_call_has_an_event_key(package):
     calls = log_calls(package)
     assert calls
     assert [call.location for call in calls if call.key is None] == []
+
+
+@pytest.mark.parametrize("package", ["codemojex", "emq"])
+def test_every_warning_and_error_has_advice(package):
+    keys = {call.key for call in log_calls(package) if call.key and call.level in ("warning", "error")}
+    assert sorted(key for key in keys if not ADVICE.get(key)) == [], "add them to log_advice.py"
