@@ -107,6 +107,7 @@ class OutboxRelay:
         self._loop_task: asyncio.Task[None] | None = None
         self._workers = 0
         self._failures = 0
+        self.problem: str | None = None
         self._reported_at = -math.inf
 
     @contextlib.asynccontextmanager
@@ -148,11 +149,12 @@ class OutboxRelay:
                 is_busy = await self._step()
             except EmqError as error:
                 self._failures += 1
+                self.problem = str(error)
                 await self._report(error)
                 await asyncio.sleep(_RETRY_DELAY_MS(self._failures) / 1_000)
                 continue
             if self._failures:
-                self._failures, self._reported_at = 0, -math.inf
+                self._failures, self._reported_at, self.problem = 0, -math.inf, None
                 log.info("relaying the outbox again", extra={"event_key": "emq.outbox.recovered"})
             if not is_busy:
                 try:
