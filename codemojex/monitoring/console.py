@@ -32,9 +32,20 @@ from codemojex.store.engine import Store
 from codemojex.store.errors import StoreError
 from codemojex.store.heartbeats import Role
 from emq.console.history import History
-from emq.console.markup import Content, Html, Points, ago, button, chart, join, table, tag
-from emq.console.pages import definition_list, live
-from emq.console.site import Answer, Page, Request, Section, unavailable_page
+from emq.console.markup import (
+    Content,
+    Html,
+    Points,
+    ago,
+    button,
+    chart,
+    definition_list,
+    join,
+    live,
+    table,
+    tag,
+)
+from emq.console.routing import Answer, Page, Request, Section, unavailable_page
 from emq.display import format_age, format_count
 from emq.ids import is_valid
 

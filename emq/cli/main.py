@@ -15,8 +15,9 @@ from typer.main import get_command
 from .. import __version__
 from ..errors import EmqError
 from ..keys import PROTOCOL_VERSION
-from . import inspect, native, operate
+from . import native, operate
 from .console import console
+from .inspect import dead_letters, jobs, queues, scheduling
 from .repair import repair
 from .server import server
 from .shell import echo
@@ -32,8 +33,8 @@ app: typer.Typer = typer.Typer(
 _SECTIONS: dict[str, list[Callable[..., None]]] = {
     "Run": [work, server, console],
     "Inspect": [
-        inspect.queues, inspect.stats, inspect.watch, inspect.peek, inspect.browse, inspect.job, inspect.dead,
-        inspect.lanes, inspect.repeats,
+        queues.queues, queues.stats, queues.watch, jobs.peek, jobs.browse, jobs.job,
+        dead_letters.dead, scheduling.lanes, scheduling.repeats,
     ],
     "Control": [operate.pause, operate.resume, operate.limit, operate.rate],
     "Retry and delete jobs": [

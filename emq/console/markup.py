@@ -185,3 +185,22 @@ def _round_up(value: float) -> float:
         return 1.0
     magnitude = 10.0 ** math.floor(math.log10(value))
     return next(step * magnitude for step in (1, 2, 5, 10) if step * magnitude >= value)
+
+
+def live(part: str, /, *content: Content, element: str = "div", **attributes: str | None) -> Html:
+    """Build a live-updating part of a page. Its name must be unique, and it must contain no input fields."""
+    return tag(element, *content, id=f"live-{part}", data_live=True, **attributes)
+
+
+def definition_list(facts: Iterable[tuple[str, Content]]) -> Html:
+    """Render labelled values, omitting empty ones."""
+    return tag("dl", [tag("div", tag("dt", fact), tag("dd", value)) for fact, value in facts if value])
+
+
+def collapsed(summary: str, content: Html) -> Html:
+    return tag("details", tag("summary", summary), content)
+
+
+def row_form(field: str, value: str, control: Html) -> Html:
+    """Build the form of one table row, with a hidden field that identifies the row."""
+    return tag("form", tag("input", type="hidden", name=field, value=value), control, method="post")

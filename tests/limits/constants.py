@@ -17,7 +17,7 @@ ROWS = {
     "emq.queue.batches.MAX_CHUNK": "Jobs per script call, set with `conn.queue(name, chunk=…)`",
     "emq.queue.admin.MAX_PAGE_SIZE": "Jobs on a page of `admin.browse`",
     "emq.previews.PREVIEW_BYTES": "Stored value read by the console or the `emq` command",
-    "emq.cli.inspect.FIELD_CHARS": "Field in `emq job`; payload in `--json` (200 characters in `peek`)",
+    "emq.cli.inspect.rows.FIELD_CHARS": "Field in `emq job`; payload in `--json` (200 characters in `peek`)",
     "emq.previews.PAGE_LOG_BYTES": "Log page in the console or `emq job`",
     "emq.previews.JSON_LOG_BYTES": "Log page in `emq job --json`",
     "emq.console.history.MAX_QUEUES": "Queues that the console discovers",

@@ -34,7 +34,7 @@ async def job_with_a_huge_log_line(queue: emq.Queue) -> str:
     return id
 
 
-@exceeds("emq.cli.inspect.FIELD_CHARS")
+@exceeds("emq.cli.inspect.rows.FIELD_CHARS")
 async def json_field(case: Case) -> None:
     id = await Maker(case.queue.conn, case.queue.name).waiting(b"x" * (case.limit + 1))
     assert json.loads(await command(case, "job", id, "--json"))["payload"] == "x" * case.limit + "…"

@@ -9,7 +9,7 @@ import pytest
 
 import emq
 from emq.app import handles
-from emq.console.pages import _preview
+from emq.console.pages.parts import preview
 from emq.queue.metrics import of_worker
 from tests.log_events import records
 
@@ -86,4 +86,4 @@ def test_each_job_is_logged_at_debug_and_failures_are_counted_by_task(emq_worker
 def test_the_console_leads_with_the_tasks_name_as_text():
     payload = emq.task(name="<send>")(lambda to: None).payload("Ada").encode()
 
-    assert str(_preview(payload)).startswith("<code><b>&lt;send&gt;</b> {")
+    assert str(preview(payload)).startswith("<code><b>&lt;send&gt;</b> {")

@@ -1,0 +1,1 @@
+"""The commands that show queues, jobs, workers and tasks."""

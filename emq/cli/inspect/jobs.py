@@ -1,0 +1,205 @@
+"""`emq peek|browse|job`: lists of jobs, and one job's details."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from enum import StrEnum
+from itertools import zip_longest
+from typing import Annotated
+
+import typer
+
+from ...connection.connector import Connector
+from ...connection.resp import checked
+from ...display import format_age, format_timestamp, lane_name, text
+from ...ids import is_valid
+from ...keys import Keyspace
+from ...previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
+from ...queue.admin import LOG_LINE_LIMIT, Admin
+from ...queue.views import JobRow, State
+from ..shell import (
+    DEFAULT_URL,
+    Json,
+    Queue,
+    Url,
+    echo,
+    extract_job_id,
+    parse_lane,
+    print_json,
+    read_from,
+    show,
+)
+from .rows import FIELD_CHARS, REASON_CHARS, Number, print_rows
+
+_MAX_PEEKED_IDS = 20_000
+"""The maximum number of IDs that `emq peek` reads across all lanes."""
+
+_FAILURE_PREFIX = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
+
+
+class BrowsableState(StrEnum):
+    """The states whose jobs can be browsed."""
+
+    PENDING = "pending"
+    ACTIVE = "active"
+    SCHEDULED = "scheduled"
+    DEAD = "dead"
+    PARENTS = "parents"
+
+
+def peek(
+    queue: Queue,
+    url: Url = DEFAULT_URL,
+    as_json: Json = False,
+    number: Number = 10,
+    lane: Annotated[
+        str, typer.Option(parser=parse_lane, metavar="LANE", help="Show only this lane, like CUS:7.")
+    ] = "",
+) -> None:
+    """Show the jobs that would be claimed next, without claiming them."""
+
+    async def read(conn: Connector) -> list[dict[str, object]]:
+        keys = Keyspace(queue)
+        if lane:
+            ids = await _peek_ids(conn, [keys.lane(lane)], number)
+        else:
+            groups = await conn.command("LRANGE", keys.ring, 0, number - 1)
+            lanes = await _peek_ids(
+                conn, [keys.lane(group.decode(errors="replace")) for group in groups], number
+            )
+            ids = _interleave([lanes, await _peek_ids(conn, [keys.pending], number)])[:number]
+        valid_ids = [id.decode() for id in ids if is_valid(id.decode(errors="replace"))]
+        return [_job_summary(row) async for row in Previews(conn.queue(queue)).jobs(dict.fromkeys(valid_ids))]
+
+    jobs = read_from(url, read)
+    if as_json:
+        for job in jobs:
+            print_json(job)
+    else:
+        rows = [
+            (job["id"], lane_name(job["group"]), job["minted"], job["attempts"], job["payload"])
+            for job in jobs
+        ]
+        show(queue, ("id", "lane", "created", "claims", "payload"), rows)
+    if len(jobs) == number:
+        echo(f"emq: there may be more: raise --number, or page with `emq browse {queue}`", err=True)
+
+
+async def _peek_ids(conn: Connector, keys: Sequence[str], number: int) -> list[bytes]:
+    """Return up to ``number`` IDs from the front of these sorted sets, in round-robin order."""
+    if not keys:
+        return []
+    limit = min(number, max(1, _MAX_PEEKED_IDS // len(keys)))
+    heads = await conn.pipeline([("ZRANGE", key, 0, limit - 1) for key in keys])
+    return _interleave([checked(ids) for ids in heads])[:number]
+
+
+def _interleave(rows: Sequence[Sequence[bytes]]) -> list[bytes]:
+    """Interleave the rows: the first item of each, then the second of each, and so on."""
+    return [item for turn in zip_longest(*rows) for item in turn if item is not None]
+
+
+def _job_summary(row: JobRow) -> dict[str, object]:
+    return {
+        "id": row.id,
+        "minted": format_timestamp(row.minted_ms),
+        "attempts": row.claims,
+        "group": row.group,
+        "payload": text(row.payload),
+    }
+
+
+def browse(
+    queue: Queue,
+    state: Annotated[BrowsableState, typer.Argument(help="The state to list.")] = BrowsableState.PENDING,
+    url: Url = DEFAULT_URL,
+    as_json: Json = False,
+    number: Annotated[int, typer.Option("--number", "-n", min=1, max=1_000, help="Jobs per page.")] = 20,
+    before: Annotated[
+        str, typer.Option(help="Show the next page: pass the last ID of the previous page.")
+    ] = "",
+) -> None:
+    """List the jobs in one state, newest first.
+
+    Scheduled jobs are sorted by due time and active jobs by lease expiry, latest first.
+    """
+    detail_column = {"active": "lease until", "scheduled": "due", "dead": "reason"}.get(state, "claims")
+
+    def cells(job: JobRow) -> Sequence[object]:
+        due_text = "-" if job.due_ms is None else format_timestamp(job.due_ms)
+        detail = {"claims": job.claims, "reason": text(job.reason, REASON_CHARS)}.get(detail_column, due_text)
+        return job.id, lane_name(job.group), format_timestamp(job.minted_ms), detail, text(job.payload)
+
+    async def read(conn: Connector) -> list[str]:
+        due_ms_by_id = await Admin(conn, queue).browse_ids(state.value, number, before=before)
+        columns = ("id", "lane", "created", detail_column, "payload")
+        await print_rows(
+            Previews(conn.queue(queue)).jobs(due_ms_by_id), as_json, f"{queue}: {state}", columns, cells
+        )
+        return list(due_ms_by_id)
+
+    ids = read_from(url, read)
+    if len(ids) == number:
+        echo(f"emq: there may be more: --before {ids[-1]}", err=True)
+
+
+def job(
+    queue: Queue,
+    id: Annotated[str, typer.Argument(help="Job ID.", show_default=False)],
+    url: Url = DEFAULT_URL,
+    as_json: Json = False,
+    log_offset: Annotated[int, typer.Option(min=0, help="Skip this many of the newest log lines.")] = 0,
+) -> None:
+    """Show a job's state, its fields and the last 1,000 lines of its log."""
+    id = extract_job_id(id)
+
+    async def read(conn: Connector) -> tuple[dict[str, object], int]:
+        previews = Previews(conn.queue(queue))
+        state, row = await Admin(conn, queue).state(id), await previews.job(id)
+        log = await previews.log(
+            id, log_offset, LOG_LINE_LIMIT, JSON_LOG_BYTES if as_json else PAGE_LOG_BYTES
+        )
+        fields = {name: text(value, FIELD_CHARS) for name, value in row.items()}
+        # The state is derived from the queue's sorted sets, and overrides the job hash's `state` field.
+        details: dict[str, object] = {
+            **fields,
+            "id": id,
+            "state": str(state),
+            "log": log.lines if "payload" in row else [],
+        }
+        if state in (State.COMPLETED, State.CANCELLED):
+            details["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
+        return details, log.total
+
+    details, log_lines = read_from(url, read)
+    if as_json:
+        print_json(details)
+    elif details["state"] != State.ABSENT:
+        rows = [(name.removesuffix("_ms"), _format_field(name, value)) for name, value in details.items()]
+        show(f"{queue} {id}", ("field", "value"), rows)
+        if "remembered_ms" in details:
+            echo(
+                f"The job is {details['state']}. Its payload and log are deleted; its ID is kept for deduplication."
+            )
+    if log_lines > log_offset + LOG_LINE_LIMIT:
+        echo(f"emq: the log has older lines: --log-offset {log_offset + LOG_LINE_LIMIT}", err=True)
+    if details["state"] == State.ABSENT:
+        echo(f"emq: no job {id} in {queue}; it may have finished or been removed", err=True)
+        raise typer.Exit(1)
+
+
+def _format_field(name: str, value: object) -> str:
+    """Format a job field for display."""
+    match name:
+        case "group":
+            return lane_name(value)
+        case "dead_at":
+            return format_timestamp(int(str(value)))
+        case "remembered_ms":
+            return f"{format_age(int(str(value)))} more"
+        case "history":
+            return _FAILURE_PREFIX.sub(
+                lambda failure: f"{format_timestamp(int(failure[1]))}, claim {failure[2]}:", str(value)
+            )
+    return "\n".join(map(str, value)) if isinstance(value, list) else str(value)

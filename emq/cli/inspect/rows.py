@@ -1,0 +1,49 @@
+"""Prints lists of jobs, dead letters and repeats."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterable, Callable, Sequence
+from dataclasses import asdict
+from typing import Annotated, TypeVar
+
+import typer
+
+from ...display import text
+from ...queue.repeats import Repeat
+from ...queue.views import DeadLetter, JobRow
+from ..shell import (
+    print_json,
+    show,
+)
+
+FIELD_CHARS = 10_000
+"""The maximum number of characters shown for a field in `emq job`, and for a payload in JSON output."""
+
+REASON_CHARS = 120
+
+_MAX_TABLE_ROWS = 1_000  # a longer list is printed as several tables
+
+Number = Annotated[int, typer.Option("--number", "-n", min=1, max=10_000, help="Maximum number of rows.")]
+
+Row = TypeVar("Row", JobRow, DeadLetter, Repeat)
+
+
+async def print_rows(
+    rows: AsyncIterable[Row],
+    as_json: bool,
+    title: str,
+    columns: Sequence[str],
+    cells: Callable[[Row], Sequence[object]],
+) -> None:
+    """Print rows as they arrive, so that a long list needs no more memory than a short one."""
+    page: list[Sequence[object]] = []
+    async for row in rows:
+        if as_json:
+            print_json({**asdict(row), "payload": text(row.payload, FIELD_CHARS)})
+            continue
+        if len(page) == _MAX_TABLE_ROWS:
+            show(title, columns, page)
+            page.clear()
+        page.append(cells(row))
+    if not as_json:
+        show(title, columns, page)

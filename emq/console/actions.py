@@ -1,0 +1,95 @@
+"""What the buttons on a queue's pages do."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Sequence
+
+from ..display import format_count, lane_name, text
+from ..errors import Gone, WrongState
+from ..queue.dead_letters import current_pages
+from ..queue.flow_children import dead_children
+from ..queue.jobs import Queue
+from ..results import Requeued
+from . import pages
+from .forms import unquote
+from .routing import Request
+
+
+async def run_action(queue: Queue, tab: str, request: Request) -> str:
+    """Perform a button's action and return a message with the result."""
+    action, ids, admin = request.one("do"), (request.form or {}).get("id", ()), queue.admin
+    match tab, action:
+        case "", "pause":
+            await admin.pause()
+            return f"Paused {queue.name}. Active jobs continue."
+        case "", "resume":
+            await admin.resume()
+            return f"Resumed {queue.name}."
+        case "lanes", "pause":
+            await queue.lanes.pause(request.one("group"))
+            return f"Paused lane {lane_name(request.one('group'))}."
+        case "lanes", "resume":
+            await queue.lanes.resume(request.one("group"))
+            return f"Resumed lane {lane_name(request.one('group'))}."
+        case "repeats", "cancel":
+            name = unquote(request.one("quoted_name").encode()) or request.one("name")
+            if await queue.repeats.cancel(name):
+                return f"Cancelled the repeat {text(name)}."
+            return f"There is no repeat {text(name)}."
+        case "dead", "requeue-all":
+            return await _requeue_all(queue)
+        case "dead", _ if not ids:
+            return "No jobs were selected."
+        case "dead", "requeue":
+            return _requeue_summary(await queue.dead_letters.requeue_many(ids))
+        case "dead", "remove":
+            return await _remove_dead_letters(queue, ids)
+        case "job", _:
+            return await _run_job_action(queue, request.query.get("id", ""), action)
+    return "Unknown action."
+
+
+async def _run_job_action(queue: Queue, id: str, action: str) -> str:
+    match action:
+        case "requeue":
+            await queue.dead_letters.requeue(id)
+            async with contextlib.aclosing(dead_children(queue, id)) as children:
+                async for name, child in children:
+                    return f"Requeued the job. It waits for its dead child {child} in {name}."
+            return "Requeued the job."
+        case "remove":
+            await queue.admin.remove(id)
+            return "Removed the job."
+        case "cancel":
+            await queue.cancel(id)
+            return "Cancelled the job."
+    return "Unknown action."
+
+
+async def _requeue_all(queue: Queue) -> str:
+    """Requeue the current dead letters, but not jobs that fail in the meantime."""
+    outcomes: list[object] = []
+    async for page in current_pages(queue.dead_letters, pages.parts.JOBS_PER_PAGE * 8):
+        outcomes += await queue.dead_letters.requeue_many(page)
+    return _requeue_summary(outcomes)
+
+
+def _requeue_summary(outcomes: Sequence[object]) -> str:
+    skipped = [str(outcome) for outcome in outcomes if outcome is not Requeued.REQUEUED]
+    message = f"Requeued {format_count(len(outcomes) - len(skipped), 'job')}."
+    if skipped:
+        message += f" Skipped {len(skipped):,}: {', '.join(sorted(set(skipped)))}."
+    return message
+
+
+async def _remove_dead_letters(queue: Queue, ids: Sequence[str]) -> str:
+    removed_count = 0
+    for id in ids:
+        with contextlib.suppress(Gone, WrongState):  # already removed or requeued
+            await queue.dead_letters.remove(id)
+            removed_count += 1
+    message = f"Removed {format_count(removed_count, 'job')}."
+    if removed_count < len(ids):
+        message += f" Skipped {format_count(len(ids) - removed_count, 'job')} no longer in the dead letters."
+    return message

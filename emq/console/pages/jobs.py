@@ -1,0 +1,134 @@
+"""Lists of jobs, and one job's page."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+
+from ...display import lane_name, text
+from ...ids import parse
+from ...previews import Excerpt
+from ...queue.dead_letter_log import task_name
+from ...queue.views import JobRow, State, history
+from ...results import Children
+from ..markup import (
+    Content,
+    Html,
+    ago,
+    button,
+    definition_list,
+    join,
+    table,
+    tag,
+)
+from .parts import (
+    DETAIL_CHARS,
+    PREVIEW_CHARS,
+    failures,
+    job_link,
+    next_page_link,
+    preview,
+)
+
+_EMPTY_MESSAGES = {
+    "pending": "No waiting jobs.",
+    "active": "No active jobs.",
+    "scheduled": "No scheduled jobs.",
+    "parents": "No jobs are waiting for children.",
+}
+
+
+def jobs(name: str, state: str, job_rows: Sequence[JobRow]) -> Html:
+    """Render one page of the jobs in a state."""
+    time_column = {"active": "Lease expires", "scheduled": "Due"}.get(state)
+    columns = ("Job", "Lane", "Enqueued", *([time_column] if time_column else []), "Claims", "Payload")
+    rows: list[Sequence[Content]] = [
+        (
+            job_link(name, job.id),
+            job.group and lane_name(job.group),
+            ago(job.minted_ms),
+            *([ago(job.due_ms)] if time_column else []),
+            job.claims,
+            preview(job.payload),
+        )
+        for job in job_rows
+    ]
+    return join(table(columns, rows, _EMPTY_MESSAGES[state]), next_page_link(job_rows, "before"))
+
+
+def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
+    """Render a job's fields and its action buttons."""
+    if state is State.ABSENT:
+        message = f"No job {id} in {name}. It may have finished or been removed."
+        return tag("p", message, class_="empty")
+    previews = {field: text(value, PREVIEW_CHARS) for field, value in row.items()}
+    payload = row.get("payload")
+    facts: list[tuple[str, Content]] = [
+        ("State", str(state).replace("_", " ")),
+        ("Task", text(task_name(payload or b"") or "", PREVIEW_CHARS)),
+        ("Lane", lane_name(row["group"].decode(errors="replace")) if "group" in row else None),
+        ("Enqueued", ago(parse(id).unix_ms)),
+        ("Claims", previews.get("attempts", "0")),
+        ("Deduplication key", previews.get("dedup")),
+        ("Parent", _parent_link(name, previews)),
+        ("Checkpoint", previews.get("checkpoint")),
+        ("Progress", previews.get("progress")),
+        ("Result", previews.get("result")),
+    ]
+    return join(
+        tag("h2", id, class_="id"),
+        tag("p", previews["last_error"], class_="bad") if previews.get("last_error") else None,
+        tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
+        definition_list(facts),
+        failures(history(row.get("history", b"")), text(row.get("traceback"), DETAIL_CHARS)),
+        _payload(payload)
+        if payload is not None
+        else tag("p", "The payload is deleted; the ID is kept for deduplication.", class_="empty"),
+    )
+
+
+def _action_buttons(state: State) -> Html:
+    question = "Permanently remove this job? A worker that is running it can no longer complete it."
+    remove_button = button("Remove", "remove", confirm=question, class_="bad")
+    if state is State.DEAD:
+        return join(button("Requeue", "requeue", class_="good"), remove_button)
+    question = "Cancel this job? If it is running, its handler is stopped."
+    return join(button("Cancel", "cancel", confirm=question), remove_button)
+
+
+def _parent_link(name: str, row: Mapping[str, str]) -> Html | None:
+    return job_link(row.get("parent_queue") or name, row["parent"]) if row.get("parent") else None
+
+
+def _payload(payload: Excerpt) -> Html:
+    """Render a payload, truncated, with JSON indented and binary data escaped."""
+    size = f"{payload.size:,} bytes"
+    try:
+        payload_text = payload.decode()
+    except UnicodeDecodeError:
+        payload_text, size = text(payload, DETAIL_CHARS), f"{size}, binary"
+    if payload_text[:1] in ("{", "[") and len(payload_text) <= DETAIL_CHARS and len(payload) == payload.size:
+        try:
+            payload_text = json.dumps(json.loads(payload_text), indent=2, ensure_ascii=False)
+        except (ValueError, RecursionError):
+            size = f"{size}, invalid JSON"
+    if len(payload_text) > DETAIL_CHARS:
+        payload_text, size = payload_text[:DETAIL_CHARS] + "…", f"{size}, truncated"
+    return tag("section", tag("h2", "Payload ", tag("small", size)), tag("pre", payload_text))
+
+
+def log(lines: Sequence[str]) -> Html | None:
+    """Render a job's log, or return None if it is empty."""
+    return tag("section", tag("h2", "Log"), tag("pre", "\n".join(lines))) if lines else None
+
+
+def children(name: str, outcomes: Children) -> Html | None:
+    """Render a job's finished children, or return None if there are none."""
+    if not outcomes.results and not outcomes.failures:
+        return None
+    rows = [
+        (job_link(name, id), outcome, tag("code", text(value, PREVIEW_CHARS)))
+        for outcome, values in (("done", outcomes.results), ("dead", outcomes.failures))
+        for id, value in values.items()
+    ]
+    return tag("section", tag("h2", "Finished children"), table(("Job", "Outcome", "Result"), rows))
