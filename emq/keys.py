@@ -32,7 +32,8 @@ _is_queue_name = re.compile(_QUEUE_NAME).fullmatch
 _match_queue_key = re.compile(rb"emq:\{(%b)\}:" % _QUEUE_NAME.encode()).match
 
 QUEUE_KEYS_PATTERN = "emq:{*}:[^j]*"
-"""Matches the keys of all queues, except the per-job keys, which are too numerous to return."""
+"""Matches the keys of all queues, except the per-job keys, which are too numerous to return, and the journal,
+so that a heartbeat does not bring a deleted queue back."""
 
 
 class Keyspace:
@@ -46,8 +47,9 @@ class Keyspace:
 
     __slots__ = (
         "active", "base", "cancels", "cron", "dead", "declarations", "declared", "events", "gactive", "glimit",
-        "gordered", "grate", "groups", "gweight", "lanes", "meta", "outbox", "own_wake", "parents", "paused", "pending",
-        "poison", "queue", "repeat", "resting", "ring", "row", "schedule", "stopping", "turn", "wake",
+        "gordered", "grate", "groups", "gweight", "journal", "lanes", "meta", "outbox", "own_wake", "parents",
+        "paused", "pending", "poison", "queue", "repeat", "resting", "ring", "row", "schedule", "stopping", "turn",
+        "wake",
     )  # fmt: skip
 
     def __init__(self, queue: str) -> None:
@@ -69,6 +71,7 @@ class Keyspace:
         self.cron: str = base + "cron"
         self.declarations: str = base + "declarations"
         self.declared: str = base + "declared:"  # a prefix; append the name of a declaration
+        self.journal: str = base + "journal:"  # a prefix
         self.meta: str = base + "meta"
         self.events: str = base + "events"
         self.ring: str = base + "ring"

@@ -4,8 +4,8 @@ repeat_fire: enqueue one occurrence of a repeat and set its next time, in one st
 KEYS   1 pending  zset    waiting jobs, all at score 0
        2 base     string  emq:{q}:
 ARGV   1 name     string  the repeat's name
-       2 due      int     the due time of this occurrence, server ms
-       3 following int    the next due time
+       2 due      int     the due time of this occurrence, server ms; 'now' for an extra one
+       3 following int    the next due time; an extra occurrence leaves it as it is
        4 new      string  JOB id of its job
 BUILT  repeat     zset    name -> next time of repeats with an interval
        cron       zset    the same for repeats with a cron expression
@@ -37,8 +37,9 @@ local name, due, following, new = ARGV[1], ARGV[2], ARGV[3], ARGV[4]
 -- include: admit
 -- include: unfinished
 
+local is_extra = due == 'now'
 due, following = whole(due), whole(following)
-if not due or not following or following <= due then
+if not is_extra and (not due or not following or following <= due) then
   return redis.error_reply('EMQARG the next time must be later than the due time, in whole ms')
 end
 
@@ -50,9 +51,10 @@ else
   times = base .. 'cron'
   time = redis.call('ZSCORE', times, name)
 end
-if not time or math.floor(tonumber(time)) ~= due then
+if not time or (not is_extra and math.floor(tonumber(time)) ~= due) then
   return 0
 end
+following = is_extra and time or digits(following)
 local record = redis.call('HMGET', base .. 'repeat:' .. name, 'template', 'group', 'overlap', 'last', 'recent')
 local payload, group, exclusive = record[1], record[2], record[3] == '0'
 if not payload then
@@ -60,7 +62,7 @@ if not payload then
   return 0
 end
 if exclusive and is_unfinished(base, record[4]) then
-  redis.call('ZADD', times, digits(following), name)
+  redis.call('ZADD', times, following, name)
   return 2
 end
 -- This write is a no-op that checks permissions. A caller that cannot update the due time would otherwise add a job on
@@ -81,7 +83,7 @@ if group and is_branded(group) then
 else
   admit(base, base .. 'job:' .. new, pending, new, payload)
 end
-redis.call('ZADD', times, digits(following), name)
+redis.call('ZADD', times, following, name)
 if piles_up then
   return 3
 end

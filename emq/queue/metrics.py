@@ -11,7 +11,9 @@ from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
 from ..results import Counts
 from ..worker.options import WorkerStats
+from .diagnosis import Kind, problems_of
 from .jobs import Queue
+from .journal import read_workers
 from .views import Ages
 
 MetricKind: TypeAlias = Literal["counter", "gauge"]
@@ -66,6 +68,32 @@ async def of_queue(queue: Queue) -> list[Metric]:
     """
     admin = queue.admin
     return _queue_metrics(queue.name, await admin.counts(), await admin.ages(), paused=await admin.paused())
+
+
+async def fleet_metrics(queue: Queue) -> list[Metric]:
+    """Return the metrics of a queue's heartbeats and problems. The console serves them, because it outlives workers."""
+    workers = await read_workers(queue)
+    kinds = [problem.kind for problem in await problems_of(queue, workers)]
+    alive = [worker for worker in workers if worker.alive]
+    processes = {"alive": len(alive), "lost": len(workers) - len(alive)}
+    busy = sum(worker.busy for worker in alive)
+    slots = {"busy": busy, "free": sum(worker.slots for worker in alive) - busy}
+    gauge = _MetricFactory(queue.name, "gauge")
+    return [
+        gauge(
+            "emq_workers",
+            "Worker processes that are alive, or were lost in the last hour.",
+            processes,
+            "state",
+        ),
+        gauge("emq_slots", "Busy and free slots of the live workers.", slots, "state"),
+        gauge(
+            "emq_problems",
+            "Current problems, by kind.",
+            {kind.value: kinds.count(kind) for kind in Kind},
+            "kind",
+        ),
+    ]
 
 
 def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:

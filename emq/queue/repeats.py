@@ -11,7 +11,7 @@ from zoneinfo import ZoneInfo
 
 from ..connection.connector import Connector
 from ..connection.resp import Reply, ServerError, checked
-from ..errors import EmqError, MalformedArgument, ServerRefused
+from ..errors import EmqError, Gone, MalformedArgument, ServerRefused
 from ..ids import gate_group, mint, unix_ms
 from ..keys import Keyspace
 from ..limits import REPEAT_CHARS, require_length
@@ -27,7 +27,7 @@ PAGE_SIZE = 1_000
 
 REPEAT_FIELDS = ("every_ms", "cron", "template", "group", "overlap")
 
-_PILING_UP = 3  # a reply of lua/repeat_fire.lua
+_SKIPPED, _PILING_UP = 2, 3  # replies of lua/repeat_fire.lua
 _PILE_WARNING_INTERVAL_MS = 3_600_000
 
 log: logging.Logger = logging.getLogger("emq.repeats")
@@ -84,8 +84,8 @@ class Repeats:
     """The repeats of one queue. Its workers fire them by the server's clock, once per occurrence.
 
     Occurrences that were missed while no worker was running are combined into a single job. If the server loses its
-    data, running workers restore the repeats. Every method is safe to repeat. The methods raise ``ServerRefused`` for a
-    server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
+    data, running workers restore the repeats. Every method except ``run`` is safe to repeat. The methods raise
+    ``ServerRefused`` for a server error, and ``NotSent`` or ``Uncertain`` if the connection fails.
 
     Args:
         conn: an open connector.
@@ -176,6 +176,23 @@ class Repeats:
         commands = [("ZREM", k.repeat, name), ("ZREM", k.cron, name), ("DEL", k.record(name))]
         removed_counts = [checked(reply) for reply in await self._conn.pipeline(commands)]
         return any(removed_counts)
+
+    async def run(self, name: str) -> str | None:
+        """Enqueue an extra occurrence of a repeat now, without changing its next due time.
+
+        Returns:
+            The job's id, or ``None`` if the repeat has ``overlap=False`` and its previous job is unfinished.
+
+        Raises:
+            Gone: there is no such repeat.
+
+        Source: lua/repeat_fire.lua
+        """
+        k, id = self._keys, mint("JOB")
+        reply = await self._conn.run(script("repeat_fire"), (k.pending, k.base), (name, "now", 0, id))
+        if not reply:
+            raise Gone(f"queue {k.queue} has no repeat named {name!r:.80}")
+        return None if reply == _SKIPPED else id
 
     async def browse(self) -> list[Repeat]:
         """Return all repeats of the queue, soonest first."""

@@ -27,7 +27,7 @@ def test_every_keyspace_key_is_documented() -> None:
     keys = Keyspace("q")
     suffixes = {getattr(keys, name).removeprefix(keys.base) for name in keys.__slots__ if name != "queue"}
 
-    assert suffixes - {"", "job:", "g:", "declared:"} <= FIRST_COLUMN
+    assert suffixes - {"", "job:", "g:", "declared:", "journal:"} <= FIRST_COLUMN
     assert {
         "job:<id>",
         "g:<group>:pending",
@@ -42,6 +42,8 @@ def test_every_key_in_a_script_header_is_documented(verb: str) -> None:
     head = header(verb)
 
     named_otherwise = {
+        "workers",
+        "<name>",
         "row",
         "job:<new>",
         "base",

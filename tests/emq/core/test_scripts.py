@@ -19,6 +19,7 @@ from emq.keys import NODE_KEYS, Keyspace
 from emq.keys import slot as slot_of
 from emq.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
 from emq.previews import Previews
+from emq.queue import journal
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
@@ -210,7 +211,7 @@ Call = Callable[[emq.Jobs, Admin], Awaitable[Any]]
 OWNERS = {
     owner.__name__: owner
     for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, LaneSweep, NodeKeeper, Previews, Repeats)
-}
+} | {"journal": journal}
 
 
 async def fire(jobs: emq.Jobs) -> None:
@@ -316,6 +317,13 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("recount", "Lanes.recount", [b"", 0], lambda jobs, _: recount(jobs, "recount")),
     ("flow_sweep", "Lanes.recount", [b"", 0], lambda jobs, _: recount(jobs, "flow_sweep")),
     ("lane_sweep", "LaneSweep.page", [b"", 0], lambda jobs, _: LaneSweep(jobs._conn, "cm").page(b"")),
+    (
+        "heartbeat",
+        "journal.write_heartbeat",
+        1,
+        lambda jobs, _: journal.write_heartbeat(jobs, "w", None, 0, [("SCARD", "declarations", "", 0)] * 2),
+    ),
+    ("repeat_fire", "Repeats.run", 1, lambda jobs, _: jobs.repeats.run("report")),
     ("lane_reassign", "Lanes.reassign", 1, lambda jobs, _: jobs.lanes.reassign(ID, GROUP)),
     ("drain", "Lanes.drain", [0, 0], lambda jobs, _: jobs.lanes.drain(GROUP)),
     ("lane_reap", "Lanes.reap_group", [0, 0], lambda jobs, _: jobs.lanes.reap_group(GROUP)),
@@ -364,6 +372,7 @@ async def test_method_sends_the_keys_and_arguments_in_the_script_header(
     head = header(verb)
     named = {name: getattr(keys, name, None) for name in head.keys.values()} | {
         "row": keys.job(ID),
+        "workers": keys.journal + "workers",
         "lane": keys.lane(GROUP),
         "logs": keys.logs(ID),
         "source": keys.lane(GROUP) if owner == "Lanes" else keys.pending,

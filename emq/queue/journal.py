@@ -1,0 +1,253 @@
+"""A queue's journal: what its workers report about themselves and their runs, and how that is stored and read.
+
+A missing record means "unknown", because EchoMQ's workers and those before 0.6.0 write none. A record that cannot be
+read counts as missing. Times are Unix milliseconds by the server's clock.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import accumulate
+from typing import Any, TypeAlias
+
+from ..connection.connector import Connector
+from ..connection.native import scan
+from ..connection.resp import ServerError, checked, pairs
+from ..keys import Keyspace, queue_name_from_key
+from ..scripts import script
+from .admin import parse_scores
+from .jobs import Queue
+
+HOUR_MS = 3_600_000
+
+SILENT_AFTER_MS = 45_000
+"""A worker that has missed three heartbeats is presumed dead."""
+
+NO_TASK = ""
+"""The name under which raw payloads and the jobs of batch handlers are counted."""
+
+OTHER_TASKS = "(other)"
+"""The name under which tasks are counted once there are 1,000 names."""
+
+BOUNDS_S = [0.001 * 2 ** (step / 4) for step in range(105)]
+"""The upper bounds of the duration buckets, from 1 ms to 18 hours. One more bucket takes the longer runs."""
+
+FAILURES = len(BOUNDS_S) + 1
+"""A task's counts are the number of runs in each bucket, followed at this index by the number of failures."""
+
+Entry: TypeAlias = tuple[str, str | bytes, str, str | int]
+"""Something for a heartbeat to record or to check; see lua/heartbeat.lua."""
+
+_UNREADABLE = (ValueError, TypeError, LookupError)
+
+
+@dataclass(frozen=True, slots=True)
+class Run:
+    """One attempt of a job. Its ``outcome`` is ``completed``, ``dead``, or ``failed`` if it may run again."""
+
+    ended_ms: int
+    duration_ms: float
+    outcome: str
+    id: str
+
+
+@dataclass(frozen=True, slots=True)
+class RunningJob:
+    """A job that was running at its worker's latest heartbeat."""
+
+    id: str
+    queue: str
+    task: str
+    started_ms: int
+
+
+@dataclass(frozen=True, slots=True)
+class WorkerRow:
+    """A worker process, as of its latest heartbeat.
+
+    Attributes:
+        id: distinguishes processes with the same host and pid, as after a container's restart.
+        alive: false if it fell silent without shutting down. It is then listed for an hour.
+        running: oldest first, and at most 100 jobs of each queue.
+        stuck, outbox_problem: what is wrong with the worker, and with its outbox relay.
+    """
+
+    id: str
+    host: str
+    pid: int
+    version: str
+    queues: tuple[str, ...]
+    slots: int
+    busy: int
+    poll_ms: int
+    started_ms: int
+    seen_ms: int
+    alive: bool
+    running: tuple[RunningJob, ...]
+    stuck: str | None
+    has_outbox: bool
+    outbox_problem: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class Period:
+    """A task's runs since ``start_ms``. Durations are accurate to 10% or 1 ms, and 0 if there was no run."""
+
+    start_ms: int
+    runs: int = 0
+    failures: int = 0
+    median_ms: float = 0.0
+    p95_ms: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class TaskRow:
+    """The recent runs of one task in one queue, in total and for each hour, oldest first."""
+
+    queue: str
+    name: str
+    total: Period
+    hours: tuple[Period, ...]
+    last_run: Run
+    last_failure_ms: int | None
+
+
+async def write_heartbeat(
+    queue: Queue, worker: str, state: Mapping[str, Any] | None, batch: int, entries: Iterable[Entry] = ()
+) -> bool:
+    """Store a worker's state, or ``None`` once it has stopped. Return whether the expectations in ``entries`` hold.
+
+    Source: lua/heartbeat.lua
+    """
+    k = Keyspace(queue.name)
+    text = json.dumps(state, ensure_ascii=False, separators=(",", ":")) if state else ""
+    args = (worker, text.encode(errors="replace"), batch, *(value for entry in entries for value in entry))
+    return bool(await queue.conn.run(script("heartbeat"), (k.journal + "workers", k.base), args))
+
+
+async def queues_with_workers(conn: Connector) -> set[str]:
+    """Scan for the queues that have heartbeats. `Connector.queues` omits a queue that has nothing else."""
+    pages = scan(conn._topology, "emq:{*}:journal:workers")
+    return {name async for keys in pages for key in keys if (name := queue_name_from_key(key))}
+
+
+async def read_workers(*queues: Queue) -> list[WorkerRow]:
+    """Return the processes that work on these queues, by host and pid. Slots and jobs cover only these queues."""
+    processes: dict[tuple[str, int, str, bool], WorkerRow] = {}
+    for row in [row for queue in queues for row in await _read_heartbeats(queue)]:
+        key = (row.host, row.pid, row.id, row.alive)
+        processes[key] = _combine(processes[key], row) if key in processes else row
+    return [processes[key] for key in sorted(processes)]
+
+
+async def read_tasks(queue: Queue, hours: int = 24) -> list[TaskRow]:
+    """Return the tasks that ran in the current hour or the ``hours`` before it, by name."""
+    k = Keyspace(queue.name)
+    this_hour = await queue.conn.clock(k.base) // HOUR_MS
+    empty = [Period(hour * HOUR_MS) for hour in range(this_hour - hours, this_hour + 1)]
+    replies = await queue.conn.pipeline(
+        [("HGETALL", f"{k.journal}runs:{hour.start_ms // HOUR_MS}") for hour in empty]
+    )
+    records: defaultdict[str, dict[int, bytes]] = defaultdict(dict)
+    for position, reply in enumerate(replies):
+        for name, record in _fields(reply).items():
+            records[name][position] = record
+    rows = []
+    for name in sorted(records):
+        with contextlib.suppress(*_UNREADABLE):
+            rows.append(_task_row(queue.name, name, records[name], [*empty]))
+        await asyncio.sleep(0)  # the game's console shares its event loop with the bot
+    return rows
+
+
+async def read_last_runs(queue: Queue, repeats: Sequence[str]) -> dict[str, Run]:
+    """Return the last run of each named repeat that has one. Any job with a repeat's payload and lane counts."""
+    k, runs = Keyspace(queue.name), {}
+    replies = (
+        await queue.conn.pipeline([("HGET", k.record(name), "run") for name in repeats]) if repeats else []
+    )
+    for name, reply in zip(repeats, replies, strict=True):
+        if isinstance(reply, bytes):
+            with contextlib.suppress(*_UNREADABLE):
+                runs[name] = _run(reply)
+    return runs
+
+
+async def _read_heartbeats(queue: Queue) -> list[WorkerRow]:
+    k, rows = Keyspace(queue.name), []
+    now_ms = await queue.conn.clock(k.base)
+    recent = ("ZRANGEBYSCORE", k.journal + "seen", now_ms - HOUR_MS, "+inf", "WITHSCORES")
+    seen, reply = await queue.conn.pipeline([recent, ("HGETALL", k.journal + "workers")])
+    records = _fields(reply)
+    for worker, seen_ms in parse_scores(checked(seen)).items() if records else ():
+        with contextlib.suppress(*_UNREADABLE):  # a stopped worker has no state
+            state = json.loads(records[worker.decode()].partition(b" ")[2])
+            rows.append(_worker_row(queue.name, state, seen_ms, now_ms))
+    return rows
+
+
+def _fields(reply: Any) -> dict[str, bytes]:
+    return {} if isinstance(reply, ServerError) else pairs(reply)
+
+
+def _worker_row(queue: str, state: Mapping[str, Any], seen_ms: int, now_ms: int) -> WorkerRow:
+    kinds = {"id": str, "host": str, "pid": int, "version": str, "slots": int, "busy": int, "poll_ms": int}
+    return WorkerRow(
+        **{name: kind(state[name]) for name, kind in kinds.items()},
+        queues=(queue,),
+        started_ms=seen_ms - state["age_ms"],
+        seen_ms=seen_ms,
+        alive=now_ms - seen_ms < SILENT_AFTER_MS,
+        running=tuple(RunningJob(id, queue, task, seen_ms - age_ms) for id, task, age_ms in state["running"]),
+        stuck=state.get("stuck"),
+        has_outbox="outbox" in state,
+        outbox_problem=state.get("outbox"),
+    )
+
+
+def _combine(first: WorkerRow, second: WorkerRow) -> WorkerRow:
+    return replace(
+        first,
+        queues=tuple(sorted({*first.queues, *second.queues})),
+        slots=first.slots + second.slots,
+        busy=first.busy + second.busy,
+        seen_ms=max(first.seen_ms, second.seen_ms),
+        running=tuple(sorted(first.running + second.running, key=lambda job: job.started_ms)),
+        stuck=first.stuck or second.stuck,
+        has_outbox=first.has_outbox or second.has_outbox,
+        outbox_problem=first.outbox_problem or second.outbox_problem,
+    )
+
+
+def _run(record: bytes) -> Run:
+    ended_ms, duration_ms, outcome, id = record.decode().split()
+    return Run(int(ended_ms), float(duration_ms), outcome, id)
+
+
+def _task_row(queue: str, name: str, records: Mapping[int, bytes], hours: list[Period]) -> TaskRow:
+    totals, last_run, last_failure_ms = [0] * (FAILURES + 1), b"", 0
+    for position, record in records.items():
+        run, failed_ms, text = record.split(b"|")
+        last_run, last_failure_ms = max(last_run, run), max(last_failure_ms, int(failed_ms))
+        counts, numbers = [0] * (FAILURES + 1), map(int, text.split())
+        for index, count in zip(numbers, numbers, strict=True):
+            counts[index] = count
+            totals[index] += count
+        hours[position] = _period(hours[position].start_ms, counts)
+    total = _period(hours[0].start_ms, totals)
+    return TaskRow(queue, name, total, tuple(hours), _run(last_run), last_failure_ms or None)
+
+
+def _period(start_ms: int, counts: Sequence[int]) -> Period:
+    ranks = list(accumulate(counts[:FAILURES]))
+    # A duration is the geometric middle of its bucket.
+    median_ms, p95_ms = (
+        round(2 ** ((bisect_left(ranks, share * ranks[-1]) - 0.5) / 4), 1) for share in (0.5, 0.95)
+    )
+    return Period(start_ms, ranks[-1], counts[FAILURES], median_ms, p95_ms)
