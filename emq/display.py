@@ -2,11 +2,19 @@
 
 from __future__ import annotations
 
+import re
+import time
 from datetime import UTC, datetime
 
 from .ids import group_number, is_valid
-from .queue.views import Ages, Rate
-from .results import Counts
+from .queue.dead_letter_log import task_name
+from .queue.declarations import TASK_LANES
+from .queue.diagnosis import OVERDUE_AFTER_MS
+from .queue.journal import Run, WorkerRow
+from .queue.priorities import APP_RANKS, DJANGO_RANKS, MAX_PRIORITY
+from .queue.repeats import Repeat
+from .queue.search import NO_TASK
+from .queue.views import Rate
 from .support.escaping import printable as printable
 
 
@@ -24,6 +32,35 @@ def lane_name(group: object) -> str:
 
 _NUMERIC_GROUP_LIMIT = 2**53
 """Groups made from a number are below this limit; groups made from hashed text or generated IDs are not."""
+
+
+def describe_lane(group: str | None, task: str | None = None) -> str:
+    """Format a lane with the priority that it stands for, or with ``task`` if it is that task's own lane."""
+    name = lane_name(group)
+    if task and name.startswith(TASK_LANES):
+        return f"{name} (task {text(task)})"
+    if group and is_valid(group) and group[:3] in (APP_RANKS, DJANGO_RANKS):
+        priority = group_number(group)
+        return f"{name} (priority {priority})" if abs(priority) <= MAX_PRIORITY else name
+    return name
+
+
+def split_call(payload: bytes) -> tuple[str, bytes]:
+    """Return a task's name and its arguments, or no name and the whole of any other payload."""
+    name, (_, separator, arguments) = task_name(payload), payload.partition(b'","arguments":')
+    if name is None or not separator:
+        return "", payload
+    django_call = _DJANGO_CALL.match(arguments)
+    return name, b"{%b}" % django_call[1] if django_call else arguments.removesuffix(b"}")
+
+
+_DJANGO_CALL = re.compile(rb'\{"call":\{"backend":"[^"]*",("args":.*),"run_after":')
+
+
+def format_call(payload: bytes) -> str:
+    """Format the beginning of a payload, or a task's name and the beginning of its arguments."""
+    name, arguments = split_call(payload)
+    return f"{text(name)} {text(arguments)}" if name else text(arguments)
 
 
 def text(value: bytes | str | None, limit: int = 200) -> str:
@@ -45,6 +82,28 @@ def format_age(ms: int | None) -> str:
     return f"{seconds:.0f} s" if seconds >= 10 else f"{seconds:.2g} s"
 
 
+def format_ago(ms: int | None) -> str:
+    """Format Unix milliseconds relative to now: ``5 min ago``, ``in 3 h``."""
+    if ms is None:
+        return "-"
+    elapsed_ms = round(time.time() * 1_000) - ms
+    return f"{format_age(elapsed_ms)} ago" if elapsed_ms >= 0 else f"in {format_age(-elapsed_ms)}"
+
+
+def is_overdue(due_ms: int) -> bool:
+    """Return whether any worker should have fired a repeat by now."""
+    return time.time() * 1_000 - due_ms > OVERDUE_AFTER_MS
+
+
+def format_due(due_ms: int) -> str:
+    """Format a repeat's next time: ``in 3 h``, ``9 h overdue``."""
+    return (
+        f"{format_age(round(time.time() * 1_000) - due_ms)} overdue"
+        if is_overdue(due_ms)
+        else format_ago(due_ms)
+    )
+
+
 def format_timestamp(ms: int) -> str:
     """Format Unix milliseconds as a UTC date and time."""
     try:
@@ -61,33 +120,39 @@ def format_rate(rate: Rate | None) -> str:
     return f"{rate.jobs:,} jobs in {f'{seconds:g} s' if seconds < 120 else format_age(rate.per_ms)}"
 
 
-NO_WORKER_HINT = "Is a worker running?"
-
-_STUCK_PARENT_MS = 3_600_000
-_NO_WORKER_AFTER_MS = 5_000
-"""A running worker reacts within two seconds, so a longer delay suggests that there is none."""
+def format_duration(ms: float) -> str:
+    """Format the duration of a run."""
+    return "<1 ms" if ms < 1 else format_age(round(ms))
 
 
-def notes(queue: str, counts: Counts, ages: Ages, *, paused: bool, rated: bool) -> list[str]:
-    """Return hints about why a queue is stalled or needs attention."""
-    longest_wait_ms = max(ages.pending or 0, ages.in_lanes or 0)
-    notes = []
-    if paused:
-        notes.append(f"The queue is paused. To resume it, use `emq resume {queue}`.")
-    elif counts.waiting and not counts.active and longest_wait_ms > _NO_WORKER_AFTER_MS and not rated:
-        lane_hint = "" if counts.pending else f" Are the lanes paused or limited (`emq lanes {queue}`)?"
-        notes.append(f"Jobs are waiting, but none is active. {NO_WORKER_HINT}{lane_hint}")
-    if (ages.overdue or 0) > _NO_WORKER_AFTER_MS:
-        notes.append(f"A scheduled job was due {format_age(ages.overdue)} ago. {NO_WORKER_HINT}")
-    if (ages.lapsed or 0) > _NO_WORKER_AFTER_MS:
-        notes.append(
-            f"A lease expired {format_age(ages.lapsed)} ago and its job was not reclaimed. {NO_WORKER_HINT}"
-        )
-    if (ages.parents or 0) > _STUCK_PARENT_MS and not (counts.waiting or counts.active or counts.scheduled):
-        notes.append(
-            f"A parent has waited {format_age(ages.parents)} for children that are dead, in other queues or were never "
-            f"enqueued. See `emq browse {queue} parents`."
-        )
-    if counts.dead:
-        notes.append(f"The queue has dead letters. See `emq dead {queue}`.")
-    return notes
+def format_run(run: Run) -> str:
+    """Format a run's outcome, time and duration."""
+    outcome = "died" if run.outcome == "dead" else run.outcome
+    return f"{outcome} {format_ago(run.ended_ms)}, took {format_duration(run.duration_ms)}"
+
+
+def format_schedule(repeat: Repeat) -> str:
+    """Format a repeat's cron expression or interval."""
+    schedule = text(repeat.cron) or f"every {format_age(repeat.every_ms)}"
+    return schedule if repeat.overlap else f"{schedule}, no overlap"
+
+
+def task_label(name: str) -> str:
+    """Return the name by which operators see and select a task of the journal."""
+    return name or NO_TASK
+
+
+def worker_name(worker: WorkerRow) -> str:
+    """Return a worker's ``host:pid``."""
+    return f"{text(worker.host)}:{worker.pid}"
+
+
+def worker_state(worker: WorkerRow) -> str:
+    """Return ``alive``, ``stuck`` or ``lost``."""
+    if not worker.alive:
+        return "lost"
+    return "stuck" if worker.stuck else "alive"
+
+
+NO_WORKERS = "No worker is reporting. Workers before emq 0.6.0, and EchoMQ's, do not appear here."
+NO_RUNS = "No runs were recorded in the last day."

@@ -52,7 +52,7 @@ def script(name: str) -> Script:
 
 def only_reads(candidate: Script) -> bool:
     """Return whether a script is known to change nothing. An application's own script may have any name."""
-    return candidate.name in ("counts", "preview", "state") and candidate is script(candidate.name)
+    return candidate.name in ("counts", "labels", "preview", "state") and candidate is script(candidate.name)
 
 
 def _expand_includes(path: Path) -> str:

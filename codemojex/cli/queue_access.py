@@ -9,7 +9,8 @@ from codemojex.process.connections import check_queues, load_claimant
 
 # Any other subcommand of `emq`, including a future one, is assumed to modify the queues in its arguments.
 _READ_ONLY_COMMANDS = {
-    "queues", "stats", "watch", "peek", "browse", "job", "dead", "lanes", "repeats", "server", "native",
+    "queues", "stats", "watch", "peek", "browse", "job", "dead", "lanes", "repeats", "workers", "tasks",
+    "server", "native",
 }  # fmt: skip
 
 
@@ -30,6 +31,7 @@ async def require_own_queues(settings: Settings, names: Collection[str] | None =
 def queues_modified_by_command(words: Sequence[str]) -> list[str]:
     """Return the names of the queues that an `emq` command line might modify on the configured server."""
     subcommand, *arguments = words
-    if subcommand in _READ_ONLY_COMMANDS or any(word.partition("=")[0] == "--url" for word in arguments):
+    options = {word.partition("=")[0] for word in arguments}
+    if (subcommand in _READ_ONLY_COMMANDS and not options & {"--run", "--cancel"}) or "--url" in options:
         return []
     return [word for word in arguments if is_queue_name(word) and not word.startswith("--")]

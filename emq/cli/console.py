@@ -39,7 +39,7 @@ def console(
     listen: Listen = "9280",
     as_json: Json = False,
 ) -> None:
-    """Serve a web console with live charts, lanes, leases and dead letters, until Ctrl-C or SIGTERM.
+    """Serve a web console with problems, workers, tasks, dead letters and /metrics, until Ctrl-C or SIGTERM.
 
     Access from another machine needs a token: EMQ_CONSOLE_TOKEN, or else the one printed at startup.
     """

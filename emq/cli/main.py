@@ -17,7 +17,7 @@ from ..errors import EmqError
 from ..keys import PROTOCOL_VERSION
 from . import native, operate
 from .console import console
-from .inspect import dead_letters, jobs, queues, scheduling
+from .inspect import dead_letters, fleet, jobs, queues, scheduling
 from .repair import repair
 from .server import server
 from .shell import echo
@@ -33,7 +33,7 @@ app: typer.Typer = typer.Typer(
 _SECTIONS: dict[str, list[Callable[..., None]]] = {
     "Run": [work, server, console],
     "Inspect": [
-        queues.queues, queues.stats, queues.watch, jobs.peek, jobs.browse, jobs.job,
+        queues.queues, queues.stats, queues.watch, fleet.workers, fleet.tasks, jobs.peek, jobs.browse, jobs.job,
         dead_letters.dead, scheduling.lanes, scheduling.repeats,
     ],
     "Control": [operate.pause, operate.resume, operate.limit, operate.rate],

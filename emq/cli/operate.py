@@ -11,19 +11,22 @@ from typing import Annotated
 import typer
 
 from ..connection.connector import Connector
-from ..display import format_count, lane_name
+from ..display import describe_lane, format_count, lane_name
 from ..errors import EmqError, Gone, WrongState
 from ..keys import Keyspace
 from ..queue.admin import Admin
-from ..queue.dead_letters import DeadLetters, current_pages
+from ..queue.dead_letters import DeadLetters
+from ..queue.declarations import tasks_of_lanes
 from ..queue.flow_children import dead_children
 from ..queue.lanes import Lanes
+from ..queue.search import Search, Selection
 from ..queue.views import State
 from ..results import Refused, Requeued
 from .shell import (
     DEFAULT_URL,
     Json,
     Queue,
+    Task,
     Url,
     Yes,
     confirm,
@@ -40,7 +43,6 @@ Lane = Annotated[
 ]
 
 _SECONDS_PER_UNIT = {"s": 1, "m": 60, "h": 3_600, "d": 86_400}
-_REQUEUE_BATCH_SIZE = 500
 _MAX_LISTED_FAILURES = 10  # failures listed in one error message
 
 
@@ -49,14 +51,15 @@ def requeue(
     ids: Annotated[list[str] | None, typer.Argument(help="IDs of dead letters.", show_default=False)] = None,
     url: Url = DEFAULT_URL,
     every: Annotated[bool, typer.Option("--all", help="Requeue all current dead letters.")] = False,
+    task: Task = None,
     as_json: Json = False,
 ) -> None:
     """Requeue dead letters in their original lanes, with their attempts reset.
 
     A flow's parent waits for its dead children again, so they are listed with the command that requeues them.
     """
-    if bool(ids) == every:
-        raise typer.BadParameter("give either job IDs or --all")
+    if bool(ids) == (every or task is not None):
+        raise typer.BadParameter("give either job IDs, --task or --all")
 
     async def requeue_listed(conn: Connector) -> list[str]:
         job_ids = [extract_job_id(id) for id in ids or ()]
@@ -68,7 +71,7 @@ def requeue(
         letters, failures, examined_count = DeadLetters(conn, queue), [], 0
         parents: list[str] = []
         with show_progress("dead letters requeued", quiet=as_json) as progress:
-            async for page in current_pages(letters, _REQUEUE_BATCH_SIZE):
+            async for page in Search(conn.queue(queue)).dead_ids(task):
                 outcomes = await letters.requeue_many(page)
                 failures += _report_requeued(page, outcomes, as_json, verbose=False)
                 parents += await _waiting_parents(conn, queue, page)
@@ -76,10 +79,12 @@ def requeue(
                 progress(examined_count - len(failures))
         if not as_json:
             echo(f"Requeued {format_count(examined_count - len(failures), 'dead letter')} in {queue}.")
+        if task and not examined_count:
+            echo(f"emq: no dead letter has the task {task.task}; see emq dead {queue} --counts", err=True)
         await _report_dead_children(conn, queue, parents)
         return failures
 
-    _raise_if_failed(on(url, requeue_all if every else requeue_listed))
+    _raise_if_failed(on(url, requeue_listed if ids else requeue_all))
 
 
 def remove(
@@ -130,22 +135,54 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
     print_result(as_json, f"Cancelled the repeat {name} in {queue}.{note}", target, "cancelled", name=name)
 
 
+def run_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
+    """Enqueue a repeat's job now, for `emq repeats --run`. A periodic task's own name is accepted too."""
+
+    async def run(conn: Connector) -> str | None:
+        repeats = conn.queue(queue).repeats
+        names = [stored.decode(errors="replace") for stored, _ in await repeats.schedule()]
+        matches = [stored for stored in names if stored == name or stored.endswith(f":{name}")]
+        return await repeats.run(matches[0] if len(matches) == 1 else name)
+
+    target = {**_target_fields(queue), "name": name}
+    try:
+        id = on(url, run)
+    except Gone as error:
+        outcome, message = "gone", f"{error}; emq repeats {queue} lists them"
+    else:
+        if id is not None:
+            print_result(as_json, f"Enqueued {name} as {id}.", target, "enqueued", id=id)
+            return
+        outcome, message = "skipped", f"{name} must not overlap, and its previous job is unfinished"
+    if as_json:
+        print_result(as_json, message, target, outcome)
+    raise EmqError(message)
+
+
 def purge(
     queue: Queue,
     older: Annotated[
-        str, typer.Option(help="Minimum time since the job failed, like 90m, 12h or 7d.", show_default=False)
+        str,
+        typer.Option(
+            help="Minimum time since the job failed, like 90m, 12h or 7d; 0s for all.", show_default=False
+        ),
     ],
     url: Url = DEFAULT_URL,
+    task: Task = None,
     yes: Yes = False,
     as_json: Json = False,
 ) -> None:
     """Delete old dead letters permanently."""
     min_age_s = _parse_duration_s(older, "--older")
-    confirm(f"Permanently delete the dead letters in {queue} older than {older}?", yes)
+    of_task = f" of {task.task}" if task else ""
+    confirm(f"Permanently delete the dead letters{of_task} in {queue} older than {older}?", yes)
     cutoff = datetime.fromtimestamp(max(0, time.time() - min_age_s), UTC)
 
     async def purge_dead_letters(conn: Connector) -> int:
         with show_progress("dead letters deleted", quiet=as_json) as progress:
+            if task:
+                selection = Selection(task.task, until_ms=int(cutoff.timestamp() * 1_000))
+                return await Search(conn.queue(queue)).purge(selection, progress)
             return await DeadLetters(conn, queue).purge(before=cutoff, progress=progress)
 
     _report_deleted(on(url, purge_dead_letters), "dead letter", as_json, queue)
@@ -189,10 +226,12 @@ def limit(
     if ordered and at_most != 1:
         raise typer.BadParameter(f"--ordered requires a limit of 1, not {at_most}")
 
-    if at_most:
-        on(url, lambda conn: Lanes(conn, queue).limit(lane, at_most, ordered=ordered))
-    else:
-        on(url, lambda conn: Lanes(conn, queue).unlimit(lane))
+    async def set_limit(conn: Connector) -> None:
+        lanes = Lanes(conn, queue)
+        await (lanes.limit(lane, at_most, ordered=ordered) if at_most else lanes.unlimit(lane))
+        await _warn_if_declared(conn, queue, lane, "limit")
+
+    on(url, set_limit)
     message = f"Concurrency limit of {lane_name(lane)}: {at_most or 'none'}{', ordered' if ordered else ''}."
     outcome = "limited" if at_most else "unlimited"
     print_result(as_json, message, _target_fields(queue, lane), outcome, limit=at_most or None)
@@ -210,14 +249,30 @@ def rate(
 ) -> None:
     """Set the rate limit of a queue or a lane."""
     per_ms = 1_000 * _parse_duration_s(per, "--per")
+
+    async def set_lane_rate(conn: Connector) -> None:
+        await Lanes(conn, queue).rate(lane, jobs, per_ms=per_ms)
+        await _warn_if_declared(conn, queue, lane, "rate")
+
     if lane:
-        on(url, lambda conn: Lanes(conn, queue).rate(lane, jobs, per_ms=per_ms))
+        on(url, set_lane_rate)
     else:
         on(url, lambda conn: Admin(conn, queue).rate(jobs, per_ms=per_ms))
     limit_text, outcome = (f"{format_count(jobs, 'job')} per {per}", "rated") if jobs else ("none", "unrated")
     message = f"Rate limit of {_target_name(queue, lane)}: {limit_text}."
     new_rate = {"jobs": jobs, "per_ms": per_ms} if jobs else None
     print_result(as_json, message, _target_fields(queue, lane), outcome, rate=new_rate)
+
+
+async def _warn_if_declared(conn: Connector, queue: str, lane: str, setting: str) -> None:
+    if await conn.command("EXISTS", f"{Keyspace(queue).declared}{setting}:{lane}"):
+        task = (await tasks_of_lanes(conn.queue(queue), [lane])).get(lane)
+        echo(
+            f"emq: warning: workers declare the {setting} of {describe_lane(lane, task)}, and will restore it within "
+            f"seconds. Change it in the task's code, or stop the task until you resume it: "
+            f"emq pause {queue} --lane {lane_name(lane)}",
+            err=True,
+        )
 
 
 def recount(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:

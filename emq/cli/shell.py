@@ -25,10 +25,13 @@ from ..connection.urls import parse_url
 from ..errors import EmqError
 from ..ids import gate, group, is_valid
 from ..queue.batches import Progress
+from ..queue.search import Selection
 from ..support.escaping import SafeFormatter, printable
 from .log_stream import SharedStreamHandler
 
 T = TypeVar("T")
+
+_UNWRAPPED_CHARS = 14
 
 Queue = Annotated[str, typer.Argument(help="Queue name.", show_default=False)]
 Url = Annotated[str, typer.Option("--url", envvar="REDIS_URL", help="URL of the queue server.")]
@@ -41,6 +44,17 @@ def parse_lane(value: str) -> str:
     with contextlib.suppress(EmqError):
         return group(namespace, key) if colon else value and gate(value)
     raise typer.BadParameter(f"a lane must be NAMESPACE:KEY (like CUS:7) or a group ID, not {value!r:.60}")
+
+
+def _parse_task(name: str) -> Selection:
+    if not name:  # an unset shell variable must not select every task
+        raise typer.BadParameter("must be the name of a task, not empty")
+    return Selection(name)
+
+
+Task = Annotated[
+    Selection | None, typer.Option(parser=_parse_task, metavar="NAME", help="Only the jobs of this task.")
+]
 
 
 def extract_job_id(text: str) -> str:
@@ -156,10 +170,21 @@ def show_progress(label: str, *, quiet: bool = False) -> Iterator[Progress]:
 
 def table(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) -> Table:
     """Build a table with right-aligned numeric columns."""
-    result = Table(title=printable(title), title_justify="left", header_style="bold")
+    result = Table(
+        title=printable(title),
+        title_justify="left",
+        header_style="bold",
+        box=None,
+        pad_edge=False,
+        min_width=len(title) + 2,
+    )
     for index, column in enumerate(columns):
         is_numeric = bool(rows) and all(type(row[index]) in (int, float) or row[index] == "-" for row in rows)
-        result.add_column(column, justify="right" if is_numeric else "left", overflow="fold")
+        # In a narrow terminal, long text wraps so that ids and times stay whole.
+        is_short = all(len(_format_cell(row[index])) <= _UNWRAPPED_CHARS for row in rows)
+        result.add_column(
+            column, justify="right" if is_numeric else "left", overflow="fold", no_wrap=is_short
+        )
     for row in rows:
         result.add_row(*map(_format_cell, row))
     return result

@@ -7,11 +7,11 @@ from collections.abc import Sequence
 
 from ..display import format_count, lane_name, text
 from ..errors import Gone, WrongState
-from ..queue.dead_letters import current_pages
 from ..queue.flow_children import dead_children
 from ..queue.jobs import Queue
+from ..queue.search import Search, Selection
 from ..results import Requeued
-from . import pages
+from ..support.digits import read_number
 from .forms import unquote
 from .routing import Request
 
@@ -32,13 +32,21 @@ async def run_action(queue: Queue, tab: str, request: Request) -> str:
         case "lanes", "resume":
             await queue.lanes.resume(request.one("group"))
             return f"Resumed lane {lane_name(request.one('group'))}."
+        case "repeats", "run":
+            name = unquote(request.one("quoted_name").encode())
+            if id := await queue.repeats.run(name):
+                return f"Enqueued {text(name)} as {id}."
+            return f"Nothing was enqueued: {text(name)} must not overlap, and its previous job is unfinished."
         case "repeats", "cancel":
             name = unquote(request.one("quoted_name").encode()) or request.one("name")
             if await queue.repeats.cancel(name):
                 return f"Cancelled the repeat {text(name)}."
             return f"There is no repeat {text(name)}."
         case "dead", "requeue-all":
-            return await _requeue_all(queue)
+            return await _requeue(queue, None)
+        case "dead", "requeue-group" if request.one("task"):
+            task, kind = (unquote(request.one(field).encode()) for field in ("task", "error"))
+            return await _requeue(queue, Selection(task, kind, read_number(request.one("until"))))
         case "dead", _ if not ids:
             return "No jobs were selected."
         case "dead", "requeue":
@@ -67,10 +75,9 @@ async def _run_job_action(queue: Queue, id: str, action: str) -> str:
     return "Unknown action."
 
 
-async def _requeue_all(queue: Queue) -> str:
-    """Requeue the current dead letters, but not jobs that fail in the meantime."""
+async def _requeue(queue: Queue, selection: Selection | None) -> str:
     outcomes: list[object] = []
-    async for page in current_pages(queue.dead_letters, pages.parts.JOBS_PER_PAGE * 8):
+    async for page in Search(queue).dead_ids(selection):
         outcomes += await queue.dead_letters.requeue_many(page)
     return _requeue_summary(outcomes)
 

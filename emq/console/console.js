@@ -18,7 +18,7 @@ function listen() {
     setStatus("live", "This page is live");
     for (const part of new DOMParser().parseFromString(page.body, "text/html").querySelectorAll("[data-live]")) {
       const old = document.getElementById(part.id);
-      if (old && !old.isEqualNode(part) && !old.matches(":focus-within, :active")) old.replaceWith(part);
+      if (old && !old.isEqualNode(part) && !old.matches(":focus-within, :active, :has(:checked, [open])")) old.replaceWith(part);
     }
   };
 }
@@ -30,6 +30,7 @@ if (pulse) {
 }
 
 document.querySelector(".tabs [aria-current]")?.scrollIntoView({ inline: "center", block: "nearest" });
-document.querySelector("[data-every]")?.addEventListener("change", ({ target }) => {
+document.addEventListener("change", ({ target }) => {
+  if (!target.matches("[data-every]")) return;
   for (const box of target.form.querySelectorAll("input[name=id]")) box.checked = target.checked;
 });

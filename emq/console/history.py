@@ -7,39 +7,22 @@ import itertools
 import time
 from collections import deque
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from operator import attrgetter
 
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
-from ..errors import EmqError, ServerRefused, reason_of
-from ..queue.views import Ages, Rate
+from ..errors import EmqError, NotSent, ServerRefused, reason_of
+from ..queue.jobs import Queue
+from ..queue.journal import queues_with_workers
 from ..results import Counts
+from ..status import Snapshot, take_snapshot
 from .markup import Points
 
 SAMPLE_INTERVAL_S = 2.0
 MAX_SAMPLES = 900
 MAX_QUEUES = 200
 _SCAN_PAUSE_FACTOR = 20  # pause between queue scans, as a multiple of the last scan's duration
-_LATENCY_WINDOW_SAMPLES = 30  # the number of samples in the latency's moving average
 _GAP_THRESHOLD_S = 30.0
-
-
-@dataclass(frozen=True, slots=True)
-class Snapshot:
-    """One sample of a queue.
-
-    Attributes:
-        at: the time of the sample, in Unix seconds.
-        held: the number of jobs in paused lanes.
-    """
-
-    at: float
-    counts: Counts
-    ages: Ages
-    paused: bool
-    rate: Rate | None
-    held: int = 0
 
 
 class History:
@@ -64,10 +47,32 @@ class History:
         self.more: int = 0
         self._auto_discover = not queues
         self._next_discovery_at = 0.0
+        self._unused_names: list[str] = []  # queues that have workers, but have had no job
 
     def includes(self, name: str) -> bool:
         """Return whether the console is allowed to show and modify the queue ``name``."""
         return self._auto_discover or name in self.samples
+
+    async def queues(self) -> list[Queue]:
+        """Return the queues that can be read.
+
+        Raises:
+            NotSent: the server is unavailable.
+        """
+        if not any(self.samples.values()):
+            await self.sample_all()
+        if self.conn is None or self.error:
+            raise NotSent(self.error)
+        names = {*self.samples, *self._unused_names} - self.errors_by_queue.keys()
+        return [self.conn.queue(name) for name in sorted(names)]
+
+    def latest(self) -> dict[str, Snapshot]:
+        """Return the latest sample of each queue that can be read."""
+        return {
+            name: samples[-1]
+            for name, samples in self.samples.items()
+            if samples and name not in self.errors_by_queue
+        }
 
     async def run(self) -> None:
         """Take samples until cancelled."""
@@ -99,19 +104,14 @@ class History:
             NotSent, Uncertain: the connection failed.
         """
         assert self.conn is not None  # noqa: S101  queues are known only after connecting
-        admin = self.conn.queue(name).admin
         try:
             with migration_wait(INSPECTION_WAIT_S):
-                counts, ages = await admin.counts(), await admin.ages()
-                controls, lanes = await admin.steering(), self.conn.queue(name).lanes
-                paused_jobs = (
-                    sum((await lanes.depths(await lanes.parked())).values()) if counts.in_lanes else 0
-                )
+                snapshot = await take_snapshot(self.conn.queue(name))
         except ServerRefused as error:  # a migrating slot, a key of the wrong type, or a missing permission
             self.errors_by_queue[name] = str(error)
             return None
         self.errors_by_queue.pop(name, None)
-        return Snapshot(time.time(), counts, ages, *controls, paused_jobs)
+        return snapshot
 
     # Backward-compatible aliases, kept because applications can access this object as `Site.known`.
     look, look_at_all = sample, sample_all
@@ -120,6 +120,7 @@ class History:
     async def _discover(self, conn: Connector) -> None:
         started_at = time.monotonic()
         all_names = [name async for name in conn.queues()]
+        self._unused_names = sorted((await queues_with_workers(conn)).difference(all_names))[:MAX_QUEUES]
         self._next_discovery_at = time.monotonic() + _SCAN_PAUSE_FACTOR * (time.monotonic() - started_at)
         sampled_names = sorted(all_names)[:MAX_QUEUES]
         self.more = len(all_names) - len(sampled_names)
@@ -139,24 +140,6 @@ def rates(samples: Sequence[Snapshot], count: Callable[[Counts], int]) -> Points
         (new.at, max(0, count(new.counts) - count(old.counts)) / max(0.001, new.at - old.at))
         for old, new in itertools.pairwise(samples)
     ]
-    return _with_gaps(points)
-
-
-def latencies(samples: Sequence[Snapshot]) -> Points:
-    """Estimate the seconds from when a job becomes claimable until it completes, averaged over a minute.
-
-    Little's law gives this from queue length and throughput, so workers need not report anything.
-    Scheduled jobs and paused lanes are excluded.
-    """
-    points: list[tuple[float, float | None]] = []
-    for index in range(1, len(samples)):
-        window = samples[max(0, index - _LATENCY_WINDOW_SAMPLES) : index + 1]
-        backlogs = [sample.counts.waiting - sample.held + sample.counts.active for sample in window]
-        backlog = sum(backlogs) / len(backlogs)
-        completed_count = window[-1].counts.completed - window[0].counts.completed
-        elapsed_s = window[-1].at - window[0].at
-        latency_s = backlog * elapsed_s / completed_count if completed_count > 0 else None
-        points.append((samples[index].at, latency_s if backlog else 0.0))
     return _with_gaps(points)
 
 

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import html
 import math
-import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeAlias
 
-from ..display import format_age, format_timestamp, printable
+from ..display import format_age, format_ago, format_timestamp, printable
 
 
 class Html(str):
@@ -52,11 +51,20 @@ def _escape(content: Content) -> Html:
     return join(*content)
 
 
-def table(columns: Sequence[str], rows: Sequence[Sequence[Content]], empty_message: str = "") -> Html:
-    """Build a table, whose rows become cards on a phone. ``empty_message`` is shown if there are no rows."""
+def table(
+    columns: Sequence[str],
+    rows: Sequence[Sequence[Content]],
+    empty_message: str = "",
+    links: Mapping[str, str] | None = None,
+) -> Html:
+    """Build a table, whose rows become cards on a phone. ``empty_message`` is shown if there are no rows.
+
+    ``links`` has the address that a column's heading leads to, if any.
+    """
     if not rows:
         return tag("p", empty_message, class_="empty")
-    head = tag("tr", [tag("th", column, scope="col") for column in columns])
+    headings = [tag("a", name, href=links[name]) if links and name in links else name for name in columns]
+    head = tag("tr", [tag("th", heading, scope="col") for heading in headings])
     body = [tag("tr", [_cell(*pair) for pair in zip(columns, row, strict=True)]) for row in rows]
     return tag("table", tag("thead", head), tag("tbody", body), class_="wide" if len(columns) > 3 else None)
 
@@ -67,19 +75,18 @@ def _cell(column: str, value: Content) -> Html:
 
 def ago(ms: int | None) -> Html | None:
     """Show Unix milliseconds as a relative time, with the absolute time as a tooltip."""
-    if ms is None:
-        return None
-    elapsed_ms = round(time.time() * 1_000) - ms
-    label = f"{format_age(elapsed_ms)} ago" if elapsed_ms >= 0 else f"in {format_age(-elapsed_ms)}"
-    return tag("time", label, title=f"{format_timestamp(ms)} UTC")
+    return None if ms is None else tag("time", format_ago(ms), title=f"{format_timestamp(ms)} UTC")
 
 
-def button(label: str, action: str, *, confirm: str = "", **attributes: str) -> Html:
-    """Build a submit button for ``action``. If ``confirm`` is given, the user is asked that question first."""
+def button(label: str, action: str, *, confirm: str = "", key: str = "", **attributes: str) -> Html:
+    """Build a submit button for ``action``. If ``confirm`` is given, the user is asked that question first.
+
+    Such buttons need different values of ``key`` if a page has several for one action.
+    """
     submit = tag("button", label, name="do", value=action, **attributes)
     if not confirm:
         return submit
-    name = f"sure-{action}"
+    name = f"sure-{action}{key}"
     decline = tag("button", "No", type="button", popovertarget=name, popovertargetaction="hide")
     return join(
         tag("button", f"{label} …", type="button", popovertarget=name, **attributes),
@@ -105,7 +112,7 @@ def chart(
     """Build a card with a metric's current value and a chart of its history.
 
     Args:
-        lines: the data series. The first is drawn as a filled area; an optional second one shows errors.
+        lines: the data series. An optional second one shows errors.
         format_value: formats a value.
     """
     paths, span, top = _plot(lines)
@@ -121,9 +128,9 @@ def chart(
     )
 
 
-def sparkline(line: Points) -> Html:
+def sparkline(*lines: Points) -> Html:
     """Build a small line chart without axes or labels."""
-    paths, _, _ = _plot([line] if len(line) > 1 else [])
+    paths, _, _ = _plot(lines if len(lines[0]) > 1 else [])
     return _svg(paths, "")
 
 
@@ -137,7 +144,7 @@ def _plot(lines: Sequence[Points]) -> tuple[list[Html], float, float]:
         tag("path", d=path, class_=f"{kind}{index}", vector_effect="non-scaling-stroke")
         for index, line in enumerate(lines)
         for kind, path in _svg_paths(line, end_s - span, span, top).items()
-        if path and (kind == "line" or index == 0)
+        if path
     ]
     return paths, span, top
 
@@ -201,6 +208,7 @@ def collapsed(summary: str, content: Html) -> Html:
     return tag("details", tag("summary", summary), content)
 
 
-def row_form(field: str, value: str, control: Html) -> Html:
-    """Build the form of one table row, with a hidden field that identifies the row."""
-    return tag("form", tag("input", type="hidden", name=field, value=value), control, method="post")
+def row_form(*controls: Content, **fields: str | int) -> Html:
+    """Build the form of one table row, with hidden fields that identify the row."""
+    inputs = [tag("input", type="hidden", name=name, value=value) for name, value in fields.items()]
+    return tag("form", inputs, controls, method="post")

@@ -2,29 +2,38 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable, Mapping
+from urllib.parse import urlencode
 
+from ..display import task_label
+from ..ids import is_valid
 from ..previews import PAGE_LOG_BYTES, Previews
 from ..queue.declarations import tasks_of_lanes
 from ..queue.jobs import Queue
+from ..queue.journal import read_last_runs, read_tasks
+from ..queue.search import ListedState, Search, Selection
+from ..queue.views import State
+from ..status import Snapshot, Status, read_starts
 from . import pages
 from .actions import run_action
-from .history import History, Snapshot
-from .markup import Html, join, tag
+from .history import History
+from .markup import Html, join, live, tag
 from .paging import ROWS_PER_PAGE, Pager
 from .routing import UNAVAILABLE_HEADING, Answer, Page, Request, not_found, unavailable_page
+
+INLINE_SEARCH_JOBS = 5_000
+"""A page does not wait for a search of more jobs than this. The result follows in its event stream."""
 
 
 async def answer(history: History, request: Request) -> Answer:
     """Answer a request for the list of queues, or for a page or an action of one queue."""
     if request.path and not history.includes(request.path[0]):
         return not_found("This console does not serve that queue. Name it when you start the console.")
-    if not request.path and not any(history.samples.values()):
-        await history.sample_all()
-    if history.conn is None or (history.error and not request.path):
-        return unavailable_page(UNAVAILABLE_HEADING, history.error)
     if not request.path:
-        return Page("Queues", pages.queues.queues(history))
+        status = await Status.read(await history.queues(), history.latest())
+        return Page("Queues", pages.queues.queues(history, status))
+    if history.conn is None:
+        return unavailable_page(UNAVAILABLE_HEADING, history.error)
     name, tab = request.path[0], "/".join(request.path[1:])
     queue = history.conn.queue(name)
     if request.form is not None:
@@ -33,7 +42,15 @@ async def answer(history: History, request: Request) -> Answer:
     if sample is None:
         problem = f"Cannot count the jobs in {name}: {history.errors_by_queue[name]}"
         return Page(name, tag("p", problem, class_="note"), 502)
-    body = Html() if request.refresh and tab else await _render_tab(history, queue, tab, request, sample)
+    if tab == "task" or (tab == "job" and not is_valid(request.query.get("id", "").strip())):
+        return await _task_page(
+            queue, request.query.get("name") or request.query.get("id", "").strip(), sample
+        )
+    body = (
+        Html()
+        if request.refresh and tab not in ("", "repeats")
+        else await _render_tab(history, queue, tab, request, sample)
+    )
     if body is None:
         return not_found("Page not found.")
     return Page(name, join(pages.queues.head(name, tab, sample), body))
@@ -47,19 +64,10 @@ async def _render_tab(
         case "":
             lanes = await queue.admin.browse_lanes(10) if sample.counts.in_lanes else []
             tasks = await tasks_of_lanes(queue, [lane.group for lane in lanes])
-            return pages.queues.overview(name, [*history.samples.get(name, ()), sample], lanes, tasks)
-        case "pending" | "active" | "scheduled" | "parents":
-            due_ms_by_id = await queue.admin.browse_ids(
-                tab, pages.parts.JOBS_PER_PAGE, before=request.query.get("before", "")
-            )
-            return pages.jobs.jobs(name, tab, [job async for job in previews.jobs(due_ms_by_id)])
-        case "dead":
-            ids = await queue.dead_letters.ids(
-                pages.parts.JOBS_PER_PAGE, after=request.query.get("after", ""), newest=True
-            )
-            return pages.dead_letters.dead(
-                name, [letter async for letter in previews.dead_letters(ids)], sample.counts.dead
-            )
+            status = await Status.read([queue], {name: sample})
+            return pages.queues.overview([*history.samples.get(name, ()), sample], status, lanes, tasks)
+        case "pending" | "active" | "scheduled" | "parents" | "dead":
+            return await _job_list(queue, tab, request, sample)
         case "lanes":
             lanes = await queue.admin.browse_lanes(pager.end + 1)
             tasks = await tasks_of_lanes(queue, [lane.group for lane in pager.rows(lanes)])
@@ -70,10 +78,57 @@ async def _render_tab(
             # Sort by name, because due times can change between page loads.
             schedule = sorted(await queue.repeats.schedule())
             repeats = [repeat async for repeat in previews.repeats(pager.rows(schedule))]
-            return join(pages.scheduling.repeats(repeats), pager.links(len(schedule)))
+            runs = await read_last_runs(queue, [repeat.name for repeat in repeats])
+            return live("repeats", pages.scheduling.repeats(name, repeats, runs), pager.links(len(schedule)))
         case "job":
             return await _job_page(queue, request.query)
     return None
+
+
+async def _job_list(queue: Queue, state: ListedState, request: Request, sample: Snapshot) -> Html:
+    """Render one page of the jobs in a state. The first page of dead letters begins with their groups."""
+    name, query, search, previews = queue.name, request.query, Search(queue), Previews(queue)
+    selection = Selection(query["task"], query.get("error", "")) if query.get("task") else None
+    before = query.get("before") or query.get("after", "")
+    size = getattr(sample.counts, "waiting" if state == "pending" else state)
+
+    async def groups() -> Html:
+        return pages.dead_letters.groups(name, await search.dead_groups(selection), Pager(query))
+
+    async def rows() -> Html:
+        ids = await search.browse_ids(state, selection, pages.parts.JOBS_PER_PAGE, before)
+        if state == "dead":
+            letters = [letter async for letter in previews.dead_letters(list(ids))]
+            return pages.dead_letters.dead(name, selection, letters, size)
+        starts = await read_starts(queue) if state == "active" else {}
+        return pages.jobs.jobs(name, state, selection, [job async for job in previews.jobs(ids)], starts)
+
+    return join(
+        pages.parts.filter_note(name, state, selection),
+        await _deferred("Counting", groups, size, request) if state == "dead" and not before else None,
+        await (_deferred("Searching", rows, size, request) if selection else rows()),
+    )
+
+
+async def _deferred(
+    activity: str, render: Callable[[], Awaitable[Html]], size: int, request: Request
+) -> Html:
+    """Render a part that reads ``size`` jobs, or a placeholder which the page's event stream replaces."""
+    if request.streamed:
+        return live(activity, await render())
+    if size <= INLINE_SEARCH_JOBS or "wait" in request.query:
+        return await render()
+    link = tag("a", "Show the result", href="?" + urlencode({**request.query, "wait": 1}))
+    return live(activity, tag("p", f"{activity} {size:,} jobs… ", tag("noscript", link), class_="empty"))
+
+
+async def _task_page(queue: Queue, name: str, sample: Snapshot) -> Page:
+    similar = [task for task in await read_tasks(queue) if name.lower() in task_label(task.name).lower()]
+    row = next((task for task in similar if task_label(task.name) == name), None)
+    body = live("task", pages.tasks.task(queue.name, name, row, similar[:ROWS_PER_PAGE]))
+    return Page(
+        queue.name, join(pages.queues.head(queue.name, "task", sample), body), 200 if similar else 404
+    )
 
 
 async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
@@ -84,7 +139,9 @@ async def _job_page(queue: Queue, query: Mapping[str, str]) -> Html:
     children, count = await previews.children(id, child_pager.offset, ROWS_PER_PAGE)
     log = await previews.log(id, log_pager.offset, ROWS_PER_PAGE, PAGE_LOG_BYTES)
     return join(
-        pages.jobs.job(queue.name, id, state, row),
+        pages.jobs.job(
+            queue.name, id, state, row, (await read_starts(queue)).get(id) if state is State.ACTIVE else None
+        ),
         pages.jobs.children(queue.name, children),
         child_pager.links(count),
         pages.jobs.log(log.lines),

@@ -20,12 +20,14 @@ class Request:
         query: the query string.
         form: the submitted fields, with the pressed button as ``do``; None for a GET request.
         refresh: whether the browser already has the page and needs only its live-updating parts.
+        streamed: whether the answer goes to the event stream of a page that is already shown, so it may take longer.
     """
 
     path: tuple[str, ...]
     query: Mapping[str, str] = field(default_factory=dict)
     form: Mapping[str, Sequence[str]] | None = None
     refresh: bool = False
+    streamed: bool = False
 
     def one(self, name: str) -> str:
         """Return the first value of a form field, or an empty string."""

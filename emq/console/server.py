@@ -10,17 +10,20 @@ import ipaddress
 import json
 import logging
 import secrets
+import time
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import parse_qsl, unquote, urlencode, urlsplit
 
-from ..errors import MalformedArgument
+from ..connection.migration import INSPECTION_WAIT_S, migration_wait
+from ..errors import EmqError, MalformedArgument, reason_of
 from ..http import server
 from ..http.budget import HEADER_BYTES, PLAIN_TEXT_HEADERS, Budget, Refusal
 from ..http.server import Exchange
 from ..support.background import cancel_and_wait
+from . import fleet_sections
 from .forms import parse_form
 from .markup import Html, tag
 from .site import Request, Site, frame
@@ -31,6 +34,7 @@ BODY_BYTES = 250_000
 MAX_CONNECTIONS = 100
 
 _REFRESH_INTERVAL_S = 2.0
+_MAX_REFRESH_INTERVAL_S = 10.0
 _REQUEST_TIMEOUT_S = 60.0
 _MIN_TOKEN_CHARS = 16
 _COOKIE_MAX_AGE_S = 30 * 86_400
@@ -119,6 +123,9 @@ class _Console:
             file = Path(__file__).with_name(url.path[1:])
             await exchange.send(200, file.read_bytes(), {"Content-Type": _STATIC_FILES[url.path]})
             return
+        if url.path == "/metrics":
+            await self._send_metrics(exchange)
+            return
         query = dict(parse_qsl(url.query))
         if self._token and not self._is_logged_in(headers):
             await self._log_in(exchange, await _posted_token(exchange) or query.get("token", ""))
@@ -129,9 +136,30 @@ class _Console:
             return
         request = Request(tuple(unquote(part) for part in url.path.split("/") if part), query, form)
         if exchange.method == "GET" and "text/event-stream" in headers.get("accept", ""):
-            await self._stream(exchange, request)
+            await self._stream(exchange, replace(request, streamed=True))
         else:
             await self._respond_with_page(exchange, request)
+
+    async def _send_metrics(self, exchange: Exchange) -> None:
+        """Answer a Prometheus scrape. It fails while the queue server is unavailable, so that ``up`` is 0."""
+        scheme, _, token = exchange.headers.get("authorization", "").partition(" ")
+        is_bearer = scheme.lower() == "bearer" and hmac.compare_digest(token.encode(), self._token.encode())
+        if self._token and not (is_bearer or self._is_logged_in(exchange.headers)):
+            message = b"Send the console's token as `Authorization: Bearer TOKEN`.\n"
+            await exchange.send(401, message, {**PLAIN_TEXT_HEADERS, "WWW-Authenticate": "Bearer"})
+            return
+        try:
+            from ..prometheus import _response, registry  # an optional dependency
+        except ImportError as error:
+            raise Refusal(HTTPStatus.NOT_IMPLEMENTED, "/metrics needs emq's `prometheus` extra.") from error
+        try:
+            with migration_wait(INSPECTION_WAIT_S):
+                metrics = await fleet_sections.metrics(self._site.known)
+        except EmqError as error:
+            raise Refusal(
+                HTTPStatus.SERVICE_UNAVAILABLE, f"Cannot read the queues: {reason_of(error)}"
+            ) from error
+        await exchange.send(*_response(exchange, registry(lambda: metrics)))
 
     async def _respond_with_page(self, exchange: Exchange, request: Request) -> None:
         try:
@@ -153,12 +181,15 @@ class _Console:
         await exchange.begin({"Content-Type": "text/event-stream"})
         previous_page = None
         while True:
+            started_at = time.monotonic()
             page = await self._site.answer(request)
             event = json.dumps({"status": page.status, "body": page.body})
             await exchange.write(b":\n\n" if page == previous_page else f"data: {event}\n\n".encode())
             previous_page = page
             request = replace(request, refresh=page.status == HTTPStatus.OK)
-            await asyncio.sleep(_REFRESH_INTERVAL_S)
+            # A page that is slow to build is refreshed less often, to limit the load of an open tab.
+            pause_s = min(_MAX_REFRESH_INTERVAL_S, 10 * (time.monotonic() - started_at))
+            await asyncio.sleep(max(_REFRESH_INTERVAL_S, pause_s))
 
     def _validate_request(self, exchange: Exchange) -> None:
         """Reject malformed and cross-site requests, and host names that could be used for DNS rebinding.

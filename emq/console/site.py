@@ -10,7 +10,7 @@ from functools import partial
 from ..connection.connector import Connector
 from ..connection.migration import INSPECTION_WAIT_S, migration_wait
 from ..errors import EmqError, Gone, MalformedId, MalformedQueue, NotSent, Uncertain, reason_of
-from . import queue_section
+from . import fleet_sections, queue_section
 from .history import History
 from .markup import Content, Html, tag
 from .routing import UNAVAILABLE_HEADING, Answer, Page, Request, Section, not_found, unavailable_page
@@ -33,12 +33,17 @@ class Site:
     def __init__(self, conn: Connector | None, queues: Sequence[str] = (), *, name: str = "emq") -> None:
         self.known: History = History(conn, queues)
         self.name = name
-        self._sections = {"queue": Section("queue", "Queues", partial(queue_section.answer, self.known))}
+        self._sections = {
+            "queue": Section("queue", "Queues", partial(queue_section.answer, self.known)),
+            "tasks": Section("tasks", "Tasks", partial(fleet_sections.tasks, self.known)),
+            "workers": Section("workers", "Workers", partial(fleet_sections.workers, self.known)),
+        }
         self._messages: dict[str, str] = {}
 
     def add(self, *sections: Section) -> None:
-        """Add sections at the start of the menu. The first becomes the home page."""
-        self._sections = {section.path: section for section in (*sections, *self._sections.values())}
+        """Add sections at the start of the menu, replacing any with the same path. The first becomes the home page."""
+        added = {section.path: section for section in sections}
+        self._sections = added | {path: old for path, old in self._sections.items() if path not in added}
 
     async def answer(self, request: Request) -> Page:
         """Return the requested page or an error page.

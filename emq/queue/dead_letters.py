@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import Iterable
 from datetime import datetime
 
 from ..connection.connector import Connector
@@ -153,14 +153,6 @@ class DeadLetters:
                 progress(removed_count)
             if not cursor:
                 return removed_count
-
-
-async def current_pages(letters: DeadLetters, size: int) -> AsyncIterator[list[str]]:
-    """Yield pages of ids, but no more ids than there are now, so that jobs which keep failing cannot prolong it."""
-    remaining, after = await letters.count(), ""
-    while remaining and (page := await letters.ids(min(size, remaining), after=after)):
-        yield page
-        remaining, after = remaining - len(page), page[-1]
 
 
 async def purge_page(conn: Connector, keys: Keyspace, before_ms: int, cursor: bytes) -> tuple[bytes, int]:

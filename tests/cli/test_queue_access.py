@@ -37,7 +37,13 @@ def run(cli, taken, valkey_url, queue):
 async def test_commands_that_change_jobs_refuse_another_bots_queue(run, taken, queue):
     await taken.queue(queue).enqueue(emq.mint("JOB"), b"")
 
-    for words in ("player pause 5", "repair --apply", "console --listen 0", f"queue drain --yes {queue}"):
+    for words in (
+        "player pause 5",
+        "repair --apply",
+        "console --listen 0",
+        f"queue drain --yes {queue}",
+        f"queue repeats {queue} --run x",
+    ):
         assert f"belongs to bot {OTHER_BOT}" in (await run(*words.split(), code=1)).stderr
     refused = await run("queue", "pause", queue, code=1, GUESS_QUEUE="mine", NOTIFY_QUEUE="mine.notify")
 

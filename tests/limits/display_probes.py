@@ -9,7 +9,7 @@ import tracemalloc
 import emq
 from emq import console
 from emq.keys import Keyspace
-from tests.emq.control.test_cli import run_here
+from tests.emq.control.command import run_here
 from tests.emq.control.test_console import get
 from tests.emq.core.makers import Maker
 from tests.limits.registry import HUGE_TEXT, Case, exceeds

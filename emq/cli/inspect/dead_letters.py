@@ -2,24 +2,31 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Sequence
 from typing import Annotated
 
 import typer
 
 from ...connection.connector import Connector
-from ...display import lane_name, text
+from ...display import describe_lane, format_ago, format_call, format_count, text
 from ...previews import Previews
+from ...queue.search import DeadGroup, Search
 from ...queue.views import DeadLetter
 from ..shell import (
     DEFAULT_URL,
     Json,
     Queue,
+    Task,
     Url,
     echo,
+    print_json,
     read_from,
+    show,
 )
-from .rows import REASON_CHARS, Number, print_rows
+from .rows import REASON_CHARS, Number, json_fields
+
+_ERRORS_PER_TASK = 5
 
 
 def dead(
@@ -30,20 +37,63 @@ def dead(
     after: Annotated[
         str, typer.Option(help="Show the next page: pass the last ID of the previous page.")
     ] = "",
+    task: Task = None,
+    counts: Annotated[bool, typer.Option("--counts", help="Show only the counts by task and error.")] = False,
 ) -> None:
-    """List dead letters, oldest first, with the reason for each."""
-
-    def cells(letter: DeadLetter) -> Sequence[object]:
-        reason = text(letter.reason, REASON_CHARS)
-        return letter.id, lane_name(letter.group), letter.claims, reason, text(letter.payload)
+    """List dead letters, oldest first, and count them by task and error."""
 
     async def read(conn: Connector) -> list[str]:
-        ids = await conn.queue(queue).dead_letters.ids(number + 1, after=after)
-        letters = Previews(conn.queue(queue)).dead_letters(ids[:number])
-        columns = ("id", "lane", "claims", "reason", "payload")
-        await print_rows(letters, as_json, f"{queue}: dead letters", columns, cells)
+        search = Search(conn.queue(queue))
+        ids: list[str] = []
+        if not counts:
+            pages = search.dead_ids(task, after)
+            while len(ids) <= number and (page := await anext(pages, None)):
+                ids += page
+            async for letter in Previews(conn.queue(queue)).dead_letters(ids[:number]):
+                _print_letter(letter, as_json)
+        if counts and as_json:
+            for group in await search.dead_groups(task):
+                errors = [_summary(error) for error in group.errors]
+                print_json({"task": group.task, **_summary(group), "errors": errors})
+        elif counts or not (as_json or after):
+            _print_groups(queue, await search.dead_groups(task), number)
         return ids
 
     ids = read_from(url, read)
     if len(ids) > number:
         echo(f"emq: there are more: --after {ids[number - 1]}", err=True)
+
+
+def _print_letter(letter: DeadLetter, as_json: bool) -> None:
+    if as_json:
+        print_json(json_fields(letter))
+        return
+    died = f"died {format_ago(letter.died_ms)}, " if letter.died_ms else ""
+    lane = f", lane {describe_lane(letter.group)}" if letter.group else ""
+    echo(f"{letter.id}  {died}{format_count(letter.claims, 'claim')}{lane}")
+    for detail in (format_call(letter.payload), text(letter.reason, REASON_CHARS)):
+        echo(textwrap.indent(detail, "  "))
+    echo("")
+
+
+def _summary(group: DeadGroup) -> dict[str, object]:
+    return {"count": group.count, "reason": group.reason, "died_ms": group.died_ms}
+
+
+def _print_groups(queue: str, groups: Sequence[DeadGroup], number: int) -> None:
+    if not groups:
+        echo("No dead letters found.")
+        return
+    rows: list[Sequence[object]] = []
+    for group in groups[:number]:
+        errors = group.errors[:_ERRORS_PER_TASK]
+        rows += [
+            (text(group.task), error.count, format_ago(error.died_ms), text(error.reason)) for error in errors
+        ]
+        if other_count := group.count - sum(error.count for error in errors):
+            rows.append((text(group.task), other_count, "-", "other errors"))
+    total = format_count(sum(group.count for group in groups), "dead letter")
+    show(f"{queue}: {total}", ("task", "jobs", "latest", "error"), rows)
+    if len(groups) > number:
+        echo(f"To see {format_count(len(groups) - number, 'more task')}, raise --number.")
+    echo(f"To retry one task: emq requeue {queue} --task NAME")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Sequence
 from enum import StrEnum
 from itertools import zip_longest
@@ -12,16 +13,20 @@ import typer
 
 from ...connection.connector import Connector
 from ...connection.resp import checked
-from ...display import format_age, format_timestamp, lane_name, text
+from ...display import describe_lane, format_age, format_ago, format_call, format_timestamp, text
+from ...errors import EmqError
 from ...ids import is_valid
 from ...keys import Keyspace
 from ...previews import JSON_LOG_BYTES, PAGE_LOG_BYTES, Previews
 from ...queue.admin import LOG_LINE_LIMIT, Admin
+from ...queue.search import Search
 from ...queue.views import JobRow, State
+from ...status import Start, read_starts
 from ..shell import (
     DEFAULT_URL,
     Json,
     Queue,
+    Task,
     Url,
     echo,
     extract_job_id,
@@ -78,7 +83,13 @@ def peek(
             print_json(job)
     else:
         rows = [
-            (job["id"], lane_name(job["group"]), job["minted"], job["attempts"], job["payload"])
+            (
+                job["id"],
+                describe_lane(str(job["group"] or "")),
+                job["minted"],
+                job["attempts"],
+                job["payload"],
+            )
             for job in jobs
         ]
         show(queue, ("id", "lane", "created", "claims", "payload"), rows)
@@ -119,23 +130,35 @@ def browse(
     before: Annotated[
         str, typer.Option(help="Show the next page: pass the last ID of the previous page.")
     ] = "",
+    task: Task = None,
 ) -> None:
     """List the jobs in one state, newest first.
 
     Scheduled jobs are sorted by due time and active jobs by lease expiry, latest first.
     """
-    detail_column = {"active": "lease until", "scheduled": "due", "dead": "reason"}.get(state, "claims")
+    starts: dict[str, Start] = {}
+    time_columns = {"active": ["started", "worker"], "scheduled": ["due"]}.get(state, ["created"])
 
     def cells(job: JobRow) -> Sequence[object]:
-        due_text = "-" if job.due_ms is None else format_timestamp(job.due_ms)
-        detail = {"claims": job.claims, "reason": text(job.reason, REASON_CHARS)}.get(detail_column, due_text)
-        return job.id, lane_name(job.group), format_timestamp(job.minted_ms), detail, text(job.payload)
+        times = [format_ago(job.due_ms or job.minted_ms)]
+        if state is BrowsableState.ACTIVE:
+            start = starts.get(job.id)
+            times = [format_ago(start.started_ms), start.place] if start else ["unknown"] * 2
+        lane = job.group and f"lane {describe_lane(job.group)}"
+        details = filter(None, (format_call(job.payload), lane, text(job.reason, REASON_CHARS)))
+        return job.id, *times, "\n".join(details)
 
     async def read(conn: Connector) -> list[str]:
-        due_ms_by_id = await Admin(conn, queue).browse_ids(state.value, number, before=before)
-        columns = ("id", "lane", "created", detail_column, "payload")
+        due_ms_by_id = await Search(conn.queue(queue)).browse_ids(state.value, task, number, before)
+        if state is BrowsableState.ACTIVE:
+            starts.update(await read_starts(conn.queue(queue)))
         await print_rows(
-            Previews(conn.queue(queue)).jobs(due_ms_by_id), as_json, f"{queue}: {state}", columns, cells
+            Previews(conn.queue(queue)).jobs(due_ms_by_id),
+            as_json,
+            f"{queue}: {state}",
+            ("id", *time_columns, "job"),
+            cells,
+            lambda job: starts[job.id]._asdict() if job.id in starts else {},
         )
         return list(due_ms_by_id)
 
@@ -153,6 +176,11 @@ def job(
 ) -> None:
     """Show a job's state, its fields and the last 1,000 lines of its log."""
     id = extract_job_id(id)
+    if not is_valid(id):
+        raise EmqError(
+            f"{id!r:.60} is not a valid id. To list the jobs of a task: "
+            f"emq browse {queue} STATE --task {shlex.quote(text(id))}"
+        )
 
     async def read(conn: Connector) -> tuple[dict[str, object], int]:
         previews = Previews(conn.queue(queue))
@@ -168,6 +196,8 @@ def job(
             "state": str(state),
             "log": log.lines if "payload" in row else [],
         }
+        if state is State.ACTIVE and (start := (await read_starts(conn.queue(queue))).get(id)):
+            details |= start._asdict()
         if state in (State.COMPLETED, State.CANCELLED):
             details["remembered_ms"] = await conn.command("PTTL", Keyspace(queue).job(id))
         return details, log.total
@@ -193,9 +223,11 @@ def _format_field(name: str, value: object) -> str:
     """Format a job field for display."""
     match name:
         case "group":
-            return lane_name(value)
+            return describe_lane(str(value))
         case "dead_at":
             return format_timestamp(int(str(value)))
+        case "started_ms":
+            return format_ago(int(str(value)))
         case "remembered_ms":
             return f"{format_age(int(str(value)))} more"
         case "history":

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import textwrap
 from collections.abc import AsyncIterator
 from dataclasses import asdict
 from typing import Annotated, Any
@@ -14,11 +15,12 @@ from rich.live import Live
 from rich.table import Table
 
 from ...connection.connector import Connector
-from ...display import format_age, format_rate, lane_name, notes
+from ...display import format_age, format_rate, lane_name
 from ...errors import ServerRefused
 from ...queue.admin import Admin
+from ...queue.diagnosis import Kind
 from ...queue.lanes import Lanes
-from ...queue.views import Rate
+from ...status import Snapshot, Status, signs_of_no_worker, take_snapshot
 from ..shell import (
     DEFAULT_URL,
     Json,
@@ -42,10 +44,10 @@ def queues(
     as_json: Json = False,
     seconds: Annotated[float, typer.Option(min=0.01, help="Time limit for scanning keys, in seconds.")] = 10,
 ) -> None:
-    """List the queues on a server or cluster, largest backlog first."""
+    """List the queues on a server or cluster, largest backlog first, and say what is wrong with them."""
     is_complete = True
 
-    async def read(conn: Connector) -> list[dict[str, object]]:
+    async def read(conn: Connector) -> tuple[list[dict[str, object]], Status | None]:
         nonlocal is_complete
         names: list[str] = []
         try:
@@ -55,22 +57,36 @@ def queues(
         except TimeoutError:
             is_complete = False
         rows: list[dict[str, object]] = []
+        snapshots: dict[str, Snapshot] = {}
         for start in range(0, len(names), _COUNT_BATCH_SIZE):
             rows += await asyncio.gather(
-                *(_count_jobs(conn, name) for name in names[start : start + _COUNT_BATCH_SIZE])
+                *(_count_jobs(conn, name, snapshots) for name in names[start : start + _COUNT_BATCH_SIZE])
             )
-        return sorted(rows, key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
+        rows.sort(key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
+        if as_json:
+            return rows, None
+        names = [str(row["queue"]) for row in rows if "trouble" not in row][:_COUNT_BATCH_SIZE]
+        checked = {name: snapshots[name] for name in names}
+        return rows, await Status.read([*map(conn.queue, sorted(names))], checked)
 
-    rows = read_from(url, read)
-    if as_json:
+    rows, status = read_from(url, read)
+    if status is None:
         for row in rows:
             print_json(row)
     elif rows:
         columns = ("queue", "waiting", "active", "scheduled", "dead", "completed", "paused")
-        show("queues", columns, [[row.get(name, "-") for name in columns] for row in rows])
-        for row in rows:
-            if "trouble" in row:
-                echo(f"Cannot count the jobs in {row['queue']}: {row['trouble']}")
+        show("", columns, [[row.get(name, "-") for name in columns] for row in rows])
+        gaps = [
+            f"Cannot count the jobs in {row['queue']}: {row['trouble']}" for row in rows if "trouble" in row
+        ]
+        if len(rows) > _COUNT_BATCH_SIZE:
+            gaps.append(
+                f"Only the first {_COUNT_BATCH_SIZE} queues were checked for problems; see emq stats QUEUE."
+            )
+        for gap in gaps:
+            echo(gap)
+        if status.notices or not gaps:
+            _print_status(status)
     else:
         echo("No queues found.")
     if not is_complete:
@@ -80,41 +96,68 @@ def queues(
         )
 
 
-async def _count_jobs(conn: Connector, name: str) -> dict[str, object]:
-    admin = conn.queue(name).admin
+async def _count_jobs(conn: Connector, name: str, snapshots: dict[str, Snapshot]) -> dict[str, object]:
+    """Return a queue's row, and add it to ``snapshots`` if it can be read."""
     try:
-        counts = await admin.counts()
+        snapshot = snapshots[name] = await take_snapshot(conn.queue(name))
     except ServerRefused as error:  # a migrating slot, a key of the wrong type, or a missing permission
         return {"queue": name, "trouble": str(error)}
-    return {"queue": name, "waiting": counts.waiting, **asdict(counts), "paused": await admin.paused()}
+    return {
+        "queue": name,
+        "waiting": snapshot.counts.waiting,
+        **asdict(snapshot.counts),
+        "paused": snapshot.paused,
+    }
 
 
 def stats(queue: Queue, url: Url = DEFAULT_URL, as_json: Json = False) -> None:
-    """Show the number of jobs and the oldest job's age in each state."""
+    """Show a queue's problems, and the number of jobs and the oldest job's age in each state."""
 
-    async def read(conn: Connector) -> dict[str, Any]:
-        admin = Admin(conn, queue)
-        counts, ages = await admin.counts(), await admin.ages()
-        paused, rate = await admin.steering()
-        hints = notes(queue, counts, ages, paused=paused, rated=rate is not None)
-        return {
-            "queue": queue,
-            "paused": paused,
-            **asdict(counts),
-            "oldest_ms": asdict(ages),
-            "rate": None if rate is None else asdict(rate),
-            "notes": hints,
-        }
+    async def read(conn: Connector) -> tuple[Snapshot, Status]:
+        snapshot = await take_snapshot(conn.queue(queue))
+        return snapshot, await Status.read([conn.queue(queue)], {queue: snapshot})
 
-    report = read_from(url, read)
+    snapshot, status = read_from(url, read)
+    alive_count = sum(worker.alive for worker in status.workers)
+    signs = [] if alive_count else [*signs_of_no_worker(snapshot)]
+    report = {
+        "queue": queue,
+        "paused": snapshot.paused,
+        **asdict(snapshot.counts),
+        "oldest_ms": asdict(snapshot.ages),
+        "rate": snapshot.rate and asdict(snapshot.rate),
+        "notes": [
+            *signs,
+            *(f"{note.message} Use `{note.command}`." for note in status.notices if not note.urgent),
+        ],
+        "workers": alive_count,
+        "problems": [asdict(problem) for problem in status.problems],
+    }
     if as_json:
         print_json(report)
         return
     _console().print(_state_table(report, "completed", "failed", "dropped"))
-    if report["rate"]:
-        echo(f"Rate limit: {format_rate(Rate(**report['rate']))}.")
-    for note in report["notes"]:
-        echo(note)
+    if snapshot.rate:
+        echo(f"Rate limit: {format_rate(snapshot.rate)}.")
+    if signs and any(problem.kind is Kind.NO_WORKER for problem in status.problems):
+        echo("\n".join(signs))
+    _print_status(status)
+
+
+def _print_status(status: Status) -> None:
+    echo("" if status.notices else f"\n{status.all_clear}")
+    for notice in status.notices:
+        marker = "! " if notice.urgent else "- "
+        echo(
+            textwrap.fill(
+                notice.message,
+                _console().width,
+                initial_indent=marker,
+                subsequent_indent="  ",
+                break_on_hyphens=False,
+            )
+        )
+        echo(f"    {notice.command}")
 
 
 def _state_table(report: dict[str, Any], *totals: str) -> Table:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterable, Callable, Sequence
+from collections.abc import AsyncIterable, Callable, Mapping, Sequence
 from dataclasses import asdict
 from typing import Annotated, TypeVar
 
 import typer
 
 from ...display import text
+from ...queue.dead_letter_log import task_name
 from ...queue.repeats import Repeat
 from ...queue.views import DeadLetter, JobRow
 from ..shell import (
@@ -19,7 +20,7 @@ from ..shell import (
 FIELD_CHARS = 10_000
 """The maximum number of characters shown for a field in `emq job`, and for a payload in JSON output."""
 
-REASON_CHARS = 120
+REASON_CHARS = 2_000
 
 _MAX_TABLE_ROWS = 1_000  # a longer list is printed as several tables
 
@@ -28,18 +29,25 @@ Number = Annotated[int, typer.Option("--number", "-n", min=1, max=10_000, help="
 Row = TypeVar("Row", JobRow, DeadLetter, Repeat)
 
 
+def json_fields(row: Row) -> dict[str, object]:
+    """Return a row's fields for ``--json``, with its ``task`` if it has one."""
+    task = task_name(row.payload)
+    return {**asdict(row), "payload": text(row.payload, FIELD_CHARS), **({"task": task} if task else {})}
+
+
 async def print_rows(
     rows: AsyncIterable[Row],
     as_json: bool,
     title: str,
     columns: Sequence[str],
     cells: Callable[[Row], Sequence[object]],
+    extra_fields: Callable[[Row], Mapping[str, object]],
 ) -> None:
     """Print rows as they arrive, so that a long list needs no more memory than a short one."""
     page: list[Sequence[object]] = []
     async for row in rows:
         if as_json:
-            print_json({**asdict(row), "payload": text(row.payload, FIELD_CHARS)})
+            print_json({**json_fields(row), **extra_fields(row)})
             continue
         if len(page) == _MAX_TABLE_ROWS:
             show(title, columns, page)

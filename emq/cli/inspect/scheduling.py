@@ -9,13 +9,24 @@ from typing import Annotated
 import typer
 
 from ...connection.connector import Connector
-from ...display import format_age, format_rate, format_timestamp, lane_name, text
+from ...display import (
+    describe_lane,
+    format_call,
+    format_due,
+    format_rate,
+    format_run,
+    format_schedule,
+    format_timestamp,
+    text,
+)
 from ...previews import Previews
 from ...queue.admin import Admin
+from ...queue.dead_letter_log import task_name
 from ...queue.declarations import tasks_of_lanes
+from ...queue.journal import read_last_runs
 from ...queue.repeats import Repeat
 from ...queue.views import LaneRow
-from ..operate import cancel_repeat
+from ..operate import cancel_repeat, run_repeat
 from ..shell import (
     DEFAULT_URL,
     Json,
@@ -50,7 +61,7 @@ def lanes(
     else:
         rows = [
             (
-                lane_name(lane.group) + (f" (task {text(tasks[lane.group])})" if lane.group in tasks else ""),
+                describe_lane(lane.group, tasks.get(lane.group)),
                 lane.depth,
                 lane.in_flight,
                 "1, ordered" if lane.ordered else lane.limit or "-",
@@ -72,25 +83,42 @@ def repeats(
     cancel: Annotated[
         str | None, typer.Option(metavar="NAME", help="Delete this repeat instead of listing them.")
     ] = None,
+    run: Annotated[
+        str | None, typer.Option(metavar="NAME", help="Enqueue this repeat's job now; its schedule stays.")
+    ] = None,
 ) -> None:
-    """List a queue's repeats (periodic jobs), soonest first, or cancel one."""
+    """List a queue's repeats (periodic jobs) with their last runs, soonest first, or run or cancel one."""
+    if cancel is not None and run is not None:
+        raise typer.BadParameter("give either --run or --cancel")
     if cancel is not None:
         cancel_repeat(queue, cancel, url, as_json)
-        return
+    elif run is not None:
+        run_repeat(queue, run, url, as_json)
+    else:
+        read_from(url, lambda conn: _print_repeats(conn, queue, as_json))
+
+
+async def _print_repeats(conn: Connector, queue: str, as_json: bool) -> None:
+    schedule = await conn.queue(queue).repeats.schedule()
+    runs = await read_last_runs(conn.queue(queue), [name.decode(errors="replace") for name, _ in schedule])
 
     def cells(repeat: Repeat) -> Sequence[object]:
-        schedule = text(repeat.cron) or f"every {format_age(repeat.every_ms)}"
+        lane = repeat.group and f"lane {describe_lane(repeat.group)}"
+        payload = (
+            "" if task_name(repeat.payload) == repeat.name.rpartition(":")[2] else format_call(repeat.payload)
+        )
         return (
-            text(repeat.name),
-            lane_name(repeat.group),
-            schedule if repeat.overlap else f"{schedule}, no overlap",
-            format_timestamp(repeat.next_ms),
-            text(repeat.payload),
+            "\n".join(filter(None, (text(repeat.name), payload, lane))),
+            format_schedule(repeat),
+            f"{format_timestamp(repeat.next_ms)}\n{format_due(repeat.next_ms)}",
+            format_run(runs[repeat.name]) if repeat.name in runs else "unknown",
         )
 
-    async def read(conn: Connector) -> None:
-        previews = Previews(conn.queue(queue)).repeats(await conn.queue(queue).repeats.schedule())
-        columns = ("name", "lane", "schedule", "next, UTC", "payload")
-        await print_rows(previews, as_json, f"{queue}: repeats", columns, cells)
-
-    read_from(url, read)
+    await print_rows(
+        Previews(conn.queue(queue)).repeats(schedule),
+        as_json,
+        f"{queue}: repeats",
+        ("name", "schedule", "next, UTC", "last run"),
+        cells,
+        lambda repeat: {"last_run": asdict(runs[repeat.name])} if repeat.name in runs else {},
+    )

@@ -3,27 +3,88 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from urllib.parse import quote
 
-from ...display import format_count, lane_name, text
+from ...display import describe_lane, format_count, text
+from ...queue.search import DeadGroup, Selection
 from ...queue.settling import ERROR_LENGTH
 from ...queue.views import DeadLetter
 from ..markup import (
     Html,
     ago,
     button,
+    collapsed,
     join,
+    row_form,
     tag,
 )
+from ..paging import Pager
 from .parts import (
     DETAIL_CHARS,
+    PREVIEW_CHARS,
     failures,
     job_link,
+    list_url,
     next_page_link,
     preview,
 )
 
+_ERRORS_PER_TASK = 5
+_OPEN_GROUPS = 6
 
-def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
+
+def groups(name: str, tasks: Sequence[DeadGroup], pager: Pager) -> Html:
+    """Render the number of dead letters of each task and error, with a button that requeues them."""
+    cards = [_task_card(name, task, f"-{index}") for index, task in enumerate(pager.rows(tasks))]
+    first, others = cards[:_OPEN_GROUPS], cards[_OPEN_GROUPS:]
+    rest = join(tag("ul", others, class_="groups") if others else None, pager.links(len(tasks)))
+    return join(
+        tag("ul", first, class_="groups") if first else None,
+        collapsed(format_count(len(tasks) - len(first), "more task"), rest) if others else rest,
+    )
+
+
+def _task_card(name: str, task: DeadGroup, key: str) -> Html:
+    errors = task.errors[:_ERRORS_PER_TASK]
+    other_count = task.count - sum(error.count for error in errors)
+    rows = [
+        tag(
+            "div",
+            tag("b", error.count),
+            tag(
+                "p",
+                _group_link(name, error, error.reason or "No reason was recorded."),
+                tag("small", " latest ", ago(error.died_ms)),
+            ),
+            _requeue_form(error, f"{key}-{index}") if error.count < task.count else None,
+        )
+        for index, error in enumerate(errors)
+    ]
+    return tag(
+        "li",
+        tag("header", tag("h2", _group_link(name, task, task.task)), _requeue_form(task, key, class_="good")),
+        rows,
+        tag("div", tag("b", other_count), tag("p", "Other errors")) if other_count else None,
+    )
+
+
+def _group_link(name: str, group: DeadGroup, label: str) -> Html:
+    return tag(
+        "a", text(label, PREVIEW_CHARS), href=list_url(name, "dead", Selection(group.task, group.kind))
+    )
+
+
+def _requeue_form(group: DeadGroup, key: str, **attributes: str) -> Html:
+    question = f"Run {format_count(group.count, 'job')} of {text(group.task)} again?"
+    return row_form(
+        button(f"Requeue {group.count:,}", "requeue-group", confirm=question, key=key, **attributes),
+        task=quote(group.task),
+        error=quote(group.kind),
+        until=group.died_ms,  # jobs that die later were not counted
+    )
+
+
+def dead(name: str, selection: Selection | None, letters: Sequence[DeadLetter], count: int) -> Html:
     """Render dead letters with their errors, and buttons to requeue or remove them."""
     if not letters:
         return tag("p", "No dead letters.", class_="empty")
@@ -35,20 +96,24 @@ def dead(name: str, letters: Sequence[DeadLetter], count: int) -> Html:
             select_all,
             button("Requeue", "requeue", class_="good"),
             button("Remove", "remove", confirm="Permanently remove the selected jobs?", class_="bad"),
-            button(f"Requeue all {count:,}", "requeue-all", confirm=f"Requeue all {count:,} dead letters?")
-            if count > len(letters)
+            button(
+                f"Requeue all {count:,}",
+                "requeue-all",
+                confirm=f"Requeue all {count:,} dead letters, of every task?",
+            )
+            if count > len(letters) and selection is None
             else None,
             class_="bar",
         ),
         tag("ul", [tag("li", _dead_letter_card(name, letter)) for letter in letters], class_="letters"),
-        next_page_link(letters, "after"),
+        next_page_link(name, "dead", selection, letters),
         method="post",
     )
 
 
 def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
     facts = [
-        f"lane {lane_name(letter.group)}" if letter.group else None,
+        f"lane {describe_lane(letter.group)}" if letter.group else None,
         format_count(letter.claims, "claim"),
         f"{format_count(letter.stalled, 'lease')} expired" if letter.stalled else None,
     ]

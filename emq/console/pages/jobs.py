@@ -5,12 +5,15 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
-from ...display import lane_name, text
+from ...display import describe_lane, text
 from ...ids import parse
 from ...previews import Excerpt
 from ...queue.dead_letter_log import task_name
+from ...queue.search import Selection
+from ...queue.settling import ERROR_LENGTH
 from ...queue.views import JobRow, State, history
 from ...results import Children
+from ...status import Start
 from ..markup import (
     Content,
     Html,
@@ -28,6 +31,7 @@ from .parts import (
     job_link,
     next_page_link,
     preview,
+    task_link,
 )
 
 _EMPTY_MESSAGES = {
@@ -38,25 +42,43 @@ _EMPTY_MESSAGES = {
 }
 
 
-def jobs(name: str, state: str, job_rows: Sequence[JobRow]) -> Html:
+def jobs(
+    name: str,
+    state: str,
+    selection: Selection | None,
+    job_rows: Sequence[JobRow],
+    starts: Mapping[str, Start],
+) -> Html:
     """Render one page of the jobs in a state."""
-    time_column = {"active": "Lease expires", "scheduled": "Due"}.get(state)
-    columns = ("Job", "Lane", "Enqueued", *([time_column] if time_column else []), "Claims", "Payload")
+    time_columns = {"active": ["Started", "Worker", "Lease expires"], "scheduled": ["Due"]}.get(state, [])
+    columns = ("Job", "Lane", "Enqueued", *time_columns, "Claims", "Payload")
     rows: list[Sequence[Content]] = [
         (
             job_link(name, job.id),
-            job.group and lane_name(job.group),
+            job.group and describe_lane(job.group),
             ago(job.minted_ms),
-            *([ago(job.due_ms)] if time_column else []),
+            *(_start_cells(starts.get(job.id)) if state == "active" else []),
+            *([ago(job.due_ms)] if time_columns else []),
             job.claims,
-            preview(job.payload),
+            [preview(job.payload), job.reason and tag("p", text(job.reason, PREVIEW_CHARS), class_="bad")],
         )
         for job in job_rows
     ]
-    return join(table(columns, rows, _EMPTY_MESSAGES[state]), next_page_link(job_rows, "before"))
+    return join(
+        table(columns, rows, _EMPTY_MESSAGES[state]), next_page_link(name, state, selection, job_rows)
+    )
 
 
-def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
+def _start_cells(start: Start | None) -> list[Content]:
+    if start is None:
+        return [tag("small", "not reported"), None]
+    return [
+        ago(start.started_ms),
+        tag("a", start.place, href="/workers", class_=None if start.worker_alive else "bad"),
+    ]
+
+
+def job(name: str, id: str, state: State, row: Mapping[str, Excerpt], start: Start | None) -> Html:
     """Render a job's fields and its action buttons."""
     if state is State.ABSENT:
         message = f"No job {id} in {name}. It may have finished or been removed."
@@ -65,8 +87,9 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
     payload = row.get("payload")
     facts: list[tuple[str, Content]] = [
         ("State", str(state).replace("_", " ")),
-        ("Task", text(task_name(payload or b"") or "", PREVIEW_CHARS)),
-        ("Lane", lane_name(row["group"].decode(errors="replace")) if "group" in row else None),
+        ("Task", (task := task_name(payload or b"")) and task_link(name, task)),
+        *(zip(("Started", "Worker"), _start_cells(start), strict=True) if start else ()),
+        ("Lane", describe_lane(row["group"].decode(errors="replace")) if "group" in row else None),
         ("Enqueued", ago(parse(id).unix_ms)),
         ("Claims", previews.get("attempts", "0")),
         ("Deduplication key", previews.get("dedup")),
@@ -77,7 +100,7 @@ def job(name: str, id: str, state: State, row: Mapping[str, Excerpt]) -> Html:
     ]
     return join(
         tag("h2", id, class_="id"),
-        tag("p", previews["last_error"], class_="bad") if previews.get("last_error") else None,
+        tag("p", text(row["last_error"], ERROR_LENGTH), class_="bad") if previews.get("last_error") else None,
         tag("form", _action_buttons(state), method="post", class_="bar") if payload is not None else None,
         definition_list(facts),
         failures(history(row.get("history", b"")), text(row.get("traceback"), DETAIL_CHARS)),

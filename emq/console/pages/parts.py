@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from urllib.parse import urlencode
 
-from ...display import format_count, lane_name, text
-from ...queue.dead_letter_log import task_name
+from ...display import describe_lane, format_count, format_run, format_timestamp, split_call, task_label, text
+from ...queue.journal import Run
+from ...queue.search import Selection
 from ...queue.views import DeadLetter, Failure, JobRow, LaneRow
 from ..markup import (
     Html,
@@ -29,21 +30,66 @@ def job_link(queue: str, id: str, label: str = "") -> Html:
     return tag("a", label or id, href=f"/queue/{queue}/job?id={id}", class_="id")
 
 
-def next_page_link(rows: Sequence[JobRow | DeadLetter], name: str) -> Html | None:
+def task_url(queue: str, task: str) -> str:
+    """Return the address of a task's page."""
+    return f"/queue/{queue}/task?{urlencode({'name': task})}"
+
+
+def task_link(queue: str, name: str) -> Html:
+    """Link to the page of a task of the journal."""
+    return tag("a", text(task_label(name)), href=task_url(queue, task_label(name)))
+
+
+def queue_link(name: str) -> Html:
+    """Link to a queue's page."""
+    return tag("a", name, href=f"/queue/{name}")
+
+
+def last_run(queue: str, run: Run | None) -> Html:
+    """Render a run's outcome, time and duration. A failure links to its job."""
+    if run is None:
+        return tag("small", "unknown")
+    title = f"{format_timestamp(run.ended_ms)} UTC"
+    if run.outcome == "completed":
+        return tag("p", format_run(run), title=title)
+    return tag(
+        "p", tag("a", format_run(run), href=f"/queue/{queue}/job?id={run.id}", class_="bad"), title=title
+    )
+
+
+def list_url(queue: str, state: str, selection: Selection | None, **cursor: str) -> str:
+    """Return the address of a list of jobs."""
+    query = {"task": selection.task, "error": selection.kind, **cursor} if selection else cursor
+    return (
+        f"/queue/{queue}/{state}?{urlencode({name: value for name, value in query.items() if value})}".rstrip(
+            "?"
+        )
+    )
+
+
+def next_page_link(
+    queue: str, state: str, selection: Selection | None, rows: Sequence[JobRow | DeadLetter]
+) -> Html | None:
     """Link to the next page, if there may be one."""
     if len(rows) < JOBS_PER_PAGE:
         return None
-    return tag("p", tag("a", "Older jobs", href="?" + urlencode({name: rows[-1].id}), class_="button"))
+    url = list_url(queue, state, selection, before=rows[-1].id)
+    return tag("p", tag("a", "Older jobs", href=url, class_="button"))
+
+
+def filter_note(queue: str, state: str, selection: Selection | None) -> Html | None:
+    """Say which jobs a list is restricted to, if any."""
+    if selection is None:
+        return None
+    error = [" with the error ", tag("b", text(selection.kind))] if selection.kind else None
+    show_all = tag("a", "Show all", href=list_url(queue, state, None))
+    return tag("p", "Only the jobs of ", tag("b", text(selection.task)), error, ". ", show_all)
 
 
 def preview(payload: bytes) -> Html:
     """Render the beginning of a payload, or a task's name and the beginning of its arguments."""
-    name, (_, separator, arguments) = task_name(payload), payload.partition(b'","arguments":')
-    if name is None or not separator:
-        return tag("code", text(payload, PREVIEW_CHARS))
-    return tag(
-        "code", tag("b", text(name, PREVIEW_CHARS)), " ", text(arguments.removesuffix(b"}"), PREVIEW_CHARS)
-    )
+    name, arguments = split_call(payload)
+    return tag("code", name and [tag("b", text(name, PREVIEW_CHARS)), " "], text(arguments, PREVIEW_CHARS))
 
 
 def failures(attempts: Sequence[Failure], traceback: str) -> Html:
@@ -57,7 +103,8 @@ def failures(attempts: Sequence[Failure], traceback: str) -> Html:
 
 
 def lane_label(lane: LaneRow, task: str | None) -> Html:
-    name = f"task {text(task)}" if task else lane_name(lane.group)
+    """Render a lane with its task or priority, and whether it is paused."""
+    name = describe_lane(lane.group, task)
     return tag("span", name, tag("em", "paused") if lane.paused else None, title=lane.group)
 
 

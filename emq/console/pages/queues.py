@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import re
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 
-from ...display import NO_WORKER_HINT, format_age, format_rate, notes
+from ...display import format_age, format_count, format_rate
 from ...queue.views import LaneRow
-from ..history import History, Snapshot, latencies, rates, series
+from ...status import Notice, Snapshot, Status
+from ..history import History, rates, series
 from ..markup import (
-    Content,
     Html,
     Points,
     chart,
@@ -23,6 +23,7 @@ from ..markup import (
 from .parts import (
     lane_label,
     pause_button,
+    task_url,
 )
 
 TABS = {
@@ -37,20 +38,17 @@ TABS = {
 }
 
 
-def queues(history: History) -> Html:
-    """Render all queues, stalled ones first."""
-    latest = {
-        name: samples[-1]
-        for name, samples in history.samples.items()
-        if samples and name not in history.errors_by_queue
-    }
+def queues(history: History, status: Status) -> Html:
+    """Render what is wrong, and then all queues, those with problems first."""
+    latest, troubled = history.latest(), {problem.queue for problem in status.problems}
+    workers = Counter(name for worker in status.workers if worker.alive for name in worker.queues)
     cards = [
-        tag("li", _card(name, latest[name], history.samples[name]))
+        tag("li", _card(name, history.samples[name], workers[name]))
         for name in sorted(
-            latest,
-            key=lambda name: (not _no_worker_hints(name, latest[name]), -latest[name].counts.waiting, name),
+            latest, key=lambda name: (name not in troubled, -latest[name].counts.waiting, name)
         )
     ]
+    is_well = not (status.notices or history.errors_by_queue or history.more)
     for name, reason in sorted(history.errors_by_queue.items()):
         problem = tag("p", f"Cannot count its jobs: {reason}", class_="note")
         cards.append(tag("li", tag("div", tag("h2", name), problem, class_="card")))
@@ -60,12 +58,30 @@ def queues(history: History) -> Html:
     empty_message = "No queues yet. A queue appears here when it gets its first job."
     return live(
         "queues",
+        tag("p", status.all_clear, class_="note calm") if is_well else _notices(status.notices),
         tag("ul", cards, class_="cards") if cards else tag("p", empty_message, class_="empty"),
         tag("p", overflow_note, class_="note") if history.more else None,
     )
 
 
-def _card(name: str, sample: Snapshot, samples: Sequence[Snapshot]) -> Html:
+def _notices(notices: Sequence[Notice]) -> Html | None:
+    items = [
+        tag("li", tag("p", notice.message), _details_link(notice), class_="urgent" if notice.urgent else None)
+        for notice in notices
+    ]
+    return tag("section", tag("h2", "Needs attention"), tag("ul", items, class_="notices")) if items else None
+
+
+def _details_link(notice: Notice) -> Html:
+    if notice.task:
+        return tag("a", "Task", href=task_url(notice.queue, notice.task))
+    if notice.topic in TABS:
+        return tag("a", TABS[notice.topic], href=f"/queue/{notice.queue}/{notice.topic}".rstrip("/"))
+    return tag("a", notice.topic.capitalize(), href=f"/{notice.topic}")
+
+
+def _card(name: str, samples: Sequence[Snapshot], worker_count: int) -> Html:
+    sample = samples[-1]
     counts = sample.counts
     throughput = [value for _, value in rates(samples, lambda counts: counts.completed) if value is not None]
     return tag(
@@ -75,39 +91,14 @@ def _card(name: str, sample: Snapshot, samples: Sequence[Snapshot]) -> Html:
         sparkline(series(samples, lambda sample: sample.counts.waiting)),
         tag(
             "p",
+            tag("span", format_count(worker_count, "worker")) if worker_count else None,
             tag("span", counts.active, " active"),
             tag("span", f"{throughput[-1] if throughput else 0:,.3g} completed/s"),
             tag("span", counts.dead, " dead", class_="bad") if counts.dead else None,
         ),
-        [
-            tag("p", re.sub(r" \(`.*`\)", "", note), class_="note")
-            for note in _no_worker_hints(name, sample)[:1]
-        ],
         href=f"/queue/{name}",
         class_="card",
     )
-
-
-def _no_worker_hints(name: str, sample: Snapshot) -> list[str]:
-    """Return only the hints about a missing worker. The counts on a queue's card make the other hints redundant."""
-    return [note for note in _hints(name, sample) if NO_WORKER_HINT in note]
-
-
-def _hints(name: str, sample: Snapshot) -> list[str]:
-    return notes(name, sample.counts, sample.ages, paused=sample.paused, rated=sample.rate is not None)
-
-
-# Matches a CLI command in a hint, so that the console can replace it with a link or the name of a button.
-_CLI_COMMAND_PATTERN = re.compile(r"`emq (\w+) [\w.-]+`")
-
-
-def _link_commands(name: str, note: str) -> list[Content]:
-    before, *rest = _CLI_COMMAND_PATTERN.split(note)
-    if not rest:
-        return [before]
-    tab, after = rest
-    link = tag("a", TABS[tab], href=f"/queue/{name}/{tab}") if tab in TABS else "the Resume button"
-    return [before, link, after]
 
 
 def head(name: str, tab: str, sample: Snapshot) -> Html:
@@ -133,7 +124,12 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
         for path, label in TABS.items()
     ]
     job_id_input = tag(
-        "input", name="id", placeholder="JOB…", aria_label="Find a job by ID", required=True, size=16
+        "input",
+        name="id",
+        placeholder="Job ID or task",
+        aria_label="Find a job or a task",
+        required=True,
+        size=16,
     )
     return join(
         tag(
@@ -152,15 +148,14 @@ def head(name: str, tab: str, sample: Snapshot) -> Html:
 
 
 def overview(
-    name: str, samples: Sequence[Snapshot], lanes: Sequence[LaneRow], tasks: Mapping[str, str]
+    samples: Sequence[Snapshot], status: Status, lanes: Sequence[LaneRow], tasks: Mapping[str, str]
 ) -> Html:
-    """Render a queue's hints, charts and job counts."""
+    """Render a queue's problems, charts and job counts."""
     sample = samples[-1]
     counts, ages = sample.counts, sample.ages
     completion_rates = rates(samples, lambda counts: counts.completed)
     failure_rates = rates(samples, lambda counts: counts.failed)
     oldest_waiting_ms = max(ages.pending or 0, ages.in_lanes or 0)
-    latency = latencies(samples)
     charts = [
         chart("Waiting", f"{counts.waiting:,}", [series(samples, lambda sample: sample.counts.waiting)]),
         chart(
@@ -174,13 +169,6 @@ def overview(
             _format_latest(completion_rates, "{:,.3g}".format),
             [completion_rates, failure_rates],
             tooltip="Red: permanent failures.",
-        ),
-        chart(
-            "Latency",
-            _format_latest(latency, _format_seconds),
-            [latency],
-            _format_seconds,
-            "Time from claimable to completed, averaged over the last minute.",
         ),
     ]
     facts = [
@@ -196,14 +184,13 @@ def overview(
     lane_rows = [(lane_label(lane, tasks.get(lane.group)), lane.depth, lane.in_flight) for lane in lanes]
     return live(
         "overview",
-        [tag("p", _link_commands(name, note), class_="note") for note in _hints(name, sample)],
+        _notices(status.notices),
         tag("p", f"Rate limit: {format_rate(sample.rate)}.", class_="note calm") if sample.rate else None,
         tag("div", charts, class_="charts"),
         definition_list(
             (label, [f"{jobs:,}", tag("small", f" oldest {format_age(oldest_ms)}") if oldest_ms else None])
             for label, jobs, oldest_ms in facts
         ),
-        tag("p", f"Waiting in paused lanes: {sample.held:,}.", class_="empty") if sample.held else None,
         tag("section", tag("h2", "Deepest lanes"), table(("Lane", "Waiting", "Active"), lane_rows))
         if lane_rows
         else None,

@@ -5,21 +5,32 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from urllib.parse import quote
 
-from ...display import format_age, format_rate, lane_name, text
+from ...display import (
+    describe_lane,
+    format_due,
+    format_rate,
+    format_schedule,
+    format_timestamp,
+    is_overdue,
+    text,
+)
 from ...limits import REPEAT_CHARS
+from ...queue.journal import Run
 from ...queue.repeats import Repeat
 from ...queue.views import LaneRow
 from ..markup import (
+    Content,
     Html,
-    ago,
     button,
     collapsed,
     row_form,
     table,
+    tag,
 )
 from .parts import (
     PREVIEW_CHARS,
     lane_label,
+    last_run,
     pause_button,
     preview,
 )
@@ -35,7 +46,7 @@ def lanes(lane_rows: Sequence[LaneRow], tasks: Mapping[str, str]) -> Html:
             lane.limit,
             format_rate(lane.rate) if lane.rate else None,
             lane.weight if lane.weight > 1 else None,
-            row_form("group", lane.group, pause_button(lane.paused)),
+            row_form(pause_button(lane.paused), group=lane.group),
         )
         for lane in lane_rows
     ]
@@ -43,19 +54,38 @@ def lanes(lane_rows: Sequence[LaneRow], tasks: Mapping[str, str]) -> Html:
     return table(columns, rows, "No lane has jobs, a limit or a pause.")
 
 
-def repeats(repeat_rows: Sequence[Repeat]) -> Html:
-    """Return a table of repeats, each with a button to cancel it."""
-    cancel = collapsed("Cancel", button("Cancel this repeat", "cancel", class_="bad"))
+def repeats(queue: str, repeat_rows: Sequence[Repeat], runs: Mapping[str, Run]) -> Html:
+    """Return a table of repeats, each with its last run and with buttons to run and to cancel it."""
+    buttons = (
+        button("Run now", "run"),
+        collapsed("Cancel", button("Cancel this repeat", "cancel", class_="bad")),
+    )
     rows = [
         (
             text(repeat.name, PREVIEW_CHARS),
-            text(repeat.cron, PREVIEW_CHARS) or f"every {format_age(repeat.every_ms)}",
-            ago(repeat.next_ms),
-            repeat.group and lane_name(repeat.group),
-            preview(repeat.payload),
+            *_times(queue, repeat, runs.get(repeat.name)),
+            [preview(repeat.payload), repeat.group and tag("small", f"lane {describe_lane(repeat.group)}")],
             # Percent-encode the name, so that control characters survive the round trip through the form.
-            row_form("quoted_name", quote(repeat.name), cancel) if len(repeat.name) <= REPEAT_CHARS else None,
+            row_form(buttons, quoted_name=quote(repeat.name)) if len(repeat.name) <= REPEAT_CHARS else None,
         )
         for repeat in repeat_rows
     ]
-    return table(("Name", "Schedule", "Next", "Lane", "Payload", ""), rows, "No repeats.")
+    return table(("Name", "Schedule", "Next", "Last run", "Payload", ""), rows, "No repeats.")
+
+
+def all_repeats(repeat_rows: Sequence[tuple[str, Repeat, Run | None]]) -> Html | None:
+    """Render the repeats of several queues, each given with its queue and its last run."""
+    rows = [
+        (tag("a", text(repeat.name), href=f"/queue/{queue}/repeats"), queue, *_times(queue, repeat, run))
+        for queue, repeat, run in repeat_rows
+    ]
+    columns = ("Name", "Queue", "Schedule", "Next", "Last run")
+    return tag("section", tag("h2", "Repeats"), table(columns, rows)) if rows else None
+
+
+def _times(queue: str, repeat: Repeat, run: Run | None) -> tuple[Content, ...]:
+    style = "bad" if is_overdue(repeat.next_ms) else None
+    due = tag(
+        "time", format_due(repeat.next_ms), title=f"{format_timestamp(repeat.next_ms)} UTC", class_=style
+    )
+    return format_schedule(repeat), due, last_run(queue, run)

@@ -9,12 +9,12 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 import emq
-from emq.display import notes
 from emq.errors import Cancelled
 from emq.keys import Keyspace
 from emq.queue.flows import OnDeath
 from emq.queue.views import State
 from emq.scripts import script
+from emq.status import state_notices, take_snapshot
 from tests.emq.conformance.test_flows import claimed, die
 from tests.emq.flows import job, process_all
 from tests.emq.lanes.consistency import METRICS, A, find_inconsistencies, keys_of
@@ -295,7 +295,7 @@ async def test_recount_stops_a_parent_from_waiting_for_a_missing_child(
 
 async def test_an_old_parent_in_an_idle_queue_is_reported(here: emq.Queue, there: emq.Queue) -> None:
     async def report() -> list[str]:
-        return notes(here.name, await here.counts(), await here.admin.ages(), paused=False, rated=False)
+        return [notice.command for notice in state_notices(here.name, await take_snapshot(here))]
 
     await here.flows.enqueue(emq.Flow(job(), [emq.Child(job(), queue=there.name)]))
     assert await report() == []

@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import io
 import itertools
-import json
+import re
 import subprocess
 import sys
-from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 from unittest.mock import Mock
@@ -19,14 +16,13 @@ import pytest
 import typer
 
 import emq
-from emq.cli.main import app, main
+from emq.cli.main import app
 from emq.cli.shell import show_progress
 from emq.ids import encode
 from emq.keys import Keyspace
+from tests.emq.control.command import CapturedStderr, Run, lines, run_here
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.consistency import A, B, fill, keys_of
-
-Run = Callable[..., Awaitable["CliResult"]]
 
 
 @pytest.fixture
@@ -38,51 +34,6 @@ async def real_conn(valkey_url: str) -> Any:
 @pytest.fixture
 def made(real_conn: emq.Connector, queue: str) -> Maker:
     return Maker(real_conn, queue)
-
-
-@dataclass
-class CliResult:
-    """What a run of the command printed."""
-
-    stdout: str
-    stderr: str
-
-
-class CapturedStderr(io.StringIO):
-    """A stderr buffer with its own class, so that a test can patch ``isatty``."""
-
-
-def run_here(arguments: tuple[str, ...], input: str | io.StringIO, code: int) -> CliResult:
-    """Run the command's entry point in this process, check its exit code and return its output."""
-    out, err, ended = io.StringIO(), CapturedStderr(), 0
-    before = sys.argv, sys.stdin
-    sys.argv, sys.stdin = ["emq", *arguments], io.StringIO(input) if isinstance(input, str) else input
-    try:
-        with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err):
-            main()
-    except SystemExit as exit:
-        ended = int(exit.code or 0)
-    finally:
-        sys.argv, sys.stdin = before
-    assert ended == code, err.getvalue()
-    return CliResult(out.getvalue(), err.getvalue())
-
-
-@pytest.fixture
-def emq_(valkey_url: str, queue: str, monkeypatch: pytest.MonkeyPatch) -> Run:
-    """A function that runs `emq SUBCOMMAND QUEUE ...` against the server."""
-    for name, value in {"REDIS_URL": valkey_url, "COLUMNS": "160", "TERM": "dumb"}.items():
-        monkeypatch.setenv(name, value)
-
-    async def run(verb: str, *more: str, input: str | io.StringIO = "", code: int = 0) -> CliResult:
-        return await asyncio.to_thread(run_here, (verb, queue, *more), input, code)
-
-    return run
-
-
-def lines(done: CliResult) -> list[dict[str, Any]]:
-    """Parse stdout as one JSON object per line."""
-    return [json.loads(line) for line in done.stdout.splitlines()]
 
 
 async def test_stats_reports_counts_ages_and_a_pause(emq_: Run, made: Maker, queue: str) -> None:
@@ -416,10 +367,8 @@ async def test_repeats_are_listed_with_their_schedule_and_next_time(
             "overlap": True,
         }
     ]
-    (shown,) = [row for row in (await emq_("repeats")).stdout.splitlines() if "sweep" in row]
-    assert {"CUS:7", "every 1.5 s", "1970-01-01 00:00:02", "broom"} <= {
-        cell.strip() for cell in shown.split("│")
-    }
+    cells = re.split(r"\s{2,}|\n", (await emq_("repeats")).stdout)
+    assert {"sweep", "lane CUS:7", "every 1.5 s", "1970-01-01 00:00:02", "broom", "unknown"} <= set(cells)
 
 
 async def test_requeue_and_remove_print_one_json_object_per_job(emq_: Run, made: Maker) -> None:

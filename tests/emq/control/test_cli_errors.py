@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.emq.control.test_cli import run_here
+from tests.emq.control.command import run_here
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import asyncio
 import json
 
 import emq
-from tests.emq.control.test_cli import run_here
+from tests.emq.control.command import run_here
 from tests.emq.core.makers import Maker, pairs
 
 

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 import emq
-from tests.emq.control.test_cli import run_here
+from tests.emq.control.command import run_here
 
 
 @pytest.mark.parametrize("every", [False, True])

@@ -14,7 +14,6 @@ from emq import console
 from emq.console.markup import Html, chart, tag
 from emq.console.pages import TABS
 from emq.console.site import Page, Request, Section
-from emq.display import NO_WORKER_HINT
 from emq.errors import MalformedArgument
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill
@@ -190,11 +189,11 @@ async def test_console_returns_503_when_the_server_is_unavailable() -> None:
         assert (page.status, "unavailable" in page.body) == (503, True)
 
 
-async def test_overview_card_warns_when_no_worker_is_running(make: Maker, queue: str) -> None:
+async def test_first_page_warns_when_no_worker_is_running(make: Maker, queue: str) -> None:
     minted_a_minute_ago = emq.ids.Minter(clock=lambda: emq.ids.unix_ms() - 60_000).mint("JOB")
     await make.conn.queue(queue).enqueue(minted_a_minute_ago, b"")
 
-    assert NO_WORKER_HINT in (await get(console.Site(make.conn, [queue]), "queue")).body
+    assert "waiting jobs and no worker" in (await get(console.Site(make.conn, [queue]), "queue")).body
 
 
 async def test_requeuing_a_parent_names_its_dead_child(jobs: emq.Queue) -> None:

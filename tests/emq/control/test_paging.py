@@ -13,7 +13,7 @@ import pytest
 import emq
 from emq import console
 from emq.console.site import Request
-from tests.emq.control.test_cli import lines, run_here
+from tests.emq.control.command import lines, run_here
 from tests.emq.control.test_console import HOSTILE, get, press
 from tests.emq.core.makers import Maker, pairs
 

@@ -6,7 +6,7 @@ import pytest
 
 import emq
 from emq.connection import eviction
-from tests.emq.control.test_cli import run_here
+from tests.emq.control.command import run_here
 from tests.log_events import records
 from tests.servers import ServerProcess
 

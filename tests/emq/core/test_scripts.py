@@ -25,6 +25,7 @@ from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
 from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeats import Repeats
+from emq.queue.search import Search
 from emq.scripts import folder, script
 
 VERBS = sorted(path.stem for path in folder().glob("*.lua"))
@@ -211,7 +212,7 @@ Call = Callable[[emq.Jobs, Admin], Awaitable[Any]]
 OWNERS = {
     owner.__name__: owner
     for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, LaneSweep, NodeKeeper, Previews, Repeats)
-} | {"journal": journal}
+} | {"journal": journal, "Search": Search}
 
 
 async def fire(jobs: emq.Jobs) -> None:
@@ -340,6 +341,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
         [[], []],
         lambda jobs, _: Previews(jobs).values(Keyspace("cm").job(ID), "hash", ["payload", "group"]),
     ),
+    ("labels", "Search.labels", [[b""] * 3] * 2, lambda jobs, _: Search(jobs).labels([ID] * 2)),
     ("update_data", "Admin.update_data", 1, lambda _, admin: admin.update_data(ID, b"")),
     ("update_progress", "Admin.update_progress", 1, lambda _, admin: admin.update_progress(ID, "")),
     ("add_log", "Admin.add_log", [1], lambda _, admin: admin.add_log(ID, "")),

@@ -12,7 +12,7 @@ import pytest
 import emq
 from emq import console
 from emq.keys import Keyspace, slot
-from tests.emq.control.test_cli import run_here
+from tests.emq.control.command import run_here
 from tests.emq.control.test_console import get
 from tests.emq.core.migrations import Migration, migration_of, working
 from tests.emq.core.topologies import TestCluster, clustered

@@ -2,20 +2,36 @@
 
 from __future__ import annotations
 
-from playwright.async_api import Browser, expect
+from playwright.async_api import Browser, Page, expect
 
 import emq
 from emq import console
+from tests.emq.control.test_by_task import call, fail
 from tests.emq.core.makers import Maker
+from tests.emq.journals import add_runs, add_worker, runs_of
 from tests.local.web.tab import PHONE
 from tests.local.web.test_layout import CONTRAST
 
 DESKTOP = (1280, 800)
 WIDTHS = "[document.documentElement.scrollWidth, innerWidth]"
-TEXTS = ".tabs a, .tabs b, .chart span, .chart strong, dt, dd, small, .note, .note a, .bad, .letters p, button, code"
+TEXTS = (
+    ".tabs a, .tabs b, .chart span, .chart strong, dt, dd, small, .note, .notices a, "
+    ".bad, .letters p, button, code, em, .groups a"
+)
 CONTRASTS = (
     f"all => all.filter((each) => each.checkVisibility()).map((each) => [({CONTRAST})(each), each.outerHTML])"
 )
+
+
+async def check_layout(page: Page) -> None:
+    """Assert that nothing overflows and that all text has enough contrast."""
+    for (width, height), scheme in ((DESKTOP, "light"), (PHONE, "dark")):
+        await page.set_viewport_size({"width": width, "height": height})
+        await page.emulate_media(color_scheme=scheme)
+        content_width, window_width = await page.evaluate(WIDTHS)
+        assert content_width <= window_width
+        contrasts = await page.locator(TEXTS).evaluate_all(CONTRASTS)
+        assert [each for each in contrasts if each[0] < 4.5] == []
 
 
 async def test_dead_letters_can_be_listed_requeued_and_removed_in_the_console(
@@ -29,22 +45,12 @@ async def test_dead_letters_can_be_listed_requeued_and_removed_in_the_console(
         page.on("console", lambda message: errors.append(message.text))
         page.on("pageerror", lambda error: errors.append(str(error)))
 
-        async def check_layout() -> None:
-            """Assert that nothing overflows and that all text has enough contrast."""
-            for (width, height), scheme in ((DESKTOP, "light"), (PHONE, "dark")):
-                await page.set_viewport_size({"width": width, "height": height})
-                await page.emulate_media(color_scheme=scheme)
-                content_width, window_width = await page.evaluate(WIDTHS)
-                assert content_width <= window_width
-                contrasts = await page.locator(TEXTS).evaluate_all(CONTRASTS)
-                assert [each for each in contrasts if each[0] < 4.5] == []
-
         await page.goto(address)
         await page.get_by_role("link", name=queue).click()
-        await expect(page.get_by_text("has dead letters")).to_be_visible()
-        await check_layout()
+        await expect(page.get_by_text("has 3 dead letters")).to_be_visible()
+        await check_layout(page)
         await page.get_by_role("link", name="Dead letters 3").click()
-        await check_layout()
+        await check_layout(page)
 
         # The count updates live when another job fails.
         await make.dead()
@@ -66,3 +72,31 @@ async def test_dead_letters_can_be_listed_requeued_and_removed_in_the_console(
         assert len(await make.members(make.keys.pending)) == 3
         await page.close()
         assert errors == []
+
+
+async def test_an_operator_follows_the_first_page_and_retries_one_task(
+    browser, valkey_url, queue, monkeypatch
+):
+    monkeypatch.setattr("emq.console.queue_section.INLINE_SEARCH_JOBS", 1)  # the groups arrive after the page
+    mail = "shop.notifications.tasks.send_order_confirmation_mail"
+    async with emq.connect(valkey_url) as conn, console.serving(console.Site(conn, [queue])) as address:
+        jobs = conn.queue(queue)
+        charges = await fail(jobs, *[call("charge")] * 3)
+        await fail(jobs, *[call(mail)] * 2)
+        await jobs.repeats.every(mail, 600_000, call(mail))
+        await add_runs(jobs, runs_of(mail, [40, 50], 2, "dead"))
+        await add_worker(jobs, "web-1", running=[(emq.mint("JOB"), mail, 0)])
+        await add_worker(jobs, "web-2", silent_ms=60_000)
+        page = await browser.new_page()
+        for path in ("workers", "tasks", f"queue/{queue}/task?name={mail}", f"queue/{queue}/repeats", ""):
+            await page.goto(address + path)
+            await check_layout(page)
+
+        await page.get_by_role("link", name="Dead letters").click()
+        await page.get_by_role("button", name="Requeue 2 …").click()
+        await check_layout(page)
+        await page.get_by_role("button", name="Requeue 2", exact=True).click()
+
+        await expect(page.get_by_role("status")).to_have_text("Requeued 2 jobs.")
+        assert await jobs.dead_letters.ids() == charges
+        await page.close()

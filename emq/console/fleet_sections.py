@@ -1,0 +1,60 @@
+"""Reads the data for ``/tasks``, ``/workers`` and ``/metrics``, which cover all queues."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from itertools import groupby
+from operator import itemgetter
+
+from ..display import task_label
+from ..previews import Previews
+from ..queue.jobs import Queue
+from ..queue.journal import read_last_runs
+from ..queue.metrics import Metric, fleet_metrics, of_queue
+from ..status import ranked_tasks, ranked_workers
+from . import pages
+from .history import History
+from .markup import Html, join, live
+from .paging import Pager
+from .routing import Page, Request
+
+
+async def workers(history: History, request: Request) -> Page:
+    """Return the page of workers."""
+    return Page(
+        "Workers", pages.workers.workers(await ranked_workers(await history.queues()), Pager(request.query))
+    )
+
+
+async def tasks(history: History, request: Request) -> Page:
+    """Return the page of tasks. It also lists the repeats, because a task that missed its day has no runs to show."""
+    queues, search = await history.queues(), request.query.get("name", "").strip().lower()
+    rows = [task for task in await ranked_tasks(queues) if search in task_label(task.name).lower()]
+    if (field := request.query.get("sort", "")) in pages.tasks.ORDERS.values():
+        rows.sort(key=lambda task: -getattr(task.total, field))
+    repeats = await _repeats(queues, search, Pager(request.query, "repeats"))
+    body = live("tasks", pages.tasks.tasks(rows, Pager(request.query)), repeats)
+    return Page("Tasks", join(pages.tasks.heading(search), body))
+
+
+async def _repeats(queues: Sequence[Queue], search: str, pager: Pager) -> Html:
+    entries = [
+        (queue, entry)
+        for queue in queues
+        for entry in sorted(await queue.repeats.schedule())
+        if search in entry[0].decode(errors="replace").lower()
+    ]
+    rows = []
+    for queue, group in groupby(pager.rows(entries), itemgetter(0)):
+        repeats = [repeat async for repeat in Previews(queue).repeats([entry for _, entry in group])]
+        runs = await read_last_runs(queue, [repeat.name for repeat in repeats])
+        rows += [(queue.name, repeat, runs.get(repeat.name)) for repeat in repeats]
+    return join(pages.scheduling.all_repeats(rows), pager.links(len(entries)))
+
+
+async def metrics(history: History) -> list[Metric]:
+    """Return the metrics of every queue that can be read, and of its workers."""
+    queues = await history.queues()
+    groups = await asyncio.gather(*(of_queue(queue) for queue in queues), *map(fleet_metrics, queues))
+    return [metric for group in groups for metric in group]

@@ -1,0 +1,178 @@
+"""Finds a queue's jobs by task, and groups its dead letters by task and error.
+
+There is no index, which every job would pay for. A search reads the jobs in steps, so it takes time in proportion to
+their number, but never holds the server for longer than one step.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import dataclass, field
+from typing import Literal, NamedTuple, TypeAlias
+
+from ..connection.resp import checked, is_error
+from ..ids import parse
+from ..keys import Keyspace
+from ..scripts import script
+from ..support.digits import read_number
+from .batches import Progress
+from .dead_letter_log import HEAD_BYTES, task_name
+from .jobs import Queue
+
+NO_TASK = "(no task)"
+"""Stands for the task of a raw payload."""
+
+STEP_JOBS = 500
+
+MAX_GROUPS = 10_000
+"""The most tasks, and the most kinds of error, that a count keeps."""
+
+ListedState: TypeAlias = Literal["pending", "active", "scheduled", "dead", "parents"]
+
+_KIND_CHARS = 300
+_VALUE = re.compile(r"""(?<!\w)(?:'[^']*'|"[^"]*")|(?<= )[^\s\d@/'"]*+[\d@/][^\s'"]*""")
+
+
+def error_kind(reason: str) -> str:
+    """Return an error without the values that differ between jobs: numbers, ids, addresses, paths and quoted text."""
+    return _VALUE.sub("…", reason[:_KIND_CHARS]) or "…"
+
+
+class Label(NamedTuple):
+    """A job's task and last error. ``died_ms`` is its creation time if no time of death was recorded."""
+
+    id: str
+    task: str
+    reason: str
+    died_ms: int
+
+
+@dataclass(frozen=True, slots=True)
+class Selection:
+    """The dead letters of a task, optionally only those with one :func:`error_kind` or that died by a given time."""
+
+    task: str
+    kind: str = ""
+    until_ms: int | None = None
+
+    def __contains__(self, job: Label) -> bool:
+        return (
+            job.task == self.task
+            and (self.until_ms is None or job.died_ms <= self.until_ms)
+            and (not self.kind or error_kind(job.reason) == self.kind)
+        )
+
+
+@dataclass(slots=True)
+class DeadGroup:
+    """The dead letters of a task, or those among them with one kind of error.
+
+    Attributes:
+        reason, died_ms: the error and the time of the latest death.
+        errors: a task's group for each kind of error, largest first.
+    """
+
+    task: str
+    kind: str = ""
+    count: int = 0
+    reason: str = ""
+    died_ms: int = 0
+    errors: list[DeadGroup] = field(default_factory=list)
+
+    def add(self, job: Label) -> None:
+        """Count a dead letter."""
+        self.count += 1
+        if job.died_ms >= self.died_ms:
+            self.reason, self.died_ms = job.reason, job.died_ms
+
+
+class Search:
+    """Searches one queue. Wherever ``selection`` is ``None``, every job matches."""
+
+    def __init__(self, queue: Queue) -> None:
+        self._queue = queue
+        self._keys = Keyspace(queue.name)
+
+    async def labels(self, ids: Sequence[str]) -> list[Label]:
+        """Return the label of each job, in input order.
+
+        Source: lua/labels.lua
+        """
+        rows: list[list[bytes]] = []
+        while (start := len(rows)) < len(ids):
+            args = (HEAD_BYTES, *ids[start : start + STEP_JOBS])
+            rows += await self._queue.conn.run(script("labels"), (self._keys.base,), args)
+        tasks = {call: task_name(call) or NO_TASK for call in {row[0] for row in rows}}
+        return [
+            Label(id, tasks[call], reason.decode(errors="replace"), read_number(died) or parse(id).unix_ms)
+            for id, (call, reason, died) in zip(ids, rows, strict=True)
+        ]
+
+    async def browse_ids(
+        self, state: ListedState, selection: Selection | None, limit: int, before: str = ""
+    ) -> dict[str, int | None]:
+        """Like :meth:`emq.Admin.browse_ids`, but return only matching jobs."""
+        admin = self._queue.admin
+        if selection is None:
+            return await admin.browse_ids(state, limit, before=before)
+        found: list[tuple[str, int | None]] = []
+        page = await admin.browse_ids(state, STEP_JOBS, before=before)
+        while page:
+            ids = list(page)
+            found += [(id, page[id]) for id in await self._matching(ids, selection)]
+            if len(found) >= limit or len(ids) < STEP_JOBS:
+                break
+            page = await admin.browse_ids(state, STEP_JOBS, before=ids[-1])
+        return dict(found[:limit])
+
+    async def dead_ids(self, selection: Selection | None = None, after: str = "") -> AsyncIterator[list[str]]:
+        """Yield pages of the ids of matching dead letters, oldest first.
+
+        The search ends at the id that is now the newest, so that jobs which keep failing cannot prolong it.
+        """
+        letters = self._queue.dead_letters
+        newest = max(await letters.ids(newest=True), default="")
+        while page := [id for id in await letters.ids(STEP_JOBS, after=after) if id <= newest]:
+            if matches := await self._matching(page, selection):
+                yield matches
+            after = page[-1]
+
+    async def dead_groups(self, selection: Selection | None = None) -> list[DeadGroup]:
+        """Count the matching dead letters of each task, largest group first."""
+        tasks: dict[str, DeadGroup] = {}
+        errors: dict[tuple[str, str], DeadGroup] = {}
+        async for page in self.dead_ids():
+            for job in await self.labels(page):
+                if selection is not None and job not in selection:
+                    continue
+                if job.task not in tasks:
+                    if len(tasks) == MAX_GROUPS:
+                        continue
+                    tasks[job.task] = DeadGroup(job.task, selection.kind if selection else "")
+                tasks[job.task].add(job)
+                key = job.task, error_kind(job.reason)
+                if key not in errors and len(errors) < MAX_GROUPS:
+                    errors[key] = DeadGroup(*key)
+                if key in errors:
+                    errors[key].add(job)
+        for error in sorted(errors.values(), key=_largest_first):
+            tasks[error.task].errors.append(error)
+        return sorted(tasks.values(), key=_largest_first)
+
+    async def purge(self, selection: Selection, progress: Progress) -> int:
+        """Delete the matching dead letters, and return their number. A job that was requeued meanwhile is kept."""
+        k, deleted_count = self._keys, 0
+        async for page in self.dead_ids(selection):
+            calls = [((k.dead, k.job(id), k.base), (id,)) for id in page]
+            replies = await self._queue.conn.flush(script("dead_remove"), calls)
+            deleted_count += sum(checked(reply) for reply in replies if not is_error(reply, "EMQSTATE"))
+            progress(deleted_count)
+        return deleted_count
+
+    async def _matching(self, ids: list[str], selection: Selection | None) -> list[str]:
+        return ids if selection is None else [job.id for job in await self.labels(ids) if job in selection]
+
+
+def _largest_first(group: DeadGroup) -> tuple[int, str, str]:
+    return -group.count, group.task, group.kind

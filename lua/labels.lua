@@ -1,0 +1,38 @@
+--[[
+labels: read what a client needs to filter and group jobs by task and error, without sending their arguments.
+
+The server copies each whole payload into the script, so the script stops after reading 1 MiB to avoid blocking other
+clients. The caller then requests the remaining jobs.
+
+KEYS   1 base       string  emq:{q}:
+ARGV   1 width      int     bytes to examine of each payload and each error
+       2.. id       a job
+BUILT  job:<id>     hash    the job, whose dead_at is valid if `spent` equals `attempts`
+REPLY  {{call, error, died} ...} for each job read: its payload up to a task's arguments, last_error and dead_at, or ''
+       EMQARG               width is malformed
+]]
+local base = KEYS[1]
+local width = ARGV[1]
+
+-- include: number
+
+width = positive(width)
+if not width then
+  return redis.error_reply('EMQARG width must be a whole number above 0')
+end
+
+local excerpts, bytes_left = {}, 1024 * 1024
+for i = 2, #ARGV do
+  local id = ARGV[i]
+  local job = redis.pcall('HMGET', base .. 'job:' .. id, 'payload', 'last_error', 'dead_at', 'spent', 'attempts')
+  local payload, reason = job[1] or '', job[2] or ''
+  local head = string.sub(payload, 1, width)
+  local task_at = string.find(head, '"task"', 1, true)
+  local call = task_at and string.sub(head, 1, string.find(head, ',"arguments":', task_at, true) or width) or ''
+  excerpts[i - 1] = { call, string.sub(reason, 1, width), job[4] == job[5] and job[3] or '' }
+  bytes_left = bytes_left - #payload - #reason
+  if bytes_left <= 0 then
+    break
+  end
+end
+return excerpts
