@@ -14,7 +14,7 @@ Define a task and enqueue a call:
         handle = send.enqueue("Ada")        # in async code, await send.aenqueue("Ada")
         print(handle.status())              # pending
 
-If that module is ``letters``, ``emq work letters:app`` runs the job. An application needs only the core API:
+If that module is ``letters``, ``emq work letters:app`` runs the job. Start with the core API:
 
 - Define tasks: `emq.App`, `emq.HeldJob`, `emq.SyncJob`
 - Control retries: `emq.Again`, `emq.Later`, `emq.Dead`, `emq.exponential`

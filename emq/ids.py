@@ -199,7 +199,7 @@ def group(namespace: str, of: int | str) -> str:
     is treated as that integer.
 
     Args:
-        namespace: three capital letters.
+        namespace: three capital letters. Avoid ``PRY``, ``PRI`` and ``TSK``, the lanes of priorities and task limits.
         of: an integer from -2**62 to 2**62 - 1, or a non-empty string.
 
     Raises:

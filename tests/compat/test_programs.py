@@ -6,7 +6,7 @@ import pytest
 from aiohttp.test_utils import TestClient, TestServer
 
 from tests.compat.frozen import FOLDER
-from tests.docs.test_pages import BLOCK, Reader
+from tests.docs.reader import BLOCK, Reader
 from tests.docs.test_pages import PAGES as CURRENT_PAGES
 
 pytestmark = pytest.mark.slow
