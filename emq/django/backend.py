@@ -17,6 +17,7 @@ from ..connection.urls import DEFAULT_URL
 from ..durations import Duration
 from ..errors import MalformedQueue
 from ..ids import mint
+from ..outbox.receipts import is_lost
 from ..queue.outgoing import Outgoing, send_one
 from ..queue.send_options import SendOptions
 from ..queue.validation import to_unix_ms
@@ -117,11 +118,7 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
         id = ResultId.parse(result_id)
         if id is None or (self.queues and id.queue not in self.queues):
             raise TaskResultDoesNotExist(result_id)
-        row = None if self.outbox is None else self.outbox.unsent(id.job_id)
-        if row is not None and row.queue == id.queue:
-            record = records.of_unsent(row.payload or "")
-        else:
-            record = _queue(self.active_url, id.queue).call(lambda queue: records.load(queue, id.job_id))
+        record = self._load(id)
         if (
             record is None
             or record.call.backend != self.alias
@@ -133,6 +130,15 @@ class EmqBackend(BaseTaskBackend):  # type: ignore[misc]
                 f"{result_id} belongs to {record.task}, which is not a declared task"
             )
         return build_result(record.call.enqueued_task(declared, id.queue), id.job_id, record)
+
+    def _load(self, id: ResultId) -> records.Record | None:
+        """Return a task's record, which comes from the outbox while its job is unsent or lost."""
+        found = self.outbox and self.outbox.find(id.job_id)
+        row = found if found and found.queue == id.queue else None
+        queue = _queue(self.active_url, id.queue)
+        if row is not None and (row.sent_ms is None or queue.call(lambda queue: is_lost(queue.conn, row))):
+            return records.of_unsent(row.payload or "")
+        return queue.call(lambda queue: records.load(queue, id.job_id))
 
     def queue_names(self) -> list[str]:
         """Return the ``QUEUES`` setting or, if that is empty, the queues that the tasks declare."""

@@ -27,7 +27,7 @@ def project_handler(backends: Sequence[Any] = (), **details: Any) -> EachHandler
     """
     workload = Workload(
         queues=sorted({name for backend in backends for name in backend.queue_names()}),
-        outbox=next((backend.outbox for backend in backends if backend.outbox), None),
+        outbox=lambda: next((backend.outbox for backend in backends if backend.outbox), None),
         ranks=DJANGO_RANKS,
         finishes_single_attempts=True,
         marks_start=True,

@@ -16,11 +16,16 @@ from ..queue.validation import encode_payload
 
 TABLE_NAME = "emq_outbox"
 
+KEPT = ""
+"""The ``error`` of a row that has a receipt. The table's migration belongs to the user, so this has no column."""
+
+BATCH_ROWS = 1_000
+
 RESEND_AFTER_MS = 30_000
-"""A row is sent again after this time, by when a failover has lost whatever it is going to lose."""
+"""A sent row is first due after this time. If it has no receipt, or emq 0.5.0 takes it, it is then sent again."""
 
 RESEND_UNTIL_MS = 240_000
-"""After this time, a row is only deleted, because its job may have finished and its id been forgotten."""
+"""After this time, such a row is only deleted, because its job may have finished and its id been forgotten."""
 
 KEPT_ID_MS = 300_000
 """Workers with an outbox keep the ids of completed jobs for at least this long. The minute beyond `RESEND_UNTIL_MS`
@@ -36,8 +41,9 @@ class Row(NamedTuple):
     """A row as it is read. Times are in Unix milliseconds.
 
     Attributes:
-        sent_ms: when the first send that succeeded began.
-        payload, options: the job. ``options`` is JSON, or empty. A large row is taken without either.
+        sent_ms: when the send that succeeded began, unless the server has lost the job since.
+        error: why the row could not be sent, or `KEPT`.
+        payload, options: the job, if it has been read. ``options`` is JSON, or empty.
     """
 
     id: int
@@ -45,8 +51,14 @@ class Row(NamedTuple):
     queue: str
     created_ms: int
     sent_ms: int | None
-    payload: str | None
-    options: str | None
+    error: str | None
+    payload: str | None = None
+    options: str | None = None
+
+    @property
+    def is_kept(self) -> bool:
+        """Whether the row was sent and given a receipt."""
+        return self.error == KEPT and self.sent_ms is not None
 
     def job(self, now_ms: int) -> Outgoing:
         """Return the row's job. A delay counts from the call of ``enqueue``."""
@@ -57,6 +69,10 @@ class Row(NamedTuple):
         if options.delay_ms:
             options = replace(options, delay_ms=max(0, options.delay_ms - max(0, now_ms - self.created_ms)))
         return Outgoing(self.queue, self.job_id, self.payload or "", options, children)
+
+
+HEAD_COLUMNS = Row._fields[:-2]
+JOB_COLUMNS = Row._fields[-2:]
 
 
 def new_row(job: Outgoing) -> dict[str, Any]:

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
+import logging
 from abc import ABC, abstractmethod
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
-from typing import Any, NamedTuple, Protocol, TypeAlias, TypeVar
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from typing import Any, Literal, NamedTuple, Protocol, TypeAlias, TypeVar
 
 from ..errors import OutboxError
 from ..results import described
@@ -16,16 +18,43 @@ from .rows import Row
 
 T = TypeVar("T")
 
+Key: TypeAlias = Literal["id", "job_id"]
 RunBlocking: TypeAlias = Callable[[Callable[[], Any]], Awaitable[Any]]
 
-RELEASE_LOCKS_SQL = "SET LOCAL idle_in_transaction_session_timeout = '30s'"
-"""Makes PostgreSQL release the rows of a worker that has frozen or lost its network while it was sending them."""
+STATEMENT_TIMEOUT_MS = 10_000
 
-USE_INDEXES_SQL = (
-    "SELECT set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true),"
-    " set_config('plan_cache_mode', 'force_custom_plan', true)"
-)
-"""An outbox is usually empty, so PostgreSQL's statistics and cached plans would scan a whole backlog for each batch."""
+log: logging.Logger = logging.getLogger("emq.outbox")
+
+
+def relay_settings_sql() -> str:
+    """Return the first statement of each of a relay's transactions on PostgreSQL.
+
+    The settings last for one transaction, because PgBouncer may pass the connection to another client.
+    """
+    settings = {
+        # Release the rows of a worker that has frozen or lost its network while it was sending them.
+        "idle_in_transaction_session_timeout": "30s",
+        # Abandoned connections must not pile up behind a migration's lock.
+        "statement_timeout": STATEMENT_TIMEOUT_MS,
+        # An outbox is often empty, so its statistics and cached plans would scan a whole backlog for each batch.
+        "enable_seqscan": "off",
+        "enable_sort": "off",
+        "plan_cache_mode": "force_custom_plan",
+        "jit": "off",  # a disabled plan's cost would trigger it
+    }
+    return "SELECT " + ", ".join(f"set_config('{name}', '{value}', true)" for name, value in settings.items())
+
+
+@functools.cache
+def warn_if_unsupported(vendor: str) -> None:
+    """Warn, once in a process, of a database in which the outbox has not been tested."""
+    if vendor not in ("postgresql", "sqlite"):
+        log.warning(
+            "the outbox supports PostgreSQL and SQLite, but not %s, where its locks can make your requests wait for "
+            "each other. Use one of those, or enqueue after the commit without an outbox",
+            vendor,
+            extra={"event_key": "emq.outbox.unsupported"},
+        )
 
 
 def is_missing_table(error: BaseException | None) -> bool:
@@ -59,7 +88,10 @@ class Table(Protocol):
     """The outbox table, on a connection that is opened at first use. A missing table raises ``OutboxError``."""
 
     def take(self, now_ms: int, limit: int) -> list[Row]:
-        """Return the rows that are due, unsent ones first. PostgreSQL keeps them from other workers until `commit`."""
+        """Return and `lock` the rows that are due, unsent ones first. Large ones come without their jobs."""
+
+    def lock(self, ids: Sequence[int]) -> list[int]:
+        """Keep rows from other workers until `commit`, on PostgreSQL. Return those that no other worker holds."""
 
     def end_reading(self) -> None:
         """Prepare to wait for the queue server.
@@ -68,66 +100,68 @@ class Table(Protocol):
         send the same row, which is harmless.
         """
 
-    def get(self, id: int) -> Row | None:
-        """Return a whole row."""
+    def first(self, column: Key, value: object) -> Row | None:
+        """Return the first row that has a value, with its job."""
 
-    def find(self, job_id: str) -> Row | None:
-        """Return the first row of a job."""
+    def heads(self, column: Key, values: Sequence[Any]) -> list[Row]:
+        """Return the rows that have any of these values, without their jobs."""
 
-    def update(self, ids: Sequence[int], **values: object) -> None:
-        """Set columns of some rows."""
+    def page(self, after_id: int, limit: int) -> list[Row]:
+        """Return the next rows by id, without their jobs."""
+
+    def ends_of_queues(self, sent_before_ms: int) -> list[int]:
+        """Return the ids of each queue's first and last kept row. This reads the whole table."""
+
+    def update(self, ids: Sequence[int], *, if_kept: bool = False, **values: object) -> int:
+        """Set columns of some rows, and return how many changed."""
 
     def delete(self, ids: Sequence[int]) -> None:
         """Delete some rows."""
 
-    def backlog(self) -> Backlog:
-        """Count the unsent rows."""
+    def backlog(self, due_by_ms: int) -> Backlog:
+        """Count the unsent rows that are due by this time."""
 
     def commit(self) -> None:
         """Commit the changes."""
 
     def close(self) -> None:
-        """Discard any uncommitted changes."""
+        """Discard any uncommitted changes. The table can be used again."""
 
-
-class Run(Protocol):
-    """Runs an operation on a table, without blocking the event loop."""
-
-    def __call__(self, operation: Callable[[Table], T], /) -> Awaitable[T]: ...
+    def disconnect(self) -> None:
+        """Like `close`, but also close a connection of the table's own, which may be broken."""
 
 
 class Store(ABC):
     """An application's outbox table."""
 
-    _has_backlog = False  # whether the last batch was full, so that the next needs `USE_INDEXES_SQL`
-
     @abstractmethod
-    def _table(self) -> Table:
-        """Return the table for blocking calls. One thread at a time may use it."""
+    def _table(self, *, own_connection: bool = False) -> Table:
+        """Return the table, for use by one thread.
+
+        Args:
+            own_connection: bypass the application's pool and isolation level. The thread must do nothing else.
+        """
+
+    def _bridge(self) -> RunBlocking | None:
+        """If the driver is async, return the function through which a table's methods must be called."""
+        return None
 
     def _query(self, operation: Callable[[Table], T]) -> T:
         """Run one operation in this thread."""
-        with contextlib.closing(self._table()) as table:
-            return operation(table)
+        if self._bridge():
+            raise OutboxError(
+                "the outbox has an AsyncEngine, so use task.async_handle(id) and await its methods"
+            )
+        return self._run(operation)
 
     async def _aquery(self, operation: Callable[[Table], T]) -> T:
         """Run one operation without blocking the event loop."""
-        return await asyncio.to_thread(self._query, operation)
+        result: T = await (self._bridge() or asyncio.to_thread)(lambda: self._run(operation))
+        return result
 
-    def _session(self, run_blocking: RunBlocking) -> contextlib.AbstractAsyncContextManager[Run]:
-        """Run several operations on one connection. ``run_blocking`` must use the same thread for all of them."""
-        return self._blocking_session(run_blocking)
-
-    @contextlib.asynccontextmanager
-    async def _blocking_session(self, run_blocking: RunBlocking) -> AsyncIterator[Run]:
-        table = self._table()
-        try:
-            yield lambda operation: run_blocking(lambda: operation(table))
-        finally:
-            await run_blocking(table.close)
-
-    def _disconnect(self) -> None:  # noqa: B027
-        """Close the connection that this thread has kept for its sessions, if any."""
+    def _run(self, operation: Callable[[Table], T]) -> T:
+        with contextlib.closing(self._table()) as table:
+            return operation(table)
 
 
 class AppOutbox(Store):

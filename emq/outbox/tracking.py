@@ -10,10 +10,10 @@ from typing import TypeVar
 
 from .. import sync
 from ..errors import Gone, NotSent, Uncertain
-from ..keys import Keyspace
 from ..queue.jobs import Queue
 from ..queue.views import State
 from ..support.clock import now
+from .receipts import Receipts, is_lost
 from .rows import Row
 from .store import Store, Table, database_errors
 
@@ -52,8 +52,13 @@ class Tracker:
         """Wait until the job has been sent, and then for its stored result."""
         deadline, interval_s = None if within_s is None else now() + within_s, 0.005
 
-        def wait(queue: Queue) -> Awaitable[bytes]:
-            return queue.result(self._id, within_s=deadline and round(max(0.001, deadline - now()), 3))
+        async def wait(queue: Queue) -> bytes:
+            try:
+                return await queue.result(self._id, within_s=deadline and max(0.001, deadline - now()))
+            except TimeoutError:
+                raise TimeoutError(
+                    f"job {self._id} of queue {queue.name} did not finish within {within_s} s"
+                ) from None
 
         while True:
             with contextlib.suppress(Gone, NotSent, Uncertain):
@@ -75,14 +80,17 @@ class Tracker:
 
         async def cancel(queue: Queue) -> None:
             # A worker may be sending the row now. Taking its id first makes that send a duplicate.
-            if row is not None and (row.sent_ms is None or not await self._is_known(queue)):
+            if row is not None and (row.sent_ms is None or await is_lost(queue.conn, row)):
                 await queue.enqueue_in(self._id, row.payload or "", _PLACEHOLDER_DELAY_MS)
             await queue.cancel(self._id)
 
-        def delete(table: Table) -> None:
-            while (found := table.find(self._id)) is not None:
-                table.delete([found.id])
+        def delete(table: Table) -> list[Row]:
+            rows = [row for row in table.heads("job_id", [self._id]) if row.queue == self._queue.name]
+            table.end_reading()
+            if rows:
+                table.delete([row.id for row in rows])
             table.commit()
+            return [row for row in rows if row.is_kept]
 
         try:
             with _explaining_absence():
@@ -90,8 +98,8 @@ class Tracker:
         except NotSent:
             if row is None or row.sent_ms is not None:
                 raise
-        if row is not None:
-            await self._query(delete)
+        if row is not None and (kept := await self._query(delete)):
+            await self._call(lambda queue: Receipts(queue.conn).forget(kept))
 
     async def _is_unsent(self) -> bool:
         row = await self._find()
@@ -100,13 +108,12 @@ class Tracker:
     async def _is_on_its_way(self) -> bool:
         """Return whether the job has not been sent, or has been lost by the server and will be sent again."""
         row = await self._find()
-        return row is not None and (row.sent_ms is None or not await self._call(self._is_known))
-
-    async def _is_known(self, queue: Queue) -> bool:
-        return bool(await queue.conn.command("EXISTS", Keyspace(queue.name).job(self._id)))
+        return row is not None and (
+            row.sent_ms is None or await self._call(lambda queue: is_lost(queue.conn, row))
+        )
 
     async def _find(self) -> Row | None:
-        row = await self._query(lambda table: table.find(self._id))
+        row = await self._query(lambda table: table.first("job_id", self._id))
         return row if row is not None and row.queue == self._queue.name else None
 
     async def _call(self, operation: Callable[[Queue], Awaitable[T]]) -> T:

@@ -144,12 +144,19 @@ def _task_metrics(queue: str, failures: Mapping[str, int]) -> list[Metric]:
     return [_MetricFactory(queue, "counter")("emq_task_failures", help, failures, "task")]
 
 
-def _outbox_metrics(rows: int, oldest_ms: int | None, refused: int, now_ms: int) -> list[Metric]:
+def _outbox_metrics(rows: int, oldest_ms: int | None, refused: int, lost: int, now_ms: int) -> list[Metric]:
     age_s = max(0, now_ms - (oldest_ms or now_ms)) / 1_000
     return [
         Metric("emq_outbox_unsent", "gauge", "Committed rows that have not been sent.", (), {(): rows}),
         Metric("emq_outbox_oldest_seconds", "gauge", "Age of the oldest unsent row, or 0.", (), {(): age_s}),
         Metric("emq_outbox_refused", "gauge", "Unsent rows that their queue has refused.", (), {(): refused}),
+        Metric(
+            "emq_outbox_lost",
+            "counter",
+            "Jobs that the queue server lost, and this process made unsent.",
+            (),
+            {(): lost},
+        ),
     ]
 
 

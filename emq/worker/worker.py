@@ -10,7 +10,7 @@ import math
 import time
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import replace
-from typing import Any, Literal, cast, overload
+from typing import TYPE_CHECKING, Any, Literal, cast, overload
 
 from ..compat.calls import argument_aliases
 from ..compat.connectors import accepts_connector
@@ -46,6 +46,9 @@ from .settling.completer import Completer
 from .upkeep.declarer import Declarer
 from .upkeep.flow_delivery import FlowDelivery
 from .upkeep.maintenance import Maintenance
+
+if TYPE_CHECKING:
+    from ..outbox.relay import OutboxRelay
 
 KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
@@ -155,7 +158,7 @@ class Worker:
             policies,
         )
         self._workload = policies.workload
-        self._outbox_relay = self._workload.relay(conn)
+        self._outbox_relay: OutboxRelay | None = None
         self._declarer = Declarer(queue.name, self._workload.declarations(queue), self._retries)
         self._has_started = False
         self._claim_reply_lost = False
@@ -232,13 +235,16 @@ class Worker:
             lifespan = self._options.lifespan or self._workload.lifespan or contextlib.nullcontext
             async with lifespan() as self._records.state:
                 flask_contexts.note_inherited()
+                self._outbox_relay = relay = self._workload.relay(self._conn)
                 try:
                     with (
                         self._dispatcher.slots.serving(),
                         isolation.registered(self._dispatcher.count_unfinished),
                     ):
                         async with (
-                            self._outbox_relay.running() if self._outbox_relay else contextlib.nullcontext()
+                            relay.running(self._options.beat_ms / 1_000)
+                            if relay
+                            else contextlib.nullcontext()
                         ):
                             await self._serve(until_empty)
                 finally:
@@ -500,6 +506,8 @@ class Worker:
 
     def _on_settled(self, leases: Sequence[Lease]) -> None:
         self._keeper.untrack(*leases)
+        if self._outbox_relay is not None:
+            self._outbox_relay.note_settled([lease.id for lease in leases])
         self._dispatcher.changed.set()
 
     def _on_helper_done(self, helper: asyncio.Task[None]) -> None:

@@ -42,7 +42,7 @@ class Workload:
     Attributes:
         apps: the apps that the tasks belong to. Each has the ``url`` of its server.
         queues: the queues that the tasks name.
-        outbox: the table that the worker relays.
+        outbox: returns the table that the worker relays. An app may get it in its lifespan.
         declarations: returns the schedules and limits of a queue.
         ranks: the namespace of the lanes that stand for priorities, if any.
         lifespan: the lifespan to use if the worker's options have none.
@@ -57,7 +57,7 @@ class Workload:
 
     apps: Collection[Any] = ()
     queues: Sequence[str] = ()
-    outbox: Store | None = None
+    outbox: Callable[[], Store | None] = lambda: None
     declarations: Callable[[Queue], Declarations | None] = lambda _: None
     ranks: str = ""
     lifespan: Lifespan | None = None
@@ -83,11 +83,13 @@ class Workload:
 
     def relay(self, conn: Connector) -> OutboxRelay | None:
         """Return the outbox's relay, if there is an outbox. The workers on one connector share it."""
-        if self.outbox is not None and (self._relay is None or self._relay.conn is not conn):
+        if (outbox := self.outbox()) is None:
+            return None
+        if self._relay is None or (self._relay.conn, self._relay.store) != (conn, outbox):
             from ..outbox.relay import OutboxRelay  # deferred: most workers do not need it
 
             self._relay = OutboxRelay(
-                self.outbox,
+                outbox,
                 conn,
                 self.queues,
                 is_test=is_test.get(),

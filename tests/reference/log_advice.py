@@ -154,7 +154,11 @@ ADVICE = {
     "emq.outbox.failed": (
         "Restore the database or the queue server, as the error says. Committed jobs stay in the table."
     ),
+    "emq.outbox.lost": "Normal after a restart or failover. Otherwise, give each queue server its own table.",
+    "emq.outbox.no_receipts": "Add `~emq:receipts:*` to the account's ACL.",
     "emq.outbox.refused": "Correct the cause in the message, or delete the job's row in `emq_outbox`.",
+    "emq.outbox.several_binds": "Pass the connection that writes the job's data, as the message shows.",
+    "emq.outbox.unsupported": "Use PostgreSQL or SQLite, or enqueue after the commit without an outbox.",
     "emq.repair.lanes_skipped": "Run `emq recount` when fewer jobs are running.",
     "emq.repeats.fire_failed": (
         "Correct the cause in the message, such as a missing `cron` extra, or cancel the repeat."

@@ -61,7 +61,7 @@ def render() -> str:
         _emq_table(_task_metrics("", {})),
         "## emq outbox",
         "A worker with an [outbox](../emq/transactions.md) reads these from the database. Aggregate with `max`.",
-        _emq_table(_outbox_metrics(0, None, 0, 0)),
+        _emq_table(_outbox_metrics(0, None, 0, 0, 0)),
     )
 
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from types import ModuleType
-from typing import Any
+from typing import Any, TypeVar
 
 from ...durations import Duration, to_ms
 from ...errors import MalformedArgument
+from ...outbox.store import Store
 from ...queue.declarations import Declarations
 from ...queue.jobs import Queue
 from ...queue.priorities import APP_RANKS
@@ -20,6 +21,8 @@ from ..definition import BaseTask
 from .handler import TaskHandler
 from .processes import ProcessPool, ProcessRunner
 from .runner import Runner
+
+T = TypeVar("T")
 
 
 def tasks(
@@ -76,18 +79,16 @@ def _iter_tasks(items: Iterable[object]) -> Iterator[BaseTask[..., ..., Any]]:
 
 def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
     apps, queues = {task.app for task in tasks}, sorted({task.queue_name for task in tasks})
-    for app in apps:
-        check_app(app)
-    lifespans, outboxes = {app.lifespan for app in apps} - {None}, {app.outbox for app in apps} - {None}
-    if len(lifespans) > 1 or len(outboxes) > 1:
-        raise MalformedArgument(
-            "the apps of one worker must have the same lifespan and outbox; run a worker for each"
-        )
     for task in tasks:
         if task.options.is_periodic and (required := task.parameters.required):
             raise MalformedArgument(
                 f"task {task.name} has a schedule, so its parameter {min(required)} needs a default"
             )
+
+    def outbox() -> Store | None:
+        for app in apps:
+            check_app(app)
+        return _shared("outbox", {app.outbox for app in apps})
 
     def declarations(queue: Queue) -> Declarations:
         own_tasks = [task for task in tasks if task.queue_name == queue.name]
@@ -100,5 +101,12 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
         return Declarations(queue, declared)
 
     finishing = {task.name for task in tasks if task.must_finish}
-    outbox, lifespan = next(iter(outboxes), None), next(iter(lifespans), None)
+    outbox()  # report a mistake before the worker starts
+    lifespan = _shared("lifespan", {app.lifespan for app in apps})
     return Workload(apps, queues, outbox, declarations, APP_RANKS, lifespan, finishing)
+
+
+def _shared(setting: str, values: set[T | None]) -> T | None:
+    if len(given := values - {None}) > 1:
+        raise MalformedArgument(f"the apps of one worker must have the same {setting}; run a worker for each")
+    return next(iter(given), None)

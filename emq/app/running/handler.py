@@ -59,12 +59,12 @@ class TaskHandler:
 
     def as_function(self) -> EachHandler:
         """Return the handler as a function with attributes, so that `functools.wraps` copies them to a wrapper."""
-        has_outbox, is_first = self._workload.outbox is not None, True
+        has_outbox, is_first = self._workload.outbox() is not None, True
 
         async def handle(job: HeldJob) -> object:
-            nonlocal is_first
+            nonlocal has_outbox, is_first
             if is_first and (queue := current_queue()) is not None:
-                is_first = False
+                has_outbox, is_first = self._workload.outbox() is not None, False
                 warn_of_hidden(self._workload.apps, queue)
             runner, values = self._read_call(job.payload)
             if runner.policy is not None:

@@ -8,7 +8,7 @@ import logging
 import math
 import os
 from collections import Counter
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Coroutine
 from dataclasses import replace
 from typing import Any, cast
 
@@ -16,7 +16,6 @@ from ...connection.connector import connect
 from ...connection.direct import one_line_per_producer
 from ...connection.urls import parse_url
 from ...errors import EmqError
-from ...outbox.relay import OutboxRelay
 from ...queue.jobs import Queue
 from ...queue.metrics import Metric
 from ...results import described
@@ -139,6 +138,10 @@ async def _serve(
         if not has_started and not startup.cancelling():
             startup.cancel()
 
+    async def read_metrics() -> list[Metric]:
+        relay = workload.relay(conn)
+        return (await group.metrics() if group else []) + (await relay.metrics() if relay else [])
+
     def on_stuck() -> None:
         shutdown.exit_code = 1
         loop.call_soon_threadsafe(retirement.on_stuck)
@@ -154,7 +157,7 @@ async def _serve(
         await check_queues(config, workload, conn)
         group = WorkerGroup([conn.queue(name) for name in config.queues], make_worker)
         retirement = Retirement(config, group, report, stop)
-        await ports.enter_async_context(_metrics_server(config.metrics, group, workload.relay(conn)))
+        await ports.enter_async_context(_metrics_server(config.metrics, read_metrics))
         async with _enter_lifespan(options.lifespan) as state:
             if must_finish := _must_finish(config, workload):
                 finishing = Finishing(must_finish, group.stop_claiming, stop)
@@ -165,7 +168,14 @@ async def _serve(
                 ready=True, extra_shutdown_s=math.inf if must_finish else _extra_shutdown_s(config, options)
             )
             queues, server = ", ".join(config.queues), parse_url(config.url).display_url
-            log.info("working on %s at %s", queues, server, extra={"event_key": "emq.work.started"})
+            outbox = "with" if workload.outbox() else "without"
+            log.info(
+                "working on %s at %s, %s an outbox",
+                queues,
+                server,
+                outbox,
+                extra={"event_key": "emq.work.started"},
+            )
             retiring = start_task(retirement.run(ports.aclose))
             try:
                 with watchdog.watching(group.stuck, on_stuck):
@@ -216,11 +226,8 @@ def _lifespan_error(phase: str, error: Exception) -> EmqError:
 
 @contextlib.asynccontextmanager
 async def _metrics_server(
-    address: tuple[str, int] | None, group: WorkerGroup, relay: OutboxRelay | None
+    address: tuple[str, int] | None, read_metrics: Callable[[], Coroutine[Any, Any, list[Metric]]]
 ) -> AsyncIterator[None]:
-    async def read_metrics() -> list[Metric]:
-        return await group.metrics() + (await relay.metrics() if relay else [])
-
     if address is None:
         yield
         return

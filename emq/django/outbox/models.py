@@ -11,7 +11,7 @@ from ...outbox.rows import TABLE_NAME
 if apps.apps_ready and apps.is_installed(__package__):
 
     class OutboxRow(models.Model):  # type: ignore[misc]
-        """A job that has been committed, until half a minute after it was sent."""
+        """A job that has been committed, until it has ended."""
 
         id: Any = models.BigAutoField(primary_key=True)
         job_id: Any = models.CharField(max_length=14)

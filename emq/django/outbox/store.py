@@ -4,15 +4,24 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator, Sequence
+from itertools import starmap
 from typing import Any
 
 from django.apps import apps
 from django.db import DatabaseError, connections, transaction
-from django.db.models import Case, Count, F, Min, When
+from django.db.models import Case, Count, F, Max, Min, When
 
 from ...errors import OutboxError
-from ...outbox.rows import LARGE_BYTES, TABLE_NAME, Row, new_row
-from ...outbox.store import RELEASE_LOCKS_SQL, USE_INDEXES_SQL, Backlog, Store, Table, is_missing_table
+from ...outbox.rows import HEAD_COLUMNS, JOB_COLUMNS, KEPT, LARGE_BYTES, TABLE_NAME, Row, new_row
+from ...outbox.store import (
+    Backlog,
+    Key,
+    Store,
+    Table,
+    is_missing_table,
+    relay_settings_sql,
+    warn_if_unsupported,
+)
 from ...outbox.waker import wake
 from ...queue.outgoing import Outgoing
 from ...sync import Producer
@@ -32,96 +41,119 @@ class DjangoOutbox(Store):
 
     def insert(self, job: Outgoing, producer: Producer) -> None:
         """Add a job in the current transaction, and wake a relay after its commit."""
+        warn_if_unsupported(connections[self.database].vendor)
         with _rows(self.database) as rows:
             rows.create(**new_row(job))
         if transaction.get_autocommit(self.database) or connections[self.database].in_atomic_block:
             transaction.on_commit(lambda: wake(producer, [job.queue]), self.database)
 
-    def unsent(self, job_id: str) -> Row | None:
-        """Return a job's row if it has not been sent. The caller sees the rows of its own transaction too."""
-        row = _Table(self).find(job_id)
-        return row if row is not None and row.sent_ms is None else None
+    def find(self, job_id: str) -> Row | None:
+        """Return a job's row. The caller sees the rows of its own transaction too."""
+        return self._table().first("job_id", job_id)
 
-    def _table(self) -> Table:
-        return _Table(self)
-
-    def _disconnect(self) -> None:
-        connections[self.database].close()
+    def _table(self, *, own_connection: bool = False) -> Table:
+        return _Table(self.database, own_connection)
 
 
 class _Table:
     """Implements `emq.outbox.store.Table`, on the connection of the calling thread."""
 
-    def __init__(self, outbox: DjangoOutbox) -> None:
-        self._outbox = outbox
-        self._database = outbox.database
+    def __init__(self, database: str, own_connection: bool) -> None:
+        self._database = database
+        self._owns_connection = own_connection
+        self._is_prepared = False
         self._atomic = contextlib.ExitStack()
-        self._has_taken = False
 
     def take(self, now_ms: int, limit: int) -> list[Row]:
-        with _rows(self._database) as rows:
-            if connections[self._database].features.has_select_for_update_skip_locked:
-                self._atomic.enter_context(transaction.atomic(self._database))
-                rows = rows.select_for_update(skip_locked=True)
-            if self._outbox._has_backlog:
-                self._configure(USE_INDEXES_SQL)
-            job = [Case(When(size__lte=LARGE_BYTES, then=F(column))) for column in Row._fields[-2:]]
-            due = (
-                rows.filter(due_ms__lte=now_ms).order_by("due_ms", "id").values_list(*Row._fields[:-2], *job)
-            )
-            taken = list(map(Row._make, due[:limit]))
-        self._has_taken, self._outbox._has_backlog = bool(taken), len(taken) == limit
-        return taken
+        job = [Case(When(size__lte=LARGE_BYTES, then=F(column))) for column in JOB_COLUMNS]
+        with self._query(locks=True) as rows:
+            due = rows.filter(due_ms__lte=now_ms).order_by("due_ms", "id")
+            return list(starmap(Row, due.values_list(*HEAD_COLUMNS, *job)[:limit]))
+
+    def lock(self, ids: Sequence[int]) -> list[int]:
+        with self._query(locks=True) as rows:
+            return list(rows.filter(id__in=ids).values_list("id", flat=True))
 
     def end_reading(self) -> None:
-        if self._has_taken:
-            self._configure(RELEASE_LOCKS_SQL)
+        pass  # SQLite is read outside a transaction
 
-    def get(self, id: int) -> Row | None:
-        return self._first(id=id)
+    def first(self, column: Key, value: object) -> Row | None:
+        with self._query() as rows:
+            found = rows.filter(**{column: value}).order_by("id").values_list(*Row._fields).first()
+        return found and Row._make(found)
 
-    def find(self, job_id: str) -> Row | None:
-        return self._first(job_id=job_id)
+    def heads(self, column: Key, values: Sequence[Any]) -> list[Row]:
+        with self._query() as rows:
+            return list(starmap(Row, rows.filter(**{f"{column}__in": values}).values_list(*HEAD_COLUMNS)))
 
-    def update(self, ids: Sequence[int], **values: object) -> None:
-        with _rows(self._database) as rows:
-            rows.filter(id__in=ids).update(**values)
+    def page(self, after_id: int, limit: int) -> list[Row]:
+        with self._query() as rows:
+            return list(
+                starmap(Row, rows.filter(id__gt=after_id).order_by("id").values_list(*HEAD_COLUMNS)[:limit])
+            )
+
+    def ends_of_queues(self, sent_before_ms: int) -> list[int]:
+        with self._query() as rows:
+            queues = rows.filter(error=KEPT, sent_ms__lt=sent_before_ms).values_list("queue")
+            return [id for _, *ends in queues.annotate(Min("id"), Max("id")) for id in ends]
+
+    def update(self, ids: Sequence[int], *, if_kept: bool = False, **values: object) -> int:
+        with self._query() as rows:
+            return int((rows.filter(error=KEPT) if if_kept else rows).filter(id__in=ids).update(**values))
 
     def delete(self, ids: Sequence[int]) -> None:
-        with _rows(self._database) as rows:
+        with self._query() as rows:
             rows.filter(id__in=ids).delete()
 
-    def backlog(self) -> Backlog:
-        with _rows(self._database) as rows:
-            totals = rows.filter(sent_ms=None).aggregate(
-                rows=Count("*"), oldest_ms=Min("created_ms"), refused=Count("error")
+    def backlog(self, due_by_ms: int) -> Backlog:
+        with self._query() as rows:
+            unsent = rows.filter(sent_ms=None, due_ms__lte=due_by_ms)
+            return Backlog(
+                **unsent.aggregate(rows=Count("*"), oldest_ms=Min("created_ms"), refused=Count("error"))
             )
-        return Backlog(**totals)
 
     def commit(self) -> None:
         self._atomic.close()
 
     def close(self) -> None:
-        connection = connections[self._database]
-        try:
-            self._atomic.__exit__(DatabaseError, DatabaseError(), None)  # roll back
-        finally:
-            if not connection.in_atomic_block:  # otherwise the connection is a test's
-                connection.queries_log.clear()
-                if connection.errors_occurred:
-                    connection.close()
+        self._atomic.__exit__(DatabaseError, DatabaseError(), None)  # roll back
+        if self._owns_connection:
+            connections[self._database].queries_log.clear()
 
-    def _configure(self, sql: str) -> None:
-        """Change PostgreSQL's settings for this transaction, unless it is a test's, which would outlast the batch."""
-        connection = connections[self._database]
-        if connection.vendor == "postgresql" and not connection.savepoint_ids:
-            with connection.cursor() as cursor:
-                cursor.execute(sql)
+    def disconnect(self) -> None:
+        if self._owns_connection:
+            connections[self._database].close()
+        self.close()
 
-    def _first(self, **condition: object) -> Row | None:
+    @contextlib.contextmanager
+    def _query(self, *, locks: bool = False) -> Iterator[Any]:
+        """Yield a query for the rows. A relay's queries share a transaction, if the database has row locks."""
+        if self._owns_connection and not self._is_prepared:
+            connections[self._database], self._is_prepared = _own_connection(self._database), True
+        connection = connections[self._database]
         with _rows(self._database) as rows:
-            found = rows.filter(**condition).order_by("id").values_list(*Row._fields).first()
-        return found and Row._make(found)
+            if not self._owns_connection or not connection.features.has_select_for_update_skip_locked:
+                yield rows
+                return
+            if not connection.in_atomic_block:
+                self._atomic.enter_context(transaction.atomic(self._database))
+                if connection.vendor == "postgresql":
+                    with connection.cursor() as cursor:
+                        cursor.execute(relay_settings_sql())
+            yield rows.select_for_update(skip_locked=True) if locks else rows
+
+
+def _own_connection(database: str) -> Any:
+    """Return a new connection, without the project's pool or its isolation level."""
+    connection = connections.create_connection(database)
+    warn_if_unsupported(connection.vendor)
+    options = {name: value for name, value in connection.settings_dict["OPTIONS"].items() if name != "pool"}
+    if connection.vendor == "postgresql":
+        from django.db.backends.postgresql.psycopg_any import IsolationLevel  # deferred: it needs the driver
+
+        options["isolation_level"] = IsolationLevel.READ_COMMITTED
+    connection.settings_dict = {**connection.settings_dict, "OPTIONS": options, "AUTOCOMMIT": True}
+    return connection
 
 
 @contextlib.contextmanager

@@ -34,6 +34,7 @@ async def test_until_empty_leaves_jobs_that_are_due_later(work: Work, jobs: emq.
 
     assert (code, lines) == (0, ["sent letter 0", "sent letter 1", "sent letter 2"])
     assert f"working on {queue}" in log
+    assert "without an outbox" in log
     assert "jobs done: 3" in log
     assert (await jobs.counts()).scheduled == 1
 

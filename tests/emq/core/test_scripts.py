@@ -18,6 +18,8 @@ import emq
 from emq.keys import NODE_KEYS, Keyspace
 from emq.keys import slot as slot_of
 from emq.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
+from emq.outbox.receipts import Receipts
+from emq.outbox.rows import Row
 from emq.previews import Previews
 from emq.queue import journal
 from emq.queue.admin import Admin
@@ -212,7 +214,7 @@ Call = Callable[[emq.Jobs, Admin], Awaitable[Any]]
 OWNERS = {
     owner.__name__: owner
     for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, LaneSweep, NodeKeeper, Previews, Repeats)
-} | {"journal": journal, "Search": Search}
+} | {"journal": journal, "Receipts": Receipts, "Search": Search}
 
 
 async def fire(jobs: emq.Jobs) -> None:
@@ -351,6 +353,12 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
     ("dead_requeue", "DeadLetters.requeue_many", 1, lambda jobs, _: jobs.dead_letters.requeue_many([ID])),
     ("dead_remove", "DeadLetters.remove", 1, lambda jobs, _: jobs.dead_letters.remove(ID)),
     ("dead_purge", "DeadLetters.purge", [0, 0, b""], lambda jobs, _: jobs.dead_letters.purge(before=NEVER)),
+    (
+        "receipts",
+        "Receipts.check",
+        [b"uu"],
+        lambda jobs, _: Receipts(jobs._conn).check([Row(1, ID, "cm", 0, 0, "")] * 2),
+    ),
     ("resume", "Admin.resume", 1, lambda _, admin: admin.resume()),
     ("lease_node", "NodeKeeper.keep", 1, lambda jobs, _: NodeKeeper(jobs._conn.run).keep()),
 ]
@@ -376,6 +384,8 @@ async def test_method_sends_the_keys_and_arguments_in_the_script_header(
         "row": keys.job(ID),
         "workers": keys.journal + "workers",
         "lane": keys.lane(GROUP),
+        "receipts": "emq:receipts:{cm}",
+        "followers": "emq:receipts:{cm}:followers",
         "logs": keys.logs(ID),
         "source": keys.lane(GROUP) if owner == "Lanes" else keys.pending,
     }

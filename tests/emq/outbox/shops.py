@@ -5,9 +5,11 @@ from __future__ import annotations
 import contextlib
 from collections.abc import AsyncIterator
 
+import psycopg
 import sqlalchemy as sa
 from django.db import connections, transaction
 from django.db.backends.signals import connection_created
+from sqlalchemy.ext.asyncio import create_async_engine
 
 import emq
 from emq.outbox.relay import OutboxRelay
@@ -45,8 +47,21 @@ class Shop(contextlib.ExitStack):
                 )
             )
 
-    def worker(self, conn: emq.Connector) -> emq.Worker:
-        return emq.Worker(conn.queue(self.queue), self.handler())
+    async def lose_everything(self, conn: emq.Connector, queue: str | None = None) -> None:
+        """Delete the slot of a queue at once, as a restart would, from a server that other tests share."""
+        await conn.command("DEL", "nothing", *await conn.command("KEYS", f"*{{{queue or self.queue}}}*"))
+
+    async def receipt_keys(self, conn: emq.Connector) -> list[bytes]:
+        keys = await conn.command("KEYS", f"emq:receipts:{{{self.queue}}}*")
+        return [key for key in keys if not key.endswith(b":audit")]  # it expires in seconds
+
+    def worker(self, conn: emq.Connector, **options) -> emq.Worker:
+        return emq.Worker(conn.queue(self.queue), self.handler(), options=emq.WorkerOptions(**options))
+
+    async def relay_once(self, conn: emq.Connector) -> bool:
+        """Do all that a new relay finds to do, but run no job."""
+        async with self.relay(conn) as relay:
+            return await relay.drain()
 
     async def work(self, conn: emq.Connector) -> None:
         """Run a worker as in production, until there is nothing to do."""
@@ -94,6 +109,25 @@ class AppShop(Shop):
     def is_pending(self, handle: emq.SyncTaskHandle[str]) -> bool:
         return handle.status() == "pending"
 
+    def connect_through(self, url: str) -> None:
+        """Give the workers another address for the database."""
+        self.use_engine(sa.make_url(url))
+
+    def use_engine(self, url: sa.URL, **options) -> sa.Engine:
+        engine = sa.create_engine(url, **options)
+        self.callback(engine.dispose)
+        self.app.outbox = self.store = emq.sqlalchemy.Outbox(engine, self.metadata)
+        return engine
+
+    def exhaust_pool(self) -> None:
+        """Take every connection of the default pool, as long tasks would."""
+        engine = self.use_engine(self.url)
+        for _ in range(15):
+            self.enter_context(engine.connect())
+
+    def make_serializable(self) -> None:
+        self.use_engine(self.url, isolation_level="SERIALIZABLE")
+
     def lock_sqlite_at_begin(self) -> None:
         """Follow SQLAlchemy's recipe for savepoints."""
         sa.event.listen(
@@ -106,6 +140,22 @@ class AppShop(Shop):
             self.engine, "before_cursor_execute", lambda _, __, text, *___: statements.append(text)
         )
         return statements
+
+
+class AsyncShop(AppShop):
+    """Its workers use asyncpg or aiosqlite."""
+
+    def __init__(self, database_url: str, queue_url: str, queue: str) -> None:
+        super().__init__(database_url, queue_url, queue)
+        self.use_engine(self.url)
+
+    def use_engine(self, url: sa.URL, **options):
+        driver = "sqlite+aiosqlite" if self.engine.name == "sqlite" else "postgresql+asyncpg"
+        engine = create_async_engine(
+            url.set(drivername=driver).difference_update_query(["options"]), **options
+        )
+        self.app.outbox = self.store = emq.sqlalchemy.Outbox(engine, self.metadata)
+        return engine
 
 
 class DjangoShop(Shop):
@@ -137,8 +187,26 @@ class DjangoShop(Shop):
         in_view(view)
 
     def is_pending(self, result) -> bool:
-        in_view(result.refresh)
+        from emq.django.framework import TaskResultDoesNotExist
+
+        try:
+            in_view(result.refresh)
+        except TaskResultDoesNotExist:
+            return False
         return result.status == "READY"
+
+    def connect_through(self, url: str) -> None:
+        connections.settings[DATABASE]["OPTIONS"].update(host="127.0.0.1", port=sa.make_url(url).port)
+
+    def exhaust_pool(self) -> None:
+        connections.settings[DATABASE]["OPTIONS"]["pool"] = {"min_size": 1, "max_size": 1}
+        connection = connections.create_connection(DATABASE)
+        self.callback(connection.close_pool)
+        connection.pool.open()
+        self.enter_context(connection.pool.connection())
+
+    def make_serializable(self) -> None:
+        connections.settings[DATABASE]["OPTIONS"]["isolation_level"] = psycopg.IsolationLevel.SERIALIZABLE
 
     def lock_sqlite_at_begin(self) -> None:
         """Follow Django's advice against "database is locked" errors."""

@@ -1,4 +1,4 @@
-"""The relay sends each committed row until the queue has it, and reruns no job that has ended."""
+"""The relay sends each committed row until the queue has it."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import pytest
 import emq
 from emq.errors import OutboxError
 from emq.outbox import relay as outbox_relay
-from emq.outbox.rows import RESEND_UNTIL_MS
+from emq.outbox import sender
 from tests.emq.core.topologies import wait_for
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
@@ -26,16 +26,6 @@ def store(request) -> str:
     return request.param
 
 
-async def relay_once(shop, conn) -> bool:
-    async with shop.relay(conn) as relay:
-        return await relay.drain()
-
-
-async def lose_everything(jobs: emq.Queue) -> None:
-    await jobs.admin.pause()
-    await jobs.admin.obliterate(force=True)
-
-
 async def test_only_committed_rows_are_sent(shop, conn):
     shop.write(["rolled back"], roll_back=True)
     shop.write(["committed"])
@@ -45,132 +35,32 @@ async def test_only_committed_rows_are_sent(shop, conn):
     assert shop.ran == ["committed"]
 
 
-@pytest.mark.core
-async def test_a_job_that_a_failover_has_lost_is_sent_again(shop, jobs):
-    shop.commit("order")
-    await relay_once(shop, jobs.conn)
-    await lose_everything(jobs)
-    await shop.work(jobs.conn)
-    assert shop.ran == []
-
-    shop.pass_time(31)
-    await shop.work(jobs.conn)
-
-    assert (shop.ran, shop.rows()) == (["order"], [])
-
-
-async def test_a_lost_job_is_pending_until_it_is_sent_again(shop, store, jobs, request):
-    if store == "django":
-        request.applymarker(pytest.mark.xfail(reason="get_result reads only unsent rows", strict=True))
-    handle = shop.commit("order")
-    await relay_once(shop, jobs.conn)
-
-    await lose_everything(jobs)
-
-    assert shop.is_pending(handle)
-
-
-@app_only
-async def test_a_caller_can_wait_for_a_job_that_the_server_has_lost(shop, jobs):
-    handle = shop.note.async_handle(shop.commit("order").id)
-    await relay_once(shop, jobs.conn)
-    await lose_everything(jobs)
-    await shop.work(jobs.conn)
-    assert (shop.ran, await handle.status()) == ([], "pending")
-
-    shop.pass_time(31)
-    result, _ = await asyncio.gather(handle.result(), shop.work(jobs.conn))
-
-    assert (result, shop.ran, shop.rows()) == ("order", ["order"], [])
-
-
-@app_only
-async def test_a_caller_keeps_waiting_if_the_server_loses_the_job_meanwhile(shop, jobs, monkeypatch):
-    monkeypatch.setattr("emq.queue.result_waiter.POLL_INTERVAL_S", 0.01)
-    handle = shop.note.async_handle(shop.commit("order").id)
-    await relay_once(shop, jobs.conn)
-    waiting = asyncio.create_task(handle.result())
-    while not await jobs.events.heard():
-        await asyncio.sleep(0.002)
-
-    await lose_everything(jobs)
-    await asyncio.wait([waiting], timeout=0.1)
-    shop.pass_time(31)
-    await shop.work(jobs.conn)
-
-    assert await waiting == "order"
-
-
-@pytest.mark.parametrize("remember_ms", [0, 300_000])
-async def test_the_second_send_reruns_no_completed_job(shop, valkey_url, keys, remember_ms):
-    shop.commit("order")
-    async with emq.connect(valkey_url, remember_ms=remember_ms) as conn:  # Django's RESULT_TTL
-        await shop.work(conn)
-        (row,) = shop.rows()
-        # The server's clock cannot be advanced, so check that the id outlasts the latest second send.
-        assert await conn.command("PEXPIRETIME", keys.job(row.job_id)) > row.sent_ms + RESEND_UNTIL_MS
-        shop.pass_time(31)
-
-        await shop.work(conn)
-
-    assert (shop.ran, shop.rows()) == (["order"], [])
-
-
-@app_only
-@pytest.mark.parametrize("remember_ms", [0, 300_000])
-async def test_the_second_send_revives_no_dropped_replaced_or_cancelled_job(shop, valkey_url, remember_ms):
-    shop.commit("plain")
-    for label in ("holds the key", "dropped"):
-        shop.commit(label, key="unique")
-    for label in ("replaced", "debounced"):
-        shop.commit(label, key="debounced", debounce=0)
-    cancelled = shop.commit("cancelled", delay=0.001)
-    async with emq.connect(valkey_url, remember_ms=remember_ms) as conn:
-        await relay_once(shop, conn)
-        await conn.queue(shop.note.queue_name, remember_ms=300_000).cancel(cancelled.id)
-        await shop.work(conn)
-        assert len(shop.rows()) == 5
-        shop.pass_time(31)
-
-        await shop.work(conn)
-
-    assert (sorted(shop.ran), shop.rows()) == (["debounced", "holds the key", "plain"], [])
-
-
-async def test_after_a_night_sent_rows_are_only_deleted_and_unsent_ones_run(shop, jobs):
-    shop.commit("yesterday")
-    await shop.work(jobs.conn)
-    shop.commit("overnight")
-    await lose_everything(jobs)  # as the ids expire
-    shop.pass_time(8 * 3_600)
-
-    await shop.work(jobs.conn)
-
-    assert (shop.ran, len(shop.rows())) == (["yesterday", "overnight"], 1)
-
-
-async def test_a_send_that_was_not_recorded_converges(shop, conn, monkeypatch):
+@pytest.mark.parametrize("is_forgotten", [False, True], ids=["waiting", "finished long ago"])
+async def test_a_send_that_was_not_recorded_converges(shop, jobs, keys, monkeypatch, is_forgotten):
     shop.commit("order")
     with monkeypatch.context() as patch:
-        patch.setattr(outbox_relay._Changes, "record", lambda *_: 1 / 0)
+        patch.setattr(sender.Changes, "record", lambda *_: 1 / 0)
         with pytest.raises(OutboxError):
-            await relay_once(shop, conn)
-    assert (shop.rows()[0].sent_ms, (await conn.queue(shop.queue).counts()).pending) == (None, 1)
+            await shop.relay_once(jobs.conn)
+    assert (shop.rows()[0].sent_ms, (await jobs.counts()).pending) == (None, 1)
+    if is_forgotten:
+        await jobs.conn.command("DEL", keys.pending, keys.job(shop.rows()[0].job_id))
+        shop.pass_time(301)
 
-    await shop.work(conn)
+    await shop.work(jobs.conn)
 
-    assert (shop.ran, shop.rows()[0].sent_ms is None) == (["order"], False)
+    assert (shop.ran, shop.rows()) == ([] if is_forgotten else ["order"], [])
 
 
 async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs, monkeypatch):
-    send_batch, worker = outbox_relay.send_batch, shop.worker(jobs.conn)
+    send_batch, worker = sender.send_batch, shop.worker(jobs.conn)
 
     async def stop_and_send(*args):
         worker.stop()
         await asyncio.sleep(0.05)
         return await send_batch(*args)
 
-    monkeypatch.setattr(outbox_relay, "send_batch", stop_and_send)
+    monkeypatch.setattr(sender, "send_batch", stop_and_send)
     monkeypatch.setattr(outbox_relay, "STOP_TIMEOUT_S", 60)
     shop.commit("order")
 
@@ -185,7 +75,7 @@ async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs
     ids=str,
 )
 async def test_a_refused_row_is_kept_and_blocks_no_other(shop, store, conn, caplog, monkeypatch, damage):
-    monkeypatch.setattr(outbox_relay, "BATCH_ROWS", 2)
+    monkeypatch.setattr(sender, "BATCH_ROWS", 2)
     for label in ("broken", "second", "third"):
         shop.commit(label, **({"key": label} if store == "sqlalchemy" else {}))
     original = shop.rows()[0]
@@ -199,7 +89,12 @@ async def test_a_refused_row_is_kept_and_blocks_no_other(shop, store, conn, capl
             metric.name: round(metric.samples[()] / 61 if "seconds" in metric.name else metric.samples[()])
             for metric in await relay.metrics()
         }
-    assert metrics == {"emq_outbox_unsent": 1, "emq_outbox_oldest_seconds": 1, "emq_outbox_refused": 1}
+    assert metrics == {
+        "emq_outbox_unsent": 1,
+        "emq_outbox_oldest_seconds": 1,
+        "emq_outbox_refused": 1,
+        "emq_outbox_lost": 0,
+    }
     assert (shop.ran, len(records(caplog, "emq.outbox.refused"))) == (["second", "third"], 1)
     shop.edit(original, **{name: getattr(original, name) for name in damage})
     await shop.work(conn)
@@ -222,12 +117,12 @@ async def test_an_unsent_row_outlasts_the_rows_on_both_sides_of_it(shop, conn):
 
 
 async def test_large_rows_are_sent_in_order_a_few_at_a_time(shop, conn, monkeypatch):
-    monkeypatch.setattr(outbox_relay, "BATCH_LARGE_CHARS", 15_000)
+    monkeypatch.setattr(sender, "BATCH_LARGE_CHARS", 15_000)
     labels = [*(letter * 10_000 for letter in "abc"), "small \x00 ü"]
     for label in labels:
         shop.commit(label)
-    send_batch = Mock(wraps=outbox_relay.send_batch)
-    monkeypatch.setattr(outbox_relay, "send_batch", send_batch)
+    send_batch = Mock(wraps=sender.send_batch)
+    monkeypatch.setattr(sender, "send_batch", send_batch)
 
     await shop.work(conn)
 
@@ -273,7 +168,7 @@ async def test_commits_need_no_queue_server_and_the_log_shows_the_backlog(
 async def test_a_relay_that_waits_for_the_queue_blocks_neither_commits_nor_other_relays(
     shop, conn, monkeypatch
 ):
-    send_batch, is_sending, may_go_on = outbox_relay.send_batch, asyncio.Event(), asyncio.Event()
+    send_batch, is_sending, may_go_on = sender.send_batch, asyncio.Event(), asyncio.Event()
 
     async def hang_once(*args):
         if not is_sending.is_set():
@@ -283,9 +178,9 @@ async def test_a_relay_that_waits_for_the_queue_blocks_neither_commits_nor_other
 
     if shop.engine.name == "sqlite":
         shop.lock_sqlite_at_begin()  # so that a read holds a lock too
-    monkeypatch.setattr(outbox_relay, "send_batch", hang_once)
+    monkeypatch.setattr(sender, "send_batch", hang_once)
     shop.commit("first")
-    hanging = asyncio.create_task(relay_once(shop, conn))
+    hanging = asyncio.create_task(shop.relay_once(conn))
     await is_sending.wait()
 
     shop.commit("second")
@@ -301,9 +196,10 @@ async def test_a_relay_that_waits_for_the_queue_blocks_neither_commits_nor_other
 async def test_an_idle_poll_is_one_read(shop, conn):
     statements = shop.record_statements()
 
-    await relay_once(shop, conn)
+    async with shop.relay(conn) as relay:
+        await relay._send()
 
-    assert [statement.split()[0] for statement in statements] == ["SELECT"]
+    assert [statement.split()[0] for statement in statements if "emq_outbox" in statement] == ["SELECT"]
 
 
 @pytest.mark.parametrize("empty_database_url", [in_matrix("postgres")], indirect=True)
@@ -323,7 +219,7 @@ async def test_a_backlog_without_statistics_is_not_scanned_for_each_batch(shop, 
         connection.exec_driver_sql("ALTER TABLE emq_outbox SET (autovacuum_enabled = false)")
     shop.write(["order"] * 8_000)
 
-    await relay_once(shop, conn)
+    await shop.relay_once(conn)
 
     assert (await conn.queue(shop.queue).counts()).pending == 8_000
     assert (

@@ -32,9 +32,7 @@ def remote_url(request):
         yield url
 
 
-async def test_a_commit_wakes_the_relay_and_its_job_is_sent_twice_but_runs_once(
-    remote_url, make_shop, monkeypatch
-):
+async def test_a_commit_wakes_the_relay_and_its_job_runs_once(remote_url, make_shop, monkeypatch):
     monkeypatch.setattr(outbox_relay, "POLL_INTERVAL_S", 600)  # so that only a wake can start the job
     shop = make_shop(remote_url)
     async with emq.connect(remote_url) as conn:
@@ -48,7 +46,7 @@ async def test_a_commit_wakes_the_relay_and_its_job_is_sent_twice_but_runs_once(
 
 
 async def test_rows_for_a_dead_node_of_a_cluster_hold_up_no_others(make_shop, monkeypatch):
-    monkeypatch.setattr(outbox_relay, "BATCH_ROWS", 2)
+    monkeypatch.setattr("emq.outbox.sender.BATCH_ROWS", 2)
     with clustered(Kind.REDIS7, "--cluster-require-full-coverage", "no") as cluster:
         shop = make_shop(cluster.url)
         healthy = cluster.owner(slot(Keyspace(shop.note.queue_name).pending))
@@ -72,3 +70,32 @@ async def test_rows_for_a_dead_node_of_a_cluster_hold_up_no_others(make_shop, mo
                 await until(lambda: all(row.sent_ms for row in shop.rows()))
 
             assert (shop.ran, stuck.queue.counts().pending) == (["healthy"], 3)
+
+
+async def test_a_node_of_a_cluster_that_restarts_empty_gets_its_jobs_back(
+    make_shop, short_intervals, monkeypatch
+):
+    monkeypatch.setattr("emq.outbox.watcher.PATROL_ROWS", 5)
+    with clustered(Kind.REDIS7, "--cluster-require-full-coverage", "no") as cluster:
+        shop = make_shop(cluster.url)
+        names = queues_by_node(cluster, "orders")
+        first, lost, last = (shop.app.task(queue=name, name=name)(lambda: None) for name in names)
+        with shop.engine.begin() as connection:
+            for task in (first, lost, last):
+                shop.app.enqueue_many([task.using(transaction=connection).prepare() for _ in range(20)])
+            flow = last.using(transaction=connection).prepare().after(lost.prepare()).enqueue()
+
+        async with emq.connect(cluster.url) as conn:
+            await shop.relay_once(conn)
+            cluster.primaries[1].kill()
+            shop.pass_time(600)
+            assert not await shop.relay_once(conn)
+            assert [row.error for row in shop.rows()] == [""] * 61  # an outage is no loss
+
+            cluster.primaries[1].restart(forget=True)
+            handler = shop.handler()
+            workers = [emq.Worker(conn.queue(name), handler) for name in names]
+            async with running(workers[0]), running(workers[1]), running(workers[2]):
+                await until(lambda: not shop.rows(), within_s=90)
+
+        assert ([worker.stats.completed for worker in workers], flow.status()) == ([20, 21, 21], "completed")

@@ -1,4 +1,4 @@
-"""A job runs if and only if its transaction commits, whichever of SQLAlchemy's objects holds the transaction."""
+"""A job shares the fate of its transaction, whichever of SQLAlchemy's objects holds the transaction."""
 
 from __future__ import annotations
 
@@ -187,10 +187,10 @@ def test_flask_sqlalchemy_works_with_an_app_factory(emq_worker, tmp_path, databa
 async def test_a_commit_wakes_an_idle_worker(shop, jobs, monkeypatch, kind):
     monkeypatch.setattr(outbox_relay, "POLL_INTERVAL_S", 3_600)
     # A session must not need the delayed wake. An open connection does, and a busy machine may take long to commit.
-    monkeypatch.setattr("emq.sqlalchemy.PAUSE_S", 3_600 if kind == "session" else 1)
+    monkeypatch.setattr("emq.sqlalchemy.transactions.PAUSE_S", 3_600 if kind == "session" else 1)
     shop.commit("at start")
     async with running(emq.Worker(jobs, emq.tasks(shop.app))):
-        await until(lambda: shop.ran and shop.rows()[0].sent_ms)
+        await until(lambda: shop.ran and not shop.rows())
         await asyncio.sleep(0.3)  # the first commit's wake is over
         with contextlib.closing(OPENERS[kind.split()[-1]](shop)) as transaction:
             shop.note.using(transaction=transaction).enqueue("woken")

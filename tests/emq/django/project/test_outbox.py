@@ -18,7 +18,7 @@ def status(result):
 
 
 def test_only_committed_tasks_run(transactional_db, run_tasks, monkeypatch):
-    monkeypatch.setattr("emq.outbox.relay.BATCH_ROWS", 1)  # so that there is a backlog
+    monkeypatch.setattr("emq.outbox.sender.BATCH_ROWS", 1)  # so that there is a backlog
     with transaction.atomic():
         committed = tasks.add.using(priority=5).enqueue(1, 2)
         with contextlib.suppress(KeyError), transaction.atomic():

@@ -1,0 +1,134 @@
+"""The relay's own database connection, which it replaces after any error or a missed deadline."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import threading
+from collections.abc import AsyncIterator, Callable
+from concurrent.futures import Future
+from contextvars import copy_context
+from queue import SimpleQueue
+from typing import Any, TypeVar
+
+from ..errors import OutboxError
+from ..support.background import cancel_and_wait, start_task
+from .store import RunBlocking, Store, Table, database_errors
+
+T = TypeVar("T")
+
+DEADLINE_S = 15.0
+CLOSE_TIMEOUT_S = 0.3
+
+
+class Database:
+    """Lends the connection to one part of the relay at a time.
+
+    Args:
+        is_test: use the application's connections instead, because a test's database may have only one.
+        run_blocking: runs the calls of a blocking database library, by default in a thread of the connection's own.
+        turn: a lock to hold while writing.
+    """
+
+    def __init__(
+        self, store: Store, is_test: bool, run_blocking: RunBlocking | None, turn: asyncio.Lock | None
+    ) -> None:
+        self._store = store
+        self._is_test = is_test
+        self._run_blocking = run_blocking
+        self._turn = turn
+        self._lock = asyncio.Lock()
+        self._connection: Connection | None = None
+        self._closing: set[asyncio.Task[None]] = set()
+
+    @contextlib.asynccontextmanager
+    async def session(self, *, writes: bool = True) -> AsyncIterator[Connection]:
+        """Yield the connection, and then end its transaction. Any failure raises ``OutboxError``."""
+        async with self._turn if self._turn and writes else contextlib.nullcontext(), self._lock:
+            try:
+                with database_errors():
+                    connection = self._connection = self._connection or Connection(
+                        self._store._table(own_connection=not self._is_test),
+                        self._store._bridge() or self._run_blocking,
+                    )
+                    yield connection
+                    await connection.run(lambda table: table.close())
+            except BaseException:
+                await self.disconnect()
+                raise
+
+    async def read(self, operation: Callable[[Table], T]) -> T:
+        """Run one operation that changes nothing."""
+        async with self.session(writes=False) as connection:
+            return await connection.run(operation)
+
+    async def disconnect(self) -> None:
+        """Close the connection. If that hangs, leave it to finish in the background."""
+        connection, self._connection = self._connection, None
+        if connection is not None:
+            self._closing.add(closing := start_task(connection.close()))
+            closing.add_done_callback(self._closing.discard)
+        if self._closing:
+            await asyncio.wait(self._closing, timeout=None if self._is_test else CLOSE_TIMEOUT_S)
+
+
+class Connection:
+    """Runs operations on a table without blocking the event loop."""
+
+    def __init__(self, table: Table, run_blocking: RunBlocking | None) -> None:
+        self._table = table
+        self._run_blocking = run_blocking or _DaemonThread()
+        self._call: asyncio.Task[Any] | None = None
+
+    async def run(self, operation: Callable[[Table], T]) -> T:
+        """Return an operation's result, or raise ``OutboxError`` at the deadline."""
+
+        async def call() -> T:
+            result: T = await self._run_blocking(lambda: operation(self._table))
+            return result
+
+        # A timeout would not do, because an async driver waits for the database to confirm a cancellation.
+        self._call = task = start_task(call())
+        await asyncio.wait([task], timeout=DEADLINE_S)
+        if not task.done():
+            raise OutboxError(f"the outbox's database did not answer within {DEADLINE_S:g} s")
+        return task.result()
+
+    async def close(self) -> None:
+        """Abandon any operation, and disconnect."""
+        try:
+            if self._call is not None:
+                await cancel_and_wait(self._call)
+            with contextlib.suppress(Exception):
+                await self._run_blocking(self._table.disconnect)
+        finally:
+            if isinstance(self._run_blocking, _DaemonThread):
+                self._run_blocking.stop()
+
+
+class _DaemonThread:
+    """Runs calls in order. Unlike an executor's thread, it cannot keep the process from exiting if a call hangs."""
+
+    def __init__(self) -> None:
+        self._calls: SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None] = SimpleQueue()
+        threading.Thread(target=self._serve, name="emq-outbox", daemon=True).start()
+
+    def __call__(self, function: Callable[[], Any]) -> asyncio.Future[Any]:
+        context, future = (
+            copy_context(),
+            Future[Any](),
+        )  # a Flask application in the context may know the engine
+        future.set_running_or_notify_cancel()
+        self._calls.put((lambda: context.run(function), future))
+        return asyncio.wrap_future(future)
+
+    def stop(self) -> None:
+        self._calls.put(None)
+
+    def _serve(self) -> None:
+        while call := self._calls.get():
+            function, future = call
+            try:
+                future.set_result(function())
+            except Exception as error:
+                future.set_exception(error)

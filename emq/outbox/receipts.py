@@ -1,0 +1,138 @@
+"""Receipts on the queue server, which tell a lost job from one that has ended; see lua/receipts.lua."""
+
+from __future__ import annotations
+
+import contextlib
+import enum
+import logging
+from collections import defaultdict
+from collections.abc import AsyncIterator, Iterable, Sequence
+
+from ..connection.connector import Connector
+from ..errors import EmqError, MalformedQueue, NotSent, ServerRefused
+from ..ids import unix_ms
+from ..keys import Keyspace
+from ..results import Refused
+from ..scripts import script
+from .rows import BATCH_ROWS, Row
+
+LEAKED_AFTER_HOURS = 24
+"""A younger receipt without a row may belong to another table, whose relay checks it every hour."""
+
+log: logging.Logger = logging.getLogger("emq.outbox")
+
+
+class Fate(enum.StrEnum):
+    """What has become of a row's job."""
+
+    UNFINISHED = "u"
+    AWAITS_CHILDREN = "p"
+    ENDED = "e"
+    ABSENT = "a"  # neither the job nor a receipt exists
+    UNKNOWN = "?"  # the server refuses receipts
+
+
+_FATES = {ord(fate): fate for fate in Fate}
+
+
+class Receipts:
+    """The receipts of all queues.
+
+    Attributes:
+        followers: debounced ids whose job has been seen to end. Their rows are worth checking.
+    """
+
+    def __init__(self, conn: Connector) -> None:
+        self._conn = conn
+        self._refused_queues: set[str] = set()
+        self.followers: list[str] = []
+
+    async def check(self, rows: Sequence[Row]) -> list[Fate]:
+        """Return the fates of a queue's rows, and write a receipt for each job that exists.
+
+        Raises:
+            EmqError: the queue's server is unavailable.
+
+        Source: lua/receipts.lua
+        """
+        fates: list[Fate] = []
+        try:
+            while batch := rows[len(fates) : len(fates) + BATCH_ROWS]:
+                key = receipts_key(queue := batch[0].queue)
+                letters, *followers = await self._conn.run(
+                    script("receipts"),
+                    (key, f"{key}:followers", Keyspace(queue).base),
+                    (_hour(), *map(name_of, batch)),
+                )
+                fates += map(_FATES.__getitem__, letters)
+                self.followers += (id.decode() for id in followers)
+        except MalformedQueue:  # sending the rows reports this
+            return [Fate.ABSENT] * len(rows)
+        except ServerRefused as error:
+            if isinstance(error, NotSent) or Refused(error.code, error.message).transient:
+                raise
+            self._warn_of_refusal(queue, error)
+            return [Fate.UNKNOWN] * len(rows)
+        return fates
+
+    async def forget(self, rows: Iterable[Row]) -> None:
+        """Delete the receipts of rows that have been deleted. The sweep finds any that a failure leaves."""
+        for queue, its_rows in by_queue(rows).items():
+            with contextlib.suppress(EmqError):
+                await self._conn.command("HDEL", receipts_key(queue), *map(name_of, its_rows))
+
+    async def unchecked(self, queue: str) -> AsyncIterator[list[Row]]:
+        """Yield batches of the receipts that no relay has checked for a long time, as stand-ins for their rows."""
+        key, cursor = receipts_key(queue), None
+        while cursor != b"0":
+            cursor, words = await self._conn.command("HSCAN", key, cursor or 0, "COUNT", BATCH_ROWS)
+            last_hour, receipts = _hour() - LEAKED_AFTER_HOURS, zip(words[::2], words[1::2], strict=True)
+            names = [
+                name.decode().rpartition(":")
+                for name, value in receipts
+                if int(value.split()[0]) <= last_hour
+            ]
+            if names:
+                yield [Row(int(id), job_id, queue, 0, None, None) for job_id, _, id in names]
+
+    def _warn_of_refusal(self, queue: str, error: ServerRefused) -> None:
+        if queue not in self._refused_queues:
+            self._refused_queues.add(queue)
+            log.warning(
+                "the queue server refuses the outbox's receipts, so it can lose the jobs of queue %s: their rows are "
+                "kept for only 30 s. Add ~%s* to the account's ACL. The server said: %s",
+                queue,
+                receipts_key(queue),
+                error,
+                extra={"event_key": "emq.outbox.no_receipts"},
+            )
+
+
+async def is_lost(conn: Connector, row: Row) -> bool:
+    """Return whether the server has lost a sent row's job, so that a relay will send it again."""
+    job_key = Keyspace(row.queue).job(row.job_id)
+    return 1 not in await conn.pipeline(
+        [("EXISTS", job_key), ("HEXISTS", receipts_key(row.queue), name_of(row))]
+    )
+
+
+def by_queue(rows: Iterable[Row]) -> dict[str, list[Row]]:
+    """Group rows by their queue, keeping their order."""
+    groups = defaultdict(list)
+    for row in rows:
+        groups[row.queue].append(row)
+    return groups
+
+
+def receipts_key(queue: str) -> str:
+    """Return a key in the queue's slot, but outside its prefix, or obliterating the queue would bring jobs back."""
+    return f"emq:receipts:{{{queue}}}"
+
+
+def name_of(row: Row) -> str:
+    """Return the name of a row's receipt. A job's id alone would not do, because a caller may use it again."""
+    return f"{row.job_id}:{row.id}"
+
+
+def _hour() -> int:
+    return unix_ms() // 3_600_000

@@ -1,0 +1,202 @@
+"""Handles a batch of the rows that are due: sends the unsent ones, and checks the others."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Sequence
+
+from ..connection.connector import Connector
+from ..connection.urls import Kind, parse_url
+from ..errors import EmqError, NotSent, ServerRefused, Uncertain
+from ..ids import unix_ms
+from ..queue.outgoing import Batch, Outgoing, send_batch
+from ..results import Refused, described
+from .changes import Changes
+from .database import Connection
+from .receipts import Fate, Receipts, by_queue
+from .rows import BATCH_ROWS, KEPT, KEPT_ID_MS, RESEND_AFTER_MS, RESEND_UNTIL_MS, Row
+from .store import Table
+
+BATCH_LARGE_CHARS = 8 << 20
+
+STALE_MS = 30_000
+"""Rows that were read this long ago are not sent. Another worker may have sent them, and their ids may have expired."""
+
+REFUSED_DELAY_MS = 60_000
+UNAVAILABLE_DELAY_MS = 2_000
+"""How long a row waits after the queue has refused it, or while its part of a cluster is unavailable."""
+
+MAX_RECHECK_MS = 3_600_000
+
+log: logging.Logger = logging.getLogger("emq.outbox")
+
+
+class Sender:
+    """Handles one batch.
+
+    Args:
+        keeps_rows: if false, a row is deleted when it is sent.
+
+    Attributes:
+        rows: the rows that were due.
+        losses: the number of jobs that each queue was found to have lost.
+        outage: why some rows could not be sent.
+        refusal: why a queue refused a row.
+    """
+
+    def __init__(
+        self, conn: Connector, receipts: Receipts, database: Connection, *, keeps_rows: bool
+    ) -> None:
+        self._conn = conn
+        self._receipts = receipts
+        self._database = database
+        self._keeps_rows = keeps_rows
+        self._changes = Changes(unix_ms())
+        self._large_chars = 0
+        self.rows: list[Row] = []
+        self.losses: dict[str, int] = {}
+        self.outage: EmqError | None = None
+        self.refusal: str | None = None
+
+    async def run(self) -> None:
+        """Take the rows, handle them, and record the result."""
+        self.rows = await self._database.run(self._take)
+        if not self.rows:
+            return
+        for rows in by_queue(self.rows).values():
+            try:
+                await self._send(await self._check(rows))
+            except (NotSent, Uncertain, ServerRefused) as error:
+                self.outage = error
+                if parse_url(self._conn.url).kind is not Kind.CLUSTER:
+                    break  # the rows keep their order
+                sent = {id for ids in self._changes.sent.values() for id in ids}
+                for row in set(rows) - set(self._changes.lost):  # they must not hold up the other nodes
+                    if row.id not in sent:
+                        self._postpone(row, UNAVAILABLE_DELAY_MS, type(error).__name__)
+        self.losses = await self._database.run(lambda table: self._changes.record(table, unix_ms()))
+        await self._receipts.forget(self._changes.ended)
+
+    def _take(self, table: Table) -> list[Row]:
+        rows = table.take(self._changes.started_ms, BATCH_ROWS)
+        table.end_reading()
+        return rows
+
+    async def _check(self, rows: Sequence[Row]) -> list[Row]:
+        """Ask about the rows that may have been sent before, and return those that must be sent now."""
+        changes, recent_ms = self._changes, self._changes.started_ms - RESEND_UNTIL_MS
+        # An old row may have been sent by a worker that died before recording it, and its id may have expired since.
+        asked = [row for row in rows if row.sent_ms is not None or row.created_ms < recent_ms]
+        settled = set()
+        for row, fate in zip(asked, await self._receipts.check(asked), strict=True):
+            if fate is Fate.ENDED:
+                changes.ended.append(row)
+            elif fate is Fate.UNFINISHED:
+                self._keep(row)
+            elif fate is Fate.ABSENT and row.is_kept:
+                changes.lost.append(row)  # sending it at once would race with a relay that has deleted it
+            elif fate is Fate.AWAITS_CHILDREN:
+                continue  # the slot of a child may have been lost, and a flow can be resent at any stage
+            elif row.is_kept:
+                self._keep(row)  # it has a receipt, which this relay may not read
+            elif row.sent_ms is None or row.sent_ms >= recent_ms:
+                continue
+            else:
+                changes.ended.append(row)
+            settled.add(row.id)
+        return [row for row in rows if row.id not in settled]
+
+    async def _send(self, rows: Sequence[Row]) -> None:
+        if any(row.payload is None for row in rows):
+            rows = await self._database.run(lambda table: self._with_large_jobs(table, rows))
+        jobs = []
+        for row in rows:
+            try:
+                jobs.append((row, row.job(self._changes.started_ms)))
+            except Exception as error:  # a later release or a person has written it
+                self._refuse(row, described(error))
+        if jobs and unix_ms() - self._changes.started_ms < STALE_MS:
+            await self._enqueue(jobs)
+
+    def _with_large_jobs(self, table: Table, rows: Sequence[Row]) -> list[Row]:
+        """Read the jobs of the large rows. Once there are too many, leave the remaining rows to the next batch."""
+        whole_rows = []
+        for row in rows:
+            if self._large_chars > BATCH_LARGE_CHARS:
+                break
+            if row.payload is not None:
+                whole_rows.append(row)
+            elif (whole := table.first("id", row.id)) is not None:
+                whole_rows.append(whole)
+                self._large_chars += len(whole.payload or "") + len(whole.options or "")
+        table.end_reading()
+        return whole_rows
+
+    async def _enqueue(self, jobs: Sequence[tuple[Row, Outgoing]]) -> None:
+        columns = Batch._make(zip(*(job for _, job in jobs), strict=True))
+        try:
+            answers = await send_batch(self._conn, columns, max(KEPT_ID_MS, self._conn.remember_ms))
+        except (NotSent, Uncertain):
+            raise
+        except Exception as error:  # some row is malformed, so find out which
+            if len(jobs) == 1:
+                self._refuse(jobs[0][0], described(error))
+            for entry in jobs if len(jobs) > 1 else ():
+                await self._enqueue([entry])
+            return
+        accepted, dropped, outage = [], set(), None
+        for (row, job), verdict, holder in zip(jobs, *answers, strict=True):
+            if not isinstance(verdict, Refused):
+                accepted.append(row)
+                if holder != job.id and job.options.debounce_ms is None:
+                    dropped.add(row.id)
+            elif verdict.transient:
+                outage = ServerRefused(verdict.code, verdict.message)
+            else:
+                self._refuse(row, f"{verdict.code}: {verdict.message}")
+        await self._confirm(accepted, dropped)
+        if outage is not None:
+            raise outage
+
+    async def _confirm(self, rows: Sequence[Row], dropped: set[int]) -> None:
+        """Write the receipts of sent rows. A row whose job is lost already stays due.
+
+        Args:
+            dropped: the rows whose key another job holds.
+        """
+        fates = await self._receipts.check(rows) if self._keeps_rows else [Fate.ENDED] * len(rows)
+        for row, fate in zip(rows, fates, strict=True):
+            if fate is Fate.UNFINISHED or fate is Fate.AWAITS_CHILDREN:
+                self._keep(row)
+            elif fate is Fate.ENDED or row.id in dropped:
+                self._changes.ended.append(row)
+            elif fate is Fate.UNKNOWN and row.sent_ms is None:
+                self._changes.sent[None].append(row.id)
+            elif fate is Fate.UNKNOWN:  # that was its second send
+                self._changes.ended.append(row)
+
+    def _keep(self, row: Row) -> None:
+        """Keep a row until it is twice as old, so that a backlog is seldom rewritten."""
+        if row.is_kept:
+            intervals = max(1, (self._changes.started_ms - (row.sent_ms or 0)) // RESEND_AFTER_MS)
+            delay_ms = RESEND_AFTER_MS << (intervals.bit_length() - 1)
+            self._changes.rechecked[min(delay_ms, MAX_RECHECK_MS)].append(row.id)
+        else:
+            self._changes.sent[KEPT].append(row.id)
+
+    def _postpone(self, row: Row, delay_ms: int, reason: str) -> None:
+        changes = self._changes
+        (changes.rechecked[delay_ms] if row.is_kept else changes.postponed[delay_ms, reason]).append(row.id)
+
+    def _refuse(self, row: Row, reason: str) -> None:
+        if (REFUSED_DELAY_MS, reason) not in self._changes.postponed:
+            log.error(
+                "cannot send job %s to queue %.128r; it stays in the outbox, and is retried every %d s: %s",
+                row.job_id,
+                row.queue,
+                REFUSED_DELAY_MS // 1_000,
+                reason,
+                extra={"event_key": "emq.outbox.refused"},
+            )
+        self.refusal = f"job {row.job_id} cannot be sent to queue {row.queue:.128}; its row has the error"
+        self._postpone(row, REFUSED_DELAY_MS, reason)

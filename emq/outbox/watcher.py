@@ -1,0 +1,171 @@
+"""Finds ended and lost jobs before their rows are due, without writing to the rows that still wait."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import math
+from collections import Counter, deque
+from collections.abc import Callable, Mapping, Sequence
+from operator import methodcaller
+
+from ..connection.connector import Connector
+from ..errors import NotSent, ServerRefused, Uncertain
+from ..ids import unix_ms
+from ..support.clock import now
+from .changes import Changes
+from .database import Database
+from .receipts import Fate, Receipts, by_queue, name_of, receipts_key
+from .rows import BATCH_ROWS, RESEND_AFTER_MS, Row
+from .store import Table
+
+PATROL_ROWS = 100
+ENDS_INTERVAL_S = 60.0
+AUDIT_INTERVAL_MS = 10_000
+MAX_SETTLED_IDS = 100_000
+
+log: logging.Logger = logging.getLogger("emq.outbox")
+
+_UNAVAILABLE = (NotSent, Uncertain, ServerRefused)  # the workers report an outage
+
+
+class Watcher:
+    """Checks kept rows. It holds no database lock while it waits for the queue server.
+
+    Args:
+        queues: the queues whose receipts it sweeps.
+        on_loss: called when rows have become unsent.
+
+    Attributes:
+        settled: the ids of the jobs that this process has run, and whose rows have not been checked since.
+        lost: the number of lost jobs that this process has found.
+    """
+
+    def __init__(
+        self,
+        conn: Connector,
+        receipts: Receipts,
+        database: Database,
+        queues: Sequence[str],
+        on_loss: Callable[[], None],
+    ) -> None:
+        self._conn = conn
+        self._receipts = receipts
+        self._database = database
+        self._queues = queues
+        self._on_loss = on_loss
+        self._patrolled_id = 0
+        self._ends: list[int] = []
+        self._ends_read_at = -math.inf
+        self._new_losses: Counter[str] = Counter()
+        self.settled: deque[str] = deque(maxlen=MAX_SETTLED_IDS)
+        self.lost: int = 0
+
+    async def check_settled(self) -> bool:
+        """Check the rows of a batch of settled jobs. Return whether another batch should follow at once."""
+        self.settled += self._receipts.followers
+        self._receipts.followers.clear()
+        batch = again = [self.settled.popleft() for _ in range(min(len(self.settled), BATCH_ROWS))]
+        is_full = bool(self.settled)
+        try:
+            if batch:
+                rows = await self._database.read(lambda table: table.heads("job_id", batch))
+                # A job can end before the relay that sent it has recorded that.
+                unrecorded = [row for row in rows if row.sent_ms is None]
+                again = list({row.job_id for row in unrecorded + await self._check(rows)})
+        finally:
+            self.settled += again
+        return bool(self._receipts.followers) or (is_full and len(again) < len(batch))
+
+    async def patrol(self) -> None:
+        """Check a sample of the rows, and all of them if any job has been lost.
+
+        The sample is the next page of the table. If there are more pages, it includes each queue's oldest and newest
+        row, which reveal the loss of a whole slot and of its latest writes. Younger rows are soon due anyway.
+        """
+        after_id = self._patrolled_id
+        rows = await self._database.read(lambda table: table.page(after_id, PATROL_ROWS))
+        self._patrolled_id = rows[-1].id if len(rows) == PATROL_ROWS else 0
+        if after_id or self._patrolled_id:
+            rows = sorted({row.id: row for row in rows + await self._database.read(self._read_ends)}.values())
+        await self._check(rows)
+        try:
+            if self._new_losses and await self._may_audit():
+                await self._audit()
+        finally:
+            self.report_losses()
+
+    async def sweep(self) -> None:
+        """Delete the receipts whose rows are gone, as after a crash between the two deletions."""
+        for queue in self._queues:
+            with contextlib.suppress(*_UNAVAILABLE):
+                async for suspects in self._receipts.unchecked(queue):
+                    rows = await self._database.read(
+                        methodcaller("heads", "id", [row.id for row in suspects])
+                    )
+                    names = set(map(name_of, rows))
+                    await self._receipts.forget(row for row in suspects if name_of(row) not in names)
+
+    def note_losses(self, losses: Mapping[str, int]) -> None:
+        """Count lost jobs by queue, so that the next patrol checks every row."""
+        if losses:
+            self._new_losses.update(losses)
+            self.lost += sum(losses.values())
+            self._on_loss()
+
+    def report_losses(self) -> None:
+        """Log the losses that have been noted since the last call."""
+        if self._new_losses:
+            log.warning(
+                "the queue server has lost committed jobs, which are sent again (%.500s). If it has not restarted or "
+                "failed over, the workers of two queue servers share this outbox table; give each server its own",
+                ", ".join(f"{queue}: {count:,}" for queue, count in self._new_losses.most_common()),
+                extra={"event_key": "emq.outbox.lost"},
+            )
+            self._new_losses.clear()
+
+    def _read_ends(self, table: Table) -> list[Row]:
+        ids = self._ends  # after a loss, a queue's new ends may have been sent since
+        if now() - self._ends_read_at >= ENDS_INTERVAL_S:
+            self._ends_read_at = now()
+            self._ends = table.ends_of_queues(unix_ms() - RESEND_AFTER_MS)
+        ids = list({*ids, *self._ends})
+        return table.heads("id", ids) if ids else []
+
+    async def _may_audit(self) -> bool:
+        """Return false if another relay has just begun an audit, so that a large fleet reads the table once."""
+        with contextlib.suppress(*_UNAVAILABLE):
+            key = f"{receipts_key(min(self._new_losses))}:audit"
+            return bool(await self._conn.command("SET", key, 1, "NX", "PX", AUDIT_INTERVAL_MS))
+        return False
+
+    async def _audit(self) -> None:
+        after_id, has_more = 0, True
+        while has_more and (rows := await self._database.read(methodcaller("page", after_id, BATCH_ROWS))):
+            await self._check(rows)
+            after_id, has_more = rows[-1].id, len(rows) == BATCH_ROWS
+
+    async def _check(self, rows: Sequence[Row]) -> list[Row]:
+        """Delete the kept rows of ended jobs, and make those of lost jobs unsent. Return the rows to try again."""
+        changes, skipped = Changes(), []
+        for kept in by_queue(row for row in rows if row.is_kept).values():
+            try:
+                fates = list(zip(kept, await self._receipts.check(kept), strict=True))
+            except _UNAVAILABLE:
+                skipped += kept
+                continue
+            changes.ended += [row for row, fate in fates if fate is Fate.ENDED]
+            changes.lost += [row for row, fate in fates if fate is Fate.ABSENT]
+
+        def record(table: Table) -> dict[str, int]:
+            locked = set(table.lock([row.id for row in changes.ended + changes.lost]))
+            for chosen in (changes.ended, changes.lost):
+                skipped.extend(row for row in chosen if row.id not in locked)
+                chosen[:] = [row for row in chosen if row.id in locked]
+            return changes.record(table, unix_ms())
+
+        if changes.ended or changes.lost:
+            async with self._database.session() as connection:
+                self.note_losses(await connection.run(record))
+            await self._receipts.forget(changes.ended)
+        return skipped

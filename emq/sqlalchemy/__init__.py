@@ -1,0 +1,133 @@
+"""Enqueue jobs in a SQLAlchemy transaction; see docs/emq/transactions.md. Needs SQLAlchemy 2.
+
+app = emq.App(outbox=emq.sqlalchemy.Outbox(engine, Base.metadata))
+
+with Session(engine) as session, session.begin():
+    session.add(order)
+    send.using(transaction=session).enqueue(order.email)
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any
+
+try:
+    import sqlalchemy as sa
+except ModuleNotFoundError as _missing:
+    raise ModuleNotFoundError(
+        "emq.sqlalchemy needs SQLAlchemy, which emq's sqlalchemy extra installs", name=_missing.name
+    ) from None
+
+from ..errors import MalformedArgument, OutboxError
+from ..outbox.rows import TABLE_NAME
+from ..outbox.store import AppOutbox, RunBlocking, Table, warn_if_unsupported
+from ..sync import Producer
+from .engines import display, is_async, is_same_database
+from .table import CoreTable, define_table, explaining
+from .transactions import connection_of, guard_savepoint, wake_after_commit, watch_pool
+
+if TYPE_CHECKING:
+    from sqlalchemy.ext.asyncio import AsyncEngine
+
+__all__ = ["Outbox"]
+
+
+class Outbox(AppOutbox):
+    """An app's outbox table, in PostgreSQL or SQLite. Creating it contacts no database.
+
+    Args:
+        engine: the engine through which workers and handles read the table, or a function that returns it, such as
+            ``lambda: db.engine`` for Flask-SQLAlchemy.
+        metadata: the table is added to it, so ``create_all`` and Alembic's autogenerate create it.
+        name: the table's name. Apps that share a database but not a queue server need different names.
+
+    Attributes:
+        table: the table.
+
+    Raises:
+        MalformedArgument: an argument has the wrong type.
+    """
+
+    def __init__(
+        self,
+        engine: sa.Engine | AsyncEngine | Callable[[], sa.Engine | AsyncEngine],
+        metadata: sa.MetaData,
+        *,
+        name: str = TABLE_NAME,
+    ) -> None:
+        if not isinstance(metadata, sa.MetaData):
+            raise MalformedArgument(
+                f"metadata must be a MetaData, such as Base.metadata, not {metadata!r:.60}"
+            )
+        self._get_engine: Callable[[], Any] = engine if callable(engine) else lambda: engine
+        if not callable(engine):
+            watch_pool(self._engine().pool)
+        self.table: sa.Table = define_table(name, metadata)
+        self._insert_statement = sa.insert(self.table).inline()
+
+    def __repr__(self) -> str:
+        return f"<Outbox {self.table.fullname}>"
+
+    def _engine(self) -> sa.Engine:
+        """Return the engine, or the blocking one inside an async engine."""
+        try:
+            engine = self._get_engine()
+        except Exception as error:
+            raise OutboxError(
+                f"cannot get the outbox's engine ({type(error).__name__}). With Flask-SQLAlchemy, that needs an app "
+                "context; for a worker, call create_app().app_context().push() in its module"
+            ) from error
+        engine = engine.sync_engine if is_async(engine, "AsyncEngine") else engine
+        if not isinstance(engine, sa.Engine):
+            raise MalformedArgument(
+                f"engine must be an Engine or an AsyncEngine, not {type(engine).__name__}"
+            )
+        return engine
+
+    def _insert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
+        own = self._engine()
+        connection = connection_of(transaction, self._insert_statement, own)
+        if not is_same_database(connection.engine, own):
+            raise OutboxError(
+                f"the transaction is in {display(connection.engine)}, but workers read the outbox in {display(own)}; "
+                "pass a session of that database, or give Outbox this engine"
+            )
+        warn_if_unsupported(own.name)
+        guard_savepoint(connection)
+        # A tenant's connection has a schema of its own, but workers read only the table of the outbox's engine.
+        options = {"schema_translate_map": own.get_execution_options().get("schema_translate_map")}
+        with explaining(self.table, own):
+            connection.execute(self._insert_statement, rows, execution_options=options)
+        wake_after_commit(connection, producer, (row["queue"] for row in rows))
+
+    async def _ainsert(self, transaction: Any, rows: Sequence[dict[str, Any]], producer: Producer) -> None:
+        transaction = transaction() if is_async(transaction, "async_scoped_session") else transaction
+        if not is_async(transaction, "AsyncSession", "AsyncConnection"):
+            raise MalformedArgument(
+                f"transaction must be an AsyncSession or an AsyncConnection, not {type(transaction).__name__}; "
+                "with a Session or a Connection, call enqueue or enqueue_many"
+            )
+        await transaction.run_sync(self._insert, rows, producer)
+
+    def _require_any_loop(self) -> None:
+        engine = self._engine()
+        if engine.driver == "asyncpg" and not isinstance(engine.pool, sa.NullPool):
+            raise OutboxError(
+                "emq_worker has its own event loop, which cannot use asyncpg's pooled connections; "
+                "in tests, create the engine with poolclass=NullPool"
+            )
+
+    def _table(self, *, own_connection: bool = False) -> Table:
+        engine = self._engine()
+        warn_if_unsupported(engine.name)
+        return CoreTable(self.table, engine, own_connection=own_connection)
+
+    def _bridge(self) -> RunBlocking | None:
+        if not self._engine().dialect.is_async:
+            return None
+        from sqlalchemy.ext.asyncio import AsyncSession  # deferred: it needs greenlet
+
+        # This session never connects. Its `run_sync` is the public way into SQLAlchemy's greenlet.
+        session = AsyncSession()
+        return lambda function: session.run_sync(lambda _: function())
