@@ -24,7 +24,7 @@ def test_only_committed_jobs_run_despite_kills_outages_and_failovers(
         "transactions: aborted by an error",
         "transactions: rolled-back savepoint",
         "kills: before the commit",
-        "kills: after the first send",
+        "kills: after the send",
         f"outages: {CRASH_FAILOVER}",
     ):
         assert report.totals[exercised], exercised

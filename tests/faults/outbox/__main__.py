@@ -13,7 +13,7 @@ import tempfile
 from pathlib import Path
 
 from tests.faults.outbox.crashes import PRODUCER_STEPS, WORKER_STEPS
-from tests.faults.outbox.outages import DATABASE_OUTAGES, FAILOVERS, QUEUE_OUTAGES
+from tests.faults.outbox.outages import DATABASE_OUTAGES, LOSSES, QUEUE_OUTAGES
 from tests.faults.outbox.soak import soak
 
 SHOWN = 20
@@ -23,13 +23,14 @@ ALL_FAULTS_MINUTES = 10
 
 
 def expected_totals(database: str) -> list[str]:
-    outages = (*FAILOVERS, *QUEUE_OUTAGES, *(DATABASE_OUTAGES if database == "postgres" else ()))
+    outages = (*LOSSES, *QUEUE_OUTAGES, *(DATABASE_OUTAGES if database == "postgres" else ()))
     signals = ("SIGKILL", "SIGTERM", "SIGSTOP")
     return [
         *(f"kills: {step}" for step in PRODUCER_STEPS + WORKER_STEPS),
         *(f"signals: {name} to a {role}" for name in signals for role in ("producer", "worker")),
         *(f"outages: {kind}" for kind in outages),
-        "lost jobs that the second send restored",
+        "lost jobs that were restored",
+        "runs that the next loss must not repeat",
     ]
 
 

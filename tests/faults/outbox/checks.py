@@ -1,8 +1,7 @@
-"""Compares the journal with the committed orders and the dead letters.
+"""Compares the journal with the committed orders and their effects.
 
-The manual allows a second run of a single-attempt job in two cases. One is a server that has lost data, so a run that
-started during a failover may be repeated. The other is a send that no worker has recorded for five minutes. The fleet
-replaces a worker at once, so that case excuses nothing here.
+A single-attempt job may start again only after the server has lost data. No job may start again if it finished, and
+the next five seconds brought no fault to its worker or the servers. The exception is a flow's child, after a loss.
 """
 
 from __future__ import annotations
@@ -10,13 +9,15 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from itertools import pairwise
 
-from emq.queue.views import DeadLetter
 from emq.worker.claiming.triage import LEASE_EXPIRED_REASON
 from emq.worker.settling.settler import INTERRUPTED_REASON
 from tests.faults.outbox.fleet import LEASE_S
 from tests.faults.outbox.journal import Event
-from tests.faults.outbox.outages import DATABASE_OUTAGES, FAILOVERS
+from tests.faults.outbox.outages import DATABASE_OUTAGES, LOSSES
+
+SAFE_AFTER_S = 5.0
 
 START_SLACK_S = 1.0
 """The time from the server's record of a start to the first line of the task."""
@@ -33,15 +34,16 @@ class Checker:
 
     Args:
         orders: the labels in the database, which are those of the committed jobs.
-        dead: the dead letters, by the label in their payload.
+        effects: the label of each effect.
     """
 
     def __init__(
-        self, events: Mapping[str, list[Event]], orders: set[str], dead: Mapping[str, DeadLetter]
+        self, events: Mapping[str, list[Event]], orders: set[str], effects: list[str], database: str
     ) -> None:
         self._events = events
         self._orders = orders
-        self._dead = dead
+        self._effects = Counter(effects)
+        self._dead = {event.label: event for event in events["dead"]}
         self._report = Report()
         self._starts = _grouped(events["start"], "label")
         self._ends = _grouped(events["end"], "label")
@@ -51,7 +53,11 @@ class Checker:
         self._pauses = [
             event for event in events["signal"] if (event.role, event.name) == ("worker", "SIGSTOP")
         ]
-        self._failovers = [event for event in events["outage"] if event.kind in FAILOVERS]
+        self._losses = [event for event in events["outage"] if event.kind in LOSSES]
+        self._exits = {event.process: event.at for event in events["exit"] if event.code}
+        # A frozen worker can hold the locks of rows. On SQLite, any frozen process can hold the database's.
+        pauses = [event for event in events["signal"] if event.name == "SIGSTOP"]
+        self._faults = events["outage"] + (pauses if database == "sqlite" else self._pauses)
 
     def check(self) -> Report:
         self._count()
@@ -78,7 +84,7 @@ class Checker:
         totals.update(f"outages: {event.kind}" for event in events["outage"])
         totals["runs"] = len(events["start"])
         totals["runs that looked for their order"] = len(events["lookup"])
-        totals["lost jobs that the second send restored"] = len({event.id for event in events["restored"]})
+        totals["lost jobs that were restored"] = sum(event.count for event in events["restored"])
 
     def _check_fate(self, job: Event) -> None:
         """Check that the database did what the producer intended, since the other checks rely on the orders."""
@@ -109,8 +115,31 @@ class Checker:
             self._report.totals["repeats: jobs with several attempts"] += 1
         elif len(starts) > 1:
             self._report.totals["repeats: single-attempt jobs"] += 1
-            if not self._is_repeat_allowed(starts):
+            if not all(self._is_loss_between(*pair) for pair in pairwise(starts)):
                 self._violate(f"{name} has a single attempt, but started at {[start.at for start in starts]}")
+        self._check_finished(job, name, starts)
+        # A debounced call runs under the id of another, which a loss can change.
+        if job.has_effect and job.shape != "debounce" and job.label in self._ends:
+            self._report.totals.update(
+                {"recipe: runs": len(starts), "recipe: effects": self._effects[job.label]}
+            )
+            if self._effects[job.label] != 1:
+                self._violate(f"{name} had {self._effects[job.label]} effects")
+
+    def _check_finished(self, job: Event, name: str, starts: list[Event]) -> None:
+        for end in self._ends.get(job.label, []):
+            began, safe_at = (
+                next(s.at for s in starts if s.run == end.run) - START_SLACK_S,
+                end.at + SAFE_AFTER_S,
+            )
+            is_disturbed = any(fault.began <= safe_at and began <= fault.at for fault in self._faults)
+            if is_disturbed or self._exits.get(end.pid, safe_at) < safe_at:
+                continue
+            if not job.is_child and self._losses and end.at < self._losses[-1].began:
+                self._report.totals["runs that the next loss must not repeat"] += 1
+            for start in starts:
+                if start.at > end.at and not (job.is_child and self._is_loss_between(end, start)):
+                    self._violate(f"{name} finished at {end.at}, but started again at {start.at}")
 
     def _check_dead(self, job: Event, name: str) -> None:
         letter = self._dead[job.label]
@@ -144,25 +173,17 @@ class Checker:
             for fault in faults
         )
 
-    def _is_repeat_allowed(self, starts: list[Event]) -> bool:
-        """Return whether failovers can have lost the record of every start but one, and that one is not the earlier."""
-        recorded = [start for start in starts if not self._failover_during(start)]
-        first_failover = next(filter(None, map(self._failover_during, starts)), None)
-        return len(recorded) <= 1 and all(start.at >= first_failover.began for start in recorded)
-
-    def _failover_during(self, start: Event) -> Event | None:
-        for failover in self._failovers:
-            end = failover.at + START_SLACK_S
-            # A worker may have been frozen between the server's record and the task's first line.
-            was_frozen = any(
-                pause.process == start.pid
-                and pause.began <= end
-                and abs(start.at - pause.at) <= START_SLACK_S
-                for pause in self._pauses
-            )
-            if failover.began <= start.at and (start.at <= end or was_frozen):
-                return failover
-        return None
+    def _is_loss_between(self, earlier: Event, later: Event) -> bool:
+        """Return whether the server can have lost the record of one run before it recorded the other."""
+        # A worker may have been frozen between the server's record and the task's first line.
+        frozen_from = [
+            pause.began
+            for pause in self._pauses
+            for event in (earlier, later)
+            if pause.process == event.pid and abs(event.at - pause.at) <= START_SLACK_S
+        ]
+        since = min([earlier.at, *frozen_from]) - START_SLACK_S
+        return any(loss.began <= later.at and since <= loss.at for loss in self._losses)
 
     def _violate(self, text: str) -> None:
         self._report.violations.append(text)

@@ -15,11 +15,11 @@ PRODUCER_STEPS = ("before the insert", "before the commit", "after the commit", 
 
 WORKER_STEPS = (
     "after taking rows",
-    "after the first send",
+    "after the send",
     "before the record's commit",
     "inside a job",
-    "before the second send",
-    "after the second send",
+    "after a check",
+    "while restoring",
     "before the deletion's commit",
     "after the deletion's commit",
 )

@@ -16,14 +16,6 @@ seats = sa.Table(
 )
 """On PostgreSQL, a duplicate in this table makes the commit itself fail."""
 
-
-def open_engine(url: str) -> sa.Engine:
-    engine = sa.create_engine(url)
-    if engine.name == "sqlite":
-        # SQLAlchemy's recipe for savepoints: the driver would not begin a transaction before one.
-        sa.event.listen(engine, "connect", lambda driver, _: setattr(driver, "isolation_level", None))
-        sa.event.listen(
-            engine, "connect", lambda driver, _: driver.execute("PRAGMA journal_mode=WAL").close()
-        )
-        sa.event.listen(engine, "begin", lambda connection: connection.exec_driver_sql("BEGIN"))
-    return engine
+done = sa.Table("done_jobs", metadata, sa.Column("id", sa.String(14), primary_key=True))
+effects = sa.Table("effects", metadata, sa.Column("label", sa.String(64)))
+"""A task that follows the manual's recipe adds a row to both. Nothing else keeps an effect from repeating."""

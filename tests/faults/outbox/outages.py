@@ -1,15 +1,14 @@
-"""Stops the database and the queue server, and makes Sentinel fail over."""
+"""Stops the database and the queue server, and makes the queue server lose its data."""
 
 from __future__ import annotations
 
 import random
 import re
+import shutil
 import time
 from collections.abc import Callable
 
-import sqlalchemy as sa
-
-from emq.outbox.rows import TABLE_NAME
+from emq.keys import Keyspace
 from tests.emq.core.topologies import SentinelGroup, wait_for
 from tests.faults.outbox.journal import Journal
 from tests.postgres import OwnServer
@@ -18,49 +17,46 @@ from tests.servers import ServerProcess
 CRASH_FAILOVER = "failover after a crash, with a lagging replica"
 LIVE_FAILOVER = "failover while the master accepts writes"
 FAILOVERS = (CRASH_FAILOVER, LIVE_FAILOVER)
+EMPTY_RESTART, FLUSH, SNAPSHOT = "restart without persistence", "FLUSHALL", "restart from an old snapshot"
+BACKLOG = "restart without persistence, with a long backlog"
+LOSSES = (*FAILOVERS, EMPTY_RESTART, FLUSH, SNAPSHOT, BACKLOG)
 QUEUE_OUTAGES = ("queue server stopped", "queue server killed", "queue server frozen")
 DATABASE_OUTAGES = ("PostgreSQL stopped", "PostgreSQL crashed")
 
 
 class Outages:
-    """Causes one outage at a time. Only the failovers lose data: a killed server has written its append-only file."""
+    """Causes one outage at a time. Only `LOSSES` lose data: a killed server has written its append-only file."""
 
-    def __init__(
-        self, group: SentinelGroup, postgres: OwnServer | None, engine: sa.Engine, journal: Journal, seed: int
-    ) -> None:
+    def __init__(self, group: SentinelGroup, postgres: OwnServer | None, journal: Journal, seed: int) -> None:
         self._group = group
         self._postgres = postgres
-        self._engine = engine
         self._journal = journal
         self._rng = random.Random(f"{seed} outages")
-        self._last_exposed_row = 0
 
     def run(self, until: float, gap_s: float) -> None:
         """Cause outages, on average ``gap_s`` apart, until this time."""
-        rng, coming = self._rng, [CRASH_FAILOVER]
-        kinds = [*FAILOVERS, CRASH_FAILOVER, *QUEUE_OUTAGES, *(DATABASE_OUTAGES if self._postgres else ())]
+        rng, coming = self._rng, [CRASH_FAILOVER, EMPTY_RESTART]
+        kinds = [*LOSSES, *QUEUE_OUTAGES, *(DATABASE_OUTAGES if self._postgres else ())]
         while (due := time.time() + rng.uniform(0.5, 1.5) * gap_s) < until:
             time.sleep(max(0, due - time.time()))
             coming = coming or rng.sample(kinds, len(kinds))
-            if coming[0] in FAILOVERS and not self._may_lose_data():
-                coming.sort(key=lambda kind: kind in FAILOVERS)
-                if coming[0] in FAILOVERS:
-                    continue
-            self._cause(coming.pop(0), rng.uniform(1.5, 4))
+            self._cause(coming.pop(0), rng.uniform(1.5, 4), gap_s)
         time.sleep(max(0, until - time.time()))
 
-    def _may_lose_data(self) -> bool:
-        """Return whether the jobs that the last failover may have lost have all had their second send.
-
-        A job whose row has been deleted is only as durable as the server, so losing both sends would lose the job.
-        """
-        first = self._row_id("min")
-        return first is None or first > self._last_exposed_row
-
-    def _cause(self, kind: str, seconds: float) -> None:
+    def _cause(self, kind: str, seconds: float, gap_s: float) -> None:
+        """Cause an outage. A loss is recorded as beginning with the first write that it may lose."""
+        if kind == BACKLOG:
+            self._group.master.command("HSET", Keyspace("mail").meta, "paused", 1)
+            time.sleep(5 * gap_s)
         master, began = self._group.master, self._wait_for_replica()
         if kind in FAILOVERS:
             self._fail_over(seconds if kind == CRASH_FAILOVER else None)
+        elif kind == FLUSH:
+            master.command("FLUSHALL")
+        elif kind == SNAPSHOT:
+            _return_to_snapshot(master, gap_s)
+        elif kind in LOSSES:
+            master.restart(forget=True)
         else:
             stop, start = self._switches(kind, master)
             stop()
@@ -69,7 +65,6 @@ class Outages:
         self._journal.record("outage", kind=kind, began=began)
         if kind in FAILOVERS:
             self._group.swap_roles()
-            self._last_exposed_row = self._row_id("max") or 0
 
     def _switches(
         self, kind: str, master: ServerProcess
@@ -101,11 +96,17 @@ class Outages:
         wait_for(lambda: int(_info(replica, "slave_repl_offset")) >= offset)
         return at
 
-    def _row_id(self, aggregate: str) -> int | None:
-        self._engine.dispose()  # the database may have been restarted
-        with self._engine.connect() as connection:
-            ids = sa.table(TABLE_NAME, sa.column("id")).c.id
-            return connection.scalar(sa.select(getattr(sa.func, aggregate)(ids)))
+
+def _return_to_snapshot(server: ServerProcess, age_s: float) -> None:
+    files, snapshot = server.folder / "appendonlydir", server.folder / "snapshot"
+    server.pause()
+    shutil.copytree(files, snapshot)
+    server.resume()
+    time.sleep(age_s)
+    server.kill()
+    shutil.rmtree(files)
+    snapshot.rename(files)
+    server.start()
 
 
 def _info(server: ServerProcess, name: str) -> str:

@@ -12,7 +12,7 @@ from collections.abc import Callable
 import sqlalchemy as sa
 from sqlalchemy import orm
 
-import emq.sqlalchemy
+from emq.sqlalchemy import transactions
 from tests.faults.outbox.crashes import reach
 from tests.faults.outbox.database import orders, seats
 from tests.faults.outbox.shop import app, charge, engine, invoice, journal, notify
@@ -52,7 +52,8 @@ class Transaction:
     def run(self, kind: str) -> None:
         handle = self._handle
         commits = kind in ("commit", "released savepoint", "rolled-back savepoint")
-        label = self._enqueue(commits)
+        begins_with_savepoint = "savepoint" in kind and self._rng.random() < 0.5
+        label = None if begins_with_savepoint else self._enqueue(commits)
         if "savepoint" in kind:
             savepoint, is_released = handle.begin_nested(), kind.startswith("released")
             self._enqueue(commits and is_released)
@@ -79,7 +80,7 @@ class Transaction:
         """Enqueue jobs of a random shape, and return the label of one."""
         rng, shape, labels = self._rng, _choose(self._rng, SHAPES), []
 
-        def prepare(task, **options):
+        def prepare(task, is_child=False, **options):
             labels.append(label := next(self._labels))
             seconds = rng.choice([0, 0, 0, 0.02, 0.2]) if rng.random() < 0.98 else 2
             call = task.using(transaction=self._handle, **options).prepare(label, seconds)
@@ -91,6 +92,8 @@ class Transaction:
                 shape=shape,
                 is_kept=is_kept,
                 is_single=task is charge,
+                is_child=is_child,
+                has_effect=task is invoice,
                 key=options.get("key"),
                 delay_s=options.get("delay", 0),
             )
@@ -103,7 +106,7 @@ class Transaction:
             case "plain":
                 prepare(task).enqueue()
             case "delay":
-                prepare(task, delay=rng.uniform(1, 8)).enqueue()
+                prepare(task, delay=rng.uniform(1, rng.choice([8, 8, 45]))).enqueue()
             case "priority":
                 prepare(task, priority=rng.choice([-5, 5, 50])).enqueue()
             case "key":
@@ -114,8 +117,8 @@ class Transaction:
             case "batch":
                 app.enqueue_many([prepare(rng.choice(tasks)) for _ in range(rng.randint(2, 5))])
             case "flow":
-                middle = prepare(invoice).after(prepare(notify))
-                prepare(notify).after(middle, prepare(charge), on_death="ignore").enqueue()
+                middle = prepare(invoice, is_child=True).after(prepare(notify, is_child=True))
+                prepare(notify).after(middle, prepare(charge, is_child=True), on_death="ignore").enqueue()
         return labels[0]
 
 
@@ -136,7 +139,7 @@ def _between(before: str, function: Callable[..., None], after: str | None = Non
 def main(seed: str) -> None:
     app.outbox._insert = _between("before the insert", app.outbox._insert)
     engine.dialect.do_commit = _between("before the commit", engine.dialect.do_commit, "after the commit")
-    emq.sqlalchemy.wake = _between("before the wake", emq.sqlalchemy.wake)
+    transactions.wake = _between("before the wake", transactions.wake)
     kinds = KINDS | (POSTGRES_KINDS if engine.name == "postgresql" else {})
     for number in itertools.count():
         name, began = f"{seed}.{number}", time.monotonic()

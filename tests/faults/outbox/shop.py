@@ -16,7 +16,7 @@ from tests.faults.outbox.crashes import reach
 from tests.faults.outbox.journal import VARIABLE, Journal
 
 journal = Journal(os.environ[VARIABLE])
-engine = database.open_engine(os.environ[database.VARIABLE])
+engine = sa.create_engine(os.environ[database.VARIABLE])
 app = emq.App(os.environ["REDIS_URL"], outbox=emq.sqlalchemy.Outbox(engine, database.metadata))
 
 
@@ -41,16 +41,28 @@ async def notify(label: str, seconds: float) -> None:
     journal.record("end", label=label, run=run)
 
 
-def _work(label: str, seconds: float) -> None:
+def _take_effect(job_id: str, label: str) -> None:
+    with engine.connect() as connection:
+        try:
+            connection.execute(database.done.insert().values(id=job_id))
+        except sa.exc.IntegrityError:
+            return
+        connection.execute(database.effects.insert().values(label=label))
+        connection.commit()
+
+
+def _work(label: str, seconds: float, job_id: str | None = None) -> None:
     run = _start(label)
+    if job_id:
+        _take_effect(job_id, label)
     _look_for_order(label)
     time.sleep(seconds)
     journal.record("end", label=label, run=run)
 
 
-@app.task(queue="billing", attempts=20, backoff=0.2)
-def invoice(label: str, seconds: float) -> None:
-    _work(label, seconds)
+@app.task(queue="billing", attempts=50, backoff=1)
+def invoice(job: emq.SyncJob, label: str, seconds: float) -> None:
+    _work(label, seconds, job.id)
 
 
 @app.task(queue="billing", attempts=1)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -12,7 +11,7 @@ import sqlalchemy as sa
 
 import emq
 import emq.sync
-from emq.queue.views import DeadLetter
+from emq.outbox.receipts import receipts_key
 from tests.emq.core.topologies import SentinelGroup, wait_for
 from tests.faults.outbox import database
 from tests.faults.outbox.checks import Checker, Report
@@ -27,13 +26,13 @@ DRAIN_WITHIN_S = 100
 
 
 def soak(kind: str, seconds: float, seed: int, folder: Path) -> Report:
-    """Produce for this long on ``postgres`` or ``sqlite``. The last rows need about 35 s more to leave the table."""
+    """Produce for this long on ``postgres`` or ``sqlite``. The last delayed jobs need 45 s more."""
     require_server(Kind.REDIS7)
     journal = Journal(folder / "journal")
     with contextlib.ExitStack() as stack:
         postgres = stack.enter_context(own_server()) if kind == "postgres" else None
         url = str(postgres.url.set(drivername="postgresql+psycopg")) if postgres else f"sqlite:///{folder}/db"
-        engine = database.open_engine(url)
+        engine = sa.create_engine(url)
         stack.callback(engine.dispose)
         table = emq.sqlalchemy.Outbox(engine, database.metadata).table
         database.metadata.create_all(engine)
@@ -52,15 +51,17 @@ def soak(kind: str, seconds: float, seed: int, folder: Path) -> Report:
                 counts = queue.counts()
                 if counts.waiting or counts.active or counts.scheduled or counts.parents:
                     found.append(f"the queue {queue.name} is not empty: {counts}")
+                if group.master.command("HLEN", receipts_key(queue.name)) != b":0\r\n":
+                    found.append(f"the queue {queue.name} has receipts")
             return found
 
         # A short run has its faults closer together, so that it still has most kinds.
         environment = {VARIABLE: str(journal.path), database.VARIABLE: url, "REDIS_URL": group.url}
-        fleet = Fleet(environment, journal, seed, life_s=min(15, seconds / 10))
+        fleet = Fleet(environment, journal, seed, life_s=min(20, seconds / 10))
         with fleet.running():
             wait_for(lambda: bool(journal.read()["end"]))
-            outages = Outages(group, postgres, engine, journal, seed)
-            outages.run(until=time.time() + seconds, gap_s=min(10, seconds / 25))
+            outages = Outages(group, postgres, journal, seed)
+            outages.run(until=time.time() + seconds, gap_s=min(15, seconds / 25))
             fleet.producing.clear()
             engine.dispose()
             _wait_until(lambda: not select(table.c.id), 30)
@@ -69,7 +70,7 @@ def soak(kind: str, seconds: float, seed: int, folder: Path) -> Report:
             queues = [producer.queue(name) for name in QUEUES]
             _wait_until(lambda: not leftovers(), DRAIN_WITHIN_S)
         orders = set(select(database.orders.c.label))
-        report = Checker(journal.read(), orders, _dead_letters(queues)).check()
+        report = Checker(journal.read(), orders, select(database.effects.c.label), kind).check()
         report.violations += leftovers()
         return report
 
@@ -78,16 +79,3 @@ def _wait_until(condition: Callable[[], bool], within_s: float) -> None:
     deadline = time.monotonic() + within_s
     while not condition() and time.monotonic() < deadline:
         time.sleep(0.5)
-
-
-def _dead_letters(queues: list[emq.sync.Queue]) -> dict[str, DeadLetter]:
-    """Return the dead letters by label. Debouncing moves a payload to another job, so the id would not do."""
-    letters = {}
-    for queue in queues:
-        after = ""
-        while page := queue.dead_letters.browse(after=after):
-            letters |= {
-                re.search(r'"label":\s*"(.*?)"', letter.payload.decode())[1]: letter for letter in page
-            }
-            after = page[-1].id
-    return letters

@@ -2,54 +2,80 @@
 
 from __future__ import annotations
 
-import emq
-from emq.outbox import relay as outbox_relay
+import re
+
+from emq.outbox import receipts, relay, sender
+from emq.outbox.changes import Changes
 from tests.faults.outbox.crashes import reach
 from tests.faults.outbox.shop import app, journal
 
 __all__ = ["app"]
 
-_take, _send_batch, _record = outbox_relay._take, outbox_relay.send_batch, outbox_relay._Changes.record
-_sent_before: set[str] = set()  # the jobs in the current batch whose first send has been recorded
+_take, _send_batch, _check, _record = (
+    sender.Sender._take,
+    sender.send_batch,
+    receipts.Receipts.check,
+    Changes.record,
+)
+_recorded_deaths = set()
 
 
-def take(table, now_ms):
-    if rows := _take(table, now_ms):
+def take(self, table):
+    if rows := _take(self, table):
         reach("after taking rows")
-    _sent_before.clear()
-    _sent_before.update(row.job_id for row in rows if row.sent_ms is not None)
     return rows
 
 
-async def send_batch(conn, batch, remember_ms):
-    is_second = [id in _sent_before for id in batch.ids]
-    if any(is_second):
-        reach("before the second send")
-    answers = await _send_batch(conn, batch, remember_ms)
-    for id, verdict in zip(batch.ids, answers[0], strict=True):
-        if id in _sent_before and verdict is emq.ENQUEUED:
-            journal.record("restored", id=id)
-    if any(is_second):
-        reach("after the second send")
-    if not all(is_second):
-        reach("after the first send")
+async def send_batch(*args):
+    answers = await _send_batch(*args)
+    reach("after the send")
     return answers
 
 
-def record(changes, table):
-    commit, deletes = table.commit, bool(changes.finished and _sent_before)
+async def check(self, rows):
+    fates = await _check(self, rows)
+    if receipts.Fate.ENDED in fates:
+        for name in app.queue_names:
+            await record_deaths(self._conn.queue(name))
+        reach("after a check")
+    return fates
 
-    def commit_between_steps():
+
+async def record_deaths(queue):
+    """Copy the dead letters to the journal before their rows are deleted, because a loss does not restore them."""
+    after = ""
+    while page := await queue.dead_letters.browse(after=after):
+        after = page[-1].id
+        for letter in page:
+            if letter.id not in _recorded_deaths:
+                _recorded_deaths.add(letter.id)
+                # Debouncing moves a payload to another job, so the id would not do.
+                label = re.search(r'"label":\s*"(.*?)"', letter.payload.decode())[1]
+                journal.record("dead", label=label, reason=letter.reason, died_ms=letter.died_ms)
+
+
+def record(changes, table, now_ms):
+    def commit():
         if changes.sent:
             reach("before the record's commit")
-        if deletes:
+        if changes.ended:
             reach("before the deletion's commit")
-        commit()
-        if deletes:
+        type(table).commit(table)
+        if changes.ended:
             reach("after the deletion's commit")
 
-    table.commit = commit_between_steps  # each batch has its own table object
-    _record(changes, table)
+    table.commit = commit
+    if losses := _record(changes, table, now_ms):
+        journal.record("restored", count=sum(losses.values()))
+        reach("while restoring")
+    return losses
 
 
-outbox_relay._take, outbox_relay.send_batch, outbox_relay._Changes.record = take, send_batch, record
+sender.Sender._take, sender.send_batch, receipts.Receipts.check, Changes.record = (
+    take,
+    send_batch,
+    check,
+    record,
+)
+# A kill between the two deletions leaks receipts, and the soak cannot wait a day for the sweep.
+receipts.LEAKED_AFTER_HOURS, relay.SWEEP_INTERVAL_S = 0, 10
