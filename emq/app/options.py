@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
@@ -14,6 +15,8 @@ from ..queue.declarations import TASK_LANES, Declaration, Limit, Rate, Schedule
 from ..queue.priorities import APP_RANKS, priority_lane
 from ..queue.repeats import require_cron
 from ..support.digits import short_repr
+
+log: logging.Logger = logging.getLogger("emq.worker")
 
 _MAX_RATE_PERIOD_MS = 86_400_000
 _MAX_JOBS = 10**9
@@ -74,6 +77,16 @@ class TaskOptions:
             _require_jobs(self.limit, "limit")
         self.rate = None if self.rate is None else _parse_rate(self.rate)
         self.lane: str | None = self._lane_for(self.priority)
+        for option in ("process", "strict", "finish"):
+            # Released programs may pass any true value, so this is not an error.
+            if isinstance(value := getattr(self, option), str) and value:
+                log.warning(
+                    "task %s: %s must be True or False, not %.40r, which counts as True",
+                    self.name,
+                    option,
+                    value,
+                    extra={"event_key": "emq.tasks.option_not_boolean"},
+                )
 
     @property
     def is_periodic(self) -> bool:

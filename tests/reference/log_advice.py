@@ -181,6 +181,7 @@ ADVICE = {
         "Normal briefly in a rolling deploy. Otherwise import the task in the worker's module, or correct its"
         " signature."
     ),
+    "emq.tasks.option_not_boolean": "Convert text, such as an environment variable, to a boolean.",
     "emq.tasks.unsupported_field": "Change the field's type, or install the `pydantic` extra.",
     "emq.tasks.waits_in_own_queue": "Use a flow, or move one of the tasks to another queue.",
     "emq.work.awaiting_change": "Fix the error above it, and save the file.",

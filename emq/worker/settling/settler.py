@@ -21,7 +21,7 @@ from .endings import Ending, Place, Release
 
 INTERRUPTED_REASON = (
     "its handler was interrupted by a shutdown; a job with a single attempt is not run again. "
-    "To let such jobs finish, use @app.task(finish=True) and omit --grace"
+    "To let such jobs finish, omit --grace; a task of an emq.App also needs finish=True"
 )
 
 log: logging.Logger = logging.getLogger("emq.worker")

@@ -114,7 +114,9 @@ def test_an_explicit_grace_period_still_interrupts_a_task(project: Project) -> N
 
         worker.send_signal(signal.SIGTERM)
 
-        assert "interrupted by a shutdown" in worker.communicate(timeout=60)[1]
+        log = worker.communicate(timeout=60)[1]
+        assert "interrupted by a shutdown" in log
+        assert "@app.task" not in log  # a Django task has no such option
 
 
 @pytest.mark.parametrize(("flags", "is_logged"), [((), True), (("--log-level", "warning"), False)])

@@ -87,3 +87,18 @@ def test_the_console_leads_with_the_tasks_name_as_text():
     payload = emq.task(name="<send>")(lambda to: None).payload("Ada").encode()
 
     assert str(preview(payload)).startswith("<code><b>&lt;send&gt;</b> {")
+
+
+@pytest.mark.parametrize("option", ["process", "strict", "finish"])
+@pytest.mark.parametrize(
+    ("value", "warnings"), [("no", 1), (True, 0), (False, 0), (1, 0), (None, 0), ("", 0)]
+)
+def test_text_for_a_boolean_option_is_reported_and_keeps_its_meaning(caplog, option, value, warnings):
+    task = emq.App().task(**{option: value})(do_nothing)
+
+    assert bool(getattr(task.options, option)) is bool(value)
+    assert len(records(caplog, "emq.tasks.option_not_boolean")) == warnings
+
+
+def do_nothing() -> None:
+    """A task for a child process must be at the top level."""
