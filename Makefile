@@ -1,7 +1,7 @@
 # Development and CI tasks. Unless a target says otherwise, it needs only Python 3.11 or later and make.
 
 .DEFAULT_GOAL := help
-.PHONY: help install play tour test test-all test-lowest test-python test-django coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
+.PHONY: help install play tour test test-all test-lowest test-python test-django coverage faults test-systemd soak soak-workers soak-outbox style lint lint-js types docs site reference bench bench-peers bench-growth audit-deps check-wheels clean picture screenshots freeze-release test-release previous-release
 
 SUPPORTED_PYTHONS := $(shell sed -n 's/.*"Programming Language :: Python :: \(3\.[0-9]*\)".*/\1/p' pyproject.toml)
 IS_USABLE := -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11))' >/dev/null 2>&1
@@ -148,8 +148,24 @@ types: $(VENV)/tests ## Check emq and sample user code with pyright. Needs Node.
 docs: $(VENV)/tests ## Regenerate the pages in docs/reference from the code.
 	@$(BIN)/python -m tests.reference
 
-reference: $(VENV)/tests ## Write emq's API reference to build/reference/index.html.
-	@$(BIN)/python .ci/api_reference.py build/reference
+# The generator has its own environment, so that no other target installs it.
+SITE_VENV := build/site-venv
+
+$(SITE_VENV)/made: docs/site/requirements.txt
+	@$(HAVE_PYTHON)
+	@echo "Installing the site's generator (first run only) ..." >&2
+	@$(PYTHON) -m venv --clear $(SITE_VENV)
+	@$(SITE_VENV)/bin/python -m pip install --disable-pip-version-check --no-compile -q -r $< >&2
+	@touch $@
+
+site: $(SITE_VENV)/made ## Build the manual, with search and emq's API reference, as build/site/index.html.
+	@rm -rf build/site
+	@$(SITE_VENV)/bin/python docs/site/build.py . build/site
+	@echo "Open build/site/index.html"
+
+reference: site ## Build the site, and point build/reference/index.html to its API reference.
+	@mkdir -p build/reference
+	@echo '<meta http-equiv="refresh" content="0; url=../site/docs/api/index.html">' > build/reference/index.html
 
 audit-deps: $(VENV)/tests ## Check the pinned dependencies for known vulnerabilities.
 	@$(BIN)/python .ci/audit_deps.py requirements.txt requirements-dev.txt

@@ -113,7 +113,7 @@ __version__ = "0.6.0"  # the Codemojex game reports this version too
 
 __path__.append(os.path.join(__path__[0], "compat", "modules"))  # keeps earlier releases' imports working
 
-__all__ = [  # noqa: RUF022 (the API reference follows this order)
+__all__ = [  # noqa: RUF022 (the core API comes first)
     # The core API, as in the docstring
     "App",
     "HeldJob",

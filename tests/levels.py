@@ -35,6 +35,7 @@ FOLDERS = {
     "tests/limits": "full",
     "tests/local/web": "full",
     "tests/miniapp/page": "full",
+    "tests/site": "full",
     "tests/swarm": "full",
     "tests/system": "full",
 }

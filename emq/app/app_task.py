@@ -115,10 +115,17 @@ class AppTask(BaseTask[CallParams, P, R], AppSender[P, R]):
         """Set options for an enqueue: ``send.using(delay=timedelta(hours=1)).enqueue("Ada")``.
 
         Args:
-            delay, at, id, key, ttl, debounce, lane: as for `emq.Task.using`.
+            delay: run the job after this delay.
+            at: run the job at this time, which must include a time zone.
+            id: the ``id`` of an earlier prepared call. Enqueueing it again creates no second job.
+            key: a deduplication key, such as ``invoice:42``. Only one unfinished job of the queue can hold it. It
+                cannot be combined with ``delay`` or ``at``.
+            ttl: hold the key for this duration, whether or not its job has finished.
+            debounce: run only the last call with this key, once this duration has passed without another call.
+            lane: the group whose lane the job waits in, from `emq.group`.
             priority: replaces the task's priority.
             transaction: a SQLAlchemy session or connection. The job is written to the app's outbox in its transaction,
-                and runs if and only if that commits. The queue server is not needed.
+                and runs once that commits. The queue server is not needed.
 
         Raises:
             MalformedArgument: an option is invalid, or the job would need two lanes.

@@ -61,8 +61,8 @@ class App:
     An app connects on first use. Threads and event loops can share it, and it reconnects after a fork.
 
     Args:
-        url: the queue server, as for `emq.connect`. The default is ``$REDIS_URL`` at first use, or else the local
-            server.
+        url: the queue server, such as ``redis://host:6379/0``. The default is ``$REDIS_URL`` at first use, or else
+            the local server.
         lifespan: a function that returns an async context manager. Each worker process enters it before its first job,
             and exits it after its last. Tasks read the yielded value as ``job.state``.
         middleware: functions that wrap each job, outermost first. An ``async (job, call_next)`` function runs on the
@@ -195,9 +195,16 @@ class App:
 
         Args:
             queue: the name of the task's queue.
-            name, attempts, timeout, backoff, process, strict: as for `emq.task`.
+            name: identifies the task in its jobs; by default, the function's name without its module.
+            attempts: how many times a job may run, including the first time. The default is the worker's, 20.
+            timeout: the time limit of one attempt. The default is the worker's, none.
+            backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`. The default
+                is the worker's, which doubles from a second to a minute.
+            process: run each job in a child process, which is killed on timeout or cancellation.
+            strict: reject an argument that would not arrive equal, such as a tuple for a ``list``.
             finish: a stopping worker waits for a running job, instead of interrupting it after the grace period.
-            cron, tz: enqueue a call without arguments on this schedule, such as ``0 9 * * 1-5``, by default in UTC.
+            cron: enqueue a call without arguments on this schedule, such as ``0 9 * * 1-5``.
+            tz: the time zone of ``cron``, such as ``Europe/Berlin``. The default is UTC.
             every: enqueue such a call at this interval.
             overlap: if false, skip an occurrence while the previous one is waiting, running or being retried.
             priority: from -100 to 100. Among the waiting jobs of a queue, the highest priority starts first.

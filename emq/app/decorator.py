@@ -80,17 +80,7 @@ def task(
     return value are serialized as JSON according to their annotations. If the first parameter is annotated with
     `emq.HeldJob`, or `emq.SyncJob` in a plain ``def`` task, it receives the job, and callers omit that argument.
 
-    Args:
-        name: identifies the task in its jobs; by default, the function's name.
-        attempts: how many times a job may run, including the first time, before it becomes a dead letter.
-        timeout: the time limit of one attempt, in seconds or as a `timedelta`.
-        backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`.
-        process: run the task in a child process, which is killed on timeout or cancellation. Use this option for
-            CPU-bound work.
-        strict: reject an argument that would not round-trip, such as a tuple for a ``list``, instead of
-            converting it.
-
-    ``attempts``, ``timeout`` and ``backoff`` default to the worker's options.
+    The options are those of `emq.App.task`.
 
     Raises:
         MalformedArgument: an option is invalid, or the function is a generator.

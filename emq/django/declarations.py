@@ -48,9 +48,10 @@ def options(
 
     Args:
         attempts: how many times the task may run before it fails permanently. The default is 1.
-        timeout, backoff: as for `emq.task`.
+        timeout: the time limit of one attempt.
+        backoff: the delay before a retry: a fixed duration, or a function such as `emq.exponential`.
         cron: run the task, without arguments, on this schedule in the project's ``TIME_ZONE``.
-        overlap: as for `emq.App.task`.
+        overlap: if false, skip an occurrence while the previous one is unfinished.
 
     Raises:
         MalformedArgument: an option is invalid.

@@ -139,7 +139,7 @@ class Flows:
             A verdict per flow, in input order: ``ENQUEUED``, ``DUPLICATE`` (its root job already exists) or
             ``Refused(code, message)``. The codes are those of :meth:`emq.Queue.enqueue_many`, and ``children`` for
             a flow with no children, a repeated id, or the id of an unrelated job. ``size`` is also returned for a flow
-                with more than 5,000 levels or 1,000,000 jobs; no part of such a flow is sent.
+            with more than 5,000 levels or 1,000,000 jobs; no part of such a flow is sent.
 
         Raises:
             EmptyPipeline: ``flows`` is empty.

@@ -404,7 +404,7 @@ class Lanes(QueueBase):
     async def rate(self, group: str, jobs: int, *, per_ms: Milliseconds = 1_000) -> None:
         """Allow at most ``jobs`` claims from a lane in any ``per_ms`` milliseconds; 0 removes the limit.
 
-        The limit works like :meth:`emq.queue.admin.Admin.rate`, and does not slow the other lanes.
+        The limit works like `emq.Admin.rate`, and does not slow the other lanes. Each call starts a new count.
 
         Source: lua/rate.lua
         """

@@ -5,8 +5,6 @@ from __future__ import annotations
 import inspect
 import re
 import shlex
-import subprocess
-import sys
 import tomllib
 from dataclasses import fields
 from datetime import timedelta
@@ -152,19 +150,3 @@ def test_extras_match_the_docs(page: str) -> None:
     project = tomllib.loads((ROOT / "packaging/emq/pyproject.toml").read_text("utf-8"))["project"]
     table = (ROOT / page).read_text("utf-8").partition("| Argument | Installs |")[2].partition("\n\n")[0]
     assert set(re.findall(r"\[(\w+)\]", table)) == set(project["optional-dependencies"])
-
-
-@pytest.mark.slow
-def test_api_reference_lists_every_name_with_the_core_first_and_needs_no_network(tmp_path: Path) -> None:
-    subprocess.run(
-        [sys.executable, "-W", "error", ROOT / ".ci/api_reference.py", tmp_path], check=True, timeout=200
-    )
-
-    pages = {page.relative_to(tmp_path): page.read_text("utf-8") for page in tmp_path.rglob("*.html")}
-    missing = [name for name in emq.__all__ if f'id="{name}"' not in pages[Path("emq.html")]]
-    assert missing == ["metrics", "sync"]  # modules, which have pages
-    assert {Path("emq/queue/metrics.html"), Path("emq/sync.html")} <= set(pages)
-    _, sidebar, _, core, _ = re.split("<h2>(?:Core|Advanced) API</h2>", pages[Path("emq.html")])
-    expected = [name for name in core_names() if name not in missing]
-    assert re.findall(r'<section id="(\w+)">', core) == re.findall(r'href="#(\w+)"', sidebar) == expected
-    assert not re.search(r"<(script|link|img)[^>]* (src|href)=.https?:", "".join(pages.values()))
