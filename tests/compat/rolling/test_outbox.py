@@ -1,0 +1,123 @@
+"""Workers of 0.5.0, which has no receipts, share an outbox with this release. Every job runs exactly once."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import subprocess
+import sys
+
+import pytest
+
+from tests.compat.rolling.releases import NEW, OLD, require
+from tests.emq.outbox.shops import AppShop
+from tests.emq.runtime.processes import eventually
+
+TASKS = """
+import os, emq, sqlalchemy as sa
+
+app = emq.App(outbox=emq.sqlalchemy.Outbox(sa.create_engine(os.environ["DATABASE_URL"]), sa.MetaData()))
+
+@app.task(attempts=1)
+def note(label: str) -> None:
+    with open("notes", "a") as notes:
+        notes.write(f"{label} {emq.__version__}\\n")
+"""
+
+
+class Fleet:
+    def __init__(self, shop, server, folder) -> None:
+        self.shop, self.queue, self.labels = shop, shop.note.queue, []
+        self._folder = folder
+        self._env = os.environ | {"REDIS_URL": server, "DATABASE_URL": shop.url.render_as_string(False)}
+        (folder / "jobs.py").write_text(TASKS)
+        (folder / "notes").touch()
+
+    @contextlib.contextmanager
+    def worker(self, release):
+        command = [sys.executable, "-m", "emq", "work", "jobs:app", "--remember", "0"]
+        with subprocess.Popen(
+            command, cwd=self._folder, env=self._env | {"PYTHONPATH": str(release.root)}
+        ) as worker:
+            try:
+                yield
+            finally:
+                worker.terminate()
+        assert worker.returncode == 0
+
+    def commit(self) -> None:
+        for _ in range(20):
+            self.labels.append(str(len(self.labels)))
+            self.shop.commit(self.labels[-1])
+
+    def runs(self) -> list[list[str]]:
+        return [line.split() for line in (self._folder / "notes").read_text().splitlines()]
+
+    def wait_for_runs(self) -> None:
+        eventually(lambda: len(self.runs()) >= len(self.labels))
+
+    def leave_rows_of_every_kind(self, release) -> None:
+        """Stop a worker whose jobs have finished, are waiting in the queue, or have yet to be sent."""
+        with self.worker(release):
+            self.commit()
+            self.wait_for_runs()
+            self.queue.admin.pause()
+            self.commit()
+            eventually(lambda: all(row.sent_ms for row in self.shop.rows()))
+        self.commit()
+        self.queue.admin.resume()
+
+    def pass_night(self) -> None:
+        async def expire_ids(queue) -> None:
+            for key in await queue.conn.command("KEYS", "emq:{default}:job:*"):
+                await queue.conn.command("PEXPIRE", key, 0, "XX")
+
+        self.queue.call(expire_ids)
+        self.shop.pass_time(8 * 3_600)
+
+    def finish(self) -> None:
+        self.wait_for_runs()
+        eventually(lambda: all(row.sent_ms for row in self.shop.rows()))
+        for row in self.shop.rows():
+            self.shop.edit(row, due_ms=1)
+        eventually(lambda: not self.shop.rows())
+        eventually(lambda: not (counts := self.queue.counts()).waiting + counts.active)
+        assert sorted(label for label, _ in self.runs()) == sorted(self.labels)
+
+
+@pytest.fixture
+def fleet(empty_database_url, emq_server, tmp_path):
+    require(OLD)
+    with AppShop(empty_database_url, emq_server, "default") as shop:
+        yield Fleet(shop, emq_server, tmp_path)
+
+
+def test_a_mixed_fleet_runs_each_job_once(fleet):
+    def both_have_run_jobs() -> bool:
+        fleet.commit()
+        return len({version for _, version in fleet.runs()}) == 2
+
+    def both_have_sent_rows() -> bool:
+        fleet.commit()
+        return {row.error for row in fleet.shop.rows()[-40:] if row.sent_ms} == {None, ""}
+
+    with fleet.worker(OLD), fleet.worker(NEW):
+        eventually(both_have_run_jobs)
+        fleet.queue.admin.pause()
+        eventually(both_have_sent_rows)
+        for row in fleet.shop.rows():  # each release now takes rows that the other has sent
+            fleet.shop.edit(row, due_ms=1)
+        eventually(lambda: all(row.due_ms > 1 for row in fleet.shop.rows()))
+        fleet.queue.admin.resume()
+        fleet.finish()
+
+
+@pytest.mark.parametrize("overnight", [False, True], ids=["at once", "after a night"])
+@pytest.mark.parametrize(("first", "second"), [(OLD, NEW), (NEW, OLD)], ids=["upgrade", "rollback"])
+def test_a_release_takes_over_the_rows_of_the_other(fleet, first, second, overnight):
+    fleet.leave_rows_of_every_kind(first)
+    if overnight:
+        fleet.pass_night()
+
+    with fleet.worker(second):
+        fleet.finish()
