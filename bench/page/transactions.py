@@ -6,7 +6,7 @@ from bench.page.markdown import blocks, format_rate, medians, table
 from bench.page.summary import Standing
 from bench.peers.installing import version
 from bench.records import Raw
-from bench.transactions.measuring import ALONE, OUTBOX, PEERS
+from bench.transactions.measuring import ALONE, BACKLOG_COSTS, OUTBOX, PEERS
 
 TITLE = "### Enqueueing in a transaction"
 
@@ -50,8 +50,8 @@ def section(data: Raw) -> str:
         "emq writes its job through SQLAlchemy too. "
         "The peers write theirs directly on the psycopg connection beneath it.",
         table(("", "Worker", "Commits/s", "Drain, jobs/s", "Commit to start, ms"), rows, labels=2),
-        "A peer's drain runs from its first job to its last. emq's starts at the relay's first query, and includes "
-        "the second send and the deletion of the rows, but not the 30 s before them. "
+        "A peer's drain runs from its first job to its last. emq's starts at the relay's first query, and ends "
+        "when the last row and receipt are deleted. For that, its relay gathers finished jobs for 20 ms, not 1 s. "
         "The peers record each finished job in PostgreSQL; emq's queue server runs without persistence.\n"
         "The time to start is measured on an idle worker, and includes the commit itself.",
         *missing,
@@ -60,10 +60,21 @@ def section(data: Raw) -> str:
 
 
 def _relay(relay: Raw) -> str:
-    rows = [[f"{run['rows']:,}", f"{run['row_us']:.0f}", f"{run['mib']:.0f}"] for run in relay["backlogs"]]
+    rows = [
+        [f"{run['rows']:,}", *(f"{run[name]:.3g}" for name in BACKLOG_COSTS)] for run in relay["backlogs"]
+    ]
+    costs = (
+        "Send, µs per row",
+        "Waiting, % of a core",
+        "Waiting, MiB of WAL an hour",
+        "Restore, s",
+        "Peak MiB",
+    )
     return blocks(
-        f"An idle emq worker makes {relay['idle_queries']:.1f} database queries a second. "
-        "With a backlog and no tasks running, "
-        "the relay has these costs for both sends and the deletion, in one run each.",
-        table(("Rows in the outbox", "Time per row, µs", "Peak memory of the process, MiB"), rows),
+        f"An idle emq worker reads the table {relay['idle_queries']:.1f} times a second. "
+        "With a backlog and no tasks running, one relay has these costs, in one run each.",
+        table(("Rows in the outbox", *costs), rows),
+        "The cost of waiting applies once the checks have backed off. It is scaled from the elapsed time of one hourly "
+        "check and a minute's patrols, so it includes both servers, but not vacuuming. "
+        "A restore is timed from `FLUSHALL`, and includes noticing the loss.",
     )

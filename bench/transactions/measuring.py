@@ -14,7 +14,7 @@ from pathlib import Path
 
 import psycopg
 
-from bench import databases, floor
+from bench import databases
 from bench.everyday import worker as everyday
 from bench.everyday.measuring import empty_server
 from bench.everyday.worker import Worker
@@ -24,15 +24,16 @@ from bench.peers.installing import Program
 from bench.records import ROOT, Raw
 from bench.rig import server_name, tcp_server
 from bench.rounds import Rounds
-from emq.outbox.rows import RESEND_AFTER_MS
-from emq.outbox.waker import wake_key
 from tests.servers import Kind
 
 DRIVERS = Path(__file__).with_name("drivers")
 
+BACKLOG_COSTS = ("send_us", "standing_percent", "wal_mib", "restore_s", "peak_mib")
+"""The operations of drivers/relay.py, in the order in which they must run."""
+
 _WARM_UP_JOBS = 20
 _SETTLE_S = 0.3  # lets a worker finish acknowledging its backlog before it counts as idle
-_RESEND_TIMEOUT_S = 30
+_DELETION_TIMEOUT_S = 30
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,10 +81,10 @@ class Plan:
     transactions: int = 3_000
     pickups: int = 9
     backlogs: Sequence[int] = (10_000, 100_000)
-    idle_s: int = 4
+    idle_s: int = 10
 
 
-SMOKE = Plan(rounds=1, transactions=50, pickups=2, backlogs=(200, 2_000), idle_s=1)
+SMOKE = Plan(rounds=1, transactions=50, pickups=2, backlogs=(200, 2_000), idle_s=3)
 
 
 class Runner:
@@ -130,30 +131,18 @@ class Runner:
             empty_server(self._url)
             async with self._driver("relay") as driver:
                 await driver.seconds("fill", rows)
-                row_us = 1e6 * await driver.seconds("relay", rows) / rows
-                mib = await driver.seconds("peak_mib", 0)
-            backlogs.append({"rows": rows, "row_us": round(row_us, 1), "mib": round(mib, 1)})
+                costs = {name: round(await driver.seconds(name, rows), 3) for name in BACKLOG_COSTS}
+            backlogs.append({"rows": rows, **costs})
         async with self._driver("relay") as driver:
             idle_rate = await driver.seconds("idle_queries", plan.idle_s)
         return {"backlogs": backlogs, "idle_queries": round(idle_rate, 2)}
 
     def _finish_outbox(self) -> float:
-        """Make the worker send the drained rows again and delete them. Return the time of the whole drain.
-
-        That is from the relay's first query to the last job's start, plus the time of this second pass.
-        """
-        last_start_at = float(self._worker.starts.read_text().split()[-1]) + time.time() - time.monotonic()
-        with (
-            psycopg.connect(self._database, autocommit=True) as db,
-            floor.BareConnection(self._url) as server,
-        ):
-            _wait_for_no_rows(db, "SELECT 1 FROM emq_outbox WHERE sent_ms IS NULL LIMIT 1")
-            ((first_query_ms,),) = db.execute("SELECT min(sent_ms) FROM emq_outbox")
-            db.execute("UPDATE emq_outbox SET due_ms = due_ms - %s", [RESEND_AFTER_MS])
-            started_at = time.monotonic()
-            server.command("LPUSH", wake_key("default"), "1")
-            _wait_for_no_rows(db, "SELECT 1 FROM emq_outbox ORDER BY id DESC LIMIT 1")
-            return last_start_at - first_query_ms / 1_000 + time.monotonic() - started_at
+        """Wait until the worker has deleted every row and receipt, and return the time that the drain took."""
+        with psycopg.connect(self._database, autocommit=True) as db:
+            _wait_for_no_rows(db, "SELECT 1 FROM emq_outbox LIMIT 1")
+        time.sleep(_SETTLE_S)
+        return float(Path(f"{self._worker.starts}.relay").read_text())
 
     def _driver(self, module: str) -> Driver:
         return Driver(self._program(module), self._url, self._files.with_suffix(f".{module}.log"))
@@ -196,8 +185,8 @@ async def compare(plan: Plan) -> Raw:
 
 
 def _wait_for_no_rows(db: psycopg.Connection, query: str) -> None:
-    deadline = time.monotonic() + _RESEND_TIMEOUT_S
+    deadline = time.monotonic() + _DELETION_TIMEOUT_S
     while db.execute(query.encode()).fetchone():
         if time.monotonic() > deadline:
-            raise DriverError(f"the relay did not finish in {_RESEND_TIMEOUT_S} s")
+            raise DriverError(f"the relay did not finish in {_DELETION_TIMEOUT_S} s")
         time.sleep(0.004)

@@ -29,7 +29,7 @@ async def test_a_run_takes_every_measure_of_the_outbox(own_server, empty_postgre
     relay = await runner.relay(measuring.SMOKE)
 
     assert min(run[measure] for measure in ("enqueue", "drain", "pickup_ms")) > 0
-    assert [run["rows"] for run in relay["backlogs"] if run["row_us"] and run["mib"]] == [200, 2_000]
+    assert [run["rows"] for run in relay["backlogs"] if all(run.values())] == [200, 2_000]
     assert 0 < relay["idle_queries"] < 2
 
 
@@ -42,7 +42,10 @@ def test_the_summary_compares_the_outbox_with_the_peers_but_not_with_the_order_a
     data = {
         "runs": {name: [run] for name, run in results.items()},
         "absent": {"Oban": "needs 3.12"},
-        "relay": {"idle_queries": 1, "backlogs": [{"rows": 10_000, "row_us": 50, "mib": 70}]},
+        "relay": {
+            "idle_queries": 1,
+            "backlogs": [{"rows": 10_000, **dict.fromkeys(measuring.BACKLOG_COSTS, 50)}],
+        },
         "python": "3.11",
         "server": "Valkey",
         "rounds": 1,
@@ -52,7 +55,7 @@ def test_the_summary_compares_the_outbox_with_the_peers_but_not_with_the_order_a
     text = _render(data)
 
     assert "| **0.90× PgQueuer** | 3.00× PgQueuer |  | 0.50× PgQueuer |" in text
-    assert "| 10,000 | 50 | 70 |" in text
+    assert "| 10,000 | 50 | 50 | 50 | 50 | 50 |" in text
     assert "needs 3.12" in text
 
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import re
 import time
+from collections.abc import AsyncIterator
 from pathlib import Path
 
 import sqlalchemy as sa
@@ -13,8 +15,8 @@ from shop import engine, metadata
 from shop_emq import enqueue, outbox
 
 import emq
-from emq.outbox.relay import POLL_INTERVAL_S, OutboxRelay
-from emq.outbox.rows import RESEND_AFTER_MS
+from emq.outbox.relay import PATROL_INTERVAL_S, POLL_INTERVAL_S, OutboxRelay
+from emq.outbox.watcher import ENDS_INTERVAL_S
 
 _COPY_FIRST_ROW = sa.text(
     "INSERT INTO emq_outbox (job_id, queue, payload, options, size, created_ms, due_ms)"
@@ -22,6 +24,7 @@ _COPY_FIRST_ROW = sa.text(
     " FROM emq_outbox WHERE id = 1"
 )
 _CHUNK_ROWS = 1_000
+_MAKE_OLD_AND_DUE = "UPDATE emq_outbox SET sent_ms = sent_ms - 86400000, due_ms = 1"
 
 
 async def fill(rows: int) -> float:
@@ -37,23 +40,63 @@ async def fill(rows: int) -> float:
     return 0
 
 
-async def relay(_: int) -> float:
-    """Return the time that both sends and the deletion take."""
+@contextlib.asynccontextmanager
+async def _relay() -> AsyncIterator[OutboxRelay]:
+    """Yield a relay that has connected, and acts only when it is called."""
     async with emq.connect(URL) as conn:
-        outbox_relay, started_at = OutboxRelay(outbox, conn, ["default"]), time.perf_counter()
-        await outbox_relay.drain()
-        first_s = time.perf_counter() - started_at
-        async with engine.begin() as connection:
-            await connection.execute(
-                sa.update(outbox.table).values(due_ms=outbox.table.c.due_ms - RESEND_AFTER_MS)
-            )
+        relay = OutboxRelay(outbox, conn, ["default"])
+        await relay.metrics()
+        yield relay
+        await relay._stop()
+
+
+async def _execute(sql: str) -> float:
+    async with engine.begin() as connection:
+        result = await connection.exec_driver_sql(sql)
+        return float(result.scalar_one()) if result.returns_rows else 0
+
+
+async def send_us(rows: int) -> float:
+    """Return the time per row to send it, write its receipt and record that."""
+    async with _relay() as relay:
         started_at = time.perf_counter()
-        await outbox_relay.drain()
-        second_s = time.perf_counter() - started_at
-    async with engine.connect() as connection:
-        if await connection.scalar(sa.select(outbox.table.c.id).limit(1)):
-            raise RuntimeError("the relay left rows in the outbox")
-    return first_s + second_s
+        await relay.drain()
+        return 1e6 * (time.perf_counter() - started_at) / rows
+
+
+async def standing_percent(_: int) -> float:
+    """Return the share of an hour that a waiting backlog takes. It includes the time in both servers."""
+    await _execute(_MAKE_OLD_AND_DUE)
+    async with _relay() as relay:
+        started_at = time.perf_counter()
+        while await relay._send():
+            pass
+        await relay._watcher.sweep()
+        hourly_s, started_at = time.perf_counter() - started_at, time.perf_counter()
+        for _ in range(round(ENDS_INTERVAL_S / PATROL_INTERVAL_S)):
+            await relay._patrol()
+        return 100 * (hourly_s / 3_600 + (time.perf_counter() - started_at) / ENDS_INTERVAL_S)
+
+
+async def wal_mib(_: int) -> float:
+    """Return the log that PostgreSQL writes for one of the hourly checks."""
+    position = "SELECT pg_current_wal_insert_lsn() - '0/0'"
+    await _execute(_MAKE_OLD_AND_DUE)
+    before = await _execute(position)
+    async with _relay() as relay:
+        await relay.drain()
+    return (await _execute(position) - before) / 2**20
+
+
+async def restore_s(rows: int) -> float:
+    """Return the time from a loss, just after a patrol, until the queue has every job again."""
+    async with _relay() as relay, relay.running(), asyncio.timeout(300):
+        await asyncio.sleep(0.5)
+        await relay.conn.command("FLUSHALL", "SYNC")
+        started_at = time.perf_counter()
+        while await relay.conn.queue("default").pending_size() < rows:  # noqa: ASYNC110
+            await asyncio.sleep(0.05)
+        return time.perf_counter() - started_at
 
 
 def peak_mib(_: int) -> float:
@@ -62,15 +105,14 @@ def peak_mib(_: int) -> float:
 
 
 async def idle_queries(polls: int) -> float:
-    """Return the queries per second of an idle relay, which is all that a worker asks of the database."""
-    queried_at: list[float] = []
-    sa.event.listen(
-        engine.sync_engine, "before_cursor_execute", lambda *_: queried_at.append(time.monotonic())
-    )
-    async with emq.connect(URL) as conn, OutboxRelay(outbox, conn, ["idle"]).running():
-        await asyncio.sleep((polls + 0.5) * POLL_INTERVAL_S)
-    return (len(queried_at) - 1) / (queried_at[-1] - queried_at[0])
+    """Return the transactions per second of an idle relay, which is all that a worker asks of the database."""
+    transactions: list[object] = []
+    async with _relay() as relay, relay.running():
+        await asyncio.sleep(POLL_INTERVAL_S / 2)
+        sa.event.listen(engine.sync_engine, "begin", transactions.append)
+        await asyncio.sleep(polls * POLL_INTERVAL_S)
+        return len(transactions) / (polls * POLL_INTERVAL_S)
 
 
 if __name__ == "__main__":
-    serve(fill, relay, peak_mib, idle_queries)
+    serve(fill, send_us, standing_percent, wal_mib, restore_s, peak_mib, idle_queries)
