@@ -1,4 +1,4 @@
-"""Run the benchmarks. A run of all default sections writes bench/README.md; any other run prints its results."""
+"""Run the benchmarks. All default sections, or idle alone, write bench/README.md; other runs print their results."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from bench.baseline import measuring
 from bench.distant import measuring as distant
 from bench.everyday import measuring as everyday
 from bench.everyday.roster import CONTENDERS
+from bench.idle import measuring as idle
 from bench.peers import comparing
 from bench.peers.installing import NotInstalled
 from bench.records import ROOT, Raw, Record
@@ -33,6 +34,7 @@ DEFAULT_SECTIONS = (
     "everyday",
     "distant",
     "transactions",
+    "idle",
 )
 LONG_SECTIONS = ("soak", "groups")
 
@@ -52,6 +54,9 @@ def main() -> int:
         results = _measure(options, run_folder)
         if results.keys() >= _PAGE_SECTIONS:
             publish(results, run_folder, page_folder)
+        elif results.keys() == {"idle"} and not options.smoke:
+            results["idle"].save(page_folder / "results", "idle")
+            _write_page(page_folder, records.load(page_folder / "results"))
         else:
             print(f"\n{page.render_part(results)}\n\nThe raw results are in {run_folder}.")
     except page.MixedResults as error:
@@ -121,6 +126,7 @@ def _section(name: str, options: argparse.Namespace, run_folder: Path) -> Callab
         "transactions": lambda: runtime.run(
             lambda: transactions.compare(transactions.SMOKE if options.smoke else transactions.Plan())
         ),
+        "idle": lambda: runtime.run(lambda: idle.compare(idle.SMOKE if options.smoke else idle.Plan())),
         "soak": lambda: game.soak(plan),
         "groups": lambda: game.groups(plan),
     }[name]

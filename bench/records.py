@@ -20,6 +20,7 @@ _MEASURED_PATHS = (
     "bench/baseline",
     "bench/distant",
     "bench/everyday",
+    "bench/idle",
     "bench/peers",
     "bench/transactions",
     "bench/floor.py",

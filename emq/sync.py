@@ -245,6 +245,7 @@ class Repeats(_Blocking[repeats.Repeats]):
     every: Final = _blocking(repeats.Repeats.every)
     cron: Final = _blocking(repeats.Repeats.cron)
     cancel: Final = _blocking(repeats.Repeats.cancel)
+    run: Final = _blocking(repeats.Repeats.run)
     browse: Final = _blocking(repeats.Repeats.browse)
 
 

@@ -9,7 +9,8 @@ An entry is four values. `ended` and `failed` are ms before now, which are store
   'HGET' or 'SCARD', key, field, value                        expect this reply, or '' for none
   'ZSCORE', key, member, ''                                   expect this member
 
-Counts are pairs of an index and a number, all joined by spaces; see emq/queue/journal.py. A key omits the base.
+Counts are pairs of an index and a number, all joined by spaces; see emq/queue/journal.py. Each is stored as
+' index:number'. A key omits the base.
 
 KEYS   1 workers    hash    worker -> its latest batch number and its state
        2 base       string  emq:{q}:
@@ -81,19 +82,17 @@ local function add_runs(task, run, report)
   local last_run, failed, counts = string.match(stored or '', '^([^|]*)|(%d+)|(.*)')
   local failure_age, added = string.match(report, '^(%S+) (.*)')
   failed = math.max(tonumber(failed or '0'), now - (whole(failure_age) or now))
-  local extra, merged = {}, {}
+  counts = counts or ''
   for index, count in string.gmatch(added, '(%d+) (%d+)') do
-    extra[index] = count
+    local _, colon = string.find(counts, ' ' .. index .. ':', 1, true)
+    if colon then
+      local old, after = string.match(counts, '^(%d+)()', colon + 1)
+      counts = string.sub(counts, 1, colon) .. digits(tonumber(old) + tonumber(count)) .. string.sub(counts, after)
+    else
+      counts = counts .. ' ' .. index .. ':' .. count
+    end
   end
-  merged[1] = string.gsub(counts or '', '(%d+) (%d+)', function(index, count)
-    local more = extra[index]
-    extra[index] = nil
-    return more and index .. ' ' .. digits(tonumber(count) + tonumber(more))
-  end)
-  for index, count in pairs(extra) do
-    merged[#merged + 1] = index .. ' ' .. count
-  end
-  redis.call('HSET', runs, task, later_run(last_run, run) .. '|' .. digits(failed) .. '|' .. table.concat(merged, ' '))
+  redis.call('HSET', runs, task, later_run(last_run, run) .. '|' .. digits(failed) .. '|' .. counts)
   if not stored then
     redis.call('PEXPIRE', runs, digits(25 * HOUR_MS - now % HOUR_MS))
   end

@@ -6,7 +6,19 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench.page import baseline, chat, cpu, distant, everyday, miniapp, queues, release, summary, transactions
+from bench.page import (
+    baseline,
+    chat,
+    cpu,
+    distant,
+    everyday,
+    idle,
+    miniapp,
+    queues,
+    release,
+    summary,
+    transactions,
+)
 from bench.page.markdown import blocks
 from bench.page.summary import Headline, Standing
 from bench.records import Raw, Record
@@ -50,6 +62,7 @@ _SECTIONS = {
     "everyday": _Section(everyday.section, everyday.TITLE, standings=everyday.standings),
     "distant": _Section(distant.section, distant.TITLE, standings=distant.standings),
     "transactions": _Section(transactions.section, transactions.TITLE, standings=transactions.standings),
+    "idle": _Section(idle.section, idle.TITLE),
 }
 
 
@@ -57,12 +70,15 @@ def render(records: Mapping[str, Record]) -> str:
     """Return the Markdown of bench/README.md.
 
     Raises:
-        MixedResults: the results do not all come from one commit and machine.
+        MixedResults: the timed results do not all come from one commit and machine.
     """
-    sources = {f"commit {record.commit} on {record.machine}" for record in records.values()}
+    timed = [record for name, record in records.items() if name != "idle"]
+    sources = {f"commit {record.commit} on {record.machine}" for record in timed}
     if len(sources) > 1:
         raise MixedResults(f"the results must come from one commit, not from {' and '.join(sorted(sources))}")
     provenance = "".join(f"Measured at {source}." for source in sources)
+    if "idle" in records and all(record.commit != records["idle"].commit for record in timed):
+        provenance += f" Idle commands were counted at commit {records['idle'].commit}."
     if any(record.smoke for record in records.values()):
         provenance += " **This was a smoke run; its numbers mean nothing.**"
     sections = (

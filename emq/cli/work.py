@@ -16,7 +16,15 @@ from ..connection.urls import parse_url
 from ..durations import optional_ms, to_ms
 from ..keys import Keyspace
 from ..worker.claiming.prefetch import MAX_PREFETCHED
-from ..worker.options import BACKOFF_MS, COMMAND_GRACE_MS, CONCURRENCY, LEASE_MS, MAX_ATTEMPTS, MAX_DELAY_MS
+from ..worker.options import (
+    BACKOFF_MS,
+    BEAT_MS,
+    COMMAND_GRACE_MS,
+    CONCURRENCY,
+    LEASE_MS,
+    MAX_ATTEMPTS,
+    MAX_DELAY_MS,
+)
 from .reloader import reload_on_changes
 from .runner.config import Config, start_worker_logging
 from .runner.group import Totals
@@ -212,6 +220,16 @@ def work(
             "--reload", help="Restart when a Python file changes. For development; needs watchfiles."
         ),
     ] = False,
+    poll: Annotated[
+        float,
+        typer.Option(
+            min=0.01,
+            max=3_600,
+            callback=_reject_overflow,
+            help="Seconds between checks for expired leases and for jobs that woke no worker. "
+            "Raise it if the server bills by the command.",
+        ),
+    ] = BEAT_MS // 1_000,
 ) -> None:
     """Run an app's tasks, or a handler, on the jobs of one or more queues.
 
@@ -245,6 +263,7 @@ def work(
         max_jobs=max_jobs,
         liveness=parse_host_and_port(liveness, "--liveness") if liveness else None,
         keep_dead_ms=optional_ms(keep_dead, "--keep-dead"),
+        beat_ms=round(poll * 1_000),
         has_url_flag=_is_given(context, "url"),
         has_grace_flag=_is_given(context, "grace"),
         shows_jobs=log_level is None and os.isatty(2),

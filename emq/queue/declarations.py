@@ -10,13 +10,16 @@ import asyncio
 import logging
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 from ..connection.resp import checked
 from ..ids import is_valid
 from ..keys import Keyspace
 from .jobs import Queue
 from .lanes import set_rate
+
+if TYPE_CHECKING:
+    from .journal import Entry
 
 DECLARATION_TTL_S = 60
 
@@ -41,6 +44,15 @@ class Schedule:
     def __str__(self) -> str:
         times = f"{self.cron} {self.tz}" if self.cron else f"every {self.every_ms / 1_000:.10g} s"
         return times if self.overlap else f"{times}, without overlap"
+
+    def checks(self) -> list[Entry]:
+        """Return what a heartbeat expects while this is in force. Each Django worker has a different payload."""
+        record, cron = f"repeat:{self.name}", self.cron and " ".join([*self.cron.split(), self.tz])
+        return [
+            ("ZSCORE", "cron" if cron else "repeat", self.name, ""),
+            ("HGET", record, "cron" if cron else "every_ms", cron or self.every_ms),
+            ("HGET", record, "group", self.lane or ""),
+        ]
 
     async def apply(self, queue: Queue) -> bool:
         """Register the repeat, and return whether its schedule is new."""
@@ -69,6 +81,10 @@ class Limit:
         """The name of the declaration."""
         return f"limit:{self.lane}"
 
+    def checks(self) -> list[Entry]:
+        """Return what a heartbeat expects while this is in force."""
+        return [("HGET", "glimit", self.lane, self.jobs), _renewal(f"lane:{self.lane}", self.task)]
+
     async def apply(self, queue: Queue) -> bool:
         """Set the limit, and return whether it has changed."""
         if await queue.conn.command("HGET", Keyspace(queue.name).glimit, self.lane) == b"%d" % self.jobs:
@@ -94,6 +110,13 @@ class Rate:
         """The name of the declaration."""
         return f"rate:{self.lane}"
 
+    def checks(self) -> list[Entry]:
+        """Return what a heartbeat expects while this is in force."""
+        return [
+            ("HGET", "grate", self.lane, f"{self.jobs} {self.per_ms}"),
+            _renewal(f"lane:{self.lane}", self.task),
+        ]
+
     async def apply(self, queue: Queue) -> bool:
         """Set the rate if it differs, and return whether it did. The claims in its window still count."""
         keys = Keyspace(queue.name)
@@ -114,6 +137,9 @@ class Declarations:
 
     Attributes:
         log: the logger for changes and failures.
+        checks: lets a heartbeat renew the declarations in place of :meth:`sync`. It is empty while other workers
+            declare more, because only a sync withdraws their settings.
+        schedules: the declared repeats.
     """
 
     def __init__(
@@ -125,6 +151,8 @@ class Declarations:
         self._declared = {declaration.name: declaration for declaration in declared}
         self._adopts = adopts
         self._has_synced = False
+        self.checks: Sequence[Entry] = ()
+        self.schedules: list[Schedule] = [each for each in declared if isinstance(each, Schedule)]
 
     async def sync(self) -> None:
         """Apply and renew these declarations, and withdraw those that no running worker makes.
@@ -132,9 +160,16 @@ class Declarations:
         Raises:
             ServerRefused, NotSent, Uncertain: some may be missing. It is safe to retry the call.
         """
+        self.checks = ()
         await asyncio.gather(*map(self._renew, self._declared.values()))
         self._has_synced = True
-        await asyncio.gather(*map(self._withdraw_if_expired, await self._names() - self._declared.keys()))
+        if others := await self._names() - self._declared.keys():
+            await asyncio.gather(*map(self._withdraw_if_expired, others))
+            return
+        checks: list[Entry] = [("SCARD", "declarations", "", len(self._declared))]
+        for name, declaration in self._declared.items():
+            checks += [_renewal(name, str(declaration)), *declaration.checks()]
+        self.checks = checks
 
     async def _renew(self, declaration: Declaration) -> None:
         conn, key, setting = self._queue.conn, self._keys.declared + declaration.name, str(declaration)
@@ -195,6 +230,10 @@ async def tasks_of_lanes(queue: Queue, lanes: Iterable[str]) -> dict[str, str]:
     keys = {lane: _task_key(queue, lane) for lane in lanes if lane.startswith(TASK_LANES)}
     tasks = await queue.conn.command("MGET", *keys.values()) if keys else []
     return {lane: task.decode(errors="replace") for lane, task in zip(keys, tasks, strict=True) if task}
+
+
+def _renewal(name: str, value: str) -> Entry:
+    return "GET", f"declared:{name}", str(DECLARATION_TTL_S * 1_000), value
 
 
 def _task_key(queue: Queue, lane: str) -> str:

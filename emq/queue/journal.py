@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import json
 from bisect import bisect_left
 from collections import defaultdict
@@ -44,6 +45,7 @@ FAILURES = len(BOUNDS_S) + 1
 Entry: TypeAlias = tuple[str, str | bytes, str, str | int]
 """Something for a heartbeat to record or to check; see lua/heartbeat.lua."""
 
+_MIDDLES_MS = [round(2 ** ((bucket - 0.5) / 4), 1) for bucket in range(FAILURES)]
 _UNREADABLE = (ValueError, TypeError, LookupError)
 
 
@@ -235,19 +237,23 @@ def _task_row(queue: str, name: str, records: Mapping[int, bytes], hours: list[P
     for position, record in records.items():
         run, failed_ms, text = record.split(b"|")
         last_run, last_failure_ms = max(last_run, run), max(last_failure_ms, int(failed_ms))
-        counts, numbers = [0] * (FAILURES + 1), map(int, text.split())
-        for index, count in zip(numbers, numbers, strict=True):
-            counts[index] = count
+        counts = sorted(map(_count, text.split()))
+        for index, count in counts:
             totals[index] += count
         hours[position] = _period(hours[position].start_ms, counts)
-    total = _period(hours[0].start_ms, totals)
+    total = _period(hours[0].start_ms, [*enumerate(totals)])
     return TaskRow(queue, name, total, tuple(hours), _run(last_run), last_failure_ms or None)
 
 
-def _period(start_ms: int, counts: Sequence[int]) -> Period:
-    ranks = list(accumulate(counts[:FAILURES]))
-    # A duration is the geometric middle of its bucket.
-    median_ms, p95_ms = (
-        round(2 ** ((bisect_left(ranks, share * ranks[-1]) - 0.5) / 4), 1) for share in (0.5, 0.95)
-    )
-    return Period(start_ms, ranks[-1], counts[FAILURES], median_ms, p95_ms)
+@functools.lru_cache(maxsize=8_192)  # a day of 500 tasks has some 300,000 pairs, and most are alike
+def _count(pair: bytes) -> tuple[int, int]:
+    index, count = pair.split(b":")
+    return int(index), int(count)
+
+
+def _period(start_ms: int, counts: list[tuple[int, int]]) -> Period:
+    failures = counts.pop()[1] if counts[-1][0] == FAILURES else 0
+    buckets, runs = zip(*counts or [(0, 0)], strict=True)
+    ranks = list(accumulate(runs))
+    median, p95 = bisect_left(ranks, 0.5 * ranks[-1]), bisect_left(ranks, 0.95 * ranks[-1])
+    return Period(start_ms, ranks[-1], failures, _MIDDLES_MS[buckets[median]], _MIDDLES_MS[buckets[p95]])

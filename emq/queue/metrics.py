@@ -13,7 +13,7 @@ from ..results import Counts
 from ..worker.options import WorkerStats
 from .diagnosis import Kind, problems_of
 from .jobs import Queue
-from .journal import read_workers
+from .journal import WorkerRow, read_workers
 from .views import Ages
 
 MetricKind: TypeAlias = Literal["counter", "gauge"]
@@ -73,12 +73,17 @@ async def of_queue(queue: Queue) -> list[Metric]:
 async def fleet_metrics(queue: Queue) -> list[Metric]:
     """Return the metrics of a queue's heartbeats and problems. The console serves them, because it outlives workers."""
     workers = await read_workers(queue)
-    kinds = [problem.kind for problem in await problems_of(queue, workers)]
+    return _fleet_metrics(
+        queue.name, workers, [problem.kind for problem in await problems_of(queue, workers)]
+    )
+
+
+def _fleet_metrics(queue: str, workers: list[WorkerRow], kinds: list[Kind]) -> list[Metric]:
     alive = [worker for worker in workers if worker.alive]
     processes = {"alive": len(alive), "lost": len(workers) - len(alive)}
     busy = sum(worker.busy for worker in alive)
     slots = {"busy": busy, "free": sum(worker.slots for worker in alive) - busy}
-    gauge = _MetricFactory(queue.name, "gauge")
+    gauge = _MetricFactory(queue, "gauge")
     return [
         gauge(
             "emq_workers",
@@ -136,12 +141,21 @@ def of_worker(queue: str, stats: WorkerStats) -> list[Metric]:
         counter("emq_leases_lost", "Leases lost while the worker held their job.", {"": leases.lost}),
         gauge("emq_leases_held", "Leases currently being extended.", {"": leases.tracked}),
         *(_task_metrics(queue, stats.task_failures) if stats.task_failures else ()),
+        *(_duration_metrics(queue, stats.task_runs, stats.task_seconds) if stats.task_runs else ()),
     ]
 
 
 def _task_metrics(queue: str, failures: Mapping[str, int]) -> list[Metric]:
     help = "Failed attempts, by task. A task appears at its first failure."
     return [_MetricFactory(queue, "counter")("emq_task_failures", help, failures, "task")]
+
+
+def _duration_metrics(queue: str, runs: Mapping[str, int], seconds: Mapping[str, float]) -> list[Metric]:
+    counter = _MetricFactory(queue, "counter")
+    return [
+        counter("emq_task_runs", "Attempts that completed or failed, by task.", runs, "task"),
+        counter("emq_task_duration_seconds", "The total duration of those attempts.", seconds, "task"),
+    ]
 
 
 def _outbox_metrics(rows: int, oldest_ms: int | None, refused: int, lost: int, now_ms: int) -> list[Metric]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import secrets
+from collections.abc import Iterator
 
 from ..connection.connector import Connector
 from ..connection.resp import ServerError, checked
@@ -37,6 +38,9 @@ class RepeatCopies:
         self._copies: dict[bytes, Repeat] = {}
         self._generation = b""
         self._has_warned = False
+
+    def __iter__(self) -> Iterator[Repeat]:
+        return iter(self._copies.values())
 
     @property
     def interval_s(self) -> float:

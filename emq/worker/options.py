@@ -19,6 +19,7 @@ from ..support.digits import short_repr
 from .handlers import Middleware
 
 LEASE_MS = 30_000
+BEAT_MS = 1_000
 MAX_ATTEMPTS = 20
 BACKOFF_MS = (1_000, 60_000)
 """The first and the longest delay of the default backoff."""
@@ -117,7 +118,7 @@ class WorkerOptions:
     lease_ms: int = LEASE_MS
     batch: int = 100
     concurrency: int | None = None
-    beat_ms: int = 1_000
+    beat_ms: int = BEAT_MS
     max_attempts: int | Callable[[Claim], int] = MAX_ATTEMPTS
     backoff: Backoff = field(default_factory=lambda: exponential(*BACKOFF_MS))
     grace_ms: int = GRACE_MS
@@ -242,7 +243,7 @@ class WorkerStats:
     Attributes:
         held: jobs that are running or prefetched now.
         claimed_at: when the server last replied to a claim, even with no jobs, as a ``time.monotonic()`` value. It is
-            ``None`` until the first reply.
+            ``None`` until the first reply. While the worker waits, a poll that finds no job counts as a claim.
         delayed: jobs postponed with :class:`emq.Later`.
         released: unstarted or interrupted jobs that were returned to the queue without using up an attempt.
         lost: jobs whose lease was lost. The worker recorded no outcome for them.
@@ -255,6 +256,7 @@ class WorkerStats:
         overdue: handlers that are still running after a timeout or cancellation, usually in a thread.
         stuck: whether the worker is stuck; see :attr:`emq.Worker.stuck`.
         task_failures: the failed attempts of tasks, by the task's name.
+        task_runs, task_seconds: the number of attempts of each task, and their total duration in seconds.
     """
 
     claimed: int = 0
@@ -278,3 +280,5 @@ class WorkerStats:
     overdue: int = 0
     stuck: bool = False
     task_failures: Mapping[str, int] = field(default_factory=dict, compare=False, repr=False)
+    task_runs: Mapping[str, int] = field(default_factory=dict, compare=False, repr=False)
+    task_seconds: Mapping[str, float] = field(default_factory=dict, compare=False, repr=False)

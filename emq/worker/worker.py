@@ -8,7 +8,7 @@ import itertools
 import logging
 import math
 import time
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Literal, cast, overload
 
@@ -17,7 +17,6 @@ from ..compat.connectors import accepts_connector
 from ..connection.connector import Connector
 from ..durations import Milliseconds
 from ..errors import Closed, EmqError, MalformedArgument, Uncertain
-from ..keys import Keyspace
 from ..queue.events import EventPublisher
 from ..queue.jobs import Queue
 from ..queue.validation import non_negative_ms
@@ -27,6 +26,7 @@ from ..support.loggers import enable_loggers
 from . import handlers
 from .claiming import isolation
 from .claiming.starter import Starter
+from .claiming.waiting import Waiting
 from .handlers import BatchHandler, EachHandler
 from .integrations import flask_contexts, sentry
 from .job import JobRecords
@@ -46,9 +46,11 @@ from .settling.completer import Completer
 from .upkeep.declarer import Declarer
 from .upkeep.flow_delivery import FlowDelivery
 from .upkeep.maintenance import Maintenance
+from .workload import is_test
 
 if TYPE_CHECKING:
     from ..outbox.relay import OutboxRelay
+    from ..queue.repeats import Repeat
 
 KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
@@ -121,12 +123,14 @@ class Worker:
         self._conn = conn = queue.conn
         self._queue = queue
         self._jobs = queue.lanes
-        self._keys = Keyspace(queue.name)
         self._stopping = asyncio.Event()
         self._retries = Retries(queue.name, self._stopping)
         self._keeper = LeaseKeeper(conn.url, queue.name, self._options.lease_ms, wire=conn.wire)
         self._flow_delivery = FlowDelivery(queue, self._retries)
-        self._maintenance = Maintenance(queue, self._options, self._retries, self._flow_delivery.wake)
+        self._waiting = Waiting(queue, self._retries)
+        self._maintenance = Maintenance(
+            queue, self._options, self._retries, self._flow_delivery.wake, self._waiting, self._watch_repeats
+        )
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._completer = Completer(self._jobs, self._retries, self._on_settled, self._publisher)
         policies = Policies(self._options, batch if handler is None else handler)
@@ -159,17 +163,18 @@ class Worker:
         )
         self._workload = policies.workload
         self._outbox_relay: OutboxRelay | None = None
-        self._declarer = Declarer(queue.name, self._workload.declarations(queue), self._retries)
+        declarations = self._workload.declarations(queue)
+        self._declarer = Declarer(queue.name, declarations, self._retries)
+        self._schedules = declarations.schedules if declarations else []
+        self._watch_repeats(())
         self._has_started = False
         self._claim_reply_lost = False
         self._claiming: asyncio.Task[tuple[list[Claim], int | None]] | None = None
         self._claimed_count = 0
-        self._claimed_at: float | None = None
         self._has_claimed = asyncio.Event()
         self._first_sources: Iterator[Literal["lanes", "pending"]] = itertools.cycle(("lanes", "pending"))
         self._rate_limit_wait_s: float | None = None  # seconds until a rate limit allows the next claim
         self._helper_error: BaseException | None = None
-        self._wait_future: asyncio.Future[bytes | None] | None = None
         self._grace_timeout: asyncio.Timeout | None = None
         self._grace_s = math.inf
         self._guard: LoopGuard | None = None
@@ -183,6 +188,7 @@ class Worker:
     def stats(self) -> WorkerStats:
         """The counters since the worker was created."""
         dispatcher, maintenance = self._dispatcher, self._maintenance
+        task_runs, task_seconds = dispatcher.tally.totals()
         return WorkerStats(
             claimed=self._claimed_count,
             lost=dispatcher.settler.lost,
@@ -191,12 +197,14 @@ class Worker:
             promoted=maintenance.promoted,
             executor=self._keeper.executor,
             held=dispatcher.held,
-            claimed_at=self._claimed_at,
+            claimed_at=self._waiting.answered_at,
             leases=self._keeper.stats,
             running=len(dispatcher.running),
             overdue=len(dispatcher.settler.overdue),
             stuck=self.stuck is not None,
             task_failures=dict(self._completer.task_failures),
+            task_runs=task_runs,
+            task_seconds=task_seconds,
             **cast("Any", dict(self._completer.counts)),
         )
 
@@ -254,15 +262,19 @@ class Worker:
             self._ended.set()
 
     async def _serve(self, until_empty: bool) -> None:
+        from .upkeep.heartbeat import Heartbeat  # deferred: producers do not need it
+
         enable_loggers()
         self._workload.adopt(self._queue.name)
         self._guard = guard = LoopGuard(
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
         gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
+        heartbeat = Heartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
+        watches = [guard.watch, gate.watch] if is_test.get() else [guard.watch, gate.watch, heartbeat.run]
 
         async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
-            await asyncio.gather(guard.watch(connect), gate.watch(connect), return_exceptions=True)
+            await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
 
         self._keeper.start(guard, watch_from_keeper)
         parts = (self._declarer, self._flow_delivery, self._completer, self._publisher)
@@ -280,6 +292,8 @@ class Worker:
             finally:
                 self._guard = None
                 await self._stop_helpers([*helpers, self._claiming] if self._claiming else helpers)
+                if not is_test.get():
+                    await heartbeat.finish(self._queue)
         if self._helper_error is not None:
             raise self._helper_error
 
@@ -306,8 +320,7 @@ class Worker:
         self._declarer.ready.set()
         self._dispatcher.release_waiting()
         self._dispatcher.changed.set()
-        if self._wait_future is not None:
-            self._wait_future.cancel()
+        self._waiting.interrupt()
 
     def _start_grace_period(self) -> None:
         # The deadline also ends a claim that is waiting for an unresponsive server.
@@ -428,8 +441,8 @@ class Worker:
             return True
         self._rate_limit_wait_s = None if wait_ms is None else wait_ms / 1000
         self._claim_reply_lost = False
-        self._claimed_at = time.monotonic()
-        self._dispatcher.prefetch.record_round_trip(self._claimed_at - leased_at)
+        self._waiting.answered_at = time.monotonic()
+        self._dispatcher.prefetch.record_round_trip(self._waiting.answered_at - leased_at)
         self._retries.succeeded("claiming")
         self._dispatch(claims, leased_at)
         return bool(claims)
@@ -441,23 +454,11 @@ class Worker:
             self._has_claimed.set()
             cast(LoopGuard, self._guard).wake()
 
-    async def _wait_for_work(self, max_s: float = math.inf) -> bool:
-        """Wait for a wake token, a tick, ``max_s`` or ``stop()``. Return whether a token arrived."""
-        if self._stopping.is_set():
-            return False
-        task = cast("asyncio.Task[None]", asyncio.current_task())
-        cancel_count = task.cancelling()
-        timeout_s = min(self._maintenance.tick_interval_s(), max_s)
-        pop = self._conn.block_pop(self._keys.own_wake, timeout_s, self._keys.wake)
-        self._wait_future = waiting = start_task(pop)
-        try:
-            return await self._retries.attempt("waiting for work", waiting, None) is not None
-        except asyncio.CancelledError:
-            if task.cancelling() > cancel_count:
-                raise
-            return False  # `stop_claiming` has cancelled only the wait
-        finally:
-            self._wait_future = None
+    async def _wait_for_work(self, max_s: float | None = None) -> bool:
+        """Wait for a wake token, a few ticks, ``max_s`` or ``stop()``. Return whether a token arrived."""
+        return not self._stopping.is_set() and await self._waiting.wait(
+            self._maintenance.tick_interval_s(), max_s
+        )
 
     async def _wait_for_settlement(self) -> None:
         """Wait until a held job is settled, or for about one tick."""
@@ -503,6 +504,13 @@ class Worker:
         self._keeper.signal()
         await asyncio.gather(*helpers, return_exceptions=True)
         await self._keeper.stopped(KEEPER_STOP_TIMEOUT_S)
+
+    def _health(self) -> dict[str, str | None]:
+        return {"stuck": self.stuck} | ({"outbox": self._outbox_relay.problem} if self._outbox_relay else {})
+
+    def _watch_repeats(self, stored: Iterable[Repeat]) -> None:
+        declared = [(each.name, each.payload.encode(), each.lane) for each in self._schedules]
+        self._dispatcher.tally.watch([*declared, *((each.name, each.payload, each.group) for each in stored)])
 
     def _on_settled(self, leases: Sequence[Lease]) -> None:
         self._keeper.untrack(*leases)

@@ -204,6 +204,7 @@ ADVICE = {
     "emq.worker.dead_lettered": "Read the traceback with `emq job`, fix the cause, and run `emq requeue`.",
     "emq.worker.handler_abandoned": "Let `asyncio.CancelledError` propagate out of the task.",
     "emq.worker.handler_failed": "Nothing, if a retry succeeds. Otherwise fix the error in the traceback.",
+    "emq.worker.heartbeat_refused": "Let the account write and expire the queue's `journal:*` keys.",
     "emq.worker.internal_error": _BUG,
     "emq.worker.isolating": "This job may be crashing workers. Check its memory use, and consider `process=True`.",
     "emq.worker.isolation_failed": _ERROR,

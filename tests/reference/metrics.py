@@ -6,7 +6,15 @@ from collections.abc import Iterable, Mapping
 from dataclasses import fields
 
 from codemojex.monitoring import metric_definitions as definitions
-from emq.queue.metrics import Metric, _outbox_metrics, _queue_metrics, _task_metrics, of_worker
+from emq.queue.metrics import (
+    Metric,
+    _duration_metrics,
+    _fleet_metrics,
+    _outbox_metrics,
+    _queue_metrics,
+    _task_metrics,
+    of_worker,
+)
 from emq.queue.views import Ages
 from emq.results import Counts
 from emq.worker.options import WorkerStats
@@ -53,12 +61,15 @@ def render() -> str:
         "## emq queues",
         "These metrics also have a `queue` label. They are read from the server, so aggregate them with `max`.",
         _emq_table(_queue_metrics("", counts, ages, paused=False)),
+        "## emq console",
+        "The console serves these at `/metrics`, with the queues' metrics. They also have a `queue` label.",
+        _emq_table(_fleet_metrics("", [], [])),
         "## emq workers",
         "These metrics also have a `queue` label.",
         _emq_table(of_worker("", WorkerStats())),
         "## emq tasks",
         "The game has no tasks and no outbox, so only `emq work` exports the remaining metrics.",
-        _emq_table(_task_metrics("", {})),
+        _emq_table(_task_metrics("", {}) + _duration_metrics("", {}, {})),
         "## emq outbox",
         "A worker with an [outbox](../emq/transactions.md) reads these from the database. Aggregate with `max`.",
         _emq_table(_outbox_metrics(0, None, 0, 0, 0)),

@@ -9,7 +9,7 @@ from ...backoff import exponential, fixed
 from ...connection.connector import REMEMBER_MS
 from ...support.loggers import enable_loggers
 from ...support.output import LOG_LAYOUT, LOG_LAYOUT_WITH_PID
-from ...worker.options import WorkerOptions
+from ...worker.options import BEAT_MS, WorkerOptions
 from ...worker.running.health import STUCK_AFTER_LEASES
 from ..shell import start_logging
 
@@ -59,6 +59,7 @@ class Config:
     finish_single_attempts: bool = False  # an older Django supervisor's way to say that it has no --grace
     has_grace_flag: bool = True  # if not, the workload says which jobs a shutdown waits for
     shows_jobs: bool = False  # whether to log each job, whatever the log level
+    beat_ms: int = BEAT_MS
 
     @property
     def heartbeat_s(self) -> float:
@@ -85,6 +86,7 @@ class Config:
         first_ms, max_ms = self.backoff_ms
         return WorkerOptions(
             lease_ms=self.lease_ms,
+            beat_ms=self.beat_ms,
             batch=self.batch or WorkerOptions().batch,
             concurrency=self.concurrency,
             prefetch=self.prefetch,

@@ -13,7 +13,7 @@ import socket
 import sys
 import time
 from collections import Counter
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from typing import Any
 
 from ...backoff import doubling
@@ -221,7 +221,13 @@ class Supervisor:
         """Send a process its settings, and record its reports in ``run``."""
         reader, writer = await asyncio.open_connection(sock=channel, limit=sys.maxsize)
         with contextlib.closing(writer), contextlib.suppress(ConnectionError):
-            writer.write(json.dumps([asdict(config), sys.argv]).encode() + b"\n")
+            # Omit defaults, because after a rollback the process may not know the newest settings.
+            settings = {
+                each.name: value
+                for each in fields(config)
+                if (value := getattr(config, each.name)) != each.default
+            }
+            writer.write(json.dumps([settings, sys.argv]).encode() + b"\n")
             while (line := await self._next_line(reader, run)).endswith(b"\n"):
                 self._record(json.loads(line), run)
 

@@ -87,6 +87,8 @@ class Dispatcher:
         records: JobRecords,
         policies: Policies,
     ) -> None:
+        from .tally import Tally  # deferred: producers do not need it
+
         self._work = work
         self._jobs_per_call = jobs_per_call
         self._starter = starter
@@ -107,6 +109,7 @@ class Dispatcher:
         self.prefetch: Prefetch = Prefetch(options, jobs_per_call)
         self.settler: Settler = Settler(keeper, completer, policies)
         self.slots: SlotPool = SlotPool(records.queue, cast(int, options.concurrency), self._on_slot_free)
+        self.tally: Tally = Tally(is_batch=jobs_per_call > 1)
         self.changed: asyncio.Event = asyncio.Event()
 
     @property
@@ -438,7 +441,8 @@ class Dispatcher:
         if (call := self._call_by_slot.pop(slot, None)) is None:
             return
         call.cancel_timer()
-        self.prefetch.record_call(time.monotonic() - call.started_at)
+        ended_at = time.monotonic()
+        self.prefetch.record_call(duration_s := ended_at - call.started_at)
         # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.
         jobs, call.jobs, call.slot, override = call.jobs, (), None, call.override
         try:
@@ -447,10 +451,12 @@ class Dispatcher:
                     self.settler.release(jobs, override)
                     return
                 outcomes = dict.fromkeys([job.id for job in jobs], override)
+            if call.blocked_s:
+                duration_s = max(0.0, duration_s - call.blocked_s)
+            if jobs:
+                self.tally.add(jobs, outcomes, ended_at, duration_s)
             if abandoned or slot.threads:
-                self.settler.settle_running(
-                    Overdue(jobs, time.monotonic(), override is not None, slot), outcomes
-                )
+                self.settler.settle_running(Overdue(jobs, ended_at, override is not None, slot), outcomes)
             else:
                 self.settler.settle(jobs, outcomes)
         finally:

@@ -3,21 +3,28 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
-from collections.abc import Awaitable, Callable
+import time
+from collections.abc import Awaitable, Callable, Sequence
 from typing import TYPE_CHECKING
 
 from ...errors import Closed, NotSent, Uncertain
+from ...support.background import call_on, wait_at_most
 from ..retries import Retries
 
 if TYPE_CHECKING:
     from ...queue.declarations import Declarations
+    from ...queue.journal import Entry
 
 SYNC_INTERVAL_S = 15.0
+
+MAX_SYNC_INTERVAL_S = 3_600.0
+"""While heartbeats renew the declarations, a sync is needed only for what they do not check, such as payloads."""
 
 
 class Declarer:
     """Syncs a queue's declarations, if the worker's handler has any.
+
+    A sync takes several commands for each declaration, so it is skipped while the heartbeat finds them in force.
 
     Attributes:
         ready: set once the worker may claim jobs and fire repeats. Earlier, it could exceed a new limit, or fire a
@@ -29,6 +36,7 @@ class Declarer:
         self._declarations = declarations
         self._retries = retries
         self._known_failures = 0
+        self._renewed_at = 0.0
         self._is_due = asyncio.Event()
         self.ready: asyncio.Event = asyncio.Event()
         if declarations is None:
@@ -39,6 +47,18 @@ class Declarer:
         """Whether a connection has failed since the last sync, so that the server may have lost the declarations."""
         return self._declarations is not None and self._known_failures != self._retries.connection_failures
 
+    @property
+    def checks(self) -> Sequence[Entry]:
+        """What the next heartbeat should check and renew. Thread-safe."""
+        return self._declarations.checks if self._declarations else ()
+
+    def on_checked(self, are_in_force: bool) -> None:
+        """Take a heartbeat's answer to :attr:`checks`. Thread-safe."""
+        if are_in_force:
+            self._renewed_at = time.monotonic()
+        else:
+            call_on(self._loop, self._is_due.set)
+
     async def renew(self) -> None:
         """Sync at once, and wait until `ready` is set again."""
         self.ready.clear()
@@ -47,6 +67,7 @@ class Declarer:
 
     async def run(self) -> None:
         """Run until cancelled."""
+        self._loop = asyncio.get_running_loop()
         while self._declarations is not None:
             self._is_due.clear()
             failures = self._retries.connection_failures
@@ -68,9 +89,16 @@ class Declarer:
             self._retries.succeeded("declaring")
             self._known_failures = failures
             self.ready.set()
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(SYNC_INTERVAL_S):
-                    await self._is_due.wait()
+            await self._wait_until_due()
+
+    async def _wait_until_due(self) -> None:
+        self._renewed_at = synced_at = time.monotonic()
+        interval_s = SYNC_INTERVAL_S * (4 / 3 if self.checks else 1)  # leave time for a late heartbeat
+        while not self._is_due.is_set():
+            wait_s = min(self._renewed_at + interval_s, synced_at + MAX_SYNC_INTERVAL_S) - time.monotonic()
+            if wait_s <= 0:
+                return
+            await wait_at_most(wait_s, self._is_due)
 
     async def when_ready(self, work: Callable[[], Awaitable[None]]) -> None:
         """Wait until the declarations are registered, and then run ``work``."""

@@ -7,15 +7,22 @@ import logging
 import math
 import random
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from functools import partial
+from typing import TYPE_CHECKING
 
+from ...errors import NotSent, Uncertain
 from ...keys import Keyspace
 from ...queue.flow_sweep import sweep_page
 from ...queue.jobs import Queue
 from ...queue.lane_sweep import LaneSweep
+from ...queue.tick import Needs, read_needs
+from ..claiming.waiting import Waiting
 from ..options import WorkerOptions
 from ..retries import Retries
+
+if TYPE_CHECKING:
+    from ...queue.repeats import Repeat
 
 BATCH_SIZE = 1_000
 
@@ -24,6 +31,9 @@ MIN_SLEEP_S = 0.01
 
 SWEEP_INTERVAL_TICKS = 5
 """The number of ticks between sweeps. A sweep checks one page per tick, or more if it finds problems."""
+
+COPY_INTERVAL_TICKS = 120
+"""How often repeats that look unchanged are copied anyway, to notice a loss of data that was repaired between ticks."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
 
@@ -74,7 +84,7 @@ class Maintenance:
     Each promotion reports when the next job or repeat is due. Scheduling a job before that time wakes an idle worker,
     which runs a promotion and so learns the new due time. If no worker is idle, the next tick finds the job.
 
-    A tick costs one command if the queue has no job that is active or scheduled, no repeat and no signal to relay.
+    A tick starts with one command that asks which steps are needed, and usually ends there.
 
     Args:
         queue: the queue, with its repeats.
@@ -82,6 +92,8 @@ class Maintenance:
             apart.
         retries: logs outages, and waits before a retry.
         wake_relay: called at each tick at which the queue's outboxes may have signals.
+        waiting: the claim loop's wait, which depends on the ticks.
+        on_repeats: called with the queue's repeats when they may have changed.
     """
 
     def __init__(
@@ -90,6 +102,8 @@ class Maintenance:
         options: WorkerOptions,
         retries: Retries,
         wake_relay: Callable[[], None],
+        waiting: Waiting,
+        on_repeats: Callable[[Iterable[Repeat]], None],
     ) -> None:
         from ...queue.repeat_copies import RepeatCopies  # deferred: producers do not need it
 
@@ -98,28 +112,24 @@ class Maintenance:
         self._tick_s = options.beat_ms / 1000
         self._retries = retries
         self._wake_relay = wake_relay
-        self._conn, keys = queue.conn, Keyspace(queue.name)
-        self._watched_keys = (
-            keys.active,
-            keys.stopping,
-            keys.schedule,
-            keys.repeat,
-            keys.cron,
-            keys.outbox,
-            keys.cancels,
-        )
+        self._waiting = waiting
+        self._on_repeats = on_repeats
+        self._queue, keys = queue, Keyspace(queue.name)
         self._due_at = math.inf
         self._rescheduled = asyncio.Event()
         self._repeat_copies, self._next_copy_at = RepeatCopies(queue.conn, queue.name), -math.inf
+        self._copied: tuple[object, int] | None = None
+        self._copies_expire_at = -math.inf
         interval_s = SWEEP_INTERVAL_TICKS * self._tick_s
         parents = partial(sweep_page, queue.conn, keys)
         self._sweeps = [
             _Sweep(f"the waiting parents of {queue.name}", parents, interval_s),
             _Sweep(f"the ordered lanes of {queue.name}", LaneSweep(queue.conn, queue.name).page, interval_s),
         ]
+        self._purges: list[_Sweep] = []
         if options.keep_dead_ms is not None:
             purge = partial(_purge_dead_letters, queue, options.keep_dead_ms)
-            self._sweeps.append(_Sweep(f"the dead letters of {queue.name}", purge, interval_s))
+            self._purges.append(_Sweep(f"the dead letters of {queue.name}", purge, interval_s))
         self.reaped: int = 0
         self.promoted: int = 0
 
@@ -127,14 +137,12 @@ class Maintenance:
         """Run until cancelled."""
         tick_at = -math.inf
         while True:
-            is_tick = time.monotonic() >= tick_at
-            if not (is_tick and await self._has_nothing_to_do()) and not await self._move_jobs(is_tick):
-                continue
-            if is_tick:
-                await self._copy_repeats()
-                if sum([await sweep.step() for sweep in self._sweeps]):
+            if time.monotonic() >= tick_at:
+                if not await self._tick(is_first=tick_at == -math.inf):
                     continue
                 tick_at = time.monotonic() + self.tick_interval_s()
+            elif not await self._move_batch("promoting", self._promote()):
+                continue
             await self._sleep_until(tick_at)
 
     async def reap_now(self) -> None:
@@ -151,23 +159,37 @@ class Maintenance:
         """Return the interval between ticks in seconds, with jitter."""
         return self._tick_s * random.uniform(0.75, 1.25)
 
-    async def _has_nothing_to_do(self) -> bool:
-        # Only a successful reap and promotion end an outage, so never skip them during one.
-        if self._due_at < math.inf or self._retries.lasts:
-            return False
-        try:
-            return not await self._conn.command("EXISTS", *self._watched_keys)
-        except Exception:  # reaping reports the error
-            return False
-
-    async def _move_jobs(self, is_tick: bool) -> bool:
-        """Promote a batch of jobs, and at a tick also reap one. Return false if this must be repeated at once."""
-        counts = []
-        if is_tick:
+    async def _tick(self, is_first: bool) -> bool:
+        """Do what the queue needs. Return false if this must be repeated at once."""
+        copies = time.monotonic() >= self._next_copy_at
+        needs = await self._read_needs(copies)
+        if needs.signals:
             self._wake_relay()
-            counts.append(await self._retries.attempt("reaping", self._reap(), BATCH_SIZE))
-        counts.append(await self._retries.attempt("promoting", self._promote(), BATCH_SIZE))
-        return max(counts) < BATCH_SIZE  # a failure counts as a full batch
+        is_done = not needs.reap or await self._move_batch("reaping", self._reap())
+        if needs.due_ms > 0:
+            # Keep an earlier time, which a promotion may have learned since the server answered.
+            self._due_at = min(self._due_at, time.monotonic() + (needs.due_ms + 1) / 1000)
+        if copies and is_done:
+            await self._copy_repeats(needs.repeats)
+        if needs.due_ms == 0:
+            is_done &= await self._move_batch("promoting", self._promote())
+        sweeps = self._sweeps + self._purges if needs.sweeps or is_first else self._purges
+        return is_done and not sum([await sweep.step() for sweep in sweeps])
+
+    async def _read_needs(self, copies: bool) -> Needs:
+        needs = None
+        # Only a successful reap and promotion end an outage, so never skip them during one. They also report errors.
+        if not self._retries.lasts:
+            try:
+                needs = await read_needs(self._queue, waits=self._waiting.relies_on_ticks, copies=copies)
+            except Exception as error:
+                self._retries.connection_failures += isinstance(error, NotSent | Uncertain)
+        self._waiting.on_tick(None if needs is None else bool(needs.claim))
+        return needs or Needs()
+
+    async def _move_batch(self, verb: str, request: Awaitable[int]) -> bool:
+        """Return whether ``request`` moved every job that it should. A failure counts as a full batch."""
+        return await self._retries.attempt(verb, request, BATCH_SIZE) < BATCH_SIZE
 
     async def _sleep_until(self, tick_at: float) -> None:
         """Sleep until the next tick or the next due job, whichever comes first."""
@@ -180,9 +202,17 @@ class Maintenance:
             except TimeoutError:
                 return
 
-    async def _copy_repeats(self) -> None:
-        if time.monotonic() < self._next_copy_at:
-            return
+    async def _copy_repeats(self, description: object) -> None:
+        """Update the copies, unless the tick has described the repeats as they were at the last update."""
+        seen = (description, self._retries.connection_failures)
+        if description == 0 or seen != self._copied or time.monotonic() >= self._copies_expire_at:
+            # The description is older than the copies if the repeats have just been restored or registered.
+            is_current = await self._sync_copies() and bool(description) == any(self._repeat_copies)
+            self._copied = seen if is_current else None
+            self._copies_expire_at = time.monotonic() + COPY_INTERVAL_TICKS * self._tick_s
+        self._next_copy_at = time.monotonic() + self._repeat_copies.interval_s
+
+    async def _sync_copies(self) -> bool:
         try:
             await self._repeat_copies.sync()
         except Exception as error:  # reaping and promotion already report outages
@@ -192,9 +222,9 @@ class Maintenance:
                 error,
                 extra={"event_key": "emq.repeats.copy_failed"},
             )
-        # Most queues have no repeats, so look for a first one only as often as the sweeps run.
-        interval_s = self._repeat_copies.interval_s or SWEEP_INTERVAL_TICKS * self._tick_s
-        self._next_copy_at = time.monotonic() + interval_s
+            return False
+        self._on_repeats(self._repeat_copies)
+        return True
 
     async def _reap(self) -> int:
         reaped_count = await self._jobs.reap(BATCH_SIZE)

@@ -28,6 +28,11 @@ _RENAMED = {
 }
 # A helper's script recognizes a finished job's marker by counting its fields, and a marker may now have one more.
 _HAS_RESULT, _HAS_HOLDER = (f"redis.call('HEXISTS', key, '{field}')" for field in ("result", "folded_into"))
+# How helpers see that a worker is idle, and list a queue's lasting keys.
+_REWRITTEN = {
+    "._wait_future": "._waiting.pop",
+    "removeprefix(base) for key in some}": 'removeprefix(base) for key in some if b":journal:" not in key}',
+}
 _GAME_FIXTURES = {"empty_postgres_url"}  # their plugin needs the release's codemojex
 _PLUGINS = {"emq.testing", "tests.levels"}  # the second one registers the markers
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
@@ -61,6 +66,8 @@ def adapt(source, api):
     """Return a module's new source, the names of the tests that remain, and the names of the removed tests."""
     if _HAS_HOLDER not in source:
         source = source.replace(_HAS_RESULT, f"{_HAS_RESULT} + {_HAS_HOLDER}")
+    for old, new in _REWRITTEN.items():
+        source = source.replace(old, new)
     tree = ast.parse(source)
     _remove_game_set_up(tree)
     tests = [

@@ -21,7 +21,7 @@ from emq.nodes import FIRST_REQUEST_CANDIDATES, NodeKeeper
 from emq.outbox.receipts import Receipts
 from emq.outbox.rows import Row
 from emq.previews import Previews
-from emq.queue import journal
+from emq.queue import journal, tick
 from emq.queue.admin import Admin
 from emq.queue.dead_letters import DeadLetters
 from emq.queue.flows import Flows
@@ -214,7 +214,7 @@ Call = Callable[[emq.Jobs, Admin], Awaitable[Any]]
 OWNERS = {
     owner.__name__: owner
     for owner in (emq.Queue, emq.Lanes, Admin, DeadLetters, Flows, LaneSweep, NodeKeeper, Previews, Repeats)
-} | {"journal": journal, "Receipts": Receipts, "Search": Search}
+} | {"journal": journal, "tick": tick, "Receipts": Receipts, "Search": Search}
 
 
 async def fire(jobs: emq.Jobs) -> None:
@@ -327,6 +327,7 @@ COROUTINES: list[tuple[str, str, Any, Call]] = [
         lambda jobs, _: journal.write_heartbeat(jobs, "w", None, 0, [("SCARD", "declarations", "", 0)] * 2),
     ),
     ("repeat_fire", "Repeats.run", 1, lambda jobs, _: jobs.repeats.run("report")),
+    ("tick", "tick.read_needs", [], lambda jobs, _: tick.read_needs(jobs, waits=True, copies=True)),
     ("lane_reassign", "Lanes.reassign", 1, lambda jobs, _: jobs.lanes.reassign(ID, GROUP)),
     ("drain", "Lanes.drain", [0, 0], lambda jobs, _: jobs.lanes.drain(GROUP)),
     ("lane_reap", "Lanes.reap_group", [0, 0], lambda jobs, _: jobs.lanes.reap_group(GROUP)),

@@ -50,11 +50,11 @@ async def fill(lanes: emq.Lanes, group: str, count: int) -> list[str]:
 
 
 async def keys_of(conn: emq.Connector, queue: str) -> list[str]:
-    """Return a queue's keys without the base prefix, omitting the expiring records of finished jobs."""
+    """Return a queue's keys without the base prefix, omitting the expiring records of finished jobs and workers."""
     base, cursor, found = Keyspace(queue).base, b"0", set()
     while True:
         cursor, some = await conn.command("EVAL", _SCAN, 1, base + "pending", cursor, base + "*")
-        found |= {key.decode().removeprefix(base) for key in some}
+        found |= {key.decode().removeprefix(base) for key in some if b":journal:" not in key}
         if cursor == b"0":
             return sorted(found)
 

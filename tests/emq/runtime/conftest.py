@@ -48,7 +48,7 @@ async def until(condition: Callable[[], bool], within_s: float = 60.0) -> None:
 
 async def until_idle(worker: emq.Worker) -> None:
     """Wait until the worker has found nothing to claim and is waiting for a wake token."""
-    await until(lambda: worker._wait_future is not None)
+    await until(lambda: worker._waiting.pop is not None)
 
 
 async def until_saturated(worker: emq.Worker) -> None:

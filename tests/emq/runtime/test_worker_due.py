@@ -39,7 +39,7 @@ async def test_job_scheduled_while_the_worker_is_idle_starts_when_due(
 ) -> None:
     first, second = emq.mint_many("JOB", 2)
     async with running(worker):
-        await until(lambda: worker._wait_future is not None)
+        await until(lambda: worker._waiting.pop is not None)
         began = time.monotonic()
         await jobs.enqueue_in(second, b"", 900)
         await jobs.enqueue_in(first, b"", 300)
@@ -89,10 +89,10 @@ async def test_worker_does_not_poll_for_a_distant_job(
     await jobs.enqueue_in(emq.mint("JOB"), b"", 3_600_000)
 
     async with running(worker):
-        await until(lambda: worker._wait_future is not None and len(promote_calls) >= 1)
+        await until(lambda: worker._waiting.pop is not None and len(promote_calls) >= 1)
         await jobs.enqueue(emq.mint("JOB"), b"")
         await until(lambda: worker.stats.completed == 1)
-        await until(lambda: worker._wait_future is not None)
+        await until(lambda: worker._waiting.pop is not None)
 
     # It promotes only at startup and when woken.
     assert len(promote_calls) <= 4

@@ -19,7 +19,7 @@ TICKS = 10
 
 @pytest.fixture
 def counts(monkeypatch: pytest.MonkeyPatch) -> Counter[str]:
-    """Count a worker's ticks, requests, waits for work and checks."""
+    """Count a worker's ticks, requests and checks."""
     counts: Counter[str] = Counter()
 
     def count(owner: object, name: str, key: str) -> None:
@@ -33,18 +33,21 @@ def counts(monkeypatch: pytest.MonkeyPatch) -> Counter[str]:
 
     monkeypatch.setattr(cancellations, "POLL_INTERVAL_S", 0.002)
     monkeypatch.setattr(loop_guard, "SAMPLE_INTERVAL_S", 0.002)
-    monkeypatch.setattr(maintenance, "SWEEP_INTERVAL_TICKS", 100_000)
+    monkeypatch.setattr(maintenance, "COPY_INTERVAL_TICKS", 100_000)
+    monkeypatch.setattr("emq.worker.claiming.waiting.WAIT_TICKS", 100_000)
     count(maintenance.Maintenance, "_sleep_until", "ticks")
     count(Delivery, "run", "requests")
-    count(emq.Worker, "_wait_for_work", "waits")
     count(loop_guard.LoopGuard, "_sample", "loop samples")
     count(cancellations, "_check_running_jobs", "cancellation checks")
     return counts
 
 
-async def test_an_idle_worker_checks_nothing_and_sends_one_request_per_tick_beside_its_claim(
-    conn: emq.Connector, queue: str, jobs: emq.Jobs, counts: Counter[str]
+@pytest.mark.parametrize("has_schedule", [False, True])
+async def test_an_idle_worker_checks_nothing_and_sends_one_request_per_tick(
+    conn: emq.Connector, queue: str, jobs: emq.Jobs, counts: Counter[str], has_schedule: bool
 ) -> None:
+    if has_schedule:
+        await jobs.repeats.cron("report", "0 3 29 2 *", "")
     release = asyncio.Event()
 
     async def each(job: emq.HeldJob) -> None:
@@ -61,9 +64,11 @@ async def test_an_idle_worker_checks_nothing_and_sends_one_request_per_tick_besi
         await until(lambda: counts["ticks"] >= settled_tick)
 
         counts.clear()
+        claimed_at = worker.stats.claimed_at
         await until(lambda: counts["ticks"] >= TICKS)
         idle = counts.copy()
+        assert worker.stats.claimed_at > claimed_at  # readiness checks rely on it
 
     assert (idle["loop samples"], idle["cancellation checks"]) == (0, 0)
-    # A wait is a blocking pop and a claim. The margin is for those that had begun when counting did.
-    assert idle["requests"] <= idle["ticks"] + 2 * idle["waits"] + 3
+    # The margin is for a heartbeat, and a request that had begun when counting did.
+    assert idle["requests"] <= idle["ticks"] + 3

@@ -24,6 +24,7 @@ from emq.django import EmqBackend, options, report_progress
 from emq.django.handler import project_handler
 from emq.django.schedules import schedules_of
 from emq.errors import Died, MalformedArgument
+from emq.queue.journal import read_last_runs, read_tasks
 from emq.worker.integrations.django_connections import fresh_connections
 
 
@@ -453,6 +454,21 @@ def test_schedules_follow_the_declarations(run_tasks, producer):
     queue.enqueue(emq.mint("JOB"), nightly.payload)
     run_tasks()
     assert queue.counts().completed == 1
+
+
+def test_a_schedule_gets_its_last_run_from_a_job_that_another_worker_fired(producer):
+    async def work(queue):
+        handler = project_handler(declarations=lambda queue: schedules_of(queue, "default"))
+        await emq.Worker(queue, handler).run(until_empty=True)
+        return await read_last_runs(queue, [NIGHTLY]), await read_tasks(queue)
+
+    queue = producer.queue("bulk-mail")
+    Schedules(queue, "default").sync()
+    id = queue.repeats.run(NIGHTLY)
+
+    last_runs, (task,) = queue.call(work)
+
+    assert (last_runs[NIGHTLY].id, task.name, task.total.runs) == (id, "demo.tasks.nightly", 1)
 
 
 def test_a_schedule_lasts_while_any_worker_declares_it(producer, monkeypatch, caplog):

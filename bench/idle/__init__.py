@@ -1,0 +1,1 @@
+"""Counts the commands that an idle worker sends, which hosted servers bill for."""

@@ -1,0 +1,28 @@
+"""The idle benchmark's app. BENCH_FEATURES lists what it has besides one task."""
+
+from __future__ import annotations
+
+import os
+
+import emq
+
+FEATURES = os.environ["BENCH_FEATURES"].split()
+
+outbox = None
+if "outbox" in FEATURES:
+    from sqlalchemy import MetaData, create_engine
+
+    engine, metadata = create_engine("sqlite:///shop.db"), MetaData()
+    outbox = emq.sqlalchemy.Outbox(engine, metadata)
+    metadata.create_all(engine)
+app = emq.App(outbox=outbox)
+
+
+def noop() -> None:
+    pass
+
+
+for queue in ("default", "mail", "reports") if "queues" in FEATURES else ("default",):
+    app.task(name=queue, queue=queue)(noop)
+if "cron" in FEATURES:
+    app.task(cron="0 3 * * *")(noop)

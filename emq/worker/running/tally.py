@@ -1,0 +1,133 @@
+"""Adds up a worker's runs in memory, for its heartbeats and its metrics.
+
+Only the worker's event loop writes, and every count only grows. So the heartbeat's thread reads without a lock, and
+sends the difference from its last reading.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+from operator import countOf
+from typing import TypeAlias
+
+from ...queue.dead_letter_log import task_name
+from ...queue.journal import BOUNDS_S, FAILURES, NO_TASK, OTHER_TASKS
+from ...results import DONE, Again, Dead, Later, Outcome, Unrunnable
+from ...support.trace_context import ENVELOPE_PREFIX, TASK_PREFIX
+from ..handlers import Outcomes
+from ..job import HeldJob
+
+MAX_TASKS = 1_000
+MAX_NAME_BYTES = 200
+
+LastRun: TypeAlias = tuple[float, float, str, str]
+"""When a run ended by ``time.monotonic()``, its duration in seconds, its outcome and its job's id."""
+
+_CALL_STARTS = (b'{"task"', ENVELOPE_PREFIX)
+_NAME_START = len(TASK_PREFIX)
+_SHORTEST_S = BOUNDS_S[0]
+
+# What differs between equal calls: a trace context, or the secret of a Django result.
+_VARYING_END = re.compile(rb',"(?:trace":\{[^{}]*|secret":"\w*"\})\}\}$')
+
+
+@dataclass(slots=True)
+class TaskTally:
+    """One task's runs since the worker started. ``counts`` is laid out as `emq.queue.journal.FAILURES` describes."""
+
+    counts: list[int] = field(default_factory=lambda: [0] * (FAILURES + 1))
+    seconds: float = 0.0
+    last_run: LastRun = (0.0, 0.0, "", "")
+    failed_at: float | None = None
+    has_repeat: bool = False
+
+
+class Tally:
+    """Counts the attempts that completed or failed. A job that is postponed, cancelled or released is not a run.
+
+    Args:
+        is_batch: whether the handler takes batches. Each job then has the duration of its batch, and no task name.
+
+    Attributes:
+        last_runs: the last run of each repeat, until a heartbeat takes it.
+    """
+
+    def __init__(self, is_batch: bool) -> None:
+        self._is_batch = is_batch
+        self._unnamed = TaskTally()
+        self._by_prefix: dict[bytes, TaskTally] = {}
+        self._repeats: dict[tuple[bytes, str | None], list[str]] = {}
+        self.tasks: dict[str, TaskTally] = {NO_TASK: self._unnamed}
+        self.last_runs: dict[str, LastRun] = {}
+
+    def name_of(self, payload: bytes) -> str:
+        """Return the name under which a job is reported. Thread-safe."""
+        name = None if self._is_batch or not payload.startswith(_CALL_STARTS) else task_name(payload)
+        return (name or NO_TASK).encode()[:MAX_NAME_BYTES].decode(errors="ignore")
+
+    def watch(self, repeats: Iterable[tuple[str, bytes, str | None]]) -> None:
+        """Keep the last runs of these repeats: their names, payloads and lanes. A job does not name its repeat."""
+        self._repeats = {}
+        for name, payload, lane in repeats:
+            self._repeats.setdefault((_VARYING_END.sub(b"", payload), lane or None), []).append(name)
+            self._find(payload).has_repeat = True
+
+    def add(self, jobs: Sequence[HeldJob], outcomes: Outcomes, ended_at: float, duration_s: float) -> None:
+        """Count one call of the handler. This runs for every job, so the common case calls no other method."""
+        job, task, count = jobs[-1], self._unnamed, 1
+        if self._is_batch:
+            are_done = countOf(outcomes.values(), DONE) == (count := len(jobs))
+        else:
+            are_done = outcomes.get(job.id) is DONE
+            if (payload := job.payload).startswith(_CALL_STARTS):
+                task = self._by_prefix.get(payload[: payload.find(b'"', _NAME_START)]) or self._find(payload)
+        bucket = 0 if duration_s <= _SHORTEST_S else bisect_left(BOUNDS_S, duration_s)
+        if are_done and not task.has_repeat and (not bucket or job.lease.held):
+            task.last_run = (ended_at, duration_s, "completed", job.id)
+            task.seconds += count * duration_s
+            task.counts[bucket] += count
+            return
+        for job in jobs:
+            if outcome := _describe(job, outcomes.get(job.id)):
+                self._add_run(task, job, (ended_at, duration_s, outcome, job.id), bucket)
+
+    def totals(self) -> tuple[dict[str, int], dict[str, float]]:
+        """Return the number of runs of each task that has run, and their total duration in seconds."""
+        counts = {name: sum(task.counts[:FAILURES]) for name, task in self.tasks.copy().items() if name}
+        runs = {name: count for name, count in counts.items() if count}
+        return runs, {name: self.tasks[name].seconds for name in runs}
+
+    def _add_run(self, task: TaskTally, job: HeldJob, run: LastRun, bucket: int) -> None:
+        ended_at, duration_s, outcome, _ = task.last_run = run
+        task.seconds += duration_s
+        task.counts[bucket] += 1
+        if outcome != "completed":
+            task.failed_at = ended_at
+            task.counts[FAILURES] += 1
+        if task.has_repeat:
+            for name in self._repeats.get((_VARYING_END.sub(b"", job.payload), job.group), ()):
+                self.last_runs[name] = run
+
+    def _find(self, payload: bytes) -> TaskTally:
+        name = self.name_of(payload)
+        if name not in self.tasks and len(self.tasks) > MAX_TASKS:
+            name = OTHER_TASKS
+        if name not in self.tasks:
+            self.tasks[name] = TaskTally()
+            if "\\" not in name:
+                self._by_prefix[TASK_PREFIX + name.encode()] = self.tasks[name]
+        return self.tasks[name]
+
+
+def _describe(job: HeldJob, outcome: Outcome | None) -> str | None:
+    """Return the outcome of a run as the journal names it, or ``None`` if it was no run."""
+    if not job.lease.held:
+        return None if job.lease.cancelled else "failed"
+    if outcome is None or isinstance(outcome, (Later, Unrunnable)):
+        return None
+    if isinstance(outcome, Again):
+        return "dead" if job.is_last_attempt else "failed"
+    return "dead" if isinstance(outcome, Dead) else "completed"
