@@ -5,6 +5,7 @@ import runpy
 import pytest
 from aiohttp.test_utils import TestClient, TestServer
 
+from emq.embedded.temporary import temporary_server
 from tests.compat.frozen import FOLDER
 from tests.docs.reader import BLOCK, Reader
 from tests.docs.test_pages import PAGES as CURRENT_PAGES
@@ -22,10 +23,16 @@ CURRENT = [
     BLOCK.findall(text) for page in CURRENT_PAGES if "\nimport emq\n" in (text := page.read_text("utf-8"))
 ]
 PROGRAMS = [name for name, text in PAGES.items() if name not in FLOWS and BLOCK.findall(text) not in CURRENT]
+# The pages of these releases mix programs with fragments, and start no lasting worker.
+WITH_FRAGMENTS = ("80f80da", "2272a5b", "71dd5f3", "e6a0543", "a21040f")
 
 
 @pytest.mark.parametrize("page", PROGRAMS)
 def test_documented_emq_programs_print_their_documented_output(page, tmp_path, valkey_url, queue):
+    if not page.startswith(WITH_FRAGMENTS):
+        with temporary_server() as url:
+            Reader(tmp_path, url).run_page(PAGES[page])
+        return
     for number, (language, text) in enumerate(BLOCK.findall(PAGES[page])):
         # Each program of 80f80da expects an empty queue; on later pages they build on each other.
         reader = Reader(tmp_path, valkey_url, f"{queue}.{number}" if page.startswith("80f80da") else queue)

@@ -109,7 +109,7 @@ class Scenario:
         with self._container("previous") as old, self._container("deploy") as new:
             async with old.running():
                 await self._begin_game()
-                await new.run("backup", "--replace", "before-upgrade.backup")
+                await new.run("backup", "before-upgrade.backup")
                 await new.run("db", "upgrade")
             async with new.running():
                 await self._guess()
