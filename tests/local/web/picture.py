@@ -11,7 +11,6 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-import random
 import re
 import subprocess
 import sys
@@ -34,7 +33,7 @@ from emq.testing import queue_server
 from tests.chromium import CHROMIUM_FLAGS, find_chromium
 from tests.emq.core.topologies import free_ports
 from tests.flows.test_contest import JOIN, play
-from tests.local.web import phone_screens
+from tests.local.web import incident, phone_screens
 from tests.local.web.conftest import served
 from tests.local.web.tab import Scheme, Windows
 from tests.miniapp.page import picture as miniapp_picture
@@ -161,10 +160,15 @@ async def consoles() -> AsyncIterator[dict[str, str]]:
         try:
             assert console_process.stdout is not None
             health = json.loads(await console_process.stdout.readline())["url"]
-            async with emq.connect(url) as conn, console.serving(console.Site(conn, ["mail"])) as address:
-                writing = asyncio.create_task(_generate_mail_jobs(conn.queue("mail")))
+            async with emq.connect(url) as conn, console.serving(console.Site(conn)) as address:
+                writing = asyncio.create_task(incident.stage(conn))
                 await asyncio.sleep(_WARM_UP_S)
-                yield {"console": f"{address}queue/mail", "health": health}
+                yield {
+                    "console": address,
+                    "tasks": f"{address}tasks",
+                    "dead-letters": f"{address}queue/default/dead",
+                    "health": health,
+                }
                 writing.cancel()
         finally:
             for process in (console_process, players):
@@ -174,24 +178,6 @@ async def consoles() -> AsyncIterator[dict[str, str]]:
 
 
 _WARM_UP_S = 125
-
-
-async def _generate_mail_jobs(mail: emq.Queue) -> None:
-    """Enqueue emails in random bursts and process them. A few fail permanently."""
-    rng = random.Random(1)
-
-    async def send(job: emq.HeldJob) -> None:
-        await asyncio.sleep(rng.expovariate(25))
-        if rng.random() < 0.002:
-            raise emq.Dead("no address")
-
-    async with asyncio.TaskGroup() as tasks:
-        tasks.create_task(emq.Worker(mail, send).run())
-        while True:
-            await mail.enqueue_many(
-                [(emq.mint("JOB"), b"ada@example.org") for _ in range(rng.randrange(1, 60))]
-            )
-            await asyncio.sleep(rng.expovariate(2))
 
 
 async def _start(*arguments: str, **settings: str) -> asyncio.subprocess.Process:
