@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 from typing import NamedTuple
 
-from .display import format_age, format_ago, format_count, task_label, worker_name, worker_state
-from .errors import ServerRefused
+from .display import format_age, format_ago, format_count, task_label, text, worker_name, worker_state
+from .errors import EmqError, ServerRefused
 from .queue.diagnosis import UNCLAIMED_AFTER_MS, Kind, Problem, diagnose
 from .queue.jobs import Queue
 from .queue.journal import RunningJob, TaskRow, WorkerRow, read_tasks, read_workers
@@ -189,3 +190,12 @@ async def read_starts(queue: Queue) -> dict[str, Start]:
         return {}
     runs.sort(key=lambda run: run[0].started_ms)
     return {job.id: Start(worker_name(worker), job.started_ms, worker.alive) for job, worker in runs}
+
+
+async def describe_extra_run(queue: Queue, repeat: str, id: str) -> str:
+    """Confirm that a repeat's job was enqueued. A run is often missed for lack of a worker, so mention that too."""
+    message = f"Enqueued {text(repeat)} as {id}."
+    with contextlib.suppress(EmqError):  # an error here would invite a second run
+        if not any(worker.alive for worker in await read_workers(queue)):
+            message += f" It will run when {queue.name} has a worker; none is reporting."
+    return message

@@ -22,6 +22,7 @@ from ..queue.lanes import Lanes
 from ..queue.search import Search, Selection
 from ..queue.views import State
 from ..results import Refused, Requeued
+from ..status import describe_extra_run
 from .shell import (
     DEFAULT_URL,
     Json,
@@ -138,20 +139,21 @@ def cancel_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
 def run_repeat(queue: str, name: str, url: str, as_json: bool) -> None:
     """Enqueue a repeat's job now, for `emq repeats --run`. A periodic task's own name is accepted too."""
 
-    async def run(conn: Connector) -> str | None:
+    async def run(conn: Connector) -> tuple[str | None, str]:
         repeats = conn.queue(queue).repeats
         names = [stored.decode(errors="replace") for stored, _ in await repeats.schedule()]
         matches = [stored for stored in names if stored == name or stored.endswith(f":{name}")]
-        return await repeats.run(matches[0] if len(matches) == 1 else name)
+        id = await repeats.run(matches[0] if len(matches) == 1 else name)
+        return id, await describe_extra_run(conn.queue(queue), name, id) if id else ""
 
     target = {**_target_fields(queue), "name": name}
     try:
-        id = on(url, run)
+        id, message = on(url, run)
     except Gone as error:
         outcome, message = "gone", f"{error}; emq repeats {queue} lists them"
     else:
         if id is not None:
-            print_result(as_json, f"Enqueued {name} as {id}.", target, "enqueued", id=id)
+            print_result(as_json, message, target, "enqueued", id=id)
             return
         outcome, message = "skipped", f"{name} must not overlap, and its previous job is unfinished"
     if as_json:

@@ -11,6 +11,7 @@ from ..queue.flow_children import dead_children
 from ..queue.jobs import Queue
 from ..queue.search import Search, Selection
 from ..results import Requeued
+from ..status import describe_extra_run
 from ..support.digits import read_number
 from .forms import unquote
 from .routing import Request
@@ -35,7 +36,7 @@ async def run_action(queue: Queue, tab: str, request: Request) -> str:
         case "repeats", "run":
             name = unquote(request.one("quoted_name").encode())
             if id := await queue.repeats.run(name):
-                return f"Enqueued {text(name)} as {id}."
+                return await describe_extra_run(queue, name, id)
             return f"Nothing was enqueued: {text(name)} must not overlap, and its previous job is unfinished."
         case "repeats", "cancel":
             name = unquote(request.one("quoted_name").encode()) or request.one("name")

@@ -23,7 +23,7 @@ from .jobs import Queue
 NO_TASK = "(no task)"
 """Stands for the task of a raw payload."""
 
-STEP_JOBS = 500
+STEP_JOBS = 250
 
 MAX_GROUPS = 10_000
 """The most tasks, and the most kinds of error, that a count keeps."""

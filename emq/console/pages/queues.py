@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 
 from ...display import format_age, format_count, format_rate
+from ...queue.diagnosis import Kind
 from ...queue.views import LaneRow
 from ...status import Notice, Snapshot, Status
 from ..history import History, rates, series
@@ -42,8 +43,9 @@ def queues(history: History, status: Status) -> Html:
     """Render what is wrong, and then all queues, those with problems first."""
     latest, troubled = history.latest(), {problem.queue for problem in status.problems}
     workers = Counter(name for worker in status.workers if worker.alive for name in worker.queues)
+    abandoned = {problem.queue for problem in status.problems if problem.kind is Kind.NO_WORKER}
     cards = [
-        tag("li", _card(name, history.samples[name], workers[name]))
+        tag("li", _card(name, history.samples[name], workers[name], name in abandoned))
         for name in sorted(
             latest, key=lambda name: (name not in troubled, -latest[name].counts.waiting, name)
         )
@@ -80,13 +82,18 @@ def _details_link(notice: Notice) -> Html:
     return tag("a", notice.topic.capitalize(), href=f"/{notice.topic}")
 
 
-def _card(name: str, samples: Sequence[Snapshot], worker_count: int) -> Html:
+def _card(name: str, samples: Sequence[Snapshot], worker_count: int, is_abandoned: bool) -> Html:
     sample = samples[-1]
     counts = sample.counts
     throughput = [value for _, value in rates(samples, lambda counts: counts.completed) if value is not None]
     return tag(
         "a",
-        tag("h2", name, tag("em", "paused") if sample.paused else None),
+        tag(
+            "h2",
+            name,
+            tag("em", "paused") if sample.paused else None,
+            tag("em", "no worker", class_="bad") if is_abandoned else None,
+        ),
         tag("p", tag("strong", counts.waiting), " waiting", class_="figure"),
         sparkline(series(samples, lambda sample: sample.counts.waiting)),
         tag(

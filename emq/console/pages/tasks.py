@@ -44,7 +44,7 @@ def tasks(rows: Sequence[TaskRow], pager: Pager) -> Html:
     }
     columns = ("Task", "Queue", *ORDERS, "Last run", "Runs by hour")
     return join(
-        tag("div", charts, class_="charts"),
+        tag("div", charts, class_="charts bars"),
         table(columns, [_row(task) for task in pager.rows(rows)], links=links),
         pager.links(len(rows)),
     )
@@ -52,7 +52,7 @@ def tasks(rows: Sequence[TaskRow], pager: Pager) -> Html:
 
 def _row(task: TaskRow) -> Sequence[Content]:
     total = task.total
-    share = tag("small", f" {total.failures / max(1, total.runs):.0%}")
+    share = tag("small", f" {total.failures / max(1, total.runs):.1%}")
     return (
         task_link(task.queue, task.name),
         queue_link(task.queue),
@@ -61,7 +61,7 @@ def _row(task: TaskRow) -> Sequence[Content]:
         format_duration(total.median_ms),
         format_duration(total.p95_ms),
         ago(task.last_run.ended_ms),
-        sparkline(_bars([task], "runs"), _bars([task], "failures")),
+        tag("div", sparkline(_bars([task], "runs"), _bars([task], "failures")), class_="bars"),
     )
 
 
@@ -82,7 +82,7 @@ def task(queue: str, name: str, row: TaskRow | None, similar: Sequence[TaskRow])
     )
     return join(
         top,
-        tag("div", _count_charts([row]), durations, class_="charts"),
+        tag("div", _count_charts([row]), durations, class_="charts bars"),
         tag("div", "Last run:", last_run(queue, row.last_run), class_="pager"),
     )
 

@@ -162,6 +162,7 @@ async def test_a_repeat_shows_its_last_run_and_runs_on_demand(emq_, jobs, site):
     await jobs.admin.remove(enqueued["id"])
     message = await press(site, path, "run", **dict(forms(await get(site, path)))["Run now"])
     assert (await jobs.claim()).id in message
+    assert "none is reporting" in message
 
 
 async def test_names_hosts_and_errors_stay_text(emq_, jobs, make, site):

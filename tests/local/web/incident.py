@@ -14,7 +14,7 @@ from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of
 
 # Each task's queue, runs per hour and median duration in ms.
 _TASKS = {
-    "send_mail": ("default", 500, 60),
+    "send_mail": ("default", 400, 60),
     "charge_card": ("default", 300, 240),
     "resize_image": ("media", 200, 400),
     "export_catalog": ("media", 8, 40_000),
@@ -34,6 +34,7 @@ async def stage(conn: emq.Connector) -> None:
     await fail(default, *[mail] * 135, error="SMTPServerDisconnected: Connection unexpectedly closed")
     await reports.repeats.every("task:nightly_report", 24 * HOUR_MS, call("nightly_report"))
     await conn.command("ZINCRBY", Keyspace("reports").repeat, -49 * HOUR_MS // 2, "task:nightly_report")
+    await conn.command("SADD", Keyspace("reports").declarations, "task:nightly_report")
     await add_last_run(reports, "task:nightly_report", ago_ms=49 * HOUR_MS // 2)
     await add_worker(reports, "batch-1", 4121, silent_ms=HOUR_MS * 3 // 4)
     while True:
