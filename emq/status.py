@@ -197,5 +197,7 @@ async def describe_extra_run(queue: Queue, repeat: str, id: str) -> str:
     message = f"Enqueued {text(repeat)} as {id}."
     with contextlib.suppress(EmqError):  # an error here would invite a second run
         if not any(worker.alive for worker in await read_workers(queue)):
-            message += f" It will run when {queue.name} has a worker; none is reporting."
+            message += (
+                f" It needs a worker for {queue.name}, and none is reporting. An overdue run will happen too."
+            )
     return message

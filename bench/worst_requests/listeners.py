@@ -43,7 +43,9 @@ _API_QUERIES = {
     "GET api/leaderboard": {"period": "all"},
     "GET api/events": {"game": "1"},
 }
-_CONSOLE_QUERY = dict.fromkeys(("id", "offset", "before", "after", "said"), "")
+_CONSOLE_QUERY = dict.fromkeys(
+    ("id", "offset", "before", "after", "said", "task", "error", "name", "sort"), ""
+)
 _CONSOLE_FORMS = {
     "/queue/{queue}/lanes": {"do": "resume", "group": "1"},
     "/queue/{queue}/repeats": {"do": "cancel", "name": "a", "quoted_name": ""},
@@ -151,8 +153,8 @@ async def _console_requests(stack: contextlib.AsyncExitStack, game: Game) -> lis
     )
     post_request = replace(get_request, method="POST", is_form=True, body_bytes=console_server.BODY_BYTES)
     paths = [
-        "/",
-        *(f"/queue/{{queue}}/{tab}" for tab in (*TABS, "job")),
+        *("/", "/tasks", "/workers", "/metrics"),
+        *(f"/queue/{{queue}}/{tab}" for tab in (*TABS, "job", "task")),
         *(f"/{page.path}" for page in pages),
     ]
     login = replace(

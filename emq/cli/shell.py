@@ -180,10 +180,13 @@ def table(title: str, columns: Sequence[str], rows: Sequence[Sequence[object]]) 
     )
     for index, column in enumerate(columns):
         is_numeric = bool(rows) and all(type(row[index]) in (int, float) or row[index] == "-" for row in rows)
-        # In a narrow terminal, long text wraps so that ids and times stay whole.
+        # Long text wraps first, so that ids and times stay whole. Below 80 columns, that could crop them.
         is_short = all(len(_format_cell(row[index])) <= _UNWRAPPED_CHARS for row in rows)
         result.add_column(
-            column, justify="right" if is_numeric else "left", overflow="fold", no_wrap=is_short
+            column,
+            justify="right" if is_numeric else "left",
+            overflow="fold",
+            no_wrap=is_short and Console().width >= 80,
         )
     for row in rows:
         result.add_row(*map(_format_cell, row))

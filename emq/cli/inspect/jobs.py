@@ -40,6 +40,8 @@ from .rows import FIELD_CHARS, REASON_CHARS, Number, print_rows
 _MAX_PEEKED_IDS = 20_000
 """The maximum number of IDs that `emq peek` reads across all lanes."""
 
+_FIELD_LABELS = {"remembered_ms": "remembered", "started_ms": "running since"}
+
 _FAILURE_PREFIX = re.compile(r"^([0-9]{1,20}) ([0-9]+)", re.MULTILINE)
 
 
@@ -206,7 +208,9 @@ def job(
     if as_json:
         print_json(details)
     elif details["state"] != State.ABSENT:
-        rows = [(name.removesuffix("_ms"), _format_field(name, value)) for name, value in details.items()]
+        rows = [
+            (_FIELD_LABELS.get(name, name), _format_field(name, value)) for name, value in details.items()
+        ]
         show(f"{queue} {id}", ("field", "value"), rows)
         if "remembered_ms" in details:
             echo(

@@ -74,7 +74,7 @@ async def test_every_route_refuses_a_queue_that_the_console_does_not_serve(make:
     id = (await make.dead()).id
     await hidden.repeats.every("report", 60_000, "")
 
-    for tab in (*TABS, "job"):
+    for tab in (*TABS, "job", "task"):
         path = f"queue/{queue}/{tab}".rstrip("/")
         assert (await get(site, path, id=id)).status == 404
         for action in ("resume", "pause", "cancel", "requeue", "requeue-all", "remove"):
