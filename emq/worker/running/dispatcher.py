@@ -440,7 +440,8 @@ class Dispatcher:
         """Settle the jobs of the slot's call, if it still has one."""
         if (call := self._call_by_slot.pop(slot, None)) is None:
             return
-        call.cancel_timer()
+        if call.timer is not None:
+            call.timer.cancel()
         ended_at = time.monotonic()
         self.prefetch.record_call(duration_s := ended_at - call.started_at)
         # Each lease refers to its call. Breaking the cycle frees the jobs without the garbage collector.

@@ -26,7 +26,10 @@ MAX_NAME_BYTES = 200
 LastRun: TypeAlias = tuple[float, float, str, str]
 """When a run ended by ``time.monotonic()``, its duration in seconds, its outcome and its job's id."""
 
-_CALL_STARTS = (b'{"task"', ENVELOPE_PREFIX)
+_CALL_STARTS = (
+    TASK_PREFIX[:7],
+    ENVELOPE_PREFIX[:7],
+)  # compared with a slice, which is faster than startswith()
 _NAME_START = len(TASK_PREFIX)
 _SHORTEST_S = BOUNDS_S[0]
 
@@ -43,6 +46,7 @@ class TaskTally:
     last_run: LastRun = (0.0, 0.0, "", "")
     failed_at: float | None = None
     has_repeat: bool = False
+    prefix: bytes = b"-"  # how its payloads start, if that is known; no call starts with this default
 
 
 class Tally:
@@ -57,7 +61,7 @@ class Tally:
 
     def __init__(self, is_batch: bool) -> None:
         self._is_batch = is_batch
-        self._unnamed = TaskTally()
+        self._unnamed = self._previous = TaskTally()
         self._by_prefix: dict[bytes, TaskTally] = {}
         self._repeats: dict[tuple[bytes, str | None], list[str]] = {}
         self.tasks: dict[str, TaskTally] = {NO_TASK: self._unnamed}
@@ -77,22 +81,24 @@ class Tally:
 
     def add(self, jobs: Sequence[HeldJob], outcomes: Outcomes, ended_at: float, duration_s: float) -> None:
         """Count one call of the handler. This runs for every job, so the common case calls no other method."""
-        job, task, count = jobs[-1], self._unnamed, 1
-        if self._is_batch:
-            are_done = countOf(outcomes.values(), DONE) == (count := len(jobs))
-        else:
-            are_done = outcomes.get(job.id) is DONE
-            if (payload := job.payload).startswith(_CALL_STARTS):
-                task = self._by_prefix.get(payload[: payload.find(b'"', _NAME_START)]) or self._find(payload)
-        bucket = 0 if duration_s <= _SHORTEST_S else bisect_left(BOUNDS_S, duration_s)
-        if are_done and not task.has_repeat and (not bucket or job.lease.held):
-            task.last_run = (ended_at, duration_s, "completed", job.id)
-            task.seconds += count * duration_s
-            task.counts[bucket] += count
+        job, task = jobs[0], self._unnamed
+        if not self._is_batch:
+            id, payload = job.id, job.payload
+            if payload[:7] in _CALL_STARTS:
+                task = self._previous
+                if payload[: len(task.prefix)] != task.prefix:
+                    task = self._previous = self._find(payload)
+            if duration_s <= _SHORTEST_S and outcomes.get(id) is DONE and not task.has_repeat:
+                task.last_run = (ended_at, duration_s, "completed", id)
+                task.seconds += duration_s
+                task.counts[0] += 1
+                return
+        elif countOf(outcomes.values(), DONE) == len(jobs) and not task.has_repeat and job.lease.held:
+            self._add_runs(task, job, (ended_at, duration_s, "completed", job.id), len(jobs))
             return
         for job in jobs:
             if outcome := _describe(job, outcomes.get(job.id)):
-                self._add_run(task, job, (ended_at, duration_s, outcome, job.id), bucket)
+                self._add_runs(task, job, (ended_at, duration_s, outcome, job.id), 1)
 
     def totals(self) -> tuple[dict[str, int], dict[str, float]]:
         """Return the number of runs of each task that has run, and their total duration in seconds."""
@@ -100,25 +106,28 @@ class Tally:
         runs = {name: count for name, count in counts.items() if count}
         return runs, {name: self.tasks[name].seconds for name in runs}
 
-    def _add_run(self, task: TaskTally, job: HeldJob, run: LastRun, bucket: int) -> None:
+    def _add_runs(self, task: TaskTally, job: HeldJob, run: LastRun, count: int) -> None:
         ended_at, duration_s, outcome, _ = task.last_run = run
-        task.seconds += duration_s
-        task.counts[bucket] += 1
+        task.seconds += count * duration_s
+        task.counts[bisect_left(BOUNDS_S, duration_s)] += count
         if outcome != "completed":
             task.failed_at = ended_at
-            task.counts[FAILURES] += 1
+            task.counts[FAILURES] += count
         if task.has_repeat:
             for name in self._repeats.get((_VARYING_END.sub(b"", job.payload), job.group), ()):
                 self.last_runs[name] = run
 
     def _find(self, payload: bytes) -> TaskTally:
+        if task := self._by_prefix.get(payload[: payload.find(b'"', _NAME_START) + 1]):
+            return task
         name = self.name_of(payload)
         if name not in self.tasks and len(self.tasks) > MAX_TASKS:
             name = OTHER_TASKS
         if name not in self.tasks:
-            self.tasks[name] = TaskTally()
+            task = self.tasks[name] = TaskTally()
             if "\\" not in name:
-                self._by_prefix[TASK_PREFIX + name.encode()] = self.tasks[name]
+                task.prefix = TASK_PREFIX + name.encode() + b'"'
+                self._by_prefix[task.prefix] = task
         return self.tasks[name]
 
 

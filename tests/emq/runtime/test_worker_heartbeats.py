@@ -94,7 +94,7 @@ async def test_counts_match_the_attempts_that_ran(jobs: emq.Queue) -> None:
         return outcomes.get(job.task_name)
 
     await enqueue_calls(
-        jobs, *["works"] * 300, "fails", "dies", "waits", "retries", "hangs", 'a\\"b', 'a\\"c'
+        jobs, *["works"] * 300, "works2", "fails", "dies", "waits", "retries", "hangs", 'a\\"b', 'a\\"c'
     )
     await enqueued(jobs, 2)
     options = emq.WorkerOptions(
@@ -104,6 +104,7 @@ async def test_counts_match_the_attempts_that_ran(jobs: emq.Queue) -> None:
 
     assert await totals(jobs) == {
         "works": (300, 0, "completed"),
+        "works2": (1, 0, "completed"),
         "fails": (2, 2, "dead"),
         "dies": (1, 1, "dead"),
         "retries": (1, 1, "failed"),
