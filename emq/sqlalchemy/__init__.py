@@ -25,7 +25,7 @@ from ..outbox.store import AppOutbox, RunBlocking, Table, warn_if_unsupported
 from ..sync import Producer
 from .engines import display, is_async, is_same_database
 from .table import CoreTable, define_table, explaining
-from .transactions import connection_of, guard_savepoint, wake_after_commit, watch_pool
+from .transactions import connection_of, guard_savepoint, wake_after_commit, watch
 
 if TYPE_CHECKING:
     from sqlalchemy.ext.asyncio import AsyncEngine
@@ -62,7 +62,7 @@ class Outbox(AppOutbox):
             )
         self._get_engine: Callable[[], Any] = engine if callable(engine) else lambda: engine
         if not callable(engine):
-            watch_pool(self._engine().pool)
+            watch(self._engine())
         self.table: sa.Table = define_table(name, metadata)
         self._insert_statement = sa.insert(self.table).inline()
 

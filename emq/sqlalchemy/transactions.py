@@ -86,20 +86,20 @@ def _shadow_savepoint(connection: sa.Connection, name: str, _context: None) -> N
 
 
 def wake_after_commit(connection: sa.Connection, producer: Producer, queues: Iterable[str]) -> None:
-    """Arrange for a relay to be woken. Engines get no listener, because one may be derived for each request."""
+    """Arrange for a relay to be woken. An unwatched engine gets no listener, because it may last one request."""
     connection.info.setdefault(_WAKES, {}).setdefault(producer, set()).update(queues)
-    _listen_once(connection, "commit", _wake_soon)
-    watch_pool(connection.engine.pool)
+    watch(connection)
 
 
-def watch_pool(pool: sa.Pool) -> None:
-    """Add the pool's listener. SQLAlchemy advises doing that before other threads use the pool."""
-    _listen_once(pool, "checkin", _wake_at_checkin)
+def watch(target: sa.Engine | sa.Connection) -> None:
+    """Listen for commits. An engine's connections and derived engines inherit that, which saves each the work."""
+    _listen_once(target, "commit", _wake_soon)
+    _listen_once(target.engine.pool, "checkin", _wake_at_checkin)
 
 
-def _listen_once(target: sa.Pool | sa.Connection, name: str, listener: Any) -> None:
+def _listen_once(target: sa.Pool | sa.Engine | sa.Connection, name: str, listener: Any) -> None:
     with _listening:
-        # `event.contains` would miss the listeners that a pool inherits after `engine.dispose()`.
+        # `event.contains` would miss inherited listeners, as a pool has after `engine.dispose()`.
         if listener not in getattr(target.dispatch, name):
             event.listen(target, name, listener)
 

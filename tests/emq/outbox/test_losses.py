@@ -8,7 +8,7 @@ import pytest
 
 import emq
 from emq.ids import unix_ms
-from emq.outbox.receipts import receipts_key
+from emq.outbox.receipts import Receipts, receipts_key
 from emq.outbox.rows import RESEND_UNTIL_MS
 from emq.outbox.sender import send_batch
 from tests.emq.runtime.conftest import until
@@ -381,3 +381,65 @@ async def test_an_acl_that_refuses_receipts_gets_a_warning_and_a_second_send(
         await shop.work(conn)
 
     assert (shop.ran, shop.rows()) == (["order"], [])
+
+
+@pytest.mark.parametrize("empty_database_url", ["sqlite"], indirect=True)  # it has no row locks
+async def test_a_slow_check_does_not_delay_a_row_that_another_relay_has_found_lost(shop, jobs, monkeypatch):
+    async def check_and_be_overtaken(receipts, rows):
+        monkeypatch.setattr(Receipts, "check", check)
+        fates = await check(receipts, rows)
+        await shop.lose_everything(jobs.conn)
+        async with shop.relay(jobs.conn) as other:
+            await other._patrol()
+        return fates
+
+    shop.commit("order")
+    await shop.relay_once(jobs.conn)
+    shop.pass_time(NIGHT_S)
+    check = Receipts.check
+    monkeypatch.setattr(Receipts, "check", check_and_be_overtaken)
+
+    async with shop.relay(jobs.conn) as relay:
+        await relay._send()
+
+    assert [(row.sent_ms, row.due_ms) for row in shop.rows()] == [(None, 0)]
+
+
+async def test_a_due_check_finds_a_loss_that_no_patrol_has(shop, jobs):
+    shop.commit("order")
+    await shop.relay_once(jobs.conn)
+    await shop.lose_everything(jobs.conn)
+    shop.pass_time(NIGHT_S)
+
+    async with shop.relay(jobs.conn) as relay:
+        while await relay._send():
+            pass
+
+    assert ((await jobs.counts()).pending, relay._watcher.lost) == (1, 1)
+
+
+async def test_a_job_that_ends_before_its_send_is_recorded_is_checked_again(shop, jobs):
+    shop.commit("order")
+    (row,) = shop.rows()
+    async with shop.relay(jobs.conn) as relay:
+        relay.note_settled([row.job_id])
+        await relay._watcher.check_settled()
+        await relay._send()
+        await jobs.cancel(row.job_id)
+
+        await relay._watcher.check_settled()
+
+        assert shop.rows() == []
+
+
+async def test_poll_slows_every_idle_query(shop, conn, short_intervals):
+    statements = shop.record_statements()
+
+    def count_queries() -> int:
+        return sum("emq_outbox" in statement for statement in statements)
+
+    async with running(shop.worker(conn, beat_ms=600_000)):
+        await until(lambda: count_queries() >= 2)  # the first poll and the first patrol
+        await asyncio.sleep(0.1)
+
+    assert count_queries() == 2

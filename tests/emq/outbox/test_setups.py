@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+from unittest.mock import Mock
 
 import pytest
 import sqlalchemy as sa
@@ -119,14 +120,18 @@ def test_a_session_with_two_transactions_in_the_database_gets_one_warning(shop, 
     assert (len(shop.rows()), len(records(caplog, "emq.outbox.several_binds"))) == (2, 1)
 
 
-def test_engines_that_are_derived_for_each_request_gather_no_listeners(shop):
-    engines = [shop.engine.execution_options(logging_token=str(number)) for number in range(4)]
-    for engine in engines:
+@pytest.mark.parametrize("is_own", [True, False], ids=["the outbox's engine", "another"])
+def test_engines_that_are_derived_for_each_request_wake_a_relay_and_gather_no_listeners(
+    shop, monkeypatch, is_own
+):
+    monkeypatch.setattr("emq.sqlalchemy.transactions.wake", wake := Mock())
+    base = shop.engine if is_own else sa.create_engine(shop.url)
+    for engine in [base.execution_options(logging_token=str(number)) for number in range(4)]:
         with orm.Session(engine) as session, session.begin():
             shop.note.using(transaction=session).enqueue("order")
-        shop.engine.dispose()
+        base.dispose()
 
-    assert len(shop.engine.pool.dispatch.checkin) == 1
+    assert (len(base.pool.dispatch.checkin), wake.call_count) == (1, 2 * 4)  # at each commit and checkin
 
 
 @on_sqlite
