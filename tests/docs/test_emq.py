@@ -121,12 +121,13 @@ def test_connect_arguments_match_the_docs() -> None:
 
 def test_deployment_commands_are_valid_and_get_time_to_shut_down() -> None:
     page = DOCS / "deployment.md"
-    (shell,), (unit,), (manifest,) = (blocks(page, language) for language in ("sh", "ini", "yaml"))
+    commands, (unit,) = [parse_work(shlex.split(block)) for block in blocks(page, "sh")], blocks(page, "ini")
+    (manifest,) = [block for block in blocks(page, "yaml") if "containers:" in block]
     service, pod = dict(re.findall(r"^(\w+)=(.+)", unit, re.MULTILINE)), yaml.safe_load(manifest)
     (container,) = pod["containers"]
     in_pod = parse_work(container["command"])
 
-    assert [*parse_work(shlex.split(shell))["queues"]] == ["mail", "reports"]
+    assert ["mail", "reports"] in [[*(command["queues"] or ())] for command in commands]
     (minutes,) = re.findall(r"finish=True, timeout=timedelta\(minutes=(\d+)\)", page.read_text("utf-8"))
     for stop_timeout, words in (
         (int(service["TimeoutStopSec"]), shlex.split(service["ExecStart"])),
@@ -140,9 +141,12 @@ def test_deployment_commands_are_valid_and_get_time_to_shut_down() -> None:
 
 
 def test_subcommands_match_the_docs() -> None:
-    command = get_command(emq.cli.main.app)
-    documented = [name for row in rows("operating.md", "`emq`") for name in CODE.findall(row[0])]
-    assert sorted(documented) == sorted(command.commands)  # type: ignore[attr-defined]
+    commands = set(get_command(emq.cli.main.app).commands)  # type: ignore[attr-defined]
+    reference = (ROOT / "docs/reference/commands.md").read_text("utf-8")
+    guide = "".join(page.read_text("utf-8") for page in DOCS.glob("*.md"))
+
+    assert set(re.findall(r"^### emq (\w+)", reference, re.MULTILINE)) == commands
+    assert {"work"} < set(re.findall(r"`emq (\w+)", guide)) <= commands
 
 
 @pytest.mark.parametrize("page", ["docs/emq/deployment.md", "packaging/emq/README.md"])
