@@ -11,6 +11,7 @@ import pytest
 import emq
 from emq import console
 from emq.console.site import Request
+from emq.django.calls import Call
 from emq.keys import Keyspace
 from emq.queue import search
 from emq.queue.declarations import Declarations, Limit, Rate
@@ -236,3 +237,15 @@ async def test_priority_lanes_show_their_priority(emq_, jobs):
 
     assert "priority -10" in (await emq_("lanes")).stdout
     assert "priority -10" in (await get(console.Site(jobs.conn), f"queue/{jobs.name}/pending")).body
+
+
+async def test_a_django_task_is_selected_by_its_path_and_shows_only_its_arguments(emq_, jobs):
+    payload = Call("default", ["Ada"], {"urgent": True}).payload("shop.tasks.mail")
+    await fail(jobs, payload)
+    await jobs.repeats.every("django:default:shop.tasks.mail", 600_000, payload)
+
+    printed = (await emq_("dead", "--task", "shop.tasks.mail")).stdout
+    await emq_("repeats", "--run", "shop.tasks.mail")
+
+    assert 'shop.tasks.mail {"args":["Ada"],"kwargs":{"urgent":true}}\n' in printed
+    assert (await jobs.claim()).payload == payload.encode()
