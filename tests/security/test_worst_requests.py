@@ -63,7 +63,7 @@ async def test_metrics_are_served_for_any_requested_format_version(game, version
         scrapes = [replace(each, headers=accept) for each in requests if each.path == "/metrics"]
         statuses = await asyncio.gather(*(send_request(each.port, each.encode()) for each in scrapes))
 
-    assert statuses == [200, 200]
+    assert statuses == [200, 200, 200]
 
 
 @pytest.mark.parametrize("name", ["Expect", "Upgrade", "Connection"])

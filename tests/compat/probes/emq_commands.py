@@ -1,5 +1,6 @@
 """The exit codes and JSON output of the `emq` commands, and the fields of a job's row."""
 
+import asyncio
 import re
 
 import aiohttp
@@ -24,6 +25,7 @@ async def exercise(game, terminal):
     queue = f"{game.app.settings.guess_queue}.probe"
     await _jobs(terminal, game.app.queue, queue)
     await _work(terminal, game.app.queue, f"{queue}.work")
+    await _fleet(terminal, game.app.queue, f"{queue}.work")
     await _liveness(terminal, f"{queue}.work")
     await _repair(terminal, game.app.queue, f"{queue}.repair")
     await _fail(terminal, queue)
@@ -79,6 +81,24 @@ async def _work(terminal, conn, queue):
         await terminal.run(f"emq work handlers:{handler} {queue} --until-empty --attempts 1 --json", handler)
         await terminal.run(f"emq job {queue} {id} --json", f"its handler {handler}")
     await terminal.run(f"emq work handlers:missing {queue} --until-empty", "no such handler")
+
+
+async def _fleet(terminal, conn, queue):
+    async def succeed(job):
+        pass
+
+    worker = emq.Worker(emq.Jobs(conn, queue), succeed)
+    running = asyncio.create_task(worker.run())
+    for _ in range(300):  # bounded, because releases before 0.6.0 write no heartbeat
+        states = await conn.command("HVALS", f"emq:{{{queue}}}:journal:workers")
+        if any(b"host" in state for state in states):
+            break
+        await asyncio.sleep(0.1)
+    await terminal.run(f"emq workers {queue} --json")
+    worker.stop()
+    await running
+    await terminal.run(f"emq tasks {queue} --json")
+    await terminal.run(f"emq dead {queue} --counts --json", "--counts")
 
 
 async def _liveness(terminal, queue):
