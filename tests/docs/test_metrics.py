@@ -11,6 +11,8 @@ import pytest
 from prometheus_client.metrics_core import Metric
 from prometheus_client.parser import text_string_to_metric_families
 
+import emq
+from emq.queue.metrics import fleet_metrics
 from tests.databases import sqlite_url  # noqa: F401  a fixture by import
 from tests.emq.control.work_command import work_command
 from tests.system.deployment import Deployment
@@ -19,6 +21,7 @@ from tests.system.operator import operator
 PAGE, _, APP_PAGE = (
     (Path(__file__).parents[2] / "docs/reference/metrics.md").read_text("utf-8").partition("## emq tasks")
 )
+PAGE, _, CONSOLE_PAGE = PAGE.partition("## emq console")
 ROW = re.compile(r"^\| `(\w+)` \| (\w+) \|([^|]*)\|([^|]*)\|$", re.MULTILINE)
 CODE = re.compile(r"`([^`]+)`")
 
@@ -41,6 +44,13 @@ async def families(
         yield list(text_string_to_metric_families((await up.get("/metrics")).text))
     finally:
         await deployment.close()
+
+
+async def test_console_metrics_match_the_reference(valkey_url, queue):
+    async with emq.connect(valkey_url) as conn:
+        exported = [metric.name for metric in await fleet_metrics(conn.queue(queue))]
+
+    assert exported == [name for name, *_ in ROW.findall(CONSOLE_PAGE)]
 
 
 @pytest.mark.slow

@@ -1,0 +1,19 @@
+"""The idle benchmark counts a real worker's commands, and says when a worker has ended."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bench.idle import measuring
+from bench.page import idle
+
+
+async def test_commands_inside_scripts_are_counted_apart() -> None:
+    first, second, *_ = measuring.CONTENDERS
+    ending = replace(second, worker=f"{second.worker} --until-empty")
+
+    data = await measuring.compare(measuring.Plan(warm_up_s=5, seconds=10, contenders=(first, ending)))
+
+    assert 0 < data["counts"][first.name]["sent"] < data["counts"][first.name]["in_scripts"]
+    assert [*data["absent"]] == [ending.name]
+    assert f"| {first.name} |" in idle.section(data)
