@@ -129,7 +129,7 @@ class OutboxRelay:
     async def metrics(self) -> list[Metric]:
         """Return the outbox's metrics, or nothing if the database is unavailable."""
         with contextlib.suppress(OutboxError, TimeoutError):
-            async with asyncio.timeout(5):
+            async with asyncio.timeout(2):  # the other metrics must still be served in time
                 return _outbox_metrics(*await self._backlog(), self._watcher.lost, unix_ms())
         return []
 
@@ -222,12 +222,15 @@ class OutboxRelay:
             return
         self._reported_at[error is None], backlog = now(), "unsent rows: unknown"
         if not isinstance(error, OutboxError):
-            with contextlib.suppress(OutboxError):
+            try:
                 rows, oldest_ms, _ = await self._backlog()
-                if not rows and error is None:
+            except OutboxError as failure:
+                error = error or failure
+            else:
+                age_ms = unix_ms() - (oldest_ms or unix_ms())
+                if error is None and age_ms <= LATE_MS:
                     return
-                age_s = (unix_ms() - (oldest_ms or unix_ms())) / 1_000
-                backlog = f"unsent rows: {rows}, the oldest for {age_s:.0f} s"
+                backlog = f"unsent rows: {rows}, the oldest for {age_ms / 1_000:.0f} s"
         if error is None:
             log.warning("the outbox has a backlog; %s", backlog, extra={"event_key": "emq.outbox.backlog"})
         else:

@@ -57,6 +57,7 @@ class Watcher:
         self._patrolled_id = 0
         self._ends: list[int] = []
         self._ends_read_at = -math.inf
+        self._suspect_queue: str | None = None
         self._new_losses: Counter[str] = Counter()
         self.settled: deque[str] = deque(maxlen=MAX_SETTLED_IDS)
         self.lost: int = 0
@@ -86,12 +87,13 @@ class Watcher:
         after_id = self._patrolled_id
         rows = await self._database.read(lambda table: table.page(after_id, PATROL_ROWS))
         self._patrolled_id = rows[-1].id if len(rows) == PATROL_ROWS else 0
-        if after_id or self._patrolled_id:
+        if is_sample := bool(after_id or self._patrolled_id):
             rows = sorted({row.id: row for row in rows + await self._database.read(self._read_ends)}.values())
-        await self._check(rows)
         try:
-            if self._new_losses and await self._may_audit():
+            await self._check(rows, restores=not is_sample)
+            if is_sample and self._suspect_queue and await self._may_audit(self._suspect_queue):
                 await self._audit()
+            self._suspect_queue = None
         finally:
             self.report_losses()
 
@@ -109,6 +111,7 @@ class Watcher:
     def note_losses(self, losses: Mapping[str, int]) -> None:
         """Count lost jobs by queue, so that the next patrol checks every row."""
         if losses:
+            self._suspect_queue = min(losses)
             self._new_losses.update(losses)
             self.lost += sum(losses.values())
             self._on_loss()
@@ -118,7 +121,8 @@ class Watcher:
         if self._new_losses:
             log.warning(
                 "the queue server has lost committed jobs, which are sent again (%.500s). If it has not restarted or "
-                "failed over, the workers of two queue servers share this outbox table; give each server its own",
+                "failed over, the workers of two queue servers share this outbox table, and can run a job twice; "
+                "give each server its own",
                 ", ".join(f"{queue}: {count:,}" for queue, count in self._new_losses.most_common()),
                 extra={"event_key": "emq.outbox.lost"},
             )
@@ -132,21 +136,25 @@ class Watcher:
         ids = list({*ids, *self._ends})
         return table.heads("id", ids) if ids else []
 
-    async def _may_audit(self) -> bool:
+    async def _may_audit(self, queue: str) -> bool:
         """Return false if another relay has just begun an audit, so that a large fleet reads the table once."""
         with contextlib.suppress(*_UNAVAILABLE):
-            key = f"{receipts_key(min(self._new_losses))}:audit"
+            key = f"{receipts_key(queue)}:audit"
             return bool(await self._conn.command("SET", key, 1, "NX", "PX", AUDIT_INTERVAL_MS))
-        return False
+        return True
 
     async def _audit(self) -> None:
         after_id, has_more = 0, True
         while has_more and (rows := await self._database.read(methodcaller("page", after_id, BATCH_ROWS))):
-            await self._check(rows)
+            await self._check(rows, restores=True)
             after_id, has_more = rows[-1].id, len(rows) == BATCH_ROWS
 
-    async def _check(self, rows: Sequence[Row]) -> list[Row]:
-        """Delete the kept rows of ended jobs, and make those of lost jobs unsent. Return the rows to try again."""
+    async def _check(self, rows: Sequence[Row], *, restores: bool = False) -> list[Row]:
+        """Delete the kept rows of ended jobs, and return the rows to try again.
+
+        Args:
+            restores: make the rows of lost jobs unsent. Only a pass over the whole table does so, to keep their order.
+        """
         changes, skipped = Changes(), []
         for kept in by_queue(row for row in rows if row.is_kept).values():
             try:
@@ -156,6 +164,8 @@ class Watcher:
                 continue
             changes.ended += [row for row, fate in fates if fate is Fate.ENDED]
             changes.lost += [row for row, fate in fates if fate is Fate.ABSENT]
+        if changes.lost and not restores:
+            self._suspect_queue, changes.lost = changes.lost[0].queue, []
 
         def record(table: Table) -> dict[str, int]:
             locked = set(table.lock([row.id for row in changes.ended + changes.lost]))

@@ -94,6 +94,7 @@ class Outbox(AppOutbox):
                 "pass a session of that database, or give Outbox this engine"
             )
         warn_if_unsupported(own.name)
+        watch(connection.engine)
         guard_savepoint(connection)
         # A tenant's connection has a schema of its own, but workers read only the table of the outbox's engine.
         options = {"schema_translate_map": own.get_execution_options().get("schema_translate_map")}

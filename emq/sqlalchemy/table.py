@@ -121,9 +121,8 @@ class CoreTable:
         return due.order_by(c.due_ms, c.id).limit(limit).with_for_update(skip_locked=True)
 
     def _among(self, column: Key, values: Sequence[Any]) -> sa.ColumnElement[bool]:
-        if column == "id" and max(values) - min(values) < len(
-            set(values)
-        ):  # consecutive, as in most backlogs
+        # The ids of most batches are consecutive.
+        if column == "id" and max(values) - min(values) < len(set(values)):
             return self._table.c.id.between(min(values), max(values))
         # Drivers take several times longer for a thousand parameters than for the same values in the statement.
         return self._table.c[column].in_(sa.bindparam("values", values, expanding=True, literal_execute=True))

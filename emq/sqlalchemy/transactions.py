@@ -23,6 +23,7 @@ _WAKES = "emq_wakes"  # the key in a connection's `info` of the queues that it h
 _COMMITTED_WAKES = "emq_committed_wakes"  # the same, for the last transaction that began to commit
 
 _listening = threading.Lock()
+_guarded: WeakSet[sa.Connection] = WeakSet()
 _warned_tables: WeakSet[object] = WeakSet()
 
 
@@ -77,31 +78,31 @@ def guard_savepoint(connection: sa.Connection) -> None:
             or getattr(getattr(driver, "_conn", driver), "autocommit", 0) is True
         ):
             return
-    _listen_once(connection, "release_savepoint", _shadow_savepoint)
+    _guarded.add(connection)
 
 
 def _shadow_savepoint(connection: sa.Connection, name: str, _context: None) -> None:
     """Open a second savepoint of this name. SQLite releases that one, and the first lasts until the commit."""
-    connection.dialect.do_savepoint(connection, name)
+    if connection in _guarded:
+        connection.dialect.do_savepoint(connection, name)
 
 
 def wake_after_commit(connection: sa.Connection, producer: Producer, queues: Iterable[str]) -> None:
-    """Arrange for a relay to be woken. An unwatched engine gets no listener, because it may last one request."""
+    """Arrange for a relay to be woken. The connection's engine must be watched."""
     connection.info.setdefault(_WAKES, {}).setdefault(producer, set()).update(queues)
-    watch(connection)
 
 
-def watch(target: sa.Engine | sa.Connection) -> None:
-    """Listen for commits. An engine's connections and derived engines inherit that, which saves each the work."""
-    _listen_once(target, "commit", _wake_soon)
-    _listen_once(target.engine.pool, "checkin", _wake_at_checkin)
-
-
-def _listen_once(target: sa.Pool | sa.Engine | sa.Connection, name: str, listener: Any) -> None:
+def watch(engine: sa.Engine) -> None:
+    """Add the listeners, unless the engine has them or inherits them, as one that is derived for a request does."""
+    listeners: list[tuple[Any, str, Any]] = [
+        (engine, "commit", _wake_soon),
+        (engine, "release_savepoint", _shadow_savepoint),
+        (engine.pool, "checkin", _wake_at_checkin),
+    ]
     with _listening:
-        # `event.contains` would miss inherited listeners, as a pool has after `engine.dispose()`.
-        if listener not in getattr(target.dispatch, name):
-            event.listen(target, name, listener)
+        for target, name, listener in listeners:
+            if listener not in getattr(target.dispatch, name):  # `event.contains` would miss an inherited one
+                event.listen(target, name, listener)
 
 
 def _wake_soon(connection: sa.Connection) -> None:

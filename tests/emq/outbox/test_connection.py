@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
+import httpx
 import pytest
 import sqlalchemy as sa
 
+from emq.prometheus import serving
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
 from tests.log_events import records
@@ -106,3 +108,14 @@ async def test_a_stopped_worker_leaves_no_connection(shop, conn):
         await until(lambda: shop.ran)
 
     await until(lambda: execute(shop, f"SELECT count(*) {OTHERS}") == [0])
+
+
+@pytest.mark.parametrize("store", ["sqlalchemy"])
+async def test_a_hung_database_leaves_out_only_the_metrics_of_the_outbox(shop, conn):
+    async with shop.relay(conn) as relay, serving(0, relay.metrics, host="127.0.0.1") as port:
+        with shop.engine.begin() as migration:
+            migration.exec_driver_sql("LOCK emq_outbox")
+            async with httpx.AsyncClient(trust_env=False, timeout=30) as client:
+                response = await client.get(f"http://127.0.0.1:{port}/metrics")
+
+    assert (response.status_code, "emq_outbox" in response.text) == (200, False)

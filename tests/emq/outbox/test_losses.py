@@ -443,3 +443,25 @@ async def test_poll_slows_every_idle_query(shop, conn, short_intervals):
         await asyncio.sleep(0.1)
 
     assert count_queries() == 2
+
+
+@app_only
+async def test_the_newest_debounced_call_wins_whichever_row_reveals_the_loss(
+    shop, conn, small_pages, monkeypatch
+):
+    async def send_and_audit():
+        await relay._send()  # as the sender may, in the background
+        await audit()
+
+    for label in labels(5):
+        shop.commit(label, key="draft", debounce=0)
+    await wait_overnight(shop, conn)
+    await shop.lose_everything(conn)
+    async with shop.relay(conn) as relay:
+        audit = relay._watcher._audit
+        monkeypatch.setattr(relay._watcher, "_audit", send_and_audit)
+        await relay.drain()
+
+    await shop.work(conn)
+
+    assert shop.ran == ["order 04"]
