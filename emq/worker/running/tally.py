@@ -88,10 +88,11 @@ class Tally:
                 task = self._previous
                 if payload[: len(task.prefix)] != task.prefix:
                     task = self._previous = self._find(payload)
-            if duration_s <= _SHORTEST_S and outcomes.get(id) is DONE and not task.has_repeat:
+            bucket = 0 if duration_s <= _SHORTEST_S else bisect_left(BOUNDS_S, duration_s)
+            if outcomes.get(id) is DONE and not task.has_repeat and (not bucket or job.lease.held):
                 task.last_run = (ended_at, duration_s, "completed", id)
                 task.seconds += duration_s
-                task.counts[0] += 1
+                task.counts[bucket] += 1
                 return
         elif countOf(outcomes.values(), DONE) == len(jobs) and not task.has_repeat and job.lease.held:
             self._add_runs(task, job, (ended_at, duration_s, "completed", job.id), len(jobs))
