@@ -80,12 +80,12 @@ async def _requeue(queue: Queue, selection: Selection | None) -> str:
     outcomes: list[object] = []
     async for page in Search(queue).dead_ids(selection):
         outcomes += await queue.dead_letters.requeue_many(page)
-    return _requeue_summary(outcomes)
+    return _requeue_summary(outcomes, f" of {text(selection.task)}" if selection else "")
 
 
-def _requeue_summary(outcomes: Sequence[object]) -> str:
+def _requeue_summary(outcomes: Sequence[object], scope: str = "") -> str:
     skipped = [str(outcome) for outcome in outcomes if outcome is not Requeued.REQUEUED]
-    message = f"Requeued {format_count(len(outcomes) - len(skipped), 'job')}."
+    message = f"Requeued {format_count(len(outcomes) - len(skipped), 'job')}{scope}."
     if skipped:
         message += f" Skipped {len(skipped):,}: {', '.join(sorted(set(skipped)))}."
     return message

@@ -29,7 +29,6 @@ if (pulse) {
   document.addEventListener("visibilitychange", () => (document.hidden ? stream.close() : listen()));
 }
 
-document.querySelector(".tabs [aria-current]")?.scrollIntoView({ inline: "center", block: "nearest" });
 document.addEventListener("change", ({ target }) => {
   if (!target.matches("[data-every]")) return;
   for (const box of target.form.querySelectorAll("input[name=id]")) box.checked = target.checked;

@@ -93,7 +93,8 @@ async def problems_of(queue: Queue, workers: Sequence[WorkerRow]) -> list[Proble
     failing = [task for task in await read_tasks(queue, hours=1) if _is_failing(task, now_ms)]
     for task in failing:
         subject = f"Task {task.name} in" if task.name else "The handler of"
-        message = f"{subject} queue {name} failed {task.total.failures:,} of {task.total.runs:,} recent runs."
+        share = f"{task.total.failures:,} of {task.total.runs:,}"
+        message = f"{subject} queue {name} failed {share} recent runs, counting retries."
         problems.append(Problem(Kind.FAILING_TASK, name, task.name, message, task.last_failure_ms))
     reported_ids = {task.last_run.id for task in failing}
     for repeat, run in (await read_last_runs(queue, [*repeats])).items():

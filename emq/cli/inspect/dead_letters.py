@@ -11,6 +11,7 @@ import typer
 from ...connection.connector import Connector
 from ...display import describe_lane, format_ago, format_call, format_count, text
 from ...previews import Previews
+from ...queue.dead_letter_log import task_name
 from ...queue.search import DeadGroup, Search
 from ...queue.views import DeadLetter
 from ..shell import (
@@ -51,12 +52,16 @@ def dead(
                 ids += page
             async for letter in Previews(conn.queue(queue)).dead_letters(ids[:number]):
                 _print_letter(letter, as_json)
-        if counts and as_json:
-            for group in await search.dead_groups(task):
+        shows_groups = counts or not (as_json or after)
+        groups = await search.dead_groups(task) if shows_groups else []
+        if as_json:
+            for group in groups:
                 errors = [_summary(error) for error in group.errors]
                 print_json({"task": group.task, **_summary(group), "errors": errors})
-        elif counts or not (as_json or after):
-            _print_groups(queue, await search.dead_groups(task), number)
+        if task and not (ids or groups or after):
+            echo(f"emq: no dead letter has the task {task.task}; see emq dead {queue} --counts", err=True)
+        elif shows_groups and not as_json:
+            _print_groups(queue, groups, number)
         return ids
 
     ids = read_from(url, read)
@@ -69,7 +74,7 @@ def _print_letter(letter: DeadLetter, as_json: bool) -> None:
         print_json(json_fields(letter))
         return
     died = f"died {format_ago(letter.died_ms)}, " if letter.died_ms else ""
-    lane = f", lane {describe_lane(letter.group)}" if letter.group else ""
+    lane = f", lane {describe_lane(letter.group, task_name(letter.payload))}" if letter.group else ""
     echo(f"{letter.id}  {died}{format_count(letter.claims, 'claim')}{lane}")
     for detail in (format_call(letter.payload), text(letter.reason, REASON_CHARS)):
         echo(textwrap.indent(detail, "  "))
@@ -93,7 +98,7 @@ def _print_groups(queue: str, groups: Sequence[DeadGroup], number: int) -> None:
         if other_count := group.count - sum(error.count for error in errors):
             rows.append((text(group.task), other_count, "-", "other errors"))
     total = format_count(sum(group.count for group in groups), "dead letter")
-    show(f"{queue}: {total}", ("task", "jobs", "latest", "error"), rows)
+    show(f"{queue}: {total}", ("task", "jobs", "latest", "its error"), rows)
     if len(groups) > number:
         echo(f"To see {format_count(len(groups) - number, 'more task')}, raise --number.")
     echo(f"To retry one task: emq requeue {queue} --task NAME")

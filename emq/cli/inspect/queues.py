@@ -47,7 +47,7 @@ def queues(
     """List the queues on a server or cluster, largest backlog first, and say what is wrong with them."""
     is_complete = True
 
-    async def read(conn: Connector) -> tuple[list[dict[str, object]], Status | None]:
+    async def read(conn: Connector) -> tuple[list[dict[str, object]], Status]:
         nonlocal is_complete
         names: list[str] = []
         try:
@@ -63,16 +63,15 @@ def queues(
                 *(_count_jobs(conn, name, snapshots) for name in names[start : start + _COUNT_BATCH_SIZE])
             )
         rows.sort(key=lambda row: (-int(str(row.get("waiting", 0))), str(row["queue"])))
-        if as_json:
-            return rows, None
         names = [str(row["queue"]) for row in rows if "trouble" not in row][:_COUNT_BATCH_SIZE]
         checked = {name: snapshots[name] for name in names}
         return rows, await Status.read([*map(conn.queue, sorted(names))], checked)
 
     rows, status = read_from(url, read)
-    if status is None:
+    if as_json:
         for row in rows:
-            print_json(row)
+            problems = [asdict(problem) for problem in status.problems if problem.queue == row["queue"]]
+            print_json(row | {"problems": problems} if problems else row)
     elif rows:
         columns = ("queue", "waiting", "active", "scheduled", "dead", "completed", "paused")
         show("", columns, [[row.get(name, "-") for name in columns] for row in rows])

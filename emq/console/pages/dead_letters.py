@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from urllib.parse import quote
 
 from ...display import describe_lane, format_count, text
+from ...queue.dead_letter_log import task_name
 from ...queue.search import DeadGroup, Selection
 from ...queue.settling import ERROR_LENGTH
 from ...queue.views import DeadLetter
@@ -54,7 +55,7 @@ def _task_card(name: str, task: DeadGroup, key: str) -> Html:
             tag(
                 "p",
                 _group_link(name, error, error.reason or "No reason was recorded."),
-                tag("small", " latest ", ago(error.died_ms)),
+                tag("small", " latest example, ", ago(error.died_ms)),
             ),
             _requeue_form(error, f"{key}-{index}") if error.count < task.count else None,
         )
@@ -113,7 +114,7 @@ def dead(name: str, selection: Selection | None, letters: Sequence[DeadLetter], 
 
 def _dead_letter_card(name: str, letter: DeadLetter) -> Html:
     facts = [
-        f"lane {describe_lane(letter.group)}" if letter.group else None,
+        f"lane {describe_lane(letter.group, task_name(letter.payload))}" if letter.group else None,
         format_count(letter.claims, "claim"),
         f"{format_count(letter.stalled, 'lease')} expired" if letter.stalled else None,
     ]

@@ -213,3 +213,21 @@ async def test_an_applications_section_keeps_its_path():
     site.add(Section("tasks", "Mine", answer))
 
     assert words(await get(site, "tasks")) == "mine"
+
+
+async def test_queues_lists_problems_in_json_too(emq_, jobs):
+    await add_runs(jobs, runs_of("flaky", [1] * 4, 4))
+
+    rows = lines(await asyncio.to_thread(run_here, ("queues", "--json"), "", 0))
+
+    (row,) = (row for row in rows if row["queue"] == jobs.name)
+    assert [(problem["kind"], problem["subject"]) for problem in row["problems"]] == [
+        ("failing_task", "flaky")
+    ]
+
+
+@pytest.mark.parametrize("flags", [(), ("--json",), ("--counts",), ("--counts", "--json")], ids=str)
+async def test_a_misspelt_task_does_not_look_like_an_empty_queue(emq_, flags):
+    result = await emq_("dead", "--task", "send_mial", *flags)
+
+    assert (result.stdout, "send_mial" in result.stderr) == ("", True)

@@ -97,6 +97,6 @@ async def test_an_operator_follows_the_first_page_and_retries_one_task(
         await check_layout(page)
         await page.get_by_role("button", name="Requeue 2", exact=True).click()
 
-        await expect(page.get_by_role("status")).to_have_text("Requeued 2 jobs.")
+        await expect(page.get_by_role("status")).to_have_text(f"Requeued 2 jobs of {mail}.")
         assert await jobs.dead_letters.ids() == charges
         await page.close()
