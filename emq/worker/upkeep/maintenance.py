@@ -229,6 +229,13 @@ class Maintenance:
     async def _reap(self) -> int:
         reaped_count = await self._jobs.reap(BATCH_SIZE)
         self.reaped += reaped_count
+        if reaped_count:
+            log.info(
+                "recovered jobs in queue %s whose worker crashed or lost its connection: %d",
+                self._jobs.name,
+                reaped_count,
+                extra={"event_key": "emq.worker.reaped"},
+            )
         return reaped_count
 
     async def _promote(self) -> int:

@@ -215,12 +215,13 @@ async def test_an_applications_section_keeps_its_path():
     assert words(await get(site, "tasks")) == "mine"
 
 
-async def test_queues_lists_problems_in_json_too(emq_, jobs):
-    await add_runs(jobs, runs_of("flaky", [1] * 4, 4))
+async def test_queues_lists_problems_in_json_too(emq_server):
+    async with emq.connect(emq_server) as conn:
+        await fail(conn.queue("mail"), call("flaky"))
+        await add_runs(conn.queue("mail"), runs_of("flaky", [1] * 4, 4))
 
-    rows = lines(await asyncio.to_thread(run_here, ("queues", "--json"), "", 0))
+    (row,) = lines(await asyncio.to_thread(run_here, ("queues", "--json", "--url", emq_server), "", 0))
 
-    (row,) = (row for row in rows if row["queue"] == jobs.name)
     assert [(problem["kind"], problem["subject"]) for problem in row["problems"]] == [
         ("failing_task", "flaky")
     ]

@@ -13,6 +13,7 @@ import emq
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import running
+from tests.log_events import records
 
 RERUN = emq.WorkerOptions(max_attempts=1, rerun_interrupted=True)
 
@@ -224,3 +225,16 @@ async def test_suspect_job_that_cannot_be_isolated_is_returned_without_using_an_
     assert getattr(worker.stats, outcome) == 1
     async with running(emq.Worker(make.jobs, other.handle, options=RERUN)) as worker:
         await until(lambda: worker.stats.completed == 1)
+
+
+async def test_a_worker_logs_the_jobs_that_it_recovers(jobs, caplog):
+    async def handler(job): ...
+
+    caplog.set_level("INFO", "emq.worker")
+    await jobs.enqueue(emq.mint("JOB"), "")
+    await jobs.claim(lease_ms=1)
+    await asyncio.sleep(0.005)
+
+    await emq.Worker(jobs, handler).run(until_empty=True)
+
+    assert [record.args for record in records(caplog, "emq.worker.reaped")] == [(jobs.name, 1)]
