@@ -13,7 +13,7 @@ from itertools import pairwise
 
 from emq.worker.claiming.triage import LEASE_EXPIRED_REASON
 from emq.worker.settling.settler import INTERRUPTED_REASON
-from tests.faults.outbox.fleet import LEASE_S
+from tests.faults.outbox.fleet import GRACE_S, LEASE_S
 from tests.faults.outbox.journal import Event
 from tests.faults.outbox.outages import DATABASE_OUTAGES, LOSSES
 
@@ -55,6 +55,7 @@ class Checker:
         ]
         self._losses = [event for event in events["outage"] if event.kind in LOSSES]
         self._exits = {event.process: event.at for event in events["exit"] if event.code}
+        self._stops = {event.process: event.began for event in events["signal"] if event.name == "SIGTERM"}
         # A frozen worker can hold the locks of rows. On SQLite, any frozen process can hold the database's.
         pauses = [event for event in events["signal"] if event.name == "SIGSTOP"]
         self._faults = events["outage"] + (pauses if database == "sqlite" else self._pauses)
@@ -133,7 +134,9 @@ class Checker:
                 end.at + SAFE_AFTER_S,
             )
             is_disturbed = any(fault.began <= safe_at and began <= fault.at for fault in self._faults)
-            if is_disturbed or self._exits.get(end.pid, safe_at) < safe_at:
+            # After the grace period, a thread runs on, but its job is back in the queue.
+            is_released = end.at > self._stops.get(end.pid, end.at) + GRACE_S
+            if is_disturbed or is_released or self._exits.get(end.pid, safe_at) < safe_at:
                 continue
             if not job.is_child and self._losses and end.at < self._losses[-1].began:
                 self._report.totals["runs that the next loss must not repeat"] += 1

@@ -19,12 +19,13 @@ from tests.forks import Program
 
 ROOT = Path(__file__).parents[3]
 LEASE_S = 5
+GRACE_S = 1
 STOP_WITHIN_S = 60
 
 LONG_PAUSE_S = 35
 """Longer than the time for which PostgreSQL keeps the rows of a frozen worker locked."""
 
-_WORK = ("emq", "work", "tests.faults.outbox.worker:app", "--lease", str(LEASE_S), "--grace", "1")
+_WORK = ("emq", "work", "tests.faults.outbox.worker:app", "--lease", str(LEASE_S), "--grace", str(GRACE_S))
 
 
 class Fleet:
