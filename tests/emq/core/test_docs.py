@@ -51,10 +51,13 @@ def test_every_key_in_a_script_header_is_documented(verb: str) -> None:
         "node:<number>",
         "lane",
         "logs",
+        "receipts",
+        "followers",
         "source",
         "g:<source>:pending",
     }
     assert (head.built | set(head.keys.values())) - named_otherwise <= FIRST_COLUMN
+    assert {"emq:receipts:{q}", "emq:receipts:{q}:followers"} <= FIRST_COLUMN
 
 
 def test_every_job_row_field_is_documented() -> None:
