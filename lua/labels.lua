@@ -4,14 +4,15 @@ labels: read what a client needs to filter and group jobs by task and error, wit
 The server copies each whole payload into the script, so the script stops after reading 1 MiB to avoid blocking other
 clients. The caller then requests the remaining jobs.
 
-KEYS   1 base       string  emq:{q}:
+KEYS   1 dead       zset    unused; with a second key, no node runs the script while the slot migrates
+       2 base       string  emq:{q}:
 ARGV   1 width      int     bytes to examine of each payload and each error
        2.. id       a job
 BUILT  job:<id>     hash    the job, whose dead_at is valid if `spent` equals `attempts`
 REPLY  {{call, error, died} ...} for each job read: its payload up to a task's arguments, last_error and dead_at, or ''
        EMQARG               width is malformed
 ]]
-local base = KEYS[1]
+local dead, base = KEYS[1], KEYS[2]
 local width = ARGV[1]
 
 -- include: number

@@ -101,8 +101,8 @@ class Search:
         """
         rows: list[list[bytes]] = []
         while (start := len(rows)) < len(ids):
-            args = (HEAD_BYTES, *ids[start : start + STEP_JOBS])
-            rows += await self._queue.conn.run(script("labels"), (self._keys.base,), args)
+            args: tuple[int | str, ...] = (HEAD_BYTES, *ids[start : start + STEP_JOBS])
+            rows += await self._queue.conn.run(script("labels"), (self._keys.dead, self._keys.base), args)
         tasks = {call: task_name(call) or NO_TASK for call in {row[0] for row in rows}}
         return [
             Label(id, tasks[call], reason.decode(errors="replace"), read_number(died) or parse(id).unix_ms)
