@@ -192,6 +192,13 @@ class Checker:
         self._report.violations.append(text)
 
 
+def finished_in_lost_writes(events: Mapping[str, list[Event]]) -> set[str]:
+    """Return the ids of the jobs that finished after a snapshot or a replica's last write, and before its return."""
+    losses = [event for event in events["outage"] if event.kind in LOSSES]
+    labels = {end.label for end in events["end"] if any(loss.began <= end.at <= loss.at for loss in losses)}
+    return {job.id for job in events["job"] if job.label in labels}
+
+
 def _grouped(events: Iterable[Event], attribute: str) -> dict[str, list[Event]]:
     groups = defaultdict(list)
     for event in events:

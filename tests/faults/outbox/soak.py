@@ -14,7 +14,7 @@ import emq.sync
 from emq.outbox.receipts import receipts_key
 from tests.emq.core.topologies import SentinelGroup, wait_for
 from tests.faults.outbox import database
-from tests.faults.outbox.checks import Checker, Report
+from tests.faults.outbox.checks import Checker, Report, finished_in_lost_writes
 from tests.faults.outbox.fleet import Fleet
 from tests.faults.outbox.journal import VARIABLE, Journal
 from tests.faults.outbox.outages import Outages
@@ -49,7 +49,10 @@ def soak(kind: str, seconds: float, seed: int, folder: Path) -> Report:
             found = [f"the row of {id} is still in the outbox" for id in select(table.c.job_id)]
             for queue in queues:
                 counts = queue.counts()
-                if counts.waiting or counts.active or counts.scheduled or counts.parents:
+                parents = queue.call(lambda q: q.conn.command("ZRANGE", emq.Keyspace(q.name).parents, 0, -1))
+                # As the manual says, a snapshot of a half-sent flow brings back a parent that has finished.
+                stranded = {id.decode() for id in parents} - may_return
+                if counts.waiting or counts.active or counts.scheduled or stranded:
                     found.append(f"the queue {queue.name} is not empty: {counts}")
                 if group.master.command("HLEN", receipts_key(queue.name)) != b":0\r\n":
                     found.append(f"the queue {queue.name} has receipts")
@@ -66,6 +69,7 @@ def soak(kind: str, seconds: float, seed: int, folder: Path) -> Report:
             engine.dispose()
             _wait_until(lambda: not select(table.c.id), 30)
             fleet.harming.clear()
+            may_return = finished_in_lost_writes(journal.read())
             producer = stack.enter_context(emq.sync.Producer(group.url))
             queues = [producer.queue(name) for name in QUEUES]
             _wait_until(lambda: not leftovers(), DRAIN_WITHIN_S)
