@@ -21,28 +21,19 @@ T = TypeVar("T")
 Key: TypeAlias = Literal["id", "job_id"]
 RunBlocking: TypeAlias = Callable[[Callable[[], Any]], Awaitable[Any]]
 
-STATEMENT_TIMEOUT_MS = 10_000
+RELAY_SETTINGS_SQL = (
+    # Release the rows of a worker that has frozen or lost its network while it was sending them.
+    "SELECT set_config('idle_in_transaction_session_timeout', '30s', true),"
+    # Abandoned connections must not pile up behind a migration's lock.
+    " set_config('statement_timeout', '10s', true),"
+    # An outbox is often empty, so its statistics and cached plans would scan a whole backlog for each batch.
+    " set_config('enable_seqscan', 'off', true), set_config('enable_sort', 'off', true),"
+    " set_config('plan_cache_mode', 'force_custom_plan', true),"
+    " set_config('jit', 'off', true)"  # a disabled plan's cost would trigger it
+)
+"""Begins each of a relay's transactions on PostgreSQL, because PgBouncer may pass the connection on between them."""
 
 log: logging.Logger = logging.getLogger("emq.outbox")
-
-
-def relay_settings_sql() -> str:
-    """Return the first statement of each of a relay's transactions on PostgreSQL.
-
-    The settings last for one transaction, because PgBouncer may pass the connection to another client.
-    """
-    settings = {
-        # Release the rows of a worker that has frozen or lost its network while it was sending them.
-        "idle_in_transaction_session_timeout": "30s",
-        # Abandoned connections must not pile up behind a migration's lock.
-        "statement_timeout": STATEMENT_TIMEOUT_MS,
-        # An outbox is often empty, so its statistics and cached plans would scan a whole backlog for each batch.
-        "enable_seqscan": "off",
-        "enable_sort": "off",
-        "plan_cache_mode": "force_custom_plan",
-        "jit": "off",  # a disabled plan's cost would trigger it
-    }
-    return "SELECT " + ", ".join(f"set_config('{name}', '{value}', true)" for name, value in settings.items())
 
 
 @functools.cache

@@ -12,7 +12,7 @@ import sqlalchemy as sa
 
 from ..errors import OutboxError
 from ..outbox.rows import HEAD_COLUMNS, JOB_COLUMNS, KEPT, LARGE_BYTES, Row
-from ..outbox.store import Backlog, Key, is_missing_table, relay_settings_sql
+from ..outbox.store import RELAY_SETTINGS_SQL, Backlog, Key, is_missing_table
 from .engines import display
 
 
@@ -142,7 +142,7 @@ class CoreTable:
         if self._engine.name == "postgresql":
             # At a stricter level, the relay's reads would make the application's transactions fail.
             self._connection.execution_options(isolation_level="READ COMMITTED")
-            self._connection.exec_driver_sql(relay_settings_sql())
+            self._connection.exec_driver_sql(RELAY_SETTINGS_SQL)
         return self._connection
 
 

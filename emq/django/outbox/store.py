@@ -14,12 +14,12 @@ from django.db.models import Case, Count, F, Max, Min, When
 from ...errors import OutboxError
 from ...outbox.rows import HEAD_COLUMNS, JOB_COLUMNS, KEPT, LARGE_BYTES, TABLE_NAME, Row, new_row
 from ...outbox.store import (
+    RELAY_SETTINGS_SQL,
     Backlog,
     Key,
     Store,
     Table,
     is_missing_table,
-    relay_settings_sql,
     warn_if_unsupported,
 )
 from ...outbox.waker import wake
@@ -139,7 +139,7 @@ class _Table:
                 self._atomic.enter_context(transaction.atomic(self._database))
                 if connection.vendor == "postgresql":
                     with connection.cursor() as cursor:
-                        cursor.execute(relay_settings_sql())
+                        cursor.execute(RELAY_SETTINGS_SQL)
             yield rows.select_for_update(skip_locked=True) if locks else rows
 
 

@@ -8,6 +8,7 @@ import httpx
 import pytest
 import sqlalchemy as sa
 
+from emq.outbox.store import RELAY_SETTINGS_SQL
 from emq.prometheus import serving
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
@@ -74,8 +75,9 @@ async def test_a_broken_connection_is_reported_and_replaced(
     await until(lambda: not abandoned)
 
 
-async def test_a_locked_table_is_reported_and_gathers_no_connections(shop, conn, monkeypatch):
-    monkeypatch.setattr("emq.outbox.store.STATEMENT_TIMEOUT_MS", 50)
+async def test_a_locked_table_is_reported_and_gathers_no_connections(shop, store, conn, monkeypatch):
+    module = "emq.django.outbox.store" if store == "django" else "emq.sqlalchemy.table"
+    monkeypatch.setattr(f"{module}.RELAY_SETTINGS_SQL", RELAY_SETTINGS_SQL.replace("10s", "50ms"))
     async with shop.relay(conn) as relay:
         with shop.engine.begin() as migration:
             migration.exec_driver_sql("LOCK emq_outbox")
