@@ -123,7 +123,7 @@ class _Console:
             file = Path(__file__).with_name(url.path[1:])
             await exchange.send(200, file.read_bytes(), {"Content-Type": _STATIC_FILES[url.path]})
             return
-        if url.path == "/metrics":
+        if url.path == "/metrics" and "metrics" not in self._site:
             await self._send_metrics(exchange)
             return
         query = dict(parse_qsl(url.query))

@@ -39,11 +39,20 @@ class Site:
             "workers": Section("workers", "Workers", partial(fleet_sections.workers, self.known)),
         }
         self._messages: dict[str, str] = {}
+        self._reserved_paths = {"queue"}
 
     def add(self, *sections: Section) -> None:
-        """Add sections at the start of the menu, replacing any with the same path. The first becomes the home page."""
+        """Add sections at the start of the menu. The first becomes the home page.
+
+        A section may take the place of ``tasks``, ``workers`` or ``metrics``. Any other path keeps its first section.
+        """
         added = {section.path: section for section in sections}
-        self._sections = added | {path: old for path, old in self._sections.items() if path not in added}
+        replaced = added.keys() - self._reserved_paths
+        self._sections = added | {path: old for path, old in self._sections.items() if path not in replaced}
+        self._reserved_paths.update(added)
+
+    def __contains__(self, path: str) -> bool:
+        return path in self._sections
 
     async def answer(self, request: Request) -> Page:
         """Return the requested page or an error page.

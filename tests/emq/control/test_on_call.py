@@ -232,3 +232,18 @@ async def test_a_misspelt_task_does_not_look_like_an_empty_queue(emq_, flags):
     result = await emq_("dead", "--task", "send_mial", *flags)
 
     assert (result.stdout, "send_mial" in result.stderr) == ("", True)
+
+
+@pytest.mark.parametrize("path", ["metrics", "tasks", "reports"])
+async def test_the_first_section_that_an_application_adds_at_a_path_is_served(path):
+    site = console.Site(None)
+    for label in ("earlier section", "later section"):
+
+        async def answer(request, label=label):
+            return Page("Own", tag("p", label))
+
+        site.add(Section(path, "Own", answer))
+
+    async with console.serving(site) as address:
+        with await asyncio.to_thread(ask, address, "GET", f"/{path}", Connection="close") as response:
+            assert b"earlier section" in await asyncio.to_thread(response.read)
