@@ -55,6 +55,16 @@ async def test_commands_that_change_jobs_refuse_another_bots_queue(run, taken, q
 
 
 @on_sqlite
+async def test_cancelling_a_repeat_reaches_any_queue_as_in_0_5_0(run, taken, queue):
+    repeats = taken.queue(queue).repeats
+    await repeats.every("digest", 60_000, b"")
+
+    await run("queue", "repeats", queue, "--cancel", "digest")
+
+    assert await repeats.browse() == []
+
+
+@on_sqlite
 async def test_doctor_fails_until_the_queues_are_released(run, valkey_url, queue):
     report = json.loads((await run("doctor", "--json", code=1)).stdout)
     (failed,) = [finding for finding in report["findings"] if finding["level"] == "failed"]
