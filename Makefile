@@ -8,8 +8,10 @@ IS_USABLE := -c 'import sys, venv, ensurepip; sys.exit(sys.version_info < (3, 11
 IS_SUPPORTED := -c 'import sys; sys.exit("%d.%d" % sys.version_info[:2] not in sys.argv)' $(SUPPORTED_PYTHONS)
 
 # The first supported Python on PATH, or else python3, which may be newer than this release.
-PYTHON ?= $(shell for p in python3.11 python3 $(SUPPORTED_PYTHONS:%=python%); do \
+DEFAULT_PYTHON = $(shell for p in python3.11 python3 $(SUPPORTED_PYTHONS:%=python%); do \
 	$$p $(IS_USABLE) && $$p $(IS_SUPPORTED) && echo $$p && exit; done; echo python3)
+CHOSEN_PYTHON := $(strip $(PYTHON))
+override PYTHON = $(or $(CHOSEN_PYTHON),$(DEFAULT_PYTHON))
 VENV := .venv
 BIN := $(VENV)/bin
 # Quick tests are mostly CPU-bound; the others mostly wait for processes.
@@ -23,7 +25,7 @@ HAVE_PYTHON = $(PYTHON) $(IS_USABLE) || { echo "$(PYTHON) must be Python 3.11 or
 # The environment is kept if its interpreter still runs, and the user has not set PYTHON to another one.
 IDENTIFY := -c 'import os, sys; print(os.path.realpath(sys.base_prefix), sys.version)' 2>/dev/null
 KEEP_VENV := $(shell current=$$($(BIN)/python $(IDENTIFY)) \
-	$(if $(filter file,$(origin PYTHON)),,&& test "$$current" = "$$($(PYTHON) $(IDENTIFY))") && echo yes)
+	$(if $(CHOSEN_PYTHON),&& test "$$current" = "$$($(PYTHON) $(IDENTIFY))") && echo yes)
 .PHONY: $(if $(KEEP_VENV),,$(VENV)/made)
 
 # `uv run` may have created the environment already, with its own choice of Python and without pip.

@@ -70,6 +70,15 @@ def test_the_environment_is_rebuilt_only_when_python_names_another_interpreter(m
     assert installations(machine) == ["3.15 tour", "3.14 tour"]
 
 
+def test_an_empty_python_is_treated_as_unset(machine):
+    add_pythons(machine, {"python3": 15, "python3.14": 14})
+
+    for python in ("", "python3.14", ""):
+        machine.run("make", "tour", f"PYTHON={python}")
+
+    assert installations(machine) == ["3.15 tour", "3.14 tour"]
+
+
 def test_the_environment_is_rebuilt_when_its_interpreter_is_gone(machine):
     add_pythons(machine, {"python3.14": 14, "python3.15": 15})
     machine.run("make", "tour")
