@@ -55,6 +55,7 @@ def unused_keys(documentation: str, keys: Mapping[str, Any]) -> list[str]:
         for name in re.findall(r"`(.*?)`", cell)
     }
     found = {key.partition("}:")[2] for key in keys}
+    found |= {re.sub(r"{.*?}", "{q}", key, count=1) for key in keys}
     found |= {field for key in keys if re.search(r"}:job:\w+$", key) for field in keys[key]["value"]}
     return sorted(
         name

@@ -38,6 +38,12 @@ def test_unused_keys_reports_documented_keys_and_fields():
     assert unused_keys(documentation, keys) == ["generation", "job:<id>:logs", "strikes"]
 
 
+def test_unused_keys_recognizes_keys_that_are_documented_by_their_full_names():
+    documentation = "| `emq:receipts:{q}`, `emq:receipts:{q}:followers` | Outside the queue's prefix |\n"
+
+    assert unused_keys(documentation, {"emq:receipts:{mail}": {}}) == ["emq:receipts:{q}:followers"]
+
+
 def test_scrub_tracebacks_keeps_only_file_names_at_any_depth_of_json(tmp_path):
     def dump(folder):
         traceback = f'File "{folder}tasks.py", line 7, in divide\n    1 / 0\n  File "{folder}run.py", line 1'
