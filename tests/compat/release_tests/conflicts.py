@@ -1,7 +1,7 @@
 """The tests of earlier releases that are expected to fail, because a later release decided otherwise.
 
-Add a test only if the releases contradict each other. If programs can notice, docs/reference/releases.md must say how
-to get each behaviour.
+Add a test only if it expects a result that the changelog corrects, or if the releases contradict each other. If programs
+can notice a contradiction, docs/reference/releases.md must say how to get each behaviour.
 """
 
 from pathlib import Path
@@ -10,6 +10,11 @@ _EARLY = Path(__file__).with_name("80f80da.txt").read_text("utf-8").splitlines()
 
 # The releases whose tests fail, the reason, and a part of each test's id.
 CONFLICTS = [
+    (
+        ["3a2e30e"],
+        "An outbox row is deleted when its job ends, instead of 30 seconds after it is sent.",
+        ["test_after_a_night_sent_rows_are_only_deleted_and_unsent_ones_run"],
+    ),
     (
         ["e6a0543"],
         "The test helpers fail a job with an unknown task, instead of leaving it to wait.",

@@ -67,6 +67,20 @@ async def test_an_empty_restart_loses_no_waiting_job_and_reruns_no_finished_one(
     assert records(caplog, "emq.outbox.lost")
 
 
+async def test_after_a_night_without_workers_only_the_unsent_job_runs(make_shop, own_real_server):
+    shop = make_shop(own_real_server.url)
+    async with emq.connect(own_real_server.url) as conn:
+        shop.commit("yesterday")
+        await shop.work(conn)
+        shop.commit("overnight")
+        await conn.command("FLUSHALL")
+        shop.pass_time(NIGHT_S)
+
+        await shop.work(conn)
+
+    assert (shop.ran, shop.rows()) == (["yesterday", "overnight"], [])
+
+
 async def test_a_worker_deletes_the_row_of_a_job_that_it_ran_without_waiting_for_a_poll(
     shop, conn, monkeypatch
 ):
