@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import emq
-from emq.worker.claiming.prefetch import Prefetch
+from emq.worker.claiming.prefetch import MAX_WINDOW_S, Prefetch
 from tests.emq.lanes.consistency import A
 from tests.emq.runtime.conftest import enqueued, steal, until, until_saturated
 from tests.emq.runtime.working import running
@@ -32,18 +32,18 @@ class PausingHandler:
 @pytest.mark.slow
 @pytest.mark.usefixtures("no_late_release")
 async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
-    await enqueued(jobs, 20)
+    await enqueued(jobs, 8)
     peak = ended = 0
 
     async def each(job: emq.HeldJob) -> None:
         nonlocal peak, ended
         peak = max(peak, worker.stats.claimed - ended)
-        await asyncio.sleep(0.05)
+        await asyncio.sleep(MAX_WINDOW_S + 0.01)  # slow claims widen the window up to this limit
         ended += 1
 
     worker = emq.Worker(conn.queue(queue), each, options=emq.WorkerOptions(concurrency=2))
     async with running(worker):
-        await until(lambda: worker.stats.completed == 20)
+        await until(lambda: worker.stats.completed == 8)
 
     assert peak == 2
 
