@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from datetime import UTC, datetime, timedelta
+from operator import itemgetter
 
 
 class MovableClock:
@@ -37,7 +39,5 @@ class MovableClock:
 
     def shown_at(self, machine: datetime) -> datetime:
         """Return what this clock showed at the given system time."""
-        offset = next(
-            (offset for since, offset in reversed(self._offsets) if since <= machine), self._offsets[0][1]
-        )
-        return machine + offset
+        next_move = bisect_right(self._offsets, machine, lo=1, key=itemgetter(0))
+        return machine + self._offsets[next_move - 1][1]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import re
 from collections.abc import Iterator, Sequence
@@ -69,6 +70,7 @@ class LeakScan:
         leaks += [leak for each in outputs for leak in apps.init_data_in(each.where, each.text)]
         leaks += [leak for each in outputs for leak in self._leaked_guesses(each)]
         for game in games:
+            await asyncio.sleep(0)  # the bot shares this loop, and reports it if blocked
             patterns = _secret_patterns(game)
             for each in outputs:
                 revealed_at = reveal_times.get((each.chat_id, game.commitment))
