@@ -44,9 +44,11 @@ async def test_cluster_failover_keeps_p99_latency_under_five_seconds(sqlite_url)
             rate=20, seconds=20, shards=3, database=sqlite_url, redis=cluster.url, patience_s=200
         )
         report = await swarm(options, display)
+        assert owners[0].process is None
+        assert "role:master" in cluster.spare.text("INFO", "replication")
+        assert "cmdstat_evalsha:" in cluster.spare.text("INFO", "commandstats")  # it served its shard
 
     print(report.text())  # shown on failure, or with -s
-    assert any(row.depth is None for row in display.seconds)
     assert report.broken == []
     found = report.latencies["answer"]
     assert found is not None
