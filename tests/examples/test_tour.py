@@ -9,6 +9,14 @@ from pathlib import Path
 import pytest
 
 
+@pytest.fixture(autouse=True)
+def interruptible():
+    """A shell script starts its background commands with SIGINT ignored, and the tour would inherit that."""
+    previous_handler = signal.signal(signal.SIGINT, signal.default_int_handler)
+    yield
+    signal.signal(signal.SIGINT, previous_handler)
+
+
 def start_tour(folder):
     return subprocess.Popen(
         [sys.executable, "-u", "-m", "examples.tour"],
