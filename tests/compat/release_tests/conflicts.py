@@ -1,7 +1,7 @@
 """The tests of earlier releases that are expected to fail, because a later release decided otherwise.
 
-Add a test only if it expects a result that the changelog corrects, or if the releases contradict each other. If programs
-can notice a contradiction, docs/reference/releases.md must say how to get each behaviour.
+Add a test only if it expects a result that the changelog corrects, or if the releases contradict each other.
+If programs can notice a contradiction, docs/reference/releases.md must say how to get each behaviour.
 """
 
 from pathlib import Path
