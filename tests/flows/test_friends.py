@@ -16,7 +16,8 @@ from tests.flows.test_privacy import KEPT_AFTER_FORGET
 from tests.wording import has_message, message_text, saw_message
 
 TUESDAY_NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
-pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None)
+# A periodic sweep would report a friend's result in the middle of a test.
+pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, sweep_seconds=3_600)
 
 
 def todays_daily(game):
