@@ -66,13 +66,29 @@ async def test_a_broken_connection_is_reported_and_replaced(
         async with shop.relay(conn) as relay, relay.running():
             await until(lambda: shop.rows()[0].sent_ms)
 
-            getattr(proxy, fault)()
+            async with relay._database._lock:  # between transactions, so that a query meets the fault
+                getattr(proxy, fault)()
             await until(lambda: records(caplog, "emq.outbox.failed"))
             shop.edit(second, due_ms=0)
 
             await until(lambda: shop.rows()[1].sent_ms and relay.problem is None)
         abandoned = relay._database._closing
     await until(lambda: not abandoned)
+
+
+@pytest.mark.parametrize("store", ["django"])
+async def test_django_replaces_a_connection_that_breaks_just_before_a_rollback(shop, jobs):
+    shop.write(["order"])
+    async with FaultProxy(shop.url.render_as_string(False), resp=False) as proxy:
+        shop.connect_through(proxy.url)
+        async with shop.relay(jobs.conn) as relay:
+            async with relay._database.session() as connection:
+                await connection.run(lambda table: table.page(0, 1))
+                proxy.cut()
+
+            await relay.drain()
+
+    assert (await jobs.counts()).pending == 1
 
 
 async def test_a_locked_table_is_reported_and_gathers_no_connections(shop, store, conn, monkeypatch):
