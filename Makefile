@@ -80,7 +80,7 @@ tour: $(VENV)/runs ## Watch the core survive a lost reply and a killed worker, w
 # pytest rewrites test modules; without its bytecode cache, that costs each worker six seconds per run.
 unexport PYTHONDONTWRITEBYTECODE
 
-# tests/levels.py gives each test its level. Tests named in ARGS always run.
+# tests/support/levels.py gives each test its level. Tests named in ARGS always run.
 NAMED := $(findstring tests/,$(ARGS))
 PYTEST := -m pytest --dist worksteal
 TESTS_MARKED = $(PYTEST) -n $(or $(TEST_JOBS),$(shell expr $(CORES) + 1)) $(if $(NAMED),,-m "$(1)")

@@ -50,7 +50,7 @@ def main() -> None:
     from bench.everyday.measuring import empty_server
     from bench.records import ROOT
     from bench.rig import tcp_server
-    from tests.servers import Kind
+    from tests.support.servers import Kind
 
     parser = argparse.ArgumentParser("python -m bench.drains", description=__doc__)
     parser.add_argument("commit")

@@ -77,8 +77,8 @@ async def compare(rounds: int, *, http2: bool) -> None:
     """Launch both releases in turn, and print the medians."""
     from playwright.async_api import async_playwright
 
-    from tests.chromium import CHROMIUM_FLAGS, find_chromium
     from tests.compat.rolling import releases
+    from tests.support.chromium import CHROMIUM_FLAGS, find_chromium
 
     if reason := releases.unavailable():
         sys.exit(reason)

@@ -28,7 +28,7 @@ _MEASURED_PATHS = (
     "bench/rig.py",
     "bench/rounds.py",
     "bench/tasks.py",
-    "tests/relay.py",
+    "tests/support/relay.py",
 )
 
 Raw = dict[str, Any]

@@ -11,8 +11,8 @@ from pathlib import Path
 import emq
 from emq.cli.native import NoNative, compile_module
 from emq.embedded.server import EmbeddedServer
-from tests.emq.core.topologies import free_ports
-from tests.servers import Kind, ServerProcess
+from tests.support.ports import free_ports
+from tests.support.servers import Kind, ServerProcess
 
 
 @contextlib.asynccontextmanager

@@ -20,7 +20,7 @@ from bench.peers.roster import EMQ, PEERS
 from bench.records import ROOT, Raw
 from bench.rig import server_name, tcp_server
 from codemojex.concurrency import runtime
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 REPORT = ROOT / "bench/results/tasks.md"
 

@@ -14,7 +14,7 @@ from typing import Any
 from codemojex.bot.handlers import command_table
 from codemojex.compat.buttons import COMMANDS as OLD_BUTTONS
 from codemojex.play.outbox.buttons import MAX_CALLBACK_BYTES, ButtonAction
-from tests.bot.harness import ADA, BOT_ID, BOT_NAME, FRUIT, IntakeHarness, Raw, chat_of, person
+from tests.support.intake import ADA, BOT_ID, BOT_NAME, FRUIT, IntakeHarness, Raw, chat_of, person
 
 # Telegram's limits, in code points.
 MAX_MESSAGE_CHARS, MAX_CAPTION_CHARS, MAX_INLINE_QUERY_CHARS, MAX_TITLE_CHARS, MAX_NAME_CHARS = (

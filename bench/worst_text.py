@@ -32,7 +32,7 @@ from codemojex.store import revision
 from codemojex.store.engine import open_store
 from codemojex.texts import deep_links, markup, options, texts_in, times, zones
 from codemojex.texts.symbols import vocabulary
-from tests.bot.harness import IntakeHarness
+from tests.support.intake import IntakeHarness
 
 BUDGET_MS = 20.0
 _RUNS = 3

@@ -13,13 +13,13 @@ from pathlib import Path
 import hypothesis
 import pytest
 
-from tests.servers import ALL_KINDS, REAL_KINDS, Kind, ServerProcess, binary_of, require_server
+from tests.support.servers import ALL_KINDS, REAL_KINDS, Kind, ServerProcess, binary_of, require_server
 
 pytest_plugins = [
-    "tests.levels",
-    "tests.collection",
-    "tests.databases",
-    "tests.browser",
+    "tests.support.levels",
+    "tests.support.collection",
+    "tests.support.databases",
+    "tests.support.browser",
     "codemojex.testing.plugin",
     "emq.testing",
 ]

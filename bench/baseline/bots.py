@@ -19,7 +19,7 @@ from bench.peers.installing import Interpreter, install_environment
 from codemojex.game.keyboards import keyboard
 from codemojex.local.telegram import LocalTelegram
 from codemojex.swarm.players import LEVEL
-from tests.emq.core.topologies import free_ports
+from tests.support.ports import free_ports
 
 OURS, AIOGRAM = "codemojex", "aiogram"
 

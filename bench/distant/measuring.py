@@ -18,8 +18,8 @@ from bench.peers import installing
 from bench.records import Raw
 from bench.rig import server_name
 from bench.rounds import Rounds
-from tests.emq.core.topologies import tls_server
-from tests.relay import distant
+from tests.support.relay import distant
+from tests.support.topologies import tls_server
 
 ROUND_TRIP_MS = 2
 THREADS = 16

@@ -16,8 +16,8 @@ from bench.everyday.worker import DRIVERS, Worker
 from bench.peers import installing
 from bench.peers.installing import Program
 from bench.records import ROOT, Raw, git
-from tests.emq.core.topologies import tls_server
-from tests.relay import distant
+from tests.support.relay import distant
+from tests.support.topologies import tls_server
 
 ROUND_TRIP_MS = 13
 CURRENT = "This version"

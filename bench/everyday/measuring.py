@@ -23,7 +23,7 @@ from bench.peers.measuring import PAYLOAD
 from bench.records import Raw
 from bench.rig import server_name, tcp_server
 from bench.rounds import Rounds
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 SCRIPT_FLOOR, LIST_FLOOR = "Floor: emq's scripts", "Floor: `LPUSH` and `BLPOP`"
 

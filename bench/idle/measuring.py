@@ -21,7 +21,7 @@ from bench.peers.installing import Program
 from bench.records import ROOT, Raw
 from bench.rig import tcp_server
 from bench.rounds import Rounds
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 DAY_S = 86_400
 

@@ -12,7 +12,7 @@ from bench.peers.measuring import JOBS, WARM_UP_JOBS
 from bench.peers.roster import PEERS
 from bench.records import ROOT
 from codemojex.concurrency import runtime
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 REPORT = ROOT / "bench/results/peers.md"
 

@@ -16,7 +16,7 @@ from bench.peers.measuring import JOBS, LEASES, PAYLOAD, start_lineup
 from bench.peers.roster import EMQ, HEADLINE_PEERS, Peer
 from bench.records import Raw
 from bench.rig import server_name, tcp_server
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 _LEASE_ROUNDS_FACTOR = (
     3  # lease extensions are measured in this many times more rounds, because each takes only milliseconds

@@ -24,7 +24,7 @@ from bench.peers.installing import Program
 from bench.records import ROOT, Raw
 from bench.rig import server_name, tcp_server
 from bench.rounds import Rounds
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 DRIVERS = Path(__file__).with_name("drivers")
 

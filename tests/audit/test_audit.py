@@ -25,7 +25,8 @@ from codemojex.process.connections import run_audit
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from tests.audit import test_audit_multiplayer
-from tests.play.makers import ADA, BO, CY, FAR, NEAR, NONCE, SECRET, T0, WRONG, group, mint, rows
+from tests.play.makers import ADA, BO, CY, FAR, NEAR, NONCE, SECRET, T0, WRONG, group, mint
+from tests.support.statements import rows
 
 games, guesses, notices = schema.games, schema.guesses, schema.notices
 NOW = T0 + timedelta(minutes=1)

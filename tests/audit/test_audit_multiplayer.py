@@ -19,20 +19,8 @@ from codemojex.play.people.pseudonyms import new_pseudonym
 from codemojex.play.rooms import members
 from codemojex.store import schema
 from codemojex.store.engine import open_store
-from tests.play.makers import (
-    ADA,
-    BO,
-    CY,
-    GROUP,
-    NEAR,
-    NO_RATE_LIMIT,
-    NONCE,
-    SECRET,
-    T0,
-    group,
-    mint,
-    rows,
-)
+from tests.play.makers import ADA, BO, CY, GROUP, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, group, mint
+from tests.support.statements import rows
 
 NOW = T0 + timedelta(minutes=1)
 DAY = "2026-12-01"

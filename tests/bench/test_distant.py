@@ -8,8 +8,8 @@ import time
 import emq
 from bench.distant import measuring
 from bench.everyday.measuring import make_runner
-from tests.emq.core.topologies import tls_server
-from tests.relay import distant
+from tests.support.relay import distant
+from tests.support.topologies import tls_server
 
 
 async def test_the_relay_delays_a_round_trip(valkey_url):

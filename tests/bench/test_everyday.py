@@ -10,7 +10,7 @@ from bench import page
 from bench.everyday import measuring
 from bench.everyday.roster import APP
 from bench.records import Record
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 
 @pytest.mark.parametrize("server_kind", [Kind.VALKEY])

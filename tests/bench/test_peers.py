@@ -18,7 +18,7 @@ from bench.peers.installing import DRIVERS, Program
 from bench.peers.measuring import LOW_LEVEL, RAW, TASKS, Contender, Lineup
 from bench.peers.roster import EMQ, PEERS
 from emq.keys import Keyspace
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 PINS = tomllib.loads(Path(installing.__file__).with_name("pins.toml").read_text())
 EXACT = re.compile(r"[A-Za-z0-9._-]+==[^=@/:]+|[a-z0-9-]+@[0-9.]+")

@@ -15,7 +15,7 @@ from bench.peers.driver import Driver, DriverError
 from bench.peers.installing import DRIVERS, Program
 from bench.peers.measuring import LOW_LEVEL, TASKS
 from bench.records import ROOT, Raw
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 
 def _part(results: Raw, **absent: str) -> Raw:

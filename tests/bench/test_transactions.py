@@ -10,7 +10,7 @@ from bench import page
 from bench.records import Raw, Record
 from bench.transactions import measuring
 from bench.transactions.measuring import ALONE, OUTBOX
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 
 def _render(data: Raw) -> str:

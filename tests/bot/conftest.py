@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from codemojex.store.engine import open_store
-from tests.bot.harness import IntakeHarness
+from tests.support.intake import IntakeHarness
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ from telegram.error import NetworkError, TimedOut
 
 from codemojex.bot import admins as admins_
 from codemojex.bot.admins import Admins, groups_needing_admins
-from tests.bot.harness import ADA, BO, FRUIT, NEAR
+from tests.support.intake import ADA, BO, FRUIT, NEAR
 
 
 def test_only_admin_commands_in_groups_need_an_admin_lookup(offline_harness):

@@ -22,8 +22,9 @@ from codemojex.play.admission.guesses import Receipt
 from codemojex.play.context import Actor
 from codemojex.play.people import access, players
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, FRUIT, MISS, NEAR, SECRET, IntakeHarness, Raw, chat_of, person
-from tests.play.makers import FAR, rows
+from tests.play.makers import FAR
+from tests.support.intake import ADA, BO, FRUIT, MISS, NEAR, SECRET, IntakeHarness, Raw, chat_of, person
+from tests.support.statements import rows
 
 ADMITTED = "admitted"
 NO_GUESS = None

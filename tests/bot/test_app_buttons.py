@@ -12,7 +12,7 @@ from codemojex.bot.menu_button import publish_menu_button
 from codemojex.local.telegram import LocalTelegram
 from codemojex.play.rooms import group_links
 from tests.local.telegram.conftest import client
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 URL = "https://game.example/"
 

@@ -13,8 +13,9 @@ from codemojex.bot.raw_updates import ordering_keys, parse_plain_message
 from codemojex.play.admission.batches import submit_plain
 from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, IntakeHarness, Raw, person
-from tests.play.makers import FAR, NEAR_TOO, WRONG, rows
+from tests.play.makers import FAR, NEAR_TOO, WRONG
+from tests.support.intake import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, IntakeHarness, Raw, person
+from tests.support.statements import rows
 
 PEOPLE = (ADA, BO, CY)
 # Users who are not players yet, and whose first message may be anything.

@@ -18,10 +18,10 @@ from codemojex.play.rooms.games import Limits
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, TryAgain
 from codemojex.store.locks import lock_player
-from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, chat_of, person
-from tests.play.makers import WRONG, rows
-from tests.statements import sent_by
-from tests.wording import has_message, message_text
+from tests.play.makers import WRONG
+from tests.support.intake import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET, chat_of, person
+from tests.support.statements import rows, sent_by
+from tests.support.wording import has_message, message_text
 
 
 @contextmanager

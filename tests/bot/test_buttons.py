@@ -7,9 +7,9 @@ import pytest
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.outbox.buttons import ButtonAction, Tap, tap_data
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, CY, FRUIT, NEAR, SECRET, IntakeHarness
-from tests.play.makers import rows
-from tests.wording import has_message, message_text
+from tests.support.intake import ADA, BO, CY, FRUIT, NEAR, SECRET, IntakeHarness
+from tests.support.statements import rows
+from tests.support.wording import has_message, message_text
 
 
 async def tap_symbols(harness, user_id, game_id, version="0", chat=None, keys=range(6)):

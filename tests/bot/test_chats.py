@@ -7,9 +7,9 @@ import json
 import pytest
 
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, FRUIT, NEAR
-from tests.play.makers import rows
-from tests.wording import message_text
+from tests.support.intake import ADA, BO, FRUIT, NEAR
+from tests.support.statements import rows
+from tests.support.wording import message_text
 
 
 async def test_player_who_blocks_the_bot_is_unreachable_until_they_unblock_it(harness):

@@ -9,7 +9,7 @@ from codemojex.bot.commands import AdminLookup, CommandTable, Menu, command, onl
 from codemojex.bot.costs import cost_of
 from codemojex.bot.handlers import command_table, handlers
 from codemojex.play.context.rate_limits import RateLimitKind
-from tests.bot.harness import ADA, FRUIT, chat_of
+from tests.support.intake import ADA, FRUIT, chat_of
 
 
 def declare(name, **options):

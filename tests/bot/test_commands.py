@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET
-from tests.play.makers import rows
-from tests.wording import has_message, message_text
+from tests.support.intake import ADA, BO, CY, FRUIT, MISS, NEAR, SECRET
+from tests.support.statements import rows
+from tests.support.wording import has_message, message_text
 
 
 async def test_new_sends_the_game_with_its_buttons(harness):

@@ -11,9 +11,9 @@ import emq
 from codemojex.game.calendar import day_before, day_end
 from codemojex.play.lifecycle import settlement
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET, T0, IntakeHarness
-from tests.play.makers import rows
-from tests.wording import message_text
+from tests.support.intake import ADA, BO, FRUIT, NEAR, SECRET, T0, IntakeHarness
+from tests.support.statements import rows
+from tests.support.wording import message_text
 
 
 async def secret_of(harness) -> str:

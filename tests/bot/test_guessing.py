@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.bot.harness import ADA, BO, BOT_ID, FRUIT, MISS, NEAR, SECRET
-from tests.wording import has_message, message_text
+from tests.support.intake import ADA, BO, BOT_ID, FRUIT, MISS, NEAR, SECRET
+from tests.support.wording import has_message, message_text
 
 REPLIED = {
     "message_id": 90,

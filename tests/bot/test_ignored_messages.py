@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET
-from tests.play.makers import rows
-from tests.wording import message_text
+from tests.support.intake import ADA, BO, FRUIT, NEAR, SECRET
+from tests.support.statements import rows
+from tests.support.wording import message_text
 
 GROUP_ITSELF = {"id": FRUIT, "type": "supergroup", "title": "Fruit"}
 

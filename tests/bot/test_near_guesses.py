@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.bot.harness import ADA, BO, FRUIT
 from tests.bot.test_guessing import FORWARDED, REPLIED
-from tests.wording import has_message, message_text
+from tests.support.intake import ADA, BO, FRUIT
+from tests.support.wording import has_message, message_text
 
 CODE = "🍎🍌🍇🍓"
 

@@ -20,7 +20,7 @@ from codemojex.bot.handlers import command_table, handlers
 from codemojex.bot.profile import publish_profile
 from codemojex.local.telegram import LocalTelegram
 from codemojex.texts import Texts, texts_in
-from tests.clients import plain_http_bot
+from tests.support.clients import plain_http_bot
 
 
 def commands(code):

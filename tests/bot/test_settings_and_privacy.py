@@ -12,9 +12,9 @@ from codemojex.bot.handlers.settings import read_setting
 from codemojex.game.refusals import NotASetting
 from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS, PERSONAL_SETTINGS
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, FRUIT, NEAR, SECRET
-from tests.play.makers import rows
-from tests.wording import has_message, message_text
+from tests.support.intake import ADA, BO, FRUIT, NEAR, SECRET
+from tests.support.statements import rows
+from tests.support.wording import has_message, message_text
 
 RUSSIAN = {"id": ADA, "is_bot": False, "first_name": "Ада", "language_code": "ru-RU"}
 

@@ -9,8 +9,8 @@ import pytest
 
 from codemojex.play.people import sightings
 from codemojex.store import schema
-from tests.bot.harness import ADA, BO, CY, FRUIT, MISS, T0, IntakeHarness, person
-from tests.play.makers import rows
+from tests.support.intake import ADA, BO, CY, FRUIT, MISS, T0, IntakeHarness, person
+from tests.support.statements import rows
 
 
 @dataclass

@@ -12,9 +12,9 @@ from codemojex.bot.batch import Batch
 from codemojex.play.admission import updates
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import StoreDown, open_store
-from tests.bot.harness import ADA, NEAR, IntakeHarness, Raw
-from tests.commits import SUCCEEDS, FaultyCommits
-from tests.proxy import FaultProxy
+from tests.support.commits import SUCCEEDS, FaultyCommits
+from tests.support.intake import ADA, NEAR, IntakeHarness, Raw
+from tests.support.proxy import FaultProxy
 
 FAULTS = ("F", "L", "FFF", "LLL")
 

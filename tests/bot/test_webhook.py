@@ -22,9 +22,9 @@ from codemojex.config.settings import WEBHOOK_SECRET_PATTERN, BadSettings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.net.open_files import FileShares
 from codemojex.store.errors import StoreDown
-from tests.clients import plain_http_bot
-from tests.emq.core.topologies import free_ports
-from tests.log_events import events
+from tests.support.clients import plain_http_bot
+from tests.support.log_events import events
+from tests.support.ports import free_port
 from tests.system.deployment import until
 
 SECRET = "aSecretOfThisTest"
@@ -63,10 +63,6 @@ def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
 async def telegram() -> AsyncIterator[LocalTelegram]:
     async with LocalTelegram() as running:
         yield running
-
-
-def free_port() -> int:
-    return free_ports(1)[0]
 
 
 @asynccontextmanager

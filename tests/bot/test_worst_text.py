@@ -11,8 +11,8 @@ from bench.text_inputs import FILLERS, entries, filler_text, setup_updates
 from codemojex.store import schema
 from codemojex.texts import texts_in
 from codemojex.texts.markup import fits_in_message
-from tests.play.makers import rows
-from tests.servers import in_matrix
+from tests.support.servers import in_matrix
+from tests.support.statements import rows
 
 
 @pytest.mark.slow

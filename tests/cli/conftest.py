@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from tests.commands import run_codemojex
 from tests.play.conftest import table
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -15,8 +15,8 @@ from codemojex.monitoring.alerts.chat import check_chat, send_text
 from codemojex.monitoring.findings import Level
 from codemojex.process.connections import make_bot
 from codemojex.store import heartbeats
-from tests.commands import run_codemojex
 from tests.monitoring.makers import heartbeat
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -7,8 +7,8 @@ import pytest
 from typer.main import get_command
 
 from codemojex.cli.main import app
-from tests.commands import run_codemojex
 from tests.play.makers import ADA, open_table
+from tests.support.commands import run_codemojex
 
 
 def _commands(group, prefix=""):

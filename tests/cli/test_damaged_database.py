@@ -6,7 +6,7 @@ from contextlib import closing
 
 import pytest
 
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -19,9 +19,9 @@ from codemojex.cli.doctor.miniapp import check_miniapp, main_app_findings
 from codemojex.config.settings import Settings, read_settings
 from codemojex.store import heartbeats
 from codemojex.testing.game import Game
-from tests.emq.core.topologies import make_certificate
 from tests.monitoring.makers import heartbeat
-from tests.requirements import require_program
+from tests.support.requirements import require_program
+from tests.support.topologies import make_certificate
 
 URL = "https://play.example.org/"
 

@@ -13,8 +13,8 @@ from sqlalchemy import NullPool, create_engine, text
 
 from codemojex.cli.downgrade import LOSSES
 from codemojex.store import revision
-from tests.commands import run_codemojex
 from tests.store.backups.support import add_player
+from tests.support.commands import run_codemojex
 
 ADD_A_LINK = "INSERT INTO friend_links (token, player_id, created_at) VALUES ('a', 1, '2026-01-01 00:00:00')"
 

@@ -4,7 +4,7 @@ import sys
 
 import pytest
 
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 
 @pytest.mark.parametrize("command", ["maintenance on", "player forget 1 --yes", "player trace 1", "audit"])

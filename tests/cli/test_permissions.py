@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from codemojex.config.settings import read_settings
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from codemojex.local.play_isolation import isolation_overrides
 from codemojex.process.connections import read_database_usage
 from codemojex.store import deployment
 from codemojex.store.usage import Usage
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ from codemojex.config.settings import read_settings
 from codemojex.local.play_isolation import isolation_overrides
 from codemojex.process.queue_owners import QueueOwners
 from codemojex.store import deployment
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 from tests.system.deployment import on_sqlite
 
 OTHER_BOT = 9

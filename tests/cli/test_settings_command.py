@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.cli.redaction import redact_url
 from codemojex.config.settings import settings_file
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 
 def test_settings_without_options_prints_the_template_even_if_the_env_file_is_broken(tmp_path):

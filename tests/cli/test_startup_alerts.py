@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -16,7 +16,7 @@ from codemojex.play.aids.coaching import GivenHint, OpenQuestion, Question, Scor
 from codemojex.texts import coach
 from codemojex.texts.language import language
 from codemojex.texts.markup import to_plain_text
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 SYMBOLS, SECRET = "🍎🍌🍇🍓🍒🍍", "🍎🍌🍇🍓"
 CODES = ["".join(code) for code in permutations(SYMBOLS, 4)]

@@ -11,7 +11,7 @@ from codemojex.store import schema
 from tests.compat.frozen import interface, missing
 from tests.compat.probes import button_effects, internals
 from tests.compat.probes.buttons import players
-from tests.play.makers import rows
+from tests.support.statements import rows
 
 WITH_EFFECTS = {tuple(line.split(" | ")[:3]) for line in interface("button_effects")}
 WITHOUT_EFFECTS = sorted(

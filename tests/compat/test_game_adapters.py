@@ -22,7 +22,7 @@ from codemojex.play import games, players, rooms
 from codemojex.scoring import ScoreWorker
 from codemojex.store import schema
 from codemojex.testing import facts
-from tests.databases import database_url, postgres_url, sqlite_url, store  # noqa: F401
+from tests.support.databases import database_url, postgres_url, sqlite_url, store  # noqa: F401
 from tests.system.deployment import until
 
 # ruff: noqa: F811

@@ -20,7 +20,7 @@ class _Cycle:
 
 @pytest.fixture
 def nothing_frozen() -> Iterator[None]:
-    """Restore the collector's default state, because tests/collection.py freezes the test session's objects."""
+    """Restore the collector's default state, because tests/support/collection.py freezes the test session's objects."""
     thresholds = gc.get_threshold()
     gc.unfreeze()
     gc.set_threshold(700, 10, 10)

@@ -9,7 +9,7 @@ from unittest import mock
 import pytest
 
 from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings, unknown_names
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 COMMENT = "# choose one before the launch"
 

@@ -10,7 +10,7 @@ from pydantic import SecretStr
 from codemojex.config.secret_files import SECRET_NAMES
 from codemojex.config.settings import VARIABLE_NAMES, BadSettings, Settings, misspelt_names, unknown_names
 from codemojex.telemetry.redaction import collect_secrets
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 TOKEN = "7:hush"
 VALUES = {

@@ -21,7 +21,7 @@ import httpx
 from codemojex.local.telegram import LocalTelegram
 from tests.container.container import Container
 from tests.container.images import ROOT, Images
-from tests.postgres import temporary_server
+from tests.support.postgres import temporary_server
 from tests.system.deployment import until
 
 USER = 10001

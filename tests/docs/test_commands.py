@@ -24,9 +24,9 @@ from codemojex.store.engine import open_store
 from emq.cli.main import app as emq_app
 from tests.docs.manual import PAGES, PROGRAM, ROOT, Command, commands_in, commands_of
 from tests.docs.walkthrough import OWN_PROCESS, Operator
-from tests.forks import Program
 from tests.play.makers import ADA, SECRET, open_table
 from tests.store.backups.support import connected, contents
+from tests.support.forks import Program
 from tests.system.deployment import until
 
 DATA_FOLDER = ".local/share/codemojex"

@@ -11,7 +11,7 @@ import pytest
 
 from codemojex.cli import main
 from codemojex.config.settings import read_settings
-from tests.requirements import require_program
+from tests.support.requirements import require_program
 
 ROOT = Path(__file__).parents[2]
 UNITS = sorted((ROOT / "deploy/systemd").iterdir())

@@ -11,9 +11,9 @@ import time
 from collections.abc import Mapping
 from pathlib import Path
 
-from tests.commands import run_in_folder
 from tests.docs.manual import Command
-from tests.forks import Program
+from tests.support.commands import run_in_folder
+from tests.support.forks import Program
 
 OTHER_PROGRAMS = {
     "changes this machine": "sudo systemctl loginctl crontab apt apt-get brew ufw caddy nginx",

@@ -12,8 +12,8 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import Maker
-from tests.emq.core.topologies import clustered
-from tests.servers import Kind, ServerProcess
+from tests.support.servers import Kind, ServerProcess
+from tests.support.topologies import clustered
 
 
 @pytest.fixture(scope="package")

@@ -18,9 +18,9 @@ from pathlib import Path
 import httpx
 import pytest
 
-from tests.emq.core.topologies import free_ports
-from tests.emq.runtime.processes import eventually
-from tests.requirements import require_program
+from tests.support.ports import free_ports
+from tests.support.processes import eventually
+from tests.support.requirements import require_program
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+")

@@ -21,7 +21,6 @@ from dataclasses import dataclass, field
 from itertools import product
 
 import emq
-from tests.bot.harness import IntakeHarness
 from tests.faults import places, report
 from tests.faults.fuzzing import process_admitted, send_fuzzed
 from tests.faults.matrix import Matrix, Outcome, cases
@@ -29,7 +28,8 @@ from tests.faults.report import FaultCounts, Part
 from tests.faults.soak import Soak, SoakResult
 from tests.faults.stage import Stage
 from tests.faults.twin import walk_alone
-from tests.servers import Kind
+from tests.support.intake import IntakeHarness
+from tests.support.servers import Kind
 
 PAIRS = tuple(product(("sqlite", "postgres"), (Kind.VALKEY, Kind.REDIS7)))
 _NEIGHBOUR = 5_000_000_777

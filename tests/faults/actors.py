@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.forks import Program
-from tests.proxy import FaultProxy
+from tests.support.forks import Program
+from tests.support.proxy import FaultProxy
 
 
 @dataclass

@@ -9,17 +9,17 @@ import pytest
 import pytest_asyncio
 
 from tests.compat.rolling.fixtures import servers
-from tests.databases import (  # fixtures by import
+from tests.faults import places
+from tests.faults.lengths import WHOLE
+from tests.faults.stage import Stage
+from tests.support.databases import (  # fixtures by import
     database_url,
     empty_postgres_url,
     postgres_url,
     sqlite_url,
     store,
 )
-from tests.faults import places
-from tests.faults.lengths import WHOLE
-from tests.faults.stage import Stage
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 Opens = Callable[[str, Kind], Awaitable[Stage]]
 

@@ -14,7 +14,7 @@ from structlog.testing import capture_logs
 import emq
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.upkeep.queries import sweep
-from tests.bot.harness import IntakeHarness
+from tests.support.intake import IntakeHarness
 
 Raw = dict[str, Any]
 

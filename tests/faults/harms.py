@@ -18,7 +18,7 @@ from codemojex.store.postgres import LOCK_TIMEOUT_S
 from emq.embedded.server import EmbeddedServer
 from tests.faults.actors import Actor
 from tests.faults.stage import LEASE_MS, Stage
-from tests.servers import binary_of
+from tests.support.servers import binary_of
 
 _FREEZE_S = LEASE_MS / 1000 + 0.6
 _BUSY_S = 0.7

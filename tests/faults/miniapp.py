@@ -24,7 +24,7 @@ from codemojex.store.schema import games, guesses
 from tests.faults import places
 from tests.faults.actors import Actor
 from tests.faults.stage import Stage
-from tests.proxy import FaultProxy, Stream
+from tests.support.proxy import FaultProxy, Stream
 from tests.system.deployment import TOKEN, until
 
 SETTINGS = {"MINIAPP_URL": "https://game.example/", "MINIAPP_LISTEN": "127.0.0.1:0"}

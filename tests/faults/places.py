@@ -19,8 +19,8 @@ from psycopg import sql
 from codemojex.store import revision
 from codemojex.store.engine import Store, open_store
 from tests.faults.stage import Stage
-from tests.postgres import postgres_server
-from tests.servers import Kind, ServerProcess, require_server
+from tests.support.postgres import postgres_server
+from tests.support.servers import Kind, ServerProcess, require_server
 
 T = TypeVar("T")
 _migrating = threading.Lock()

@@ -18,9 +18,9 @@ from codemojex.audit import AuditReport, audit
 from codemojex.store.engine import Store, open_store
 from tests.faults import host, seams
 from tests.faults.actors import Actor, Proxies
-from tests.forks import Program
-from tests.proxy import FaultProxy
-from tests.servers import ServerProcess
+from tests.support.forks import Program
+from tests.support.proxy import FaultProxy
+from tests.support.servers import ServerProcess
 from tests.system.deployment import TOKEN, until
 
 LEASE_MS = 1_000

@@ -23,8 +23,8 @@ import emq
 from codemojex.config.settings import read_settings
 from codemojex.monitoring.monitor import INTERVAL_S
 from tests.monitoring.makers import write_backup
-from tests.proxy import FaultProxy
-from tests.requirements import missing, require_program
+from tests.support.proxy import FaultProxy
+from tests.support.requirements import missing, require_program
 from tests.system.deployment import TOKEN, Deployment, SimulatedUser, until
 
 pytestmark = [pytest.mark.usefixtures("at_length"), pytest.mark.timeout(600)]

@@ -17,7 +17,7 @@ from tests.faults.delivery_checks import findings, wait_until_delivered
 from tests.faults.harms import busy
 from tests.faults.lengths import LONG, SEED
 from tests.faults.stage import Stage
-from tests.requirements import needs_proc
+from tests.support.requirements import needs_proc
 from tests.system.deployment import until
 
 pytestmark = pytest.mark.asyncio(loop_scope="session")

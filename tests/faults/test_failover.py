@@ -13,8 +13,8 @@ from codemojex.swarm.report import Snapshot
 from codemojex.swarm.running import swarm
 from codemojex.swarm.system import System
 from emq.keys import Keyspace, slot
-from tests.emq.core.topologies import clustered
-from tests.servers import Kind, ServerProcess
+from tests.support.servers import Kind, ServerProcess
+from tests.support.topologies import clustered
 from tests.swarm.test_swarm import RecordingDisplay
 
 

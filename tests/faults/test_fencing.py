@@ -13,7 +13,7 @@ from tests.faults.delivery_checks import wait_until_delivered, wait_until_idle
 from tests.faults.harms import wake
 from tests.faults.lengths import SEED
 from tests.faults.stage import LEASE_MS, Stage
-from tests.play.makers import rows
+from tests.support.statements import rows
 
 pytestmark = pytest.mark.asyncio(loop_scope="session")
 

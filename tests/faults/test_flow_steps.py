@@ -18,7 +18,7 @@ from tests.emq.flows import job, process_all
 from tests.emq.lanes.consistency import A
 from tests.emq.runtime.working import WorkerProcess
 from tests.faults.lengths import SEED, WHOLE
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 
 @pytest.fixture

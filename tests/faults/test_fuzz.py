@@ -14,10 +14,10 @@ import emq
 from codemojex.audit import audit
 from codemojex.game.keyboards import Level
 from codemojex.store import schema
-from tests.bot.harness import IntakeHarness
 from tests.faults.fuzzing import process_admitted, send_fuzzed
 from tests.faults.lengths import SEED
-from tests.play.makers import rows
+from tests.support.intake import IntakeHarness
+from tests.support.statements import rows
 
 UPDATES = int(os.environ.get("FAULTS_UPDATES", "600"))
 NEIGHBOUR = 5_000_000_777

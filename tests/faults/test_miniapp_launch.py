@@ -14,7 +14,7 @@ from tests.miniapp.page.app import App
 from tests.miniapp.page.devices import SMALL_LIGHT, Device
 from tests.miniapp.page.gateway import cut, gateway, hang, refusal, status, visitor
 from tests.miniapp.raw import Api
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 __all__ = ["gateway", "visitor"]
 

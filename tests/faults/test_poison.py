@@ -13,7 +13,7 @@ from tests.faults.crowd import Player, together
 from tests.faults.delivery_checks import findings, wait_until_delivered, wait_until_idle
 from tests.faults.lengths import SEED
 from tests.faults.stage import Stage
-from tests.play.makers import rows
+from tests.support.statements import rows
 from tests.system.deployment import until
 
 pytestmark = pytest.mark.asyncio(loop_scope="session")

@@ -18,9 +18,10 @@ from emq.testing import LocalRecords
 from emq.worker.leasing.lease import Lease
 from emq.worker.policy import Policies
 from emq.worker.running.dispatcher import Dispatcher
-from tests.bot.harness import ADA, IntakeHarness
-from tests.play.makers import open_table, rows
+from tests.play.makers import open_table
 from tests.scoring.test_bursts import admit_guesses, running
+from tests.support.intake import ADA, IntakeHarness
+from tests.support.statements import rows
 from tests.system.deployment import until
 
 QUICK = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)

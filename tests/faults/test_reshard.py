@@ -12,9 +12,9 @@ import pytest
 import emq
 from emq.keys import slot
 from tests.emq.core.migrations import Workload
-from tests.emq.core.topologies import ClusterNode, TestCluster, clustered, wait_for
-from tests.requirements import require_program
-from tests.servers import Kind
+from tests.support.requirements import require_program
+from tests.support.servers import Kind
+from tests.support.topologies import ClusterNode, TestCluster, clustered, wait_for
 
 RESHARDS = 20
 

@@ -11,7 +11,7 @@ import emq
 from codemojex.concurrency import runtime
 from emq.errors import WrongState
 from tests.faults import places
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 LEASE_MS = 600_000
 DELAY_MS = 600_000

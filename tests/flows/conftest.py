@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from codemojex.testing.setup import Setup
-from tests import compiled
-from tests.startup import published_profile, short_startup  # fixtures by import
+from tests.support import compiled
+from tests.support.startup import published_profile, short_startup  # fixtures by import
 
 compiled.share()
 

@@ -11,7 +11,7 @@ from codemojex.local.telegram import EventKind, message_methods
 from codemojex.local.terminal.incoming import InboxReader
 from codemojex.local.terminal.letters import Letters
 from codemojex.local.terminal.output import render_plain
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 SECRET, WRONG, OTHER = "🍌🍎🍇🍓", "🍎🍌🍇🍒", "🍌🍇🍍🍓"
 TIP = "👉"

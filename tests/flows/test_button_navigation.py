@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 SECRET = "🍎🍌🍇🍓"
 pytestmark = pytest.mark.game(usual="", secret=SECRET, at=datetime(2026, 12, 1, 23, 50, tzinfo=UTC))

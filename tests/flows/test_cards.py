@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 import pytest
 
 from tests.play.makers import FAR, MISS, NEAR, WRONG
-from tests.wording import has_message, level_name, message_text
+from tests.support.wording import has_message, level_name, message_text
 
 KEYS = "✅"
 

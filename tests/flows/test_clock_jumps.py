@@ -17,7 +17,7 @@ from codemojex.testing import setup
 from codemojex.testing.game import Game
 from codemojex.testing.setup import Servers, Setup, running_game
 from tests.play.makers import FAR, NEAR, SECRET
-from tests.system_clock import SystemClock
+from tests.support.system_clock import SystemClock
 
 HOUR = timedelta(hours=1)
 LEAP = timedelta(days=400)

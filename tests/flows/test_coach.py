@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from codemojex.testing.waiting import until_none
-from tests.wording import has_message, level_name, message_text, option_name
+from tests.support.wording import has_message, level_name, message_text, option_name
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍋🍉🍎🍌🍇🍓"

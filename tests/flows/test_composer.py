@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 

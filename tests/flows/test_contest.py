@@ -10,7 +10,7 @@ import pytest
 from codemojex.local.telegram import EventKind
 from codemojex.testing.leaks import LeakScan
 from tests.flows.test_daily import wrong_guesses
-from tests.wording import has_message, message_text, saw_message
+from tests.support.wording import has_message, message_text, saw_message
 
 MONDAY = datetime(2026, 11, 30, 9, 20, tzinfo=UTC)
 PLAY, JOIN = "/daily", "/daily join"

@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
-from tests.wording import message_text, option_name, saw_message
+from tests.support.wording import message_text, option_name, saw_message
 
 NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 pytestmark = pytest.mark.game(at=NOON)

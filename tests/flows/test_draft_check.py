@@ -7,7 +7,7 @@ from itertools import islice, permutations
 import pytest
 
 from codemojex.testing.leaks import LeakScan
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
 SWAPPED, ROTATED = "🍌🍎🍇🍓🍒🍍", "🍌🍇🍎🍓🍒🍍"

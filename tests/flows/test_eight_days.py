@@ -12,7 +12,7 @@ import pytest
 from codemojex.local.telegram import EventKind
 from tests.flows.test_daily import wrong_guesses
 from tests.flows.test_friend_reports import STOP, reports_of
-from tests.wording import has_message
+from tests.support.wording import has_message
 
 FIRST_DAY = datetime(2026, 12, 1, tzinfo=UTC)
 DAYS = 8

@@ -7,7 +7,7 @@ from datetime import timedelta
 import pytest
 
 from tests.flows.test_friend_rooms import create_room
-from tests.wording import has_message, message_text, saw_message
+from tests.support.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FLOOD = message_text("refused-too-much")

@@ -16,7 +16,7 @@ from codemojex.testing.leaks import LeakScan
 from codemojex.testing.miniapp import ApiError
 from tests.flows.test_friends import TUESDAY_NOON, link_of, payload_in, todays_daily
 from tests.flows.test_gate import _change as change_gate
-from tests.wording import has_message, message_text, saw_message
+from tests.support.wording import has_message, message_text, saw_message
 
 STEPS, SEED = 120, 1
 NAMES = ("Ada", "Boris", "Cyril", "Dina", "Edith", "Farid")

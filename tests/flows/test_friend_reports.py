@@ -9,7 +9,7 @@ import pytest
 
 from tests.flows.test_daily import wrong_guesses
 from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily, link_of, registered, todays_daily
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 # A periodic sweep would report a friend's result in the middle of a test.
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, sweep_seconds=3_600)

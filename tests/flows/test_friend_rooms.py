@@ -7,7 +7,7 @@ import re
 import pytest
 
 from tests.play.makers import WRONG
-from tests.wording import has_message, message_text, saw_message
+from tests.support.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240

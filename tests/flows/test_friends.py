@@ -13,7 +13,7 @@ from codemojex.play.friends.links import LINK_LIFETIME
 from codemojex.testing.leaks import LeakScan
 from tests.flows.test_daily import wrong_guesses
 from tests.flows.test_privacy import KEPT_AFTER_FORGET
-from tests.wording import has_message, message_text, saw_message
+from tests.support.wording import has_message, message_text, saw_message
 
 TUESDAY_NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 # A periodic sweep would report a friend's result in the middle of a test.

@@ -9,7 +9,7 @@ from codemojex.play.people.pseudonyms import mark_of
 from tests.flows.test_daily import wrong_guesses
 from tests.flows.test_friends import TUESDAY_NOON, crack_daily, todays_daily
 from tests.flows.test_gate import _change as change_gate
-from tests.wording import has_message, message_text, saw_message
+from tests.support.wording import has_message, message_text, saw_message
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from codemojex.play.people import access
 from codemojex.play.people.pseudonyms import mark_of
 from codemojex.store.deployment import set_maintenance
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍍🍒🍓🍇🍌🍎"

@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.local.telegram import EventKind
 from tests.play.makers import WRONG
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240

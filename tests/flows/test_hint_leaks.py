@@ -11,7 +11,7 @@ from codemojex.testing.hint_leaks import HintLeakScan
 from codemojex.testing.leaks import LeakScan
 from tests.miniapp.scenes import scene
 from tests.miniapp.test_leaks import plant
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 
 async def test_scan_reports_a_hint_in_the_chat_of_anyone_but_its_taker(game):

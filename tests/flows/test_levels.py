@@ -6,7 +6,7 @@ import pytest
 
 from codemojex.local.play import CurrentGame
 from codemojex.play.rooms.game_options import RequestedOptions
-from tests.wording import has_message, level_name, message_text, option_name
+from tests.support.wording import has_message, level_name, message_text, option_name
 
 pytestmark = pytest.mark.game(usual="", secret=None, dice=3)
 

@@ -12,7 +12,7 @@ from codemojex.texts.steps import PLAY_COMMAND
 from tests.flows.test_daily import start_daily, wrong_guesses
 from tests.flows.test_friend_reports import reports_of
 from tests.flows.test_friends import accept, crack_daily, friends_of_ada, link_of
-from tests.wording import has_message, saw_message
+from tests.support.wording import has_message, saw_message
 
 TUESDAY, WEDNESDAY = "2026-12-01", "2026-12-02"
 pytestmark = pytest.mark.game(at=datetime(2026, 11, 30, 12, tzinfo=UTC), secret=None, usual="")

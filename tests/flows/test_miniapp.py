@@ -11,7 +11,7 @@ from codemojex.local.telegram import CannotDo
 from codemojex.testing.miniapp import ApiError
 from tests.flows.test_privacy import KEPT_AFTER_FORGET
 from tests.miniapp.scenes import assert_served, every_route
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(
     miniapp=True, secret=None, dice=7, usual="", at=datetime(2026, 12, 1, 12, tzinfo=UTC)

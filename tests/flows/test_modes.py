@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.game.keyboards import THEMES, Level, keyboard
 from codemojex.game.modes import Mode
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # four in place, two elsewhere; 560
 

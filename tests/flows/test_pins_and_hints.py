@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from codemojex.store import schema
-from tests.play.makers import rows
-from tests.wording import has_message, message_text, saw_message
+from tests.support.statements import rows
+from tests.support.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240

@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.bot.handlers import command_table
 from codemojex.texts import texts_in
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 

@@ -15,7 +15,7 @@ import pytest
 
 from codemojex.testing.miniapp import MiniApp
 from codemojex.testing.servers import conninfo
-from tests.postgres import postgres_server
+from tests.support.postgres import postgres_server
 
 PAGE = Path(__file__).parents[2] / "docs" / "testing.md"
 

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from codemojex.play.views import stats
-from tests.wording import has_message, message_text, option_name
+from tests.support.wording import has_message, message_text, option_name
 
 # A Monday that is the last day of its month.
 pytestmark = pytest.mark.game(at=datetime(2026, 11, 30, 12, tzinfo=UTC))

@@ -15,7 +15,7 @@ from codemojex.texts import texts_in
 from codemojex.texts.markup import to_plain_text
 from codemojex.upkeep.queries import retention
 from tests.flows.test_privacy import KEPT_AFTER_FORGET
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
 

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from tests.play.makers import WRONG
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 FAR = "🍍🍒🍓🍇🍌🍎"
 MORNING = datetime(2026, 12, 1, 9, tzinfo=UTC)

@@ -11,7 +11,7 @@ from codemojex.texts.steps import PLAY_COMMAND
 from tests.flows.test_daily import wrong_guesses
 from tests.flows.test_friend_reports import reports_of, shared_daily
 from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily, friends_of_ada, payload_in
-from tests.wording import has_message, message_text, saw_message
+from tests.support.wording import has_message, message_text, saw_message
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from codemojex.local.telegram import Event, EventKind
 from codemojex.play.people.preferences import GROUP_CHAT_SETTINGS
 from codemojex.texts.language import languages, native_name
-from tests.wording import has_message, message_text, option_name
+from tests.support.wording import has_message, message_text, option_name
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍍🍒🍓🍇🍌🍎"

@@ -7,7 +7,7 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 
 from codemojex.testing.leaks import LeakScan
-from tests.wording import message_text, saw_message
+from tests.support.wording import message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 

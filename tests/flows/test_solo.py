@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from tests.play.makers import WRONG
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240

@@ -8,7 +8,7 @@ import pytest
 from telegram import Bot
 
 from codemojex.bot.profile import publish_profile
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 
 @pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))

@@ -13,7 +13,7 @@ from codemojex.testing.servers import postgres_database, queue_server
 from tests.growth import planners
 from tests.growth.comparison import EXEMPTIONS, MAX_RATIO, compare, describe_growing
 from tests.growth.system import Run, measure
-from tests.postgres import postgres_server
+from tests.support.postgres import postgres_server
 
 _DATABASES = {
     "sqlite": (SQLITE, None),

@@ -14,7 +14,7 @@ from tests.growth import planners
 from tests.growth.comparison import compare, describe_growing
 from tests.growth.meter import Meter, Reads
 from tests.growth.system import measure
-from tests.postgres import postgres_server
+from tests.support.postgres import postgres_server
 
 SIZES = (200, 2_000)
 

@@ -12,7 +12,7 @@ from hatchling.build import build_sdist, build_wheel
 
 from tests.install.machine import ROOT, UV, Machine
 from tests.install.projects import requirements_on_our_names
-from tests.requirements import missing
+from tests.support.requirements import missing
 
 
 def _build(hook: Callable[[str], str], project: Path, folders: pytest.TempPathFactory) -> Path:

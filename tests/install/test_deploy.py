@@ -10,7 +10,7 @@ import pytest
 
 from tests.install import server
 from tests.install.machine import ROOT
-from tests.requirements import missing
+from tests.support.requirements import missing
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ import pytest
 import emq
 from tests.install.bytecode import copy_bytecode
 from tests.install.machine import ROOT, Machine
-from tests.requirements import missing
+from tests.support.requirements import missing
 
 ONE_PACKAGE, TWO_PACKAGES = "80f80da", "2272a5b"
 PROJECTS = {ONE_PACKAGE: ["."], TWO_PACKAGES: ["packaging/emq", "."]}

@@ -17,8 +17,8 @@ from codemojex.local.terminal import ChatContext
 from codemojex.local.terminal.buttons import prepare
 from codemojex.local.terminal.letters import Letters
 from codemojex.local.terminal.pipe import read_lines
-from tests.commands import run_codemojex
 from tests.limits.registry import HUGE_TEXT, Case, exceeds
+from tests.support.commands import run_codemojex
 
 
 @contextlib.contextmanager

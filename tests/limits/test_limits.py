@@ -14,7 +14,7 @@ from codemojex.net.open_files import FileShares
 from emq import prometheus
 from emq.console import server as console
 from tests.limits.constants import ROWS
-from tests.servers import Kind, ServerProcess
+from tests.support.servers import Kind, ServerProcess
 
 ROOT = Path(__file__).parents[2]
 SIZES, LISTENERS, *_ = (ROOT / "docs/reference/limits.md").read_text("utf-8").split("\n## ")

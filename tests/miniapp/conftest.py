@@ -9,9 +9,9 @@ import pytest
 
 from codemojex.testing.game import Game
 from codemojex.testing.setup import Setup
-from tests import compiled
 from tests.miniapp.raw import Api
-from tests.startup import published_profile, short_startup  # fixtures by import
+from tests.support import compiled
+from tests.support.startup import published_profile, short_startup  # fixtures by import
 
 compiled.share()
 

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = [pytest.mark.slow, pytest.mark.game(secret=None, miniapp=True)]
 

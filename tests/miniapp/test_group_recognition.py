@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.miniapp import groups, member_lookup
 from codemojex.store import schema
-from tests.play.makers import rows
+from tests.support.statements import rows
 
 pytestmark = [pytest.mark.slow, pytest.mark.game(secret="🍌🍓🍎🍇", miniapp=True)]
 

@@ -23,7 +23,7 @@ from codemojex.store.schema import metadata
 from codemojex.testing.miniapp import ApiError
 from tests.flows.test_gate import _change as change_gate
 from tests.miniapp.scenes import Request, assert_served, error_of, every_route, requests, scene
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = [pytest.mark.slow, pytest.mark.game(secret=None, dice=7, usual="")]
 

@@ -11,7 +11,7 @@ import pytest
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.miniapp import errors
 from tests.miniapp.raw import Api
-from tests.wording import has_message
+from tests.support.wording import has_message
 
 pytestmark = pytest.mark.game(secret="🍎🍌🍇🍓")
 SECRET, MISS = list("🍎🍌🍇🍓"), list("🍌🍎🍇🍒")

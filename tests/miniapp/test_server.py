@@ -19,7 +19,7 @@ from codemojex.miniapp.routes import ROUTES
 from codemojex.process.run import ALL_ROLES, open_parts
 from codemojex.store.errors import StoreDown
 from tests.miniapp.raw import Api
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 JSON = {"Content-Type": "application/json"}
 

@@ -9,8 +9,8 @@ from codemojex.play.admission import enqueued
 from codemojex.store.engine import open_store
 from codemojex.store.schema import notices
 from codemojex.upkeep.queries import sweep
-from tests.play.makers import ADA, NEAR, WRONG, open_table, rows
-from tests.statements import sent_by
+from tests.play.makers import ADA, NEAR, WRONG, open_table
+from tests.support.statements import rows, sent_by
 
 
 async def test_an_empty_database_has_no_backlog(store):

@@ -24,8 +24,8 @@ from codemojex.net.open_files import FileShares
 from codemojex.net.webhook_challenge import CHALLENGE_HEADER, PROOF_HEADER, SECRET_HEADER, prove
 from codemojex.upkeep.backups.catalog import Failure
 from codemojex.upkeep.backups.status import BackupStatus
-from tests.emq.core.topologies import make_certificate
-from tests.requirements import require_program
+from tests.support.requirements import require_program
+from tests.support.topologies import make_certificate
 
 NOW = datetime(2030, 1, 1, tzinfo=UTC)
 TOKEN = "7:token"

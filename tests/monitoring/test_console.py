@@ -19,8 +19,8 @@ from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from emq import console
 from tests.emq.control.test_console import ask, get, press
-from tests.forks import Program
 from tests.play.makers import ADA, NEAR, SECRET, T0, open_table
+from tests.support.forks import Program
 
 
 async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actions(

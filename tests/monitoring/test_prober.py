@@ -10,8 +10,8 @@ from sqlalchemy import make_url, text
 
 from codemojex.monitoring.prober import Prober
 from codemojex.store.engine import open_store
-from tests.databases import own_postgres_url, postgres_url  # noqa: F401  fixtures by import
 from tests.play.makers import T0
+from tests.support.databases import own_postgres_url, postgres_url  # noqa: F401  fixtures by import
 
 pytestmark = pytest.mark.matrix
 

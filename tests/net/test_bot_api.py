@@ -15,7 +15,7 @@ from codemojex.local.telegram import Fault, FaultKind, LocalTelegram
 from codemojex.net import bot_api
 from codemojex.net.bot_api import NOT_SENT_ERRORS, AiohttpRequest, NotTelegram
 from codemojex.process import bot
-from tests.log_events import events
+from tests.support.log_events import events
 
 TOKEN = "7000000001:systemTestTokenOfNoBotInTheWorld00"
 

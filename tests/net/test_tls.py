@@ -12,7 +12,7 @@ from telegram.error import NetworkError
 
 from codemojex.monitoring.checks.https import open_session
 from codemojex.net.bot_api import AiohttpRequest
-from tests.emq.core.topologies import make_certificate
+from tests.support.topologies import make_certificate
 
 pytestmark = pytest.mark.slow
 

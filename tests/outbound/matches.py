@@ -19,7 +19,8 @@ from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.outbound.harness import Harness
 from tests.play import makers
-from tests.play.makers import Table, rows
+from tests.play.makers import Table
+from tests.support.statements import rows
 
 EDIT, SEND = "editMessageText", "sendMessage"
 MANY = dataclasses.replace(makers.NO_RATE_LIMIT, group=1_000)

@@ -17,7 +17,8 @@ from codemojex.texts.cards import MAX_FEED_LINES
 from codemojex.texts.language import language
 from tests.outbound.harness import Harness, until
 from tests.outbound.matches import EDIT, MANY, SEND, deliver_now, group_match, shown_match
-from tests.play.makers import FAR, MISS, NEAR, SECRET, rows
+from tests.play.makers import FAR, MISS, NEAR, SECRET
+from tests.support.statements import rows
 
 
 async def test_a_board_is_sent_with_buttons_and_edited_when_a_result_comes(harness: Harness) -> None:

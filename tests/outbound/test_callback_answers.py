@@ -13,8 +13,8 @@ from codemojex.local.telegram import LocalTelegram, Person
 from codemojex.local.telegram.model import EventKind
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.play.outbox.buttons import CallbackAnswer
-from tests.log_events import events
 from tests.outbound.harness import make_bot, until
+from tests.support.log_events import events
 
 GO_BUTTON = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}
 

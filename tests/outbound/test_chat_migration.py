@@ -18,7 +18,8 @@ from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.outbound.harness import OPTIONS, Harness, until
 from tests.outbound.matches import EDIT, group_match, shown_match
-from tests.play.makers import NEAR, mint, rows
+from tests.play.makers import NEAR, mint
+from tests.support.statements import rows
 
 
 async def register_group(harness: Harness, group: Group) -> None:

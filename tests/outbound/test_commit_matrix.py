@@ -16,11 +16,12 @@ from codemojex.outbound.notifier import Notifier
 from codemojex.play.outbox import cards
 from codemojex.play.people import preferences
 from codemojex.store import schema
-from tests.commits import SUCCEEDS, FaultyCommits
 from tests.outbound.harness import OPTIONS, Harness
 from tests.outbound.matches import EDIT, SEND, Match, group_match, solo_match
 from tests.outbound.test_pictures import CARD
-from tests.play.makers import NEAR, rows
+from tests.play.makers import NEAR
+from tests.support.commits import SUCCEEDS, FaultyCommits
+from tests.support.statements import rows
 
 # Scripts for `FaultyCommits`. In the last, the recovery from one fault succeeds and the retry meets the next.
 FAULTS = ("F", "L", "FFF", "LLL", "LF.L.L")

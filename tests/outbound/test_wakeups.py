@@ -14,8 +14,8 @@ from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from tests.emq.core.makers import load_scripts
 from tests.outbound.harness import Harness, until
-from tests.proxy import FaultProxy
-from tests.servers import ServerProcess
+from tests.support.proxy import FaultProxy
+from tests.support.servers import ServerProcess
 
 
 @contextlib.asynccontextmanager

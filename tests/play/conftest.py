@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.store.engine import Store, open_store
 from tests.play.makers import Table, open_table
-from tests.statements import sent_by
+from tests.support.statements import sent_by
 
 
 @pytest.fixture

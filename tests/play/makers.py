@@ -9,8 +9,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, date, datetime, timedelta
 from typing import Any
 
-from sqlalchemy import Connection, select
-from sqlalchemy import Table as SqlTable
+from sqlalchemy import Connection
 
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
@@ -26,6 +25,7 @@ from codemojex.play.rooms.games import GameOptions, GameView
 from codemojex.play.rooms.rooms import ChatRef, Room
 from codemojex.store import schema
 from codemojex.store.engine import Store
+from tests.support.statements import rows
 
 T0 = datetime(2026, 12, 1, 12, tzinfo=UTC)
 SECRET = "🍎🍌🍇🍓🍒🍍"
@@ -225,15 +225,3 @@ async def composer(store: Store, game_id: int, player_id: int) -> int:
         return tx.execute(schema.cards.insert().values(values)).inserted_primary_key[0]
 
     return await store.transact(write)
-
-
-async def rows(store: Store, table: SqlTable, **where: Any) -> list[Any]:
-    """Return the rows of a table that match ``where``, in primary key order."""
-    query = select(table).order_by(*table.primary_key.columns)
-    for name, value in where.items():
-        query = query.where(table.c[name] == value)
-
-    def read(tx):
-        return list(tx.execute(query))
-
-    return await store.read(read)

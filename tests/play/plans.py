@@ -13,7 +13,7 @@ from sqlalchemy import text
 from codemojex.store.engine import Store
 from codemojex.store.postgres import PLAN_EACH_CALL_SQL
 from codemojex.store.schema import metadata
-from tests.statements import sent_by
+from tests.support.statements import sent_by
 
 _TABLES = {*metadata.tables, "other", "first", "pin", "hint"}  # the extra names are aliases
 # Partial indexes that still grow with the table's history.

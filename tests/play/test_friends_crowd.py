@@ -26,11 +26,11 @@ from codemojex.play.people.players import Person, Player
 from codemojex.play.privacy.forget import forget
 from codemojex.store import postgres, schema
 from codemojex.store.engine import open_store
-from tests.clients import plain_http_bot
 from tests.play.actions.front_end import Dispatched, new_runner
-from tests.play.makers import T0, mint, rows
-from tests.servers import in_matrix
-from tests.statements import sent_by
+from tests.play.makers import T0, mint
+from tests.support.clients import plain_http_bot
+from tests.support.servers import in_matrix
+from tests.support.statements import rows, sent_by
 
 SENDER_ID, FIRST_CROWD_ID, FIRST_VISITOR_ID = 500, 1_000_000, 2_000_000
 TODAY, YESTERDAY = "2026-12-01", "2026-11-30"

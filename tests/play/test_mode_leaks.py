@@ -10,7 +10,8 @@ from codemojex.game.modes import Mode
 from codemojex.game.refusals import AlreadyTried
 from codemojex.play.views import boards
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, FAR, NEAR, group, rows
+from tests.play.makers import ADA, BO, FAR, NEAR, group
+from tests.support.statements import rows
 
 pytestmark = pytest.mark.parametrize("mode", Mode)
 

@@ -13,19 +13,8 @@ from codemojex.game.refusals import GameOver, NothingToGiveUp
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.play.makers import (
-    ADA,
-    FAR,
-    GROUP,
-    MISS,
-    NEAR,
-    SECRET,
-    Person,
-    friends_room,
-    group,
-    open_table,
-    rows,
-)
+from tests.play.makers import ADA, FAR, GROUP, MISS, NEAR, SECRET, Person, friends_room, group, open_table
+from tests.support.statements import rows
 
 # SQLite allows one writer at a time, so it has fewer interleavings to explore.
 ROUNDS = {"PostgreSQL": 70, "SQLite": 40}

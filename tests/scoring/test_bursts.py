@@ -19,8 +19,9 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.upkeep import outage_notices
-from tests.play.makers import WRONG, Table, group, open_table, rows
-from tests.proxy import FaultProxy
+from tests.play.makers import WRONG, Table, group, open_table
+from tests.support.proxy import FaultProxy
+from tests.support.statements import rows
 from tests.system.deployment import until
 
 pytestmark = pytest.mark.core

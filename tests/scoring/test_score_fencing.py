@@ -11,7 +11,8 @@ from codemojex.play.lifecycle import scores
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, NEAR, group, rows
+from tests.play.makers import ADA, BO, NEAR, group
+from tests.support.statements import rows
 
 pytestmark = pytest.mark.core
 

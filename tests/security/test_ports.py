@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.emq.runtime.processes import children
-from tests.requirements import needs_proc
-from tests.resp import packed
+from tests.support.processes import children
+from tests.support.requirements import needs_proc
+from tests.support.resp import packed
 
 TCP_LISTEN = "0A"
 STARTUP_TIMEOUT_S = 90.0

@@ -25,7 +25,7 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
 from tests.play.makers import NONCE, SECRET, open_table
-from tests.servers import Kind, ServerProcess, require_server
+from tests.support.servers import Kind, ServerProcess, require_server
 
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
 HOOK_SECRET = "plantedWebhookSecret-0001"

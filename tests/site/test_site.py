@@ -13,7 +13,7 @@ import pytest
 import emq
 import emq.django
 from emq.app.options import TaskOptions
-from tests.requirements import missing
+from tests.support.requirements import missing
 
 ROOT = Path(__file__).parents[2]
 SITE = ROOT / "build/site"

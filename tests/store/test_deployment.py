@@ -13,7 +13,8 @@ from codemojex.process.bot import check_owner
 from codemojex.store import deployment, indexes, revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError, StoreDown
-from tests.play.makers import T0, rows
+from tests.play.makers import T0
+from tests.support.statements import rows
 
 
 def bot(id: int) -> SimpleNamespace:

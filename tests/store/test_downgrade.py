@@ -18,9 +18,10 @@ from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError
 from codemojex.store.version_table import read_revision
 from codemojex.upkeep.retention import Retention, RetentionTimes
-from tests.commands import run_codemojex
 from tests.play.histories import TZ, play_history
-from tests.play.makers import mint, rows
+from tests.play.makers import mint
+from tests.support.commands import run_codemojex
+from tests.support.statements import rows
 
 
 @pytest.fixture

@@ -17,7 +17,8 @@ from codemojex.play.people.players import Person
 from codemojex.store import schema
 from codemojex.store.engine import MalformedDatabaseUrl, StoreDown, TryAgain, is_outage, open_store
 from codemojex.testing.servers import conninfo
-from tests.play.makers import ADA, T0, rows
+from tests.play.makers import ADA, T0
+from tests.support.statements import rows
 
 
 async def _names(store):

@@ -20,7 +20,8 @@ from codemojex.play.rooms import games
 from codemojex.store import revision, schema
 from codemojex.store.engine import open_store
 from codemojex.upkeep.queries import sweep
-from tests.play.makers import NONCE, SECRET, mint, rows
+from tests.play.makers import NONCE, SECRET, mint
+from tests.support.statements import rows
 
 MONDAY = datetime(2026, 11, 30, 12, tzinfo=UTC)
 ROWS_AT_0001 = (

@@ -16,8 +16,8 @@ from codemojex.store.errors import SchemaAhead
 from codemojex.store.indexes import skip_expression_indexes
 from codemojex.store.urls import database_url
 from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION
-from tests.commands import run_codemojex
 from tests.store.backups.support import add_history, connected, contents, execute
+from tests.support.commands import run_codemojex
 
 
 def schema_at(wanted, *changes):

@@ -9,9 +9,9 @@ import pytest
 from codemojex.store import heartbeats, revision
 from codemojex.store.engine import open_store
 from codemojex.store.old_processes import OldProcessRunning
-from tests.commands import run_codemojex
 from tests.monitoring.makers import heartbeat
 from tests.store.backups.support import connected
+from tests.support.commands import run_codemojex
 
 
 def record(url, *reports):

@@ -13,7 +13,8 @@ from sqlalchemy import make_url, text, update
 
 from codemojex.store import postgres, schema
 from codemojex.store.engine import StoreDown, StoreLocked, is_locked, is_outage, open_store
-from tests.play.makers import T0, rows
+from tests.play.makers import T0
+from tests.support.statements import rows
 
 
 def _one(tx):

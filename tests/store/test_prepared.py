@@ -16,7 +16,7 @@ from codemojex.store.engine import Store, StoreDown, is_disconnect
 from codemojex.store.schema import players
 from codemojex.store.statements import in_list
 from tests.play.makers import ADA, T0
-from tests.statements import sent_by
+from tests.support.statements import sent_by
 
 RUNS = 4  # the first, the one that prepares the statement, and two prepared ones
 

@@ -32,10 +32,10 @@ from tests.play.makers import (
     mint,
     open_table,
     puzzle,
-    rows,
 )
 from tests.play.results.test_daily_points import DAY, DAY_OVER_S, boards, crack, execute, points_violations
 from tests.store.backups.support import connected
+from tests.support.statements import rows
 from tests.system.deployment import until
 
 AS_SCORED_BY_0_2 = delete(schema.points), update(schema.tallies).values(credited=0)

@@ -17,7 +17,8 @@ from codemojex.store.engine import StoreDown, open_store
 from codemojex.store.errors import SchemaError
 from codemojex.store.revision import SchemaAhead, SchemaBehind, SchemaMissing
 from codemojex.testing.servers import conninfo
-from tests.play.makers import ADA, T0, rows
+from tests.play.makers import ADA, T0
+from tests.support.statements import rows
 
 PUBLIC_COLUMNS = {
     "guesses": "id game_id player_id chat_id message_id symbols points admitted_at enqueued_at scored_at told_at",

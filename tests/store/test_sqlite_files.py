@@ -13,7 +13,8 @@ from sqlalchemy.util import await_
 from codemojex.play.people import players
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, open_store
-from tests.play.makers import ADA, BO, T0, rows
+from tests.play.makers import ADA, BO, T0
+from tests.support.statements import rows
 
 
 @pytest.fixture

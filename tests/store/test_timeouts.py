@@ -11,8 +11,9 @@ from sqlalchemy import insert, make_url, text
 
 from codemojex.store import postgres, schema
 from codemojex.store.engine import Store, StoreDown, open_store
-from tests.play.makers import T0, rows
-from tests.proxy import FaultProxy
+from tests.play.makers import T0
+from tests.support.proxy import FaultProxy
+from tests.support.statements import rows
 from tests.system.deployment import until
 
 pytestmark = [pytest.mark.matrix, pytest.mark.timeout(120)]

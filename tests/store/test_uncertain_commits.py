@@ -8,8 +8,9 @@ from sqlalchemy import Connection, text
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, is_disconnect, open_store
 from codemojex.store.errors import UncertainCommit
-from tests.play.makers import T0, rows
-from tests.proxy import FaultProxy
+from tests.play.makers import T0
+from tests.support.proxy import FaultProxy
+from tests.support.statements import rows
 
 
 def add_player(tx: Connection) -> None:

@@ -17,7 +17,7 @@ from sqlalchemy.util import greenlet_spawn
 from codemojex.store import wal
 from codemojex.store.engine import StoreDown, open_store
 from codemojex.store.sqlite import WAL_SIZE_LIMIT_BYTES
-from tests.commits import out_of_files
+from tests.support.commits import out_of_files
 
 ROW_BYTES = 256 * 1024
 

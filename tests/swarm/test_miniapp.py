@@ -23,7 +23,7 @@ from codemojex.swarm.miniapp.solver import Solver
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.report import MiniAppActivity
 from codemojex.swarm.running import swarm
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 from tests.swarm.test_parts import GOOD
 from tests.swarm.test_swarm import RecordingDisplay
 

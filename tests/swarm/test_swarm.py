@@ -13,7 +13,7 @@ from codemojex.store import revision
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.report import Snapshot
 from codemojex.swarm.running import swarm
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 from tests.system.deployment import on_sqlite
 
 

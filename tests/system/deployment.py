@@ -18,7 +18,7 @@ import pytest
 
 from codemojex.audit import AuditReport, audit
 from codemojex.store.engine import Store, open_store
-from tests.forks import Program
+from tests.support.forks import Program
 
 on_sqlite = pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
 """Marks a test whose behaviour does not depend on the database backend."""

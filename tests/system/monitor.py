@@ -8,7 +8,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from tests.forks import Program
+from tests.support.forks import Program
 from tests.system.deployment import Deployment, until
 
 

@@ -8,8 +8,8 @@ from functools import partial
 
 from codemojex.play.admission import updates
 from codemojex.store.engine import open_store
-from tests.commands import run_codemojex
 from tests.play.makers import ADA, SECRET, T0, open_table
+from tests.support.commands import run_codemojex
 
 
 async def test_operator_can_trace_a_guess_and_manage_games_notices_and_updates(sqlite_url, short_folder):

@@ -27,8 +27,8 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.monitoring.readiness import STANDBY_REASON, intake_readiness
 from codemojex.store import schema
 from codemojex.texts import texts_in
-from tests.bot.harness import ADA, BO, NEAR, SECRET, IntakeHarness
-from tests.play.makers import rows
+from tests.support.intake import ADA, BO, NEAR, SECRET, IntakeHarness
+from tests.support.statements import rows
 from tests.system.deployment import until
 from tests.system.messages import english
 from tests.system.operator import operator

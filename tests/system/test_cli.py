@@ -17,7 +17,7 @@ from sqlalchemy import create_engine, make_url, text
 
 import emq
 from codemojex.cli import main
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 ROOT = Path(__file__).parents[2]
 TOKEN = "7000000001:cliTestTokenOfNoBotInTheWorld000000"

@@ -16,7 +16,7 @@ import pytest
 
 from codemojex.local.miniapp_client import MiniAppClient, open_http
 from codemojex.local.telegram.init_data import sign
-from tests.emq.core.topologies import free_ports
+from tests.support.ports import free_ports
 from tests.system.deployment import TOKEN
 from tests.system.messages import HARD_GAME_STARTED
 

@@ -21,9 +21,9 @@ from codemojex.config.settings import Settings, read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import deployment, revision
 from codemojex.store.engine import open_store
-from tests.commands import run_codemojex
-from tests.databases import own_postgres_url, sqlite_url  # noqa: F401  fixtures by import
 from tests.play.makers import open_table
+from tests.support.commands import run_codemojex
+from tests.support.databases import own_postgres_url, sqlite_url  # noqa: F401  fixtures by import
 
 HOOK_URL = "https://example.org/hook"
 

@@ -12,7 +12,7 @@ import sys
 
 import pytest
 
-from tests.requirements import missing
+from tests.support.requirements import missing
 from tests.system.deployment import on_sqlite, until
 from tests.system.test_webhook import with_webhook
 

@@ -14,7 +14,7 @@ from sqlalchemy import make_url
 
 import emq
 from codemojex.testing.servers import conninfo
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 from tests.system.deployment import Deployment
 from tests.system.messages import HARD_GAME_STARTED
 

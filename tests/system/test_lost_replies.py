@@ -7,7 +7,7 @@ import itertools
 import emq
 from codemojex.local.telegram import LocalTelegram
 from emq.scripts import script
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 from tests.system.deployment import TOKEN, Deployment, until
 from tests.system.messages import HARD_GAME_STARTED
 from tests.system.operator import operator

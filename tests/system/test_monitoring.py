@@ -12,7 +12,7 @@ import emq
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.heartbeats import Role
 from codemojex.store.schema import heartbeats
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 from tests.system.deployment import on_sqlite, until
 from tests.system.monitor import Monitor, start_role
 

@@ -17,11 +17,12 @@ import emq
 from codemojex.scoring.bursts import Bursts
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, open_store
-from tests.bot.harness import ADA, IntakeHarness
-from tests.databases import own_postgres_url  # noqa: F401  a fixture by import
-from tests.play.makers import NONCE, SECRET, open_table, rows
-from tests.proxy import FaultProxy
+from tests.play.makers import NONCE, SECRET, open_table
 from tests.scoring.test_bursts import admit_guesses
+from tests.support.databases import own_postgres_url  # noqa: F401  a fixture by import
+from tests.support.intake import ADA, IntakeHarness
+from tests.support.proxy import FaultProxy
+from tests.support.statements import rows
 from tests.system.deployment import TOKEN, Deployment, Program, until
 
 

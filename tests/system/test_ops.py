@@ -10,10 +10,10 @@ import pytest
 from codemojex.monitoring.console import fetch_process_report
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
-from tests.bot.test_webhook import free_port
-from tests.play.makers import rows
-from tests.proxy import FaultProxy
-from tests.servers import Kind, ServerProcess
+from tests.support.ports import free_port
+from tests.support.proxy import FaultProxy
+from tests.support.servers import Kind, ServerProcess
+from tests.support.statements import rows
 from tests.system.deployment import TOKEN, until
 from tests.system.messages import HARD_GAME_STARTED
 from tests.system.operator import operator

@@ -22,8 +22,8 @@ from codemojex.store.engine import Store
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from emq.ids import group_number
-from tests.commands import run_codemojex
 from tests.play.makers import ADA, BO, MISS, SECRET, T0, WRONG, Table, group, open_table
+from tests.support.commands import run_codemojex
 from tests.system.deployment import until
 
 LATER = T0 + timedelta(hours=1)

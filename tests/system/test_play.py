@@ -14,7 +14,7 @@ import pytest
 
 from codemojex.game.keyboards import THEMES
 from codemojex.play.daily.daily import local_day, theme_of
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 from tests.system.test_cli import codemojex
 
 SECRET = "🍎🍌🍇🍓🍒🍍"

@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 from tests.system.messages import english
 
 UNRESPONSIVE_PLAY = """

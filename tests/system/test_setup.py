@@ -18,8 +18,8 @@ from codemojex.config.settings import Settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision
 from codemojex.store.engine import open_store
-from tests.commands import run_codemojex
 from tests.play.makers import open_table
+from tests.support.commands import run_codemojex
 from tests.system.deployment import until
 
 OTHER = "8000000001:anotherBotsTokenThatNobodyKnows0000"

@@ -12,10 +12,10 @@ from codemojex.scoring.guess_lanes import GuessLanes, shard_names
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from emq.keys import Keyspace, slot
-from tests.emq.core.topologies import clustered
 from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, open_table
 from tests.scoring.test_bursts import _high_limits, running
-from tests.servers import Kind
+from tests.support.servers import Kind
+from tests.support.topologies import clustered
 from tests.system.deployment import Deployment, until
 from tests.system.messages import HARD_GAME_STARTED
 from tests.system.test_pausing import running_worker

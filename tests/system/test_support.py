@@ -17,7 +17,7 @@ from codemojex.cli.doctor.checks import run_checks
 from codemojex.cli.doctor.findings import Level
 from codemojex.config import support
 from codemojex.config.settings import read_settings
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

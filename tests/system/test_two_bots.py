@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from codemojex.local.web.listener import free_address
-from tests.forks import Program
+from tests.support.forks import Program
 from tests.system.deployment import TOKEN, Deployment, until
 
 TEST_TOKEN = "8000000001:systemTestTokenOfTheSecondBot00000"

@@ -11,7 +11,7 @@ from dotenv import dotenv_values
 from codemojex.cli.settings import env_template
 from codemojex.store import revision
 from codemojex.upkeep.backups.catalog import catalog_file
-from tests.forks import Program
+from tests.support.forks import Program
 from tests.system.deployment import TOKEN, Deployment, until
 
 

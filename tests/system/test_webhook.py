@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import psycopg
 from sqlalchemy import make_url
 
-from tests.bot.test_webhook import free_port
+from tests.support.ports import free_port
 from tests.system.deployment import Deployment, on_sqlite, until
 from tests.system.messages import HARD_GAME_STARTED, english
 

@@ -13,7 +13,7 @@ from sqlalchemy.util import await_
 import emq
 from codemojex.store import schema
 from codemojex.store.engine import open_store
-from tests.play.makers import rows
+from tests.support.statements import rows
 from tests.system.deployment import Deployment, SimulatedUser, until
 from tests.system.test_guess_path import GUESSES, all_delivered
 

@@ -13,8 +13,8 @@ from codemojex.texts import Texts, texts_in
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.language import language
 from codemojex.texts.markup import fits_in_message, to_plain_text
+from tests.support.catalogs import inspected, variables
 from tests.texts import makers
-from tests.texts.catalogs import inspected, variables
 from tests.texts.refused import SAMPLE_REFUSALS
 from tests.texts.samples import all_samples
 from tests.texts.samples.games import PINS

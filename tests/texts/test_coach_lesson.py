@@ -14,7 +14,7 @@ from codemojex.game.coaching import GuessResult
 from codemojex.texts import coach
 from codemojex.texts.language import Language, language
 from codemojex.texts.markup import Html, to_plain_text
-from tests.wording import has_message, message_text
+from tests.support.wording import has_message, message_text
 
 SYMBOLS = "🍎🍌🍇🍓🍒🍍"
 CODES = list(permutations(range(6), 4))

@@ -16,8 +16,8 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.texts import texts_in
 from codemojex.texts.markup import to_plain_text
+from tests.support.wording import has_message, message_text
 from tests.texts import makers
-from tests.wording import has_message, message_text
 
 _PENALTY = re.compile(r"[−–-]\s?\d|[📉🔻❌🏳🏁]")
 _OPTIONAL_FIELDS = ("level", "game", "of", "room", "hints", "exact", "misplaced", "streak", "next_level")

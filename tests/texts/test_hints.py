@@ -6,7 +6,7 @@ import pytest
 
 from codemojex.game.modes import Mode
 from codemojex.texts import Texts, texts_in
-from tests.wording import has_message
+from tests.support.wording import has_message
 
 
 @pytest.mark.parametrize(

@@ -27,7 +27,7 @@ from codemojex.texts.options import OPTIONS
 from codemojex.texts.refusals import NEXT_STEP_COMMANDS, REFUSAL_RENDERERS
 from codemojex.texts.symbols import NAME_KEYS_BY_SYMBOL
 from codemojex.texts.times import KEYWORDS
-from tests.texts.catalogs import nodes, referenced, variables
+from tests.support.catalogs import nodes, referenced, variables
 
 HERE = Path(codemojex.texts.__file__).parent
 ENGLISH, RUSSIAN = language("en"), language("ru")

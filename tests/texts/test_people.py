@@ -14,8 +14,8 @@ from codemojex.play.views.stats import LevelStats, PlayedGame, StatsView, Totals
 from codemojex.texts import daily, texts_in
 from codemojex.texts.language import language
 from codemojex.texts.markup import to_plain_text
+from tests.support.wording import has_message, message_text
 from tests.texts import makers
-from tests.wording import has_message, message_text
 
 TEXTS, RUSSIAN = texts_in("en"), texts_in("ru")
 

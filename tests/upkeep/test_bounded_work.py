@@ -25,8 +25,9 @@ from codemojex.upkeep.queries import broadcasts, retention, sweep
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.retention import Retention, RetentionTimes
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
-from tests.commits import FaultyCommits
-from tests.play.makers import ADA, BO, NEAR, T0, mint, open_table, rows
+from tests.play.makers import ADA, BO, NEAR, T0, mint, open_table
+from tests.support.commits import FaultyCommits
+from tests.support.statements import rows
 
 PLAYERS = 30
 CRASHES = ".L.F..LF"

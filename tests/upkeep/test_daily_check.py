@@ -23,8 +23,8 @@ from codemojex.upkeep.backups.folder import BackupFolder
 from codemojex.upkeep.backups.scheduler import BackupScheduler
 from codemojex.upkeep.daily_check import inspection
 from codemojex.upkeep.daily_check.scheduler import DailyCheck
-from tests.commands import run_codemojex
 from tests.play.makers import NEAR, T0, open_table
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -15,7 +15,8 @@ from codemojex.store import schema
 from codemojex.store.ranges import whole_range
 from codemojex.upkeep.queries import future_times, sweep
 from tests.play import makers
-from tests.play.makers import ADA, GROUP, Table, group, mint, rows
+from tests.play.makers import ADA, GROUP, Table, group, mint
+from tests.support.statements import rows
 
 LEAP = timedelta(days=400)
 

@@ -28,7 +28,8 @@ from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from emq.keys import Keyspace
 from emq.queue.admin import Admin
-from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, SECRET, T0, Table, group, open_table, rows
+from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, SECRET, T0, Table, group, open_table
+from tests.support.statements import rows
 from tests.system.deployment import until
 from tests.system.test_pausing import running_worker
 

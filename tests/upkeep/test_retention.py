@@ -44,8 +44,8 @@ from tests.play.makers import (
     mint,
     open_table,
     puzzle,
-    rows,
 )
+from tests.support.statements import rows
 
 LATER = T0 + timedelta(days=60)
 KEPT = RetentionTimes(notices=timedelta(days=10), games=timedelta(days=30))

@@ -30,8 +30,8 @@ from tests.play.makers import (
     group,
     mint,
     open_table,
-    rows,
 )
+from tests.support.statements import rows
 
 STRANGER = 5_000_000_999
 

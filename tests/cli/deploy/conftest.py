@@ -18,8 +18,8 @@ from codemojex.cli.deploy.machine import Machine, UnitState
 from codemojex.cli.deploy.unit import read_builds, unit_path
 from codemojex.cli.doctor import checks, roles
 from codemojex.store.heartbeats import Heartbeat
-from tests.commands import run_codemojex
-from tests.requirements import require_program
+from tests.support.commands import run_codemojex
+from tests.support.requirements import require_program
 
 DOMAIN = "play.example.test"
 OTHER_SITES = '# Mine\r\n:80 {\r\n\trespond "It works"\r\n}'

@@ -21,7 +21,7 @@ from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config import env_file
 from codemojex.config.errors import CommandError
 from tests.cli.deploy.conftest import DOMAIN, OTHER_SITES, RUNNING
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 UNIT = Path("/etc/systemd/system/codemojex.service")
 PUBLIC = ("--yes", "--domain", DOMAIN)

@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.store import revision
 from tests.cli.deploy.test_upgrade import NEW, NEXT, OLD, deploy_old  # noqa: F401
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 pytestmark = pytest.mark.slow
 

@@ -18,7 +18,7 @@ from codemojex.cli.deploy.unit import on_trial, read_builds, render_unit
 from codemojex.config.env_file import EnvFile
 from codemojex.config.errors import CommandError
 from codemojex.config.settings import Settings
-from tests.requirements import require_program
+from tests.support.requirements import require_program
 
 BUILD = Build.current()
 

@@ -22,9 +22,9 @@ from codemojex.store import backups, deployment, heartbeats, revision
 from codemojex.store.version_table import OLDEST_COMPATIBLE_REVISION, OLDEST_COMPATIBLE_VERSION
 from tests.cli.deploy.conftest import Server
 from tests.cli.deploy.test_command import PUBLIC, UNIT
-from tests.commands import run_codemojex
 from tests.monitoring.makers import heartbeat
 from tests.store.backups.support import add_player, connected
+from tests.support.commands import run_codemojex
 
 pytestmark = pytest.mark.slow
 

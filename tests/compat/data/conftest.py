@@ -11,7 +11,7 @@ from codemojex.testing.game import Game
 from tests.compat.data.installation import Installation
 from tests.compat.data.recordings import as_parameters
 from tests.compat.frozen import RELEASES
-from tests.databases import empty_database_url, empty_postgres_url  # fixtures by import
+from tests.support.databases import empty_database_url, empty_postgres_url  # fixtures by import
 
 
 @pytest.fixture(params=as_parameters(RELEASES))

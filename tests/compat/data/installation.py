@@ -10,13 +10,13 @@ from sqlalchemy import make_url
 from codemojex.testing.game import Game
 from codemojex.testing.groups import Group
 from codemojex.testing.setup import Servers
-from tests.commands import run_codemojex
 from tests.compat.data import database_dump, queue_dump
 from tests.compat.data.changes import migrated
 from tests.compat.data.recorders.restart import restarted
 from tests.compat.data.recorders.stage import QUEUE
 from tests.compat.data.recordings import DOWNTIME, data_of, read, read_json
 from tests.compat.data.rows import Tables, as_text, read_tables
+from tests.support.commands import run_codemojex
 
 
 class Installation:

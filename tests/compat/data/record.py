@@ -48,8 +48,8 @@ from tests.compat.data.recordings import DOWNTIME, data_of, has_database, read, 
 from tests.compat.data.rows import as_text, losses, read_tables
 from tests.compat.data.scrub import scrub, scrub_tracebacks, traces
 from tests.compat.frozen import RELEASES
-from tests.pooler import PGBOUNCER, pooler
-from tests.postgres import postgres_server
+from tests.support.pooler import PGBOUNCER, pooler
+from tests.support.postgres import postgres_server
 
 PLAY_SECRET = "🍎🍌🍇🍓🍒🍍"
 PLAY_MISS = "🍌🍎🍇🍓🍒🍍"

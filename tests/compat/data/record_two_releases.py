@@ -26,7 +26,7 @@ from tests.compat.data.rows import read_tables
 from tests.compat.data.scrub import scrub, traces
 from tests.compat.frozen import SEAL, git
 from tests.compat.rolling import releases
-from tests.postgres import postgres_server
+from tests.support.postgres import postgres_server
 
 FOLDER = data_of("e6a0543") / "with-71dd5f3"
 

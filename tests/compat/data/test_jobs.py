@@ -26,7 +26,7 @@ from tests.compat.data.recorders.jobs import (
 )
 from tests.compat.data.recordings import data_of, for_releases, read_json
 from tests.compat.frozen import RELEASES
-from tests.servers import REAL_KINDS, ServerProcess, require_server
+from tests.support.servers import REAL_KINDS, ServerProcess, require_server
 
 # Everything recorded for a minute has expired or is due; everything recorded for a day is still in force.
 DOWNTIME = timedelta(hours=1)

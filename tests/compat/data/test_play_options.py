@@ -6,7 +6,7 @@ import pytest
 
 from codemojex.config.settings import BadSettings
 from codemojex.local.play_options import PlayOptions, read_options
-from tests.commands import run_codemojex
+from tests.support.commands import run_codemojex
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
 

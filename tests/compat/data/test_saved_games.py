@@ -18,7 +18,6 @@ from codemojex.local.saved_games import import_legacy_games
 from codemojex.local.telegram import LocalTelegram, Message
 from codemojex.local.web import People, Storage
 from codemojex.store import revision
-from tests.commands import run_codemojex
 from tests.compat.data.changes import migrated
 from tests.compat.data.record import PLAY_SECRET
 from tests.compat.data.recordings import (
@@ -30,6 +29,7 @@ from tests.compat.data.recordings import (
     unpack_saved_games,
 )
 from tests.compat.data.rows import losses, read_tables
+from tests.support.commands import run_codemojex
 
 DATABASE = "codemojex.sqlite3"
 

@@ -9,13 +9,13 @@ from sqlalchemy import make_url
 
 from codemojex.store import revision
 from codemojex.testing.setup import Servers
-from tests.commands import run_codemojex
 from tests.compat.data import database_dump, leaderboards
 from tests.compat.data.record_two_releases import FOLDER
 from tests.compat.data.recorders.stage import QUEUE
 from tests.compat.data.recorders.two_releases import PLAYERS, TURNS, ZONE, running
 from tests.compat.data.recordings import read, read_json
 from tests.compat.data.rows import as_text, losses, read_tables
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -15,8 +15,8 @@ from tests.compat.data.recordings import for_releases, has_database
 from tests.compat.data.rows import losses, read_tables
 from tests.compat.frozen import RELEASES
 from tests.compat.rolling import releases
-from tests.pooler import PGBOUNCER, pooler
-from tests.requirements import missing
+from tests.support.pooler import PGBOUNCER, pooler
+from tests.support.requirements import missing
 
 without_database = for_releases(lambda release: not has_database(release))
 

@@ -14,11 +14,10 @@ import aiohttp
 
 from codemojex.local.miniapp_client import open_http
 from codemojex.local.telegram import LocalTelegram, Options, WebhookRetries
-from tests.bot.test_webhook import free_port
 from tests.compat.rolling.balancer import Balancer
 from tests.compat.rolling.processes import Launcher, Process
 from tests.compat.rolling.releases import NEW, OLD, Release
-from tests.ports import held
+from tests.support.ports import free_port, held
 
 BOTS = ("bot 1", "bot 2")
 SLOTS = (*BOTS, "worker", "notifier")

@@ -1,2 +1,2 @@
 from tests.compat.rolling.fixtures import servers
-from tests.databases import empty_database_url, empty_postgres_url
+from tests.support.databases import empty_database_url, empty_postgres_url

@@ -1,6 +1,6 @@
 """A script that imports one release once, and forks a process for each of its command lines.
 
-A start then costs milliseconds instead of seconds. `tests.forks` does the same, but only for the working tree.
+A start then costs milliseconds instead of seconds. `tests.support.forks` does the same, but only for the working tree.
 The first line of output describes the imported code. After that, each line of JSON on stdin gets one in reply.
 """
 

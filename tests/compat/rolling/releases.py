@@ -16,7 +16,7 @@ from packaging.utils import canonicalize_name
 
 import emq
 from tests.compat.frozen import PREVIOUS_COMMIT, PREVIOUS_VERSION, ROOT, git
-from tests.requirements import missing
+from tests.support.requirements import missing
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,7 @@ import pytest
 
 import emq
 from tests.compat.rolling import releases
-from tests.emq.runtime.processes import eventually
+from tests.support.processes import eventually
 
 TASKS = """
 import asyncio, os, emq

@@ -11,7 +11,7 @@ import pytest
 
 from tests.compat.rolling.releases import NEW, OLD, require
 from tests.emq.outbox.shops import AppShop
-from tests.emq.runtime.processes import eventually
+from tests.support.processes import eventually
 
 TASKS = """
 import os, emq, sqlalchemy as sa

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import emq
-from tests.servers import ALL_KINDS, Kind, ServerProcess, binary_of, in_matrix, require_server
+from tests.support.servers import ALL_KINDS, Kind, ServerProcess, binary_of, in_matrix, require_server
 
 
 @pytest.fixture(params=[*ALL_KINDS, in_matrix("cluster")], ids=str)

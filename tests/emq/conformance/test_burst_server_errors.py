@@ -10,7 +10,7 @@ from emq.connection.resp import pack, pack_script
 from emq.keys import Keyspace, slot
 from emq.scripts import script
 from tests.emq.core.makers import Maker, as_strings, ids
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 pytestmark = pytest.mark.slow
 

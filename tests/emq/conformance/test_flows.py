@@ -19,7 +19,7 @@ from tests.emq.conformance.test_partial_failures import login
 from tests.emq.core.makers import Maker, as_strings
 from tests.emq.flows import EchoMQ, job, process_all
 from tests.emq.lanes.consistency import METRICS, A, B, find_inconsistencies, keys_of
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 
 async def claimed(queue: emq.Queue) -> emq.Claim:

@@ -11,7 +11,7 @@ from emq.connection.resp import ServerError
 from emq.errors import HandshakeRefused, Unreachable, VersionMismatch
 from emq.keys import VERSION_KEY
 from tests.emq.core.makers import pairs
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ import emq
 from emq.keys import Keyspace
 from tests.emq.lanes.consistency import METRICS, QueueSnapshot, groups, keys_of
 from tests.emq.lanes.random_walk import RandomWalk
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 pytestmark = pytest.mark.slow
 

@@ -11,7 +11,7 @@ import emq
 from emq.keys import Keyspace
 from emq.queue.views import State
 from tests.emq.core.makers import Maker, ids
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 GROUP = "PRT0KHTxoFhxxo"
 OTHER = "PRT0KHTxoFhxxp"

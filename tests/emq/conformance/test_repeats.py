@@ -16,7 +16,7 @@ from emq.queue.repeats import Repeat, Repeats
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.lanes.echomq import find_incompatibilities, ignored_keys
-from tests.log_events import records
+from tests.support.log_events import records
 
 NOT_LATER = "EMQARG the next time must be later than the due time, in whole ms"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.servers import Kind, ServerProcess
+from tests.support.servers import Kind, ServerProcess
 
 pytestmark = pytest.mark.slow
 

@@ -19,8 +19,8 @@ from tests.emq.core.makers import ids
 from tests.emq.lanes.consistency import A, fill
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import running
-from tests.proxy import FaultProxy
-from tests.servers import ServerProcess
+from tests.support.proxy import FaultProxy
+from tests.support.servers import ServerProcess
 
 
 class Listener:

@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 import emq
-from tests.emq.core.topologies import free_ports
-from tests.emq.runtime.processes import alive
+from tests.support.ports import free_ports
+from tests.support.processes import alive
 
 pytestmark = pytest.mark.slow
 

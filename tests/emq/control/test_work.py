@@ -22,7 +22,7 @@ from emq.cli.runner.loading import LoadError, load_handler, load_options
 from emq.testing import held_job
 from tests.emq.control.work_command import LETTERS, Work
 from tests.emq.core.makers import pairs
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 
 @pytest.mark.slow

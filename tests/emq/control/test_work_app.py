@@ -16,8 +16,8 @@ from emq.cli.runner.config import CLEANUP_TIMEOUT_S, LIFESPAN_TIMEOUT_S
 from emq.cli.runner.supervisor import KILL_AFTER_S
 from emq.worker.options import COMMAND_GRACE_MS
 from tests.emq.control.work_command import Work
-from tests.emq.runtime.processes import alive, eventually
-from tests.servers import ServerProcess
+from tests.support.processes import alive, eventually
+from tests.support.servers import ServerProcess
 
 pytestmark = pytest.mark.slow
 

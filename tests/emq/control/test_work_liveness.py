@@ -13,8 +13,8 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from tests.emq.control.work_command import Running, Work
-from tests.emq.runtime.processes import alive
-from tests.proxy import FaultProxy
+from tests.support.processes import alive
+from tests.support.proxy import FaultProxy
 
 pytestmark = pytest.mark.slow
 

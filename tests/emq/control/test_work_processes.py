@@ -14,7 +14,7 @@ import pytest
 import emq
 from tests.emq.control.work_command import Running, Work
 from tests.emq.core.makers import pairs
-from tests.emq.runtime.processes import alive, eventually
+from tests.support.processes import alive, eventually
 
 pytestmark = pytest.mark.slow
 

@@ -12,7 +12,7 @@ import redis
 import emq
 from emq.keys import slot
 from tests.emq.core.makers import ids
-from tests.emq.core.topologies import TestCluster, wait_for
+from tests.support.topologies import TestCluster, wait_for
 
 
 async def until(condition: Callable[[], object]) -> None:

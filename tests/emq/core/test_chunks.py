@@ -16,8 +16,8 @@ from emq.keys import Keyspace
 from emq.queue.batches import CHUNK, CHUNK_BYTES
 from emq.results import Counts
 from tests.emq.core.makers import as_strings, ids, pairs
-from tests.proxy import FaultProxy
-from tests.servers import ServerProcess
+from tests.support.proxy import FaultProxy
+from tests.support.servers import ServerProcess
 
 GROUPS = [emq.group("PLR", number) for number in range(3)]
 FAR = 4_000_000_000_000

@@ -13,9 +13,9 @@ from emq.errors import Unreachable, VersionMismatch
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_admin_methods, exercise_job_methods, ids
-from tests.emq.core.topologies import ClusterNode, TestCluster, clustered, wait_for
 from tests.emq.runtime.conftest import until
-from tests.servers import REAL_KINDS, Kind
+from tests.support.servers import REAL_KINDS, Kind
+from tests.support.topologies import ClusterNode, TestCluster, clustered, wait_for
 
 pytestmark = pytest.mark.slow
 

@@ -9,9 +9,9 @@ import pytest
 
 import emq
 from emq.scripts import Script
-from tests.emq.core.topologies import tls_server
-from tests.proxy import FaultProxy
-from tests.requirements import require_program
+from tests.support.proxy import FaultProxy
+from tests.support.requirements import require_program
+from tests.support.topologies import tls_server
 
 pytestmark = pytest.mark.slow
 

@@ -7,8 +7,8 @@ import pytest
 import emq
 from emq.connection import eviction
 from tests.emq.control.command import run_here
-from tests.log_events import records
-from tests.servers import ServerProcess
+from tests.support.log_events import records
+from tests.support.servers import ServerProcess
 
 pytestmark = pytest.mark.slow
 

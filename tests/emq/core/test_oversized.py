@@ -13,9 +13,9 @@ from emq.connection.resp import pack
 from emq.connection.wire import ConnectionBroken
 from emq.testing import run_until_empty
 from tests.emq.core.makers import as_strings, ids, load_scripts
-from tests.emq.core.topologies import tls_server
-from tests.proxy import FaultProxy
-from tests.relay import distant
+from tests.support.proxy import FaultProxy
+from tests.support.relay import distant
+from tests.support.topologies import tls_server
 
 LARGE = b"x" * 1_200_000
 LANE = emq.group("CUS", 1)

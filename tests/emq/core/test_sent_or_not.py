@@ -11,8 +11,8 @@ import emq
 from emq.errors import Unreachable
 from emq.results import Counts
 from tests.emq.core.makers import load_scripts, pairs
-from tests.proxy import FaultProxy
-from tests.servers import ServerProcess
+from tests.support.proxy import FaultProxy
+from tests.support.servers import ServerProcess
 
 
 @pytest.fixture

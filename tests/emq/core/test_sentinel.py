@@ -13,8 +13,8 @@ import emq
 from emq.errors import Unreachable
 from emq.keys import Keyspace
 from tests.emq.core.makers import exercise_job_methods, ids
-from tests.emq.core.topologies import SentinelGroup, wait_for
-from tests.servers import Kind, require_server
+from tests.support.servers import Kind, require_server
+from tests.support.topologies import SentinelGroup, wait_for
 
 pytestmark = pytest.mark.slow
 

@@ -13,7 +13,7 @@ from emq.connection.server import KEPT_IDLE
 from emq.scripts import Script
 from tests.emq.core.makers import load_scripts, pairs
 from tests.emq.runtime.conftest import until
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 ECHO = Script.of("echo", "return ARGV[1]")
 

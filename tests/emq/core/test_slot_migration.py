@@ -25,8 +25,8 @@ from emq.scripts import Script
 from tests.emq.core.makers import ids
 from tests.emq.core.migrations import Migration, Workload, migration_of, until, working
 from tests.emq.core.test_scripts import COROUTINES, VERBS, Recorder, header
-from tests.emq.core.topologies import TestCluster, clustered
-from tests.servers import REAL_KINDS, Kind
+from tests.support.servers import REAL_KINDS, Kind
+from tests.support.topologies import TestCluster, clustered
 
 pytestmark = pytest.mark.slow
 

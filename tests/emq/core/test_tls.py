@@ -15,9 +15,10 @@ import pytest
 import emq
 from emq.errors import Unreachable
 from tests.emq.core.makers import exercise_job_methods
-from tests.emq.core.topologies import free_ports, make_certificate
-from tests.requirements import require_program
-from tests.servers import Kind, ServerProcess
+from tests.support.ports import free_ports
+from tests.support.requirements import require_program
+from tests.support.servers import Kind, ServerProcess
+from tests.support.topologies import make_certificate
 
 pytestmark = pytest.mark.slow
 

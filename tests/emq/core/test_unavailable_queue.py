@@ -15,9 +15,9 @@ from emq.keys import Keyspace, slot
 from tests.emq.control.command import run_here
 from tests.emq.control.test_console import get
 from tests.emq.core.migrations import Migration, migration_of, working
-from tests.emq.core.topologies import TestCluster, clustered
 from tests.emq.flows import job
-from tests.servers import Kind
+from tests.support.servers import Kind
+from tests.support.topologies import TestCluster, clustered
 
 pytestmark = pytest.mark.slow
 

@@ -14,7 +14,7 @@ from sqlalchemy import make_url
 
 import emq
 from codemojex.testing.servers import conninfo
-from tests.emq.runtime.processes import alive, eventually
+from tests.support.processes import alive, eventually
 
 pytestmark = pytest.mark.slow
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import emq
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.support.servers import Kind, ServerProcess, binary_of
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import pytest
 
 import emq
 from tests.emq.lanes.consistency import A, B, C, fill, groups
-from tests.servers import Kind
+from tests.support.servers import Kind
 
 # Scheduling uses the same scripts on every server, and the conformance suite runs them on each.
 pytestmark = [

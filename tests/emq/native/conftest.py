@@ -13,8 +13,8 @@ import emq
 from emq.cli import native
 from emq.errors import NoNative
 from tests.emq.native.raw import Raw
-from tests.requirements import missing
-from tests.servers import REAL_KINDS, Kind, ServerProcess, binary_of, require_server
+from tests.support.requirements import missing
+from tests.support.servers import REAL_KINDS, Kind, ServerProcess, binary_of, require_server
 
 
 @pytest.fixture(scope="session")

@@ -10,7 +10,7 @@ from emq.connection.resp import ServerError
 from emq.keys import Keyspace
 from tests.emq.native.raw import Raw
 from tests.emq.native.test_commands import ONE, TWO, extend_many, extend_one, make_job
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 
 @pytest.fixture

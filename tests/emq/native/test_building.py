@@ -13,8 +13,8 @@ import pytest
 
 from emq.cli import native
 from emq.errors import NoNative
-from tests.requirements import missing, require_program
-from tests.servers import Kind, ServerProcess, require_server
+from tests.support.requirements import missing, require_program
+from tests.support.servers import Kind, ServerProcess, require_server
 
 EMQ = [sys.executable, "-W", "error", "-c", "from emq.cli.main import main; main()", "native"]
 

@@ -16,7 +16,7 @@ from tests.emq.conformance.test_extend import TABLE
 from tests.emq.core.makers import Maker, exercise_job_methods, ids
 from tests.emq.native.raw import Raw
 from tests.emq.runtime.conftest import until
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 WIRES: list[emq.connection.native.Wire] = [4, 6, "auto"]
 

@@ -21,8 +21,8 @@ from emq.connection.resp import ServerError
 from tests.emq.native import fuzz
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
-from tests.requirements import missing
-from tests.servers import Kind, ServerProcess, require_server
+from tests.support.requirements import missing
+from tests.support.servers import Kind, ServerProcess, require_server
 
 CALLS = int(os.environ.get("EMQ_CALLS", "100000"))
 SANITISED = (

@@ -15,7 +15,6 @@ from typing import Any
 
 import pytest
 
-from tests.emq.core.topologies import wait_for
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
 from tests.emq.native.states import (
@@ -28,7 +27,8 @@ from tests.emq.native.states import (
     random_state,
     row_key,
 )
-from tests.servers import Kind, ServerProcess
+from tests.support.servers import Kind, ServerProcess
+from tests.support.topologies import wait_for
 
 CASES = int(os.environ.get("EMQ_CASES", "2000"))
 CASE_BATCH_SIZE = 50

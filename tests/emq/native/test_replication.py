@@ -10,13 +10,14 @@ from typing import Any
 import pytest
 
 from emq.keys import Keyspace
-from tests.emq.core.topologies import free_ports, kill_servers, wait_for
 from tests.emq.native import fuzz
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
 from tests.emq.native.states import normalize_reply
 from tests.emq.native.test_commands import ONE, TWO, extend_many, extend_one, make_job
-from tests.servers import Kind, ServerProcess
+from tests.support.ports import free_ports
+from tests.support.servers import Kind, ServerProcess
+from tests.support.topologies import kill_servers, wait_for
 
 
 def dump_server(raw: Raw) -> dict[bytes, Any]:

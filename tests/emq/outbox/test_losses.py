@@ -13,7 +13,7 @@ from emq.outbox.rows import RESEND_UNTIL_MS
 from emq.outbox.sender import send_batch
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
-from tests.log_events import records
+from tests.support.log_events import records
 
 app_only = pytest.mark.parametrize("store", ["sqlalchemy"])
 every_driver = pytest.mark.parametrize("store", ["sqlalchemy", "async", "django"])

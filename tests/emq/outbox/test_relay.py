@@ -11,11 +11,11 @@ import emq
 from emq.errors import OutboxError
 from emq.outbox import relay as outbox_relay
 from emq.outbox import sender
-from tests.emq.core.topologies import wait_for
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
-from tests.log_events import records
-from tests.servers import in_matrix
+from tests.support.log_events import records
+from tests.support.servers import in_matrix
+from tests.support.topologies import wait_for
 
 app_only = pytest.mark.parametrize("store", ["sqlalchemy"])
 """Django's tasks have no keys, and their results can be neither awaited nor cancelled."""

@@ -13,8 +13,8 @@ from sqlalchemy.ext.asyncio import AsyncSession
 import emq
 from emq.outbox.rows import RESEND_UNTIL_MS
 from tests.emq.outbox.test_transactions import OPENERS
-from tests.log_events import records
-from tests.servers import in_matrix
+from tests.support.log_events import records
+from tests.support.servers import in_matrix
 
 on_postgres = pytest.mark.parametrize("empty_database_url", [in_matrix("postgres")], indirect=True)
 on_sqlite = pytest.mark.parametrize("empty_database_url", ["sqlite"], indirect=True)

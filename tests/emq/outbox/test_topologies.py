@@ -9,11 +9,11 @@ from emq.keys import Keyspace, slot
 from emq.outbox import relay as outbox_relay
 from emq.outbox.waker import wake_key
 from tests.emq.core.test_cluster import queues_by_node
-from tests.emq.core.topologies import clustered, tls_server
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
-from tests.relay import distant
-from tests.servers import Kind
+from tests.support.relay import distant
+from tests.support.servers import Kind
+from tests.support.topologies import clustered, tls_server
 
 pytestmark = pytest.mark.slow
 

@@ -11,7 +11,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import load_scripts
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 
 @pytest.fixture

@@ -21,11 +21,11 @@ from emq.embedded.launcher import EXIT_CANNOT_RUN, EXIT_PARENT_GONE
 from emq.embedded.server import EmbeddedServer
 from emq.errors import NoServer
 from tests.emq.runtime.host import Host, owned
-from tests.emq.runtime.processes import alive, children, eventually
-from tests.log_events import records
-from tests.requirements import needs_proc
-from tests.resp import packed
-from tests.servers import LAUNCHER, REAL_KINDS, Kind, binary_of, require_server
+from tests.support.log_events import records
+from tests.support.processes import alive, children, eventually
+from tests.support.requirements import needs_proc
+from tests.support.resp import packed
+from tests.support.servers import LAUNCHER, REAL_KINDS, Kind, binary_of, require_server
 
 pytestmark = pytest.mark.slow
 

@@ -12,8 +12,8 @@ import pytest
 import emq
 from emq import sync
 from tests.emq.runtime.conftest import until
-from tests.relay import distant
-from tests.servers import Kind, ServerProcess, require_server
+from tests.support.relay import distant
+from tests.support.servers import Kind, ServerProcess, require_server
 
 pytestmark = pytest.mark.slow
 

@@ -18,11 +18,11 @@ from emq import sync
 from emq.connection.loop_thread import LoopThread
 from tests.emq.control.work_command import work_command
 from tests.emq.core.makers import ids
-from tests.emq.core.topologies import tls_server
-from tests.proxy import FaultProxy
-from tests.relay import distant
-from tests.requirements import require_program
-from tests.servers import ServerProcess
+from tests.support.proxy import FaultProxy
+from tests.support.relay import distant
+from tests.support.requirements import require_program
+from tests.support.servers import ServerProcess
+from tests.support.topologies import tls_server
 
 pytestmark = pytest.mark.slow
 

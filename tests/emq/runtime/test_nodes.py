@@ -17,8 +17,8 @@ from emq.connection.connector import open_connector
 from emq.ids import ECHOMQ_NODE, NODES, process_minter
 from emq.worker.leasing.lease_keeper import LeaseKeeper
 from tests.emq.runtime.conftest import until
-from tests.proxy import FaultProxy
-from tests.servers import ServerProcess
+from tests.support.proxy import FaultProxy
+from tests.support.servers import ServerProcess
 
 
 @pytest.fixture(autouse=True)

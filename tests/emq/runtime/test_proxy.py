@@ -7,8 +7,8 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from tests.proxy import FaultProxy
-from tests.resp import packed
+from tests.support.proxy import FaultProxy
+from tests.support.resp import packed
 
 Stream = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 

@@ -18,7 +18,7 @@ from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal, until
 from tests.emq.runtime.working import running
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 
 async def test_next_attempt_resumes_from_the_checkpoint(

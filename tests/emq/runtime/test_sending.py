@@ -11,7 +11,7 @@ import emq
 from emq.errors import Closed, MalformedArgument
 from emq.results import Refused, Verdict
 from tests.emq.core.makers import as_strings, pairs
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 FULL, FOREIGN = Refused("OOM", "no memory"), Refused("WRONGTYPE", "another key")
 

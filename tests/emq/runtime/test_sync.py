@@ -17,8 +17,8 @@ from emq import sync
 from emq.errors import Closed
 from tests.emq.core.makers import ids, pairs
 from tests.emq.runtime.conftest import until
-from tests.proxy import FaultProxy
-from tests.requirements import needs_proc
+from tests.support.proxy import FaultProxy
+from tests.support.requirements import needs_proc
 
 
 @pytest.fixture

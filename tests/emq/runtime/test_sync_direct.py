@@ -16,7 +16,7 @@ from emq.connection.loop_thread import LoopThread
 from emq.scripts import script
 from tests.emq.core.makers import ids
 from tests.emq.runtime.conftest import until
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 
 def warmed_up(queue: sync.Queue) -> sync.Queue:

@@ -12,7 +12,7 @@ from emq.queue.flow_signals import FlowSignals
 from emq.testing import run_until_empty
 from emq.worker.upkeep.maintenance import Maintenance
 from tests.emq.runtime.conftest import enqueued, expire_lease
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 
 async def test_until_empty_retries_failures_and_leaves_future_jobs_scheduled(

@@ -19,7 +19,7 @@ from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, expire_lease, until, until_idle, until_saturated
 from tests.emq.runtime.working import running
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 SOON = WorkerOptions(beat_ms=50, backoff=exponential(0, 0))
 

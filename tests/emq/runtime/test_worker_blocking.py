@@ -14,8 +14,8 @@ import redis
 import emq
 from emq.keys import Keyspace
 from tests.emq.runtime.conftest import enqueued, until, until_saturated
-from tests.emq.runtime.processes import eventually
 from tests.emq.runtime.working import running
+from tests.support.processes import eventually
 
 
 async def test_every_slot_has_a_thread_and_the_application_keeps_its_default_executor(jobs: emq.Jobs) -> None:

@@ -13,7 +13,7 @@ import emq
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import running
-from tests.log_events import records
+from tests.support.log_events import records
 
 RERUN = emq.WorkerOptions(max_attempts=1, rerun_interrupted=True)
 

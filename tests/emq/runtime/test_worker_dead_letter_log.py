@@ -14,8 +14,8 @@ from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
 from tests.emq.tasks.process_tasks import give_up, give_up_in_child
-from tests.log_events import records
-from tests.proxy import FaultProxy
+from tests.support.log_events import records
+from tests.support.proxy import FaultProxy
 
 
 @emq.task(attempts=2)

@@ -12,8 +12,8 @@ import emq
 from emq.worker.running import health, loop_guard
 from emq.worker.running.health import Stuck
 from tests.emq.runtime.conftest import enqueued, until
-from tests.emq.runtime.processes import eventually
 from tests.emq.runtime.working import running
+from tests.support.processes import eventually
 
 LANE = emq.group("USR", 1)
 

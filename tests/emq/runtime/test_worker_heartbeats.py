@@ -25,7 +25,7 @@ from emq.worker.upkeep import heartbeat
 from tests.emq.journals import add_runs, runs_of, state_of
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import running
-from tests.log_events import records
+from tests.support.log_events import records
 
 
 @pytest.fixture(autouse=True)

@@ -12,7 +12,7 @@ import redis
 import emq
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
-from tests.log_events import records
+from tests.support.log_events import records
 
 pytestmark = pytest.mark.slow
 

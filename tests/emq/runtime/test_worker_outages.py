@@ -21,9 +21,9 @@ from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, until, until_idle
 from tests.emq.runtime.working import WorkerProcess, running
-from tests.log_events import records
-from tests.proxy import FaultProxy
-from tests.servers import Kind, ServerProcess
+from tests.support.log_events import records
+from tests.support.proxy import FaultProxy
+from tests.support.servers import Kind, ServerProcess
 
 QUICK = WorkerOptions(beat_ms=100, lease_ms=1_000)
 # Long enough that no lease expires during a restart or reconnect, even on a slow machine.

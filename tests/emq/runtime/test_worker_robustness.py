@@ -12,7 +12,7 @@ import pytest
 import emq
 from tests.emq.runtime.conftest import enqueued, until, until_idle
 from tests.emq.runtime.working import running
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 
 async def test_stop_does_not_wait_for_busy_handler_threads(

@@ -20,7 +20,7 @@ from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 from tests.emq.runtime.conftest import enqueued, expire_lease, until
 from tests.emq.runtime.working import running
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 ONCE = emq.WorkerOptions(max_attempts=1)
 

@@ -22,7 +22,7 @@ from emq.worker.running.slots import apply_policy
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, until
 from tests.emq.runtime.working import WorkerProcess, running
-from tests.log_events import records
+from tests.support.log_events import records
 
 LEASE_MS = 600
 

@@ -16,8 +16,8 @@ from emq.queue.repeat_copies import RepeatCopies
 from tests.emq.lanes.consistency import fill, find_inconsistencies
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
-from tests.log_events import records
-from tests.servers import Kind, ServerProcess
+from tests.support.log_events import records
+from tests.support.servers import Kind, ServerProcess
 
 FAST_TICKS = emq.WorkerOptions(beat_ms=10)
 HOUR = timedelta(hours=1)

@@ -15,7 +15,7 @@ from types import TracebackType
 from typing import Any
 
 from emq.worker.worker import Worker
-from tests.forks import Program
+from tests.support.forks import Program
 
 
 @contextlib.asynccontextmanager

@@ -20,7 +20,7 @@ from emq.errors import Cancelled
 from emq.scripts import script
 from emq.testing import held_job, run_until_empty
 from tests.emq.core.makers import load_scripts
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 app = emq.App("redis://queue.example")  # the fixture redirects it
 

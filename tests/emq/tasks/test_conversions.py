@@ -18,7 +18,7 @@ from pydantic import BaseModel, SecretStr
 import emq
 from emq.errors import MalformedArgument, ResultError
 from emq.testing import held_job
-from tests.log_events import records
+from tests.support.log_events import records
 
 WARNING = "emq.tasks.argument_changed"
 NOW = datetime(2026, 12, 21, 10, 30, tzinfo=UTC)

@@ -14,7 +14,7 @@ import pytest
 
 import emq
 from emq import sync
-from tests.log_events import records
+from tests.support.log_events import records
 
 
 def test_a_call_sees_the_request_of_its_view(valkey_url, queue):

@@ -14,7 +14,7 @@ from emq.errors import Cancelled, MalformedArgument
 from emq.queue.repeats import Repeats
 from emq.testing import run_until_empty
 from tests.emq.runtime.conftest import until
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 ADA = emq.group("USR", 7)
 

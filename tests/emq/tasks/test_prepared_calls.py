@@ -13,8 +13,8 @@ from emq.scripts import script
 from emq.support.trace_context import read_carrier
 from emq.testing import held_job
 from tests.emq.core.makers import load_scripts
-from tests.log_events import records
-from tests.proxy import FaultProxy
+from tests.support.log_events import records
+from tests.support.proxy import FaultProxy
 
 app = emq.App("redis://queue.example")  # the fixture redirects it
 CUSTOMER = emq.group("CUS", 7)

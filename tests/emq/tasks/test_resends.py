@@ -15,7 +15,7 @@ from emq.scripts import script
 from emq.testing import run_until_empty
 from tests.emq.core.makers import load_scripts
 from tests.emq.runtime.conftest import until
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 
 @contextlib.asynccontextmanager

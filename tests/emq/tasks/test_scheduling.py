@@ -14,7 +14,7 @@ from emq.testing import run_until_empty
 from emq.worker.upkeep import declarer
 from tests.emq.runtime.conftest import until, until_idle
 from tests.emq.runtime.working import running
-from tests.log_events import records
+from tests.support.log_events import records
 
 MINUTE = timedelta(minutes=1)
 DAY_MS = 86_400_000

@@ -11,7 +11,7 @@ import emq
 from emq.app import handles
 from emq.console.pages.parts import preview
 from emq.queue.metrics import of_worker
-from tests.log_events import records
+from tests.support.log_events import records
 
 
 @pytest.mark.parametrize(

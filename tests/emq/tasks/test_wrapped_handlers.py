@@ -14,7 +14,7 @@ import emq
 from emq.testing import run_until_empty
 from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import expire_lease
-from tests.log_events import records
+from tests.support.log_events import records
 
 
 @emq.task(attempts=1, timeout=0.01)

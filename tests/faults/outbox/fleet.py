@@ -15,7 +15,7 @@ from pathlib import Path
 
 from tests.faults.outbox import crashes
 from tests.faults.outbox.journal import Journal
-from tests.forks import Program
+from tests.support.forks import Program
 
 ROOT = Path(__file__).parents[3]
 LEASE_S = 5

@@ -9,10 +9,10 @@ import time
 from collections.abc import Callable
 
 from emq.keys import Keyspace
-from tests.emq.core.topologies import SentinelGroup, wait_for
 from tests.faults.outbox.journal import Journal
-from tests.postgres import OwnServer
-from tests.servers import ServerProcess
+from tests.support.postgres import OwnServer
+from tests.support.servers import ServerProcess
+from tests.support.topologies import SentinelGroup, wait_for
 
 CRASH_FAILOVER = "failover after a crash, with a lagging replica"
 LIVE_FAILOVER = "failover while the master accepts writes"

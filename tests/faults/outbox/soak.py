@@ -12,14 +12,14 @@ import sqlalchemy as sa
 import emq
 import emq.sync
 from emq.outbox.receipts import receipts_key
-from tests.emq.core.topologies import SentinelGroup, wait_for
 from tests.faults.outbox import database
 from tests.faults.outbox.checks import Checker, Report, finished_in_lost_writes
 from tests.faults.outbox.fleet import Fleet
 from tests.faults.outbox.journal import VARIABLE, Journal
 from tests.faults.outbox.outages import Outages
-from tests.postgres import own_server
-from tests.servers import Kind, require_server
+from tests.support.postgres import own_server
+from tests.support.servers import Kind, require_server
+from tests.support.topologies import SentinelGroup, wait_for
 
 QUEUES = ("mail", "billing")
 DRAIN_WITHIN_S = 100

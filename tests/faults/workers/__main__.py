@@ -20,8 +20,8 @@ from dataclasses import replace
 from pathlib import Path
 
 from tests.faults.workers.rounds import Report, Round, play
-from tests.relay import distant
-from tests.servers import Kind, ServerProcess, binary_of
+from tests.support.relay import distant
+from tests.support.servers import Kind, ServerProcess, binary_of
 
 SHOWN = 10
 

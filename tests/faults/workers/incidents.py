@@ -12,7 +12,7 @@ from functools import partial
 from tests.faults.workers.app import STUCK, Kind
 from tests.faults.workers.fleet import Service
 from tests.faults.workers.load import Load
-from tests.servers import ServerProcess
+from tests.support.servers import ServerProcess
 
 MAX_STUCK_JOBS, REPLACED_WITHIN_S = 3, 15
 """A crash may end a stuck job's process before it is found to be stuck, so an incident may need several such jobs."""

@@ -25,8 +25,8 @@ from tests.faults.workers.checks import ENDED, History, violations
 from tests.faults.workers.fleet import Service
 from tests.faults.workers.incidents import Incidents
 from tests.faults.workers.load import RATE_PERIOD_MS, RATED_LANE, Job, Load
-from tests.proxy import FaultProxy
-from tests.servers import ServerProcess
+from tests.support.proxy import FaultProxy
+from tests.support.servers import ServerProcess
 
 STUCK_S = 60
 """The round gives up when no job has ended for this long."""

@@ -14,7 +14,7 @@ from tests.emq.core.makers import Maker
 from tests.emq.runtime.conftest import until
 from tests.faults.workers import charges
 from tests.faults.workers.fleet import ROOT, WITHIN_S
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 
 @pytest.mark.parametrize("fault", ["kill", "grace", "connection"])

@@ -30,13 +30,13 @@ from codemojex.testing.setup import Servers, Setup, running_game
 from emq import console
 from emq.embedded.server import EmbeddedServer
 from emq.testing import queue_server
-from tests.chromium import CHROMIUM_FLAGS, find_chromium
-from tests.emq.core.topologies import free_ports
 from tests.flows.test_contest import JOIN, play
 from tests.local.web import incident, phone_screens
 from tests.local.web.conftest import served
 from tests.local.web.tab import Scheme, Windows
 from tests.miniapp.page import picture as miniapp_picture
+from tests.support.chromium import CHROMIUM_FLAGS, find_chromium
+from tests.support.ports import free_ports
 
 IMAGES = Path(__file__).parents[3] / "docs" / "images"
 _WIDTH, _HEIGHT = 1120, 760

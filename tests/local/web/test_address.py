@@ -10,7 +10,7 @@ import pytest
 from codemojex.local.access import Address, load_address, save_address
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import Listener, People, Site, Symbols
-from tests.ports import held
+from tests.support.ports import held
 
 
 async def _start_and_get_url(key_file):

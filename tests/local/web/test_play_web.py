@@ -12,8 +12,8 @@ import time
 import urllib.request
 
 from codemojex.config.locales import LANGUAGES
-from tests.commands import run_codemojex
-from tests.ports import held
+from tests.support.commands import run_codemojex
+from tests.support.ports import held
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
 # A deployment's settings, which local play must ignore.

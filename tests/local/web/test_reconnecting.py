@@ -10,7 +10,7 @@ from codemojex.local.access import load_address
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import Listener, People, Site, Symbols
 from tests.local.web.tab import PHONE, Windows
-from tests.ports import held
+from tests.support.ports import held
 
 
 async def test_messages_sent_while_disconnected_appear_once_and_in_order(windows, roster, site):

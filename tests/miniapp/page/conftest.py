@@ -19,7 +19,7 @@ from tests.miniapp.page import scripts
 from tests.miniapp.page.devices import LARGE_LIGHT, Device
 from tests.miniapp.page.native import NativePhone
 from tests.miniapp.page.phone import Phone
-from tests.proxy import FaultProxy, Stream
+from tests.support.proxy import FaultProxy, Stream
 
 
 class Network(FaultProxy):

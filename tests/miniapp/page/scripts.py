@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import cache
 from pathlib import Path
 
-from tests.requirements import missing
+from tests.support.requirements import missing
 
 _MODULES = Path(__file__).parents[3] / ".ci/js/node_modules"
 AXE = "axe-core/axe.min.js"

@@ -7,7 +7,7 @@ from playwright.async_api import Locator, expect
 
 from tests.miniapp.page.app import FAR, NEAR, SECRET
 from tests.miniapp.page.devices import LARGE_DARK, SMALL_DARK, SMALL_LIGHT, on
-from tests.wording import level_name, message_text
+from tests.support.wording import level_name, message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 

@@ -10,7 +10,7 @@ from playwright.async_api import expect
 
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.devices import DEVICES, LARGE_LIGHT, SCREENSHOTS, SMALL_DARK, on
-from tests.wording import level_name, message_text
+from tests.support.wording import level_name, message_text
 
 pytestmark = pytest.mark.game(secret=SECRET, at=datetime.now(UTC).replace(hour=12))
 

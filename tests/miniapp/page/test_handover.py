@@ -8,7 +8,7 @@ import pytest
 from playwright.async_api import expect
 
 from tests.miniapp.page.devices import SMALL_LIGHT, on
-from tests.wording import level_name, message_text, option_name
+from tests.support.wording import level_name, message_text, option_name
 
 
 @pytest.mark.game(at=datetime.now(UTC).replace(hour=12))

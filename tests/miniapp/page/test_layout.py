@@ -12,7 +12,7 @@ from codemojex.play.people import access
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.devices import SMALL_DARK, SMALL_LIGHT, on
 from tests.miniapp.page.test_second_day import TUESDAY_NOON, finishes_daily
-from tests.wording import level_name, message_text
+from tests.support.wording import level_name, message_text
 
 
 @on(SMALL_LIGHT)

@@ -11,7 +11,7 @@ from codemojex.local.telegram import Launch
 from codemojex.testing.game import Game
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.phone import Phone
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 

@@ -9,7 +9,7 @@ from playwright.async_api import Route, expect
 
 from tests.local.web.tab import TIMEOUT_MS
 from tests.miniapp.page.app import SECRET
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 GUESS_ROUTE = "**/api/games/*/guesses"

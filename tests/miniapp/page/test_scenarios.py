@@ -9,7 +9,7 @@ from playwright.async_api import expect
 
 from tests.miniapp.page.app import FAR, NEAR, SECRET, SWAPPED
 from tests.miniapp.page.devices import LARGE_DARK, LARGE_LIGHT, SMALL_DARK, SMALL_LIGHT, on
-from tests.wording import level_name, message_text
+from tests.support.wording import level_name, message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 

@@ -11,7 +11,7 @@ from playwright.async_api import expect
 from tests.miniapp.page.app import FAR, SECRET, App
 from tests.miniapp.page.devices import LARGE_DARK, LARGE_LIGHT, SMALL_LIGHT, on
 from tests.miniapp.page.phone import Phone
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 TUESDAY_NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 BEFORE_MIDNIGHT = datetime(2026, 12, 1, 23, 58, tzinfo=UTC)

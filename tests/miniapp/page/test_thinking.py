@@ -17,7 +17,7 @@ from tests.miniapp.page.test_second_day import (
     reopens,
     wrong_guesses,
 )
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET, at=TUESDAY_NOON)
 

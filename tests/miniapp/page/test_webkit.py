@@ -9,7 +9,7 @@ from tests.local.web.conftest import served
 from tests.miniapp.page.app import FAR, SECRET
 from tests.miniapp.page.devices import SCREENSHOTS
 from tests.miniapp.page.webkit import start_webkit
-from tests.wording import message_text
+from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)
 

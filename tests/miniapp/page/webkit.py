@@ -20,7 +20,7 @@ import pytest
 
 from codemojex.local.web.listener import free_address
 from tests.miniapp.page.devices import SCREENSHOTS
-from tests.requirements import missing
+from tests.support.requirements import missing
 
 _TIMEOUT_S = 90
 

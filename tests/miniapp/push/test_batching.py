@@ -17,7 +17,8 @@ from codemojex.play.people.players import Person
 from codemojex.store import schema
 from codemojex.store.errors import StoreDown, StoreLocked
 from tests.play.actions.front_end import ADA, BO, GUESS, HARD, Dispatched, new_runner
-from tests.play.makers import NEAR, rows
+from tests.play.makers import NEAR
+from tests.support.statements import rows
 
 CY = Actor.in_private(Person(103, "Cy"))
 

@@ -13,9 +13,9 @@ import emq
 from codemojex.process import change_relay
 from codemojex.process.change_relay import ChangeRelay
 from codemojex.store.changes import game, player
-from tests.emq.core.topologies import SentinelGroup, clustered
-from tests.proxy import FaultProxy
-from tests.servers import Kind, ServerProcess
+from tests.support.proxy import FaultProxy
+from tests.support.servers import Kind, ServerProcess
+from tests.support.topologies import SentinelGroup, clustered
 from tests.system.deployment import until
 
 SUBSCRIBED = "subscribed"

@@ -39,7 +39,7 @@ from emq import console
 from tests.emq.control.test_console import get
 from tests.monitoring.makers import heartbeat, write_backup
 from tests.play.makers import NEAR
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 OPERATOR_ID = 4_242
 

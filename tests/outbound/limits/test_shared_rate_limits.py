@@ -21,7 +21,7 @@ from codemojex.outbound.options import NotifierOptions
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.clock import Clock
 from tests.outbound.harness import Harness, ManualClock, run_notifiers
-from tests.proxy import FaultProxy
+from tests.support.proxy import FaultProxy
 
 BUDGETS = Budgets()
 

@@ -35,7 +35,8 @@ from codemojex.store import schema
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.errors import StoreDown
 from tests.play.actions.front_end import ADA, BO, GROUP, GUESS, HARD, in_group, new_runner
-from tests.play.makers import T0, rows
+from tests.play.makers import T0
+from tests.support.statements import rows
 
 ACTIONS = {
     f"{module.name.removeprefix(f'{actions.__name__}.')}.{name}": each

@@ -23,7 +23,8 @@ from codemojex.play.people.players import Person
 from codemojex.play.rooms.game_options import RequestedOptions
 from codemojex.store import schema
 from codemojex.upkeep.queries import sweep
-from tests.play.makers import mint, rows
+from tests.play.makers import mint
+from tests.support.statements import rows
 
 
 class Table:

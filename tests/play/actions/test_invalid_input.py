@@ -34,7 +34,7 @@ from codemojex.play.actions.games import IfRunning
 from codemojex.play.actions.types import RequestedOptions
 from codemojex.store import schema
 from tests.play.actions.front_end import ADA, BO, GROUP, GUESS, HARD, in_group
-from tests.play.makers import rows
+from tests.support.statements import rows
 
 INVALID_OPTIONS = [
     (RequestedOptions(theme="cars"), BadOption),

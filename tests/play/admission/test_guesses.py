@@ -37,8 +37,8 @@ from tests.play.makers import (
     mint,
     open_table,
     puzzle,
-    rows,
 )
+from tests.support.statements import rows
 
 
 async def test_submit_stores_the_guess_with_its_source_and_order(table):

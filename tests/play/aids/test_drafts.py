@@ -17,7 +17,8 @@ from codemojex.game.refusals import (
 from codemojex.play.admission.guesses import Guesses, Source
 from codemojex.play.aids import drafts
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, SECRET, group, mint, open_table, rows
+from tests.play.makers import ADA, BO, SECRET, group, mint, open_table
+from tests.support.statements import rows
 
 
 async def _tap(table, *keys, version=0, person=ADA, seconds=1):

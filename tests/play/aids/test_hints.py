@@ -33,8 +33,8 @@ from tests.play.makers import (
     group,
     open_table,
     puzzle,
-    rows,
 )
+from tests.support.statements import rows
 
 SHORT_SECRET = SECRET[:4]
 PROOF = ("🍌🍎🍇🍓", "🍎🍌🍓🍇", "🍎🍇🍌🍓", "🍎🍌🍇🍒")  # only SHORT_SECRET gives their results

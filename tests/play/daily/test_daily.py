@@ -22,7 +22,8 @@ from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef, RoomKind
 from codemojex.store import schema
 from codemojex.upkeep.queries import sweep
-from tests.play.makers import ADA, BO, CY, NO_RATE_LIMIT, NONCE, T0, mint, rows
+from tests.play.makers import ADA, BO, CY, NO_RATE_LIMIT, NONCE, T0, mint
+from tests.support.statements import rows
 
 BERLIN = "Europe/Berlin"
 DAY = "2026-12-01"

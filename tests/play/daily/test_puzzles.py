@@ -16,7 +16,8 @@ from codemojex.play.daily import daily
 from codemojex.play.outbox import outbox
 from codemojex.play.rooms.games import EndReason
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, CY, FAR, NEAR, SECRET, T0, WRONG, Person, mint, puzzle, rows
+from tests.play.makers import ADA, BO, CY, FAR, NEAR, SECRET, T0, WRONG, Person, mint, puzzle
+from tests.support.statements import rows
 
 DAY = "2026-12-01"
 TWO_GUESSES = Limits(daily=2, per_second=0)

@@ -17,7 +17,8 @@ from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.priority import Priority
 from codemojex.play.people.players import upsert_player
 from codemojex.store import schema
-from tests.play.makers import ADA, T0, Person, finish_days, mint, rows
+from tests.play.makers import ADA, T0, Person, finish_days, mint
+from tests.support.statements import rows
 
 EVENING = T0.replace(hour=20, second=1)
 CROWD = [Person(8_600_000_000 + n, "Di") for n in range(12)]

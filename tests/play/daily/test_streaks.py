@@ -15,7 +15,8 @@ from codemojex.play.daily.streaks import Streak
 from codemojex.play.lifecycle.scores import score
 from codemojex.play.people.players import upsert_player
 from codemojex.store import schema
-from tests.play.makers import ADA, NO_RATE_LIMIT, NONCE, T0, finish_days, mint, rows
+from tests.play.makers import ADA, NO_RATE_LIMIT, NONCE, T0, finish_days, mint
+from tests.support.statements import rows
 
 _message_ids = itertools.count(1)
 

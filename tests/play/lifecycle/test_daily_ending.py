@@ -31,9 +31,10 @@ from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError
 from codemojex.upkeep import pacing
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
-from tests.play.makers import ADA, BO, CY, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle, rows
+from tests.play.makers import ADA, BO, CY, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle
 from tests.play.privacy.test_export import export_all
 from tests.play.results.test_daily_points import DAY, NEXT_DAY, board, crack, execute
+from tests.support.statements import rows
 from tests.system.test_pausing import NoOpReconciler, UnreachableLanes
 
 DUE = datetime(2026, 12, 2, tzinfo=UTC) + daily.GRACE_PERIOD

@@ -27,8 +27,8 @@ from tests.play.makers import (
     group,
     mint,
     open_table,
-    rows,
 )
+from tests.support.statements import rows
 
 DI = Person(5_000_000_104, "Di")
 

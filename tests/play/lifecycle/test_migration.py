@@ -19,7 +19,8 @@ from codemojex.play.rooms import games, rooms
 from codemojex.play.rooms.games import GameOptions
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, FAR, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, mint, open_table, rows
+from tests.play.makers import ADA, BO, FAR, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, mint, open_table
+from tests.support.statements import rows
 
 OLD, NEW = -4_000_000_001, -1_009_000_000_002
 LATER = T0 + timedelta(minutes=1)

@@ -7,19 +7,8 @@ import json
 from codemojex.play.lifecycle import scores
 from codemojex.store import schema
 from codemojex.upkeep.queries import sweep
-from tests.play.makers import (
-    ADA,
-    BO,
-    FAR,
-    FAR_TOO,
-    MISS,
-    NEAR,
-    NEAR_TOO,
-    WRONG,
-    group,
-    mint,
-    rows,
-)
+from tests.play.makers import ADA, BO, FAR, FAR_TOO, MISS, NEAR, NEAR_TOO, WRONG, group, mint
+from tests.support.statements import rows
 
 
 async def _notices(table, **where):

@@ -24,9 +24,8 @@ from tests.play.makers import (
     friends_room,
     group,
     open_table,
-    rows,
 )
-from tests.statements import sent_by
+from tests.support.statements import rows, sent_by
 
 
 async def _notices(table, **where):

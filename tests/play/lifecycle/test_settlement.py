@@ -28,8 +28,8 @@ from tests.play.makers import (
     group,
     mint,
     open_table,
-    rows,
 )
+from tests.support.statements import rows
 
 
 async def _notices(table):

@@ -13,7 +13,8 @@ from codemojex.play.privacy import forget
 from codemojex.play.rooms import members
 from codemojex.play.rooms.games import EndReason
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, CY, NEAR, SECRET, Person, friends_room, group, mint, puzzle, rows
+from tests.play.makers import ADA, BO, CY, NEAR, SECRET, Person, friends_room, group, mint, puzzle
+from tests.support.statements import rows
 
 DI = Person(5_000_000_104, "Di")
 

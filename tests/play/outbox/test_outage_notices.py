@@ -10,7 +10,8 @@ from codemojex.play.admission import enqueued
 from codemojex.play.outbox import outage_notices
 from codemojex.store import schema
 from codemojex.texts import texts_in
-from tests.play.makers import ADA, BO, GROUP, NEAR, mint, open_table, rows
+from tests.play.makers import ADA, BO, GROUP, NEAR, mint, open_table
+from tests.support.statements import rows
 
 
 @pytest.fixture

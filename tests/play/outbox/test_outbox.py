@@ -11,7 +11,8 @@ from codemojex.monitoring.queries import backlog
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, FAR, NEAR, T0, mint, rows
+from tests.play.makers import ADA, BO, FAR, NEAR, T0, mint
+from tests.support.statements import rows
 
 ONE, TWO = 111, -222
 

@@ -13,7 +13,7 @@ from codemojex.play.rooms import rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from tests.play.makers import ADA, GROUP, T0
-from tests.play.makers import rows as rows_of
+from tests.support.statements import rows as rows_of
 
 IVAN = Person(5_000_000_201, "Иван", language="ru-RU")
 

@@ -31,7 +31,7 @@ from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from codemojex.upkeep.privacy_requests import PrivacyWorker
 from codemojex.upkeep.unregistered import UnregisteredPeople
-from tests.play.makers import (
+from tests.play.makers import (  # fmt: skip
     BO,
     CY,
     FAR,
@@ -46,8 +46,8 @@ from tests.play.makers import (
     group,
     mint,
     open_table,
-    rows,
-)  # fmt: skip
+)
+from tests.support.statements import rows  # fmt: skip
 
 ZED = Person(5_000_000_777, "Zed & Zo", "Quux<3", "zedquux", "en")
 LATER = T0 + timedelta(minutes=5)

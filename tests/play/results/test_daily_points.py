@@ -21,7 +21,8 @@ from codemojex.play.views import points as points_view
 from codemojex.play.views.leaderboards import TOP_SIZE, Period
 from codemojex.store import schema
 from codemojex.store.engine import open_store
-from tests.play.makers import ADA, BO, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle, rows
+from tests.play.makers import ADA, BO, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle
+from tests.support.statements import rows
 
 DAY, NEXT_DAY = "2026-12-01", "2026-12-02"
 DAY_OVER_S = 13 * 3_600

@@ -13,7 +13,8 @@ from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.leaderboards import Period
 from codemojex.play.views.points import points_board
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, GROUP, NEAR, SECRET, T0, group, mint, open_table, rows
+from tests.play.makers import ADA, BO, GROUP, NEAR, SECRET, T0, group, mint, open_table
+from tests.support.statements import rows
 
 SUPERGROUP = GROUP - 1
 

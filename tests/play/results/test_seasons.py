@@ -32,8 +32,8 @@ from tests.play.makers import (
     mint,
     open_table,
     puzzle,
-    rows,
 )
+from tests.support.statements import rows
 
 OTHER = -1_009_000_000_009
 MONTH = "2026-12"

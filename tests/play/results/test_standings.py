@@ -13,7 +13,8 @@ from codemojex.play.people.players import Person
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import boards
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, group, puzzle, rows
+from tests.play.makers import ADA, BO, group, puzzle
+from tests.support.statements import rows
 
 CROWD = [Person(5_000_000_200 + n, f"P{n}") for n in range(12)]
 

@@ -15,7 +15,8 @@ from codemojex.game.secret import verify
 from codemojex.play.admission.guesses import Limits
 from codemojex.play.rooms import games
 from codemojex.play.rooms.games import EndReason, GameOptions, GameState
-from tests.play.makers import ADA, BO, NONCE, SECRET, T0, group, open_table, rows, schema
+from tests.play.makers import ADA, BO, NONCE, SECRET, T0, group, open_table, schema
+from tests.support.statements import rows
 
 
 async def _open(table, options=None, room=None):

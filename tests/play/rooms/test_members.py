@@ -16,7 +16,7 @@ from codemojex.play.rooms.rooms import RoomKind
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown
 from tests.play.makers import ADA, BO, CY, T0
-from tests.play.makers import rows as rows_of
+from tests.support.statements import rows as rows_of
 
 LATER = T0 + timedelta(hours=1)
 

@@ -15,8 +15,8 @@ from codemojex.play.rooms import games
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views import boards
 from codemojex.store import schema
-from tests.play.makers import ADA, BO, CY, FAR, GROUP, MISS, NEAR, NONCE, SECRET, T0, group, open_table, rows
-from tests.statements import sent_by
+from tests.play.makers import ADA, BO, CY, FAR, GROUP, MISS, NEAR, NONCE, SECRET, T0, group, open_table
+from tests.support.statements import rows, sent_by
 
 OTHER = "🥝🍑🍋🍉🍈🍐"
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 import pytest
 
 from codemojex.store.backups import access
-from tests.pooler import PGBOUNCER, pooler
-from tests.requirements import missing
+from tests.support.pooler import PGBOUNCER, pooler
+from tests.support.requirements import missing
 from tests.system.conftest import deployment  # a fixture
 
 

@@ -12,8 +12,8 @@ from pathlib import Path
 from sqlalchemy import Connection, NullPool, create_engine, select
 
 from codemojex.store import schema
-from tests.forks import Program
 from tests.play.histories import play_history
+from tests.support.forks import Program
 
 NOW = datetime(2026, 12, 21, 12, 0, 0, 123456, tzinfo=UTC)
 AWKWARD_NAME = "\\.\n\\N\t'%s' 🍎\r\nCOPY x FROM stdin;\n"

@@ -7,10 +7,10 @@ import json
 import pytest
 
 from codemojex.store import revision
-from tests.commands import run_codemojex
 from tests.store.backups.support import (
     add_player,
 )
+from tests.support.commands import run_codemojex
 
 
 @pytest.fixture

@@ -11,7 +11,6 @@ from sqlalchemy.exc import OperationalError
 from codemojex.store import backups, ranges, revision, schema
 from codemojex.store.backups import transfer
 from codemojex.store.backups.errors import BadBackup, InUse, NotEmpty
-from tests.commands import run_codemojex
 from tests.store.backups.support import (
     add_history,
     add_player,
@@ -20,6 +19,7 @@ from tests.store.backups.support import (
     crash_during,
     execute,
 )
+from tests.support.commands import run_codemojex
 from tests.system.deployment import on_sqlite, until
 from tests.system.messages import HARD_GAME_STARTED
 

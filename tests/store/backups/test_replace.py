@@ -7,8 +7,8 @@ from contextlib import closing
 import pytest
 
 from codemojex.store import backups
-from tests.commands import run_codemojex
 from tests.store.backups.support import add_player
+from tests.support.commands import run_codemojex
 
 
 @pytest.mark.parametrize("kind", ["settings", "other database"])

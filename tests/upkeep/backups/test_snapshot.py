@@ -20,9 +20,9 @@ from codemojex.process.wiring import Overrides
 from codemojex.store import backups
 from codemojex.upkeep.backups import scheduler
 from codemojex.upkeep.backups.status import read_status
-from tests.commands import run_codemojex
-from tests.requirements import needs_proc
 from tests.store.backups.support import add_player, contents
+from tests.support.commands import run_codemojex
+from tests.support.requirements import needs_proc
 
 
 @pytest.fixture

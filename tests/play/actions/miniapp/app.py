@@ -15,7 +15,8 @@ from codemojex.play.outbox import outbox
 from codemojex.play.people.players import Person
 from codemojex.store import schema
 from tests.play.actions.front_end import GROUP, HARD, Dispatched
-from tests.play.makers import SECRET, T0, rows
+from tests.play.makers import SECRET, T0
+from tests.support.statements import rows
 
 ADA, BO, CY = (
     Actor.for_app(Person(id, name), reachable=True) for id, name in ((101, "Ada"), (102, "Bo"), (103, "Cy"))

@@ -22,8 +22,9 @@ from codemojex.store.engine import open_store
 from codemojex.upkeep.queries import retention, sweep
 from tests.play.actions.front_end import new_runner
 from tests.play.actions.miniapp.app import ADA, BO, REVIEW, App, in_group
-from tests.play.makers import FAR, NEAR, SECRET, T0, rows
+from tests.play.makers import FAR, NEAR, SECRET, T0
 from tests.store.backups.support import contents
+from tests.support.statements import rows
 
 LATER = T0 + timedelta(days=1)
 NOTES = Notes(("🍎",), ("🍌",))

@@ -30,7 +30,8 @@ from codemojex.store import schema
 from codemojex.store.deployment import set_maintenance
 from tests.play.actions.front_end import GROUP, new_runner
 from tests.play.actions.miniapp.app import ADA, BO, CY, App, in_chat, in_group
-from tests.play.makers import FAR, NEAR, SECRET, T0, rows
+from tests.play.makers import FAR, NEAR, SECRET, T0
+from tests.support.statements import rows
 
 
 def test_message_ids_are_json_safe_integers_distinct_from_draft_and_telegram_ids():

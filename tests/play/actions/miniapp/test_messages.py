@@ -24,7 +24,8 @@ from codemojex.play.views.cards import card_views
 from codemojex.store import schema
 from tests.play.actions.front_end import GROUP, HARD
 from tests.play.actions.miniapp.app import ADA, BO, in_chat, in_group
-from tests.play.makers import FAR, NEAR, SECRET, T0, rows
+from tests.play.makers import FAR, NEAR, SECRET, T0
+from tests.support.statements import rows
 
 
 @pytest.mark.parametrize("end", [EndReason.CRACKED, EndReason.OUT_OF_GUESSES, EndReason.GAVE_UP])

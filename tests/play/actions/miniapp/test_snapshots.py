@@ -28,7 +28,8 @@ from codemojex.play.views.miniapp.snapshots import Duel, GameKind, Rival, VoteCo
 from codemojex.store import schema
 from tests.play.actions.front_end import GROUP, HARD
 from tests.play.actions.miniapp.app import ADA, BO, CY, in_chat, in_group
-from tests.play.makers import FAR, MISS, NEAR, SECRET, T0, WRONG, rows
+from tests.play.makers import FAR, MISS, NEAR, SECRET, T0, WRONG
+from tests.support.statements import rows
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,7 @@ from codemojex.testing.participants import Participant
 from codemojex.texts import options
 from codemojex.texts.language import language as load_language
 from codemojex.texts.markup import to_plain_text
-from tests.texts.catalogs import nodes, variables
+from tests.support.catalogs import nodes, variables
 
 # Stands in for an omitted variable. It is a number because messages may select on it or group its digits.
 _ANY = 987_654_321

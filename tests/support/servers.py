@@ -16,8 +16,8 @@ import pytest
 
 import emq
 from emq.embedded.programs import bundled
-from tests.requirements import missing
-from tests.resp import packed
+from tests.support.requirements import missing
+from tests.support.resp import packed
 
 LAUNCHER = Path(emq.__file__).parent / "embedded" / "launcher.py"
 FALLBACK = Path(emq.__file__).parent / "embedded" / "fakeredis_server.py"

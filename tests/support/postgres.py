@@ -17,8 +17,8 @@ from typing import Any
 
 from sqlalchemy import URL, make_url
 
-from tests.ports import held
-from tests.requirements import missing
+from tests.support.ports import held
+from tests.support.requirements import missing
 
 SERVER = "CODEMOJEX_TEST_POSTGRES"
 """The variable with the URL of an existing server, whose user must be allowed to create databases."""

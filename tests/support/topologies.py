@@ -14,26 +14,8 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-from tests.servers import LAUNCHER, Kind, ServerProcess, binary_of, require_server
-
-
-def free_ports(count: int) -> list[int]:
-    """Return unused ports below the ephemeral range."""
-    found: list[int] = []
-    seed = os.getpid() * 37 + time.monotonic_ns() // 1_000_000
-    for step in range(20_000):
-        port = 10_000 + (seed + step * 101) % 20_000
-        if port in found:
-            continue
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        found.append(port)
-        if len(found) == count:
-            return found
-    raise AssertionError("no free ports")
+from tests.support.ports import free_ports
+from tests.support.servers import LAUNCHER, Kind, ServerProcess, binary_of, require_server
 
 
 def wait_for(condition: Callable[[], bool], within_s: float = 90.0) -> None:

@@ -8,9 +8,9 @@ import subprocess
 
 import pytest
 
-from tests.emq.runtime import processes
-from tests.emq.runtime.processes import alive, children, eventually, stopped
-from tests.requirements import needs_proc, require_program
+from tests.support import processes
+from tests.support.processes import alive, children, eventually, stopped
+from tests.support.requirements import needs_proc, require_program
 
 
 @pytest.mark.slow

@@ -18,9 +18,9 @@ from sqlalchemy import URL, make_url
 from codemojex.store import revision
 from codemojex.store.engine import Store, open_store
 from codemojex.testing.servers import _empty_through, conninfo, postgres_database
-from tests import compiled
-from tests.postgres import postgres_server
-from tests.servers import in_matrix
+from tests.support import compiled
+from tests.support.postgres import postgres_server
+from tests.support.servers import in_matrix
 
 compiled.share()
 

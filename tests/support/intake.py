@@ -29,7 +29,7 @@ from codemojex.store.engine import Store
 from codemojex.texts import texts_in
 from codemojex.texts.markup import to_plain_text
 from codemojex.upkeep.privacy_requests import PrivacyWorker
-from tests.play.makers import rows
+from tests.support.statements import rows
 
 T0 = datetime(2026, 11, 29, 12, tzinfo=UTC)
 BOT_ID = 7_000_000_001

@@ -34,7 +34,7 @@ from codemojex.bot.handlers import command_table
 from codemojex.cli import main as cli
 from codemojex.config.locales import LANGUAGES
 from codemojex.texts import texts_in
-from tests.emq.runtime.processes import stopped
+from tests.support.processes import stopped
 
 for _language in LANGUAGES:
     texts_in(_language)  # parses its catalog

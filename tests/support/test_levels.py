@@ -7,9 +7,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests import levels
+from tests.support import levels
 
-ROOT = Path(__file__).parents[1]
+ROOT = Path(__file__).parents[2]
 
 
 @pytest.mark.parametrize(

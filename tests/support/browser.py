@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING
 import pytest
 import pytest_asyncio
 
-from tests.chromium import CHROMIUM_FLAGS, find_chromium
-from tests.requirements import missing
+from tests.support.chromium import CHROMIUM_FLAGS, find_chromium
+from tests.support.requirements import missing
 
 if TYPE_CHECKING:
     from playwright.async_api import Browser, Playwright

@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from types import TracebackType
 from urllib.parse import unquote, urlsplit, urlunsplit
 
-from tests.resp import ReplyCounter, RequestSplitter, name_of
+from tests.support.resp import ReplyCounter, RequestSplitter, name_of
 
 CHUNK = 65536
 QUIET_S = 0.2

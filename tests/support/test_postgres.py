@@ -12,12 +12,12 @@ import psycopg
 import pytest
 
 from codemojex.testing.servers import conninfo
-from tests import postgres
+from tests.support import postgres
 
 pytestmark = pytest.mark.slow
 
 HOLD_A_SERVER = """
-from tests.postgres import temporary_server
+from tests.support.postgres import temporary_server
 with temporary_server() as url:
     print(url, flush=True)
     input()
@@ -44,7 +44,7 @@ def test_temporary_server_stops_and_deletes_its_files():
 
 
 def test_temporary_server_ends_if_the_test_process_is_killed():
-    command, root = [sys.executable, "-c", HOLD_A_SERVER], Path(__file__).parents[1]
+    command, root = [sys.executable, "-c", HOLD_A_SERVER], Path(__file__).parents[2]
     with (
         postgres.temporary_server(),  # skips this test on a machine without PostgreSQL
         subprocess.Popen(
