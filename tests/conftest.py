@@ -9,6 +9,7 @@ import tempfile
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
+from types import ModuleType
 
 import hypothesis
 import pytest
@@ -117,3 +118,9 @@ def own_real_server(request: pytest.FixtureRequest, short_folder: Path) -> Itera
     server = ServerProcess(kind, short_folder).start()
     yield server
     server.stop()
+
+
+@pytest.fixture(scope="session")
+def aiogram() -> ModuleType:
+    """The aiogram package, imported lazily because it takes seconds to load."""
+    return pytest.importorskip("aiogram", reason="aiogram does not support this Python")

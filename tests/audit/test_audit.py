@@ -9,7 +9,7 @@ from contextlib import closing
 from datetime import timedelta
 
 import pytest
-from sqlalchemy import delete, insert, text, update
+from sqlalchemy import insert, text, update
 
 from codemojex import audit as auditing
 from codemojex.audit import audit, checks
@@ -22,13 +22,19 @@ from codemojex.play.outbox import outbox
 from codemojex.play.privacy import forget
 from codemojex.play.rooms.games import EndReason
 from codemojex.process.connections import run_audit
-from codemojex.store import schema
 from codemojex.store.engine import open_store
-from tests.audit import test_audit_multiplayer
+from tests.audit.damage import (
+    DAMAGE,
+    MULTIPLAYER_DAMAGE,
+    games,
+    guesses,
+    notices,
+    update_guess,
+    update_notice,
+)
 from tests.play.makers import ADA, BO, CY, FAR, NEAR, NONCE, SECRET, T0, WRONG, group, mint
 from tests.support.statements import rows
 
-games, guesses, notices = schema.games, schema.guesses, schema.notices
 NOW = T0 + timedelta(minutes=1)
 MUCH_LATER = T0 + timedelta(hours=2)
 
@@ -110,64 +116,14 @@ async def test_game_in_progress_has_no_violations(store):
     assert (await _audit(store)).violations == []
 
 
-def _update_guess(receipt, **values):
-    return update(guesses).where(guesses.c.id == receipt.id).values(**values)
-
-
-def _update_notice(receipt, **values):
-    return update(notices).where(notices.c.guess_id == receipt.id).values(**values)
-
-
-# For each check, the statements that violate it in the game from `_finished_game`.
-PLANTED = {
-    "over_the_limit": lambda table, r: [_update_guess(r[0], number=99)],
-    "admitted_after_the_end": lambda table, r: [_update_guess(r[2], admitted_at=table.at(9))],
-    "guess_without_its_update": lambda table, r: [
-        delete(schema.updates).where(schema.updates.c.update_id == 2)
-    ],
-    "poison_not_recorded": lambda table, r: [
-        update(schema.updates).where(schema.updates.c.update_id == 2).values(outcome="poison")
-    ],
-    "half_scored": lambda table, r: [_update_guess(r[0], points=None)],
-    "unscored_in_a_closed_game": lambda table, r: [_update_guess(r[0], scored_at=None, points=None)],
-    "crack_without_a_winner": lambda table, r: [
-        update(games).values(winner_id=None, winning_guess_id=None, closed_reason="clock"),
-        update(guesses).values(late=False),
-    ],
-    "winner_without_a_crack": lambda table, r: [update(games).values(winner_id=ADA.id)],
-    "won_by_a_later_crack": lambda table, r: [
-        update(games).values(winner_id=CY.id, winning_guess_id=r[2].id),
-        update(guesses).values(late=False),
-    ],
-    "late_flag_wrong": lambda table, r: [_update_guess(r[2], late=False)],
-    "half_closed": lambda table, r: [update(games).values(closed_at=None)],
-    "scored_without_a_notice": lambda table, r: [
-        delete(notices).where(notices.c.guess_id == r[0].id),
-        _update_guess(r[0], told_at=None),
-    ],
-    "told_without_a_message": lambda table, r: [_update_notice(r[0], sent_at=None, failure="lost")],
-    "dropped_without_a_reason": lambda table, r: [
-        _update_guess(r[0], told_at=None, dropped_at=table.at(9)),
-        _update_notice(r[0], sent_at=None),
-    ],
-    "sent_but_not_told": lambda table, r: [_update_guess(r[0], told_at=None)],
-    "sent_too_often": lambda table, r: [_update_notice(r[0], sends=3)],
-    "secret_does_not_match": lambda table, r: [
-        update(games).values(nonce=NONCE[::-1]),
-    ],
-    "malformed_guess": lambda table, r: [_update_guess(r[0], symbols="🍎🍎🍇🍓🍒🍍")],
-    "scored_wrongly": lambda table, r: [_update_guess(r[0], points=260)],
-}
-
-
 # Results are derived from guesses and winners, so corrupting those also fails these checks.
 SIDE_EFFECTS = {"finish_wrong", "finish_missing"}
 
 
-@pytest.mark.parametrize("name", PLANTED)
+@pytest.mark.parametrize("name", DAMAGE)
 async def test_injected_violation_fails_only_the_matching_check_and_includes_a_sample(store, name):
     table, receipts = await _finished_game(store)
-    await _execute(store, *PLANTED[name](table, receipts))
+    await _execute(store, *DAMAGE[name](table, receipts))
 
     report = await _audit(store, MUCH_LATER if name == "scored_without_a_notice" else NOW)
 
@@ -274,7 +230,7 @@ async def test_notice_of_a_correct_guess_before_settlement_is_reported(store):
 async def test_incremental_audit_skips_games_closed_before_the_checkpoint(store):
     # The violations are in a game that closed before the checkpoint.
     table, receipts = await _finished_game(store)
-    await _execute(store, *PLANTED["scored_wrongly"](table, receipts), _update_notice(receipts[0], sends=3))
+    await _execute(store, *DAMAGE["scored_wrongly"](table, receipts), update_notice(receipts[0], sends=3))
 
     report = await store.read(lambda tx: audit(tx, MUCH_LATER, since=table.at(60)))
 
@@ -291,7 +247,7 @@ async def _add_guess(table, receipts):
 
 
 async def _mark_pending(table, receipts):
-    return [_update_guess(receipts[0], told_at=None), _update_notice(receipts[0], sent_at=None)]
+    return [update_guess(receipts[0], told_at=None), update_notice(receipts[0], sent_at=None)]
 
 
 async def _add_notice(table, receipts):
@@ -309,7 +265,7 @@ async def _forget(table, receipts):
 @pytest.mark.parametrize("change", [_add_guess, _mark_pending, _add_notice, _forget])
 async def test_incremental_audit_rechecks_a_closed_game_that_changed(store, change):
     table, receipts = await _finished_game(store)
-    await _execute(store, *PLANTED["scored_wrongly"](table, receipts))
+    await _execute(store, *DAMAGE["scored_wrongly"](table, receipts))
 
     await _execute(store, *await change(table, receipts))
 
@@ -324,7 +280,7 @@ async def test_run_audit_resumes_from_the_last_clean_checkpoint(store, tmp_path)
     assert (first.holds, first.since, first.counts["admitted"]) == (True, None, 3)
 
     # An incremental audit misses corruption in an old, closed game.
-    await _execute(store, *PLANTED["scored_wrongly"](table, receipts))
+    await _execute(store, *DAMAGE["scored_wrongly"](table, receipts))
     then = MUCH_LATER + timedelta(days=1)
     second = await run_audit(store, settings, then)
 
@@ -335,7 +291,7 @@ async def test_run_audit_resumes_from_the_last_clean_checkpoint(store, tmp_path)
 
     # Once a full audit has found it, every audit reports it until it is repaired.
     assert not (await run_audit(store, settings, then)).holds
-    await _execute(store, _update_guess(receipts[0], points=240))
+    await _execute(store, update_guess(receipts[0], points=240))
     assert (await run_audit(store, settings, then)).holds
     assert (await run_audit(store, settings, then)).since == then - auditing.NOTICE_GRACE_PERIOD
 
@@ -373,9 +329,9 @@ async def test_duplicates_are_reported_if_a_unique_constraint_is_missing(
     await played.score(first, second)
     await _drop_constraint(own_store, table, constraint)
     if table == "guesses":
-        await _execute(own_store, _update_guess(second, **values))
+        await _execute(own_store, update_guess(second, **values))
     else:
-        await _execute(own_store, _update_notice(second, guess_id=first.id))
+        await _execute(own_store, update_notice(second, guess_id=first.id))
 
     report = await _audit(own_store)
 
@@ -394,17 +350,18 @@ async def test_two_open_games_in_a_room_are_reported(own_store):
 
 
 async def test_every_check_has_a_test_that_violates_it():
-    planted = set(PLANTED) | {
+    planted = set(DAMAGE) | {
         "message_admitted_twice", "number_given_twice", "order_unclear", "told_by_two_notices",
         "two_games_in_a_room", "told_too_early", "not_settled_in_time", "not_told_in_time",
         "not_queued_in_time", "not_scored_in_time", "passed_over", "sending_since_the_future",
+        "day_not_closed_in_time", "in_two_rooms",
     }  # fmt: skip
-    assert {check.name for check in checks()} | set(RULES) == planted | test_audit_multiplayer.TESTED_CHECKS
+    assert {check.name for check in checks()} | set(RULES) == planted | set(MULTIPLAYER_DAMAGE)
 
 
 async def test_report_is_json_serializable_and_has_no_secrets(store):
     table, receipts = await _finished_game(store)
-    for plant in PLANTED.values():
+    for plant in DAMAGE.values():
         await _execute(store, *plant(table, receipts))
 
     output = json.dumps((await _audit(store, MUCH_LATER)).as_dict(), ensure_ascii=False)

@@ -7,7 +7,7 @@ import random
 from datetime import timedelta
 
 import pytest
-from sqlalchemy import delete, insert, text, update
+from sqlalchemy import insert, text, update
 
 from codemojex.audit import audit
 from codemojex.play.admission.guesses import Guesses, Source
@@ -15,17 +15,14 @@ from codemojex.play.aids import drafts, hints
 from codemojex.play.daily import daily
 from codemojex.play.lifecycle import scores, settlement
 from codemojex.play.people.players import upsert_player
-from codemojex.play.people.pseudonyms import new_pseudonym
 from codemojex.play.rooms import members
 from codemojex.store import schema
 from codemojex.store.engine import open_store
-from tests.play.makers import ADA, BO, CY, GROUP, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, group, mint
+from tests.audit.damage import MULTIPLAYER_DAMAGE, finishes, member
+from tests.play.makers import ADA, BO, CY, NEAR, NO_RATE_LIMIT, NONCE, SECRET, T0, group, mint
 from tests.support.statements import rows
 
 NOW = T0 + timedelta(minutes=1)
-DAY = "2026-12-01"
-PSEUDONYM_ID = new_pseudonym()
-finishes, seasons = schema.finishes, schema.seasons
 
 
 async def _violations(store, now=NOW):
@@ -96,95 +93,9 @@ async def test_settled_daily_has_no_violations(store):
     assert (await rows(store, finishes, game_id=puzzle.id))[0].won
 
 
-def _member(room_id, player_id):
-    return insert(schema.members).values(room_id=room_id, player_id=player_id, joined_at=T0)
-
-
 def _first(table, **values):
     return update(table).where(table.c.game_id == 1).values(**values)
 
-
-# For each check, the statements that violate it in the data from `_play_games`.
-PLANTED = {
-    "room_misshapen": lambda game, puzzle: [
-        update(schema.rooms).where(schema.rooms.c.day == DAY).values(code="X")
-    ],
-    "left_behind": lambda game, puzzle: [update(schema.chats).values(moved_to=-1)],
-    "member_of_no_link_room": lambda game, puzzle: [_member(game.room_id, ADA.id).values(left_at=T0)],
-    "streak_wrong": lambda game, puzzle: [update(schema.days).values(streak=9)],
-    "finished_day_missing": lambda game, puzzle: [update(schema.days).values(guesses=7)],
-    "day_not_finished": lambda game, puzzle: [
-        insert(schema.days).values(player_id=BO.id, day=DAY, guesses=1, streak=1, finished_at=T0)
-    ],
-    "tally_wrong": lambda game, puzzle: [update(schema.tallies).values(players=9)],
-    "guessed_on_after_solving": lambda game, puzzle: [
-        insert(schema.guesses).values(
-            id=mint("JOB"),
-            game_id=puzzle.id,
-            player_id=ADA.id,
-            chat_id=ADA.id,
-            message_id=99,
-            ordinal=2,
-            number=2,
-            symbols="".join(puzzle.keyboard.chars[: puzzle.places]),
-            admitted_at=T0,
-        )
-    ],
-    "pin_impossible": lambda game, puzzle: [update(schema.pins).values(symbol="🐶")],
-    "notes_invalid": lambda game, puzzle: [
-        insert(schema.notes).values(game_id=game.id, player_id=BO.id, crossed_out="", locked="_")
-    ],
-    "coached_gain": lambda game, puzzle: [
-        insert(schema.coachings).values(
-            game_id=game.id, player_id=BO.id, job_id=mint("JOB"), helped=True, thread_id=0, asked_at=T0
-        ),
-        update(finishes).where(finishes.c.player_id == BO.id).values(moved=5),
-    ],
-    "rematch_without_challenge": lambda game, puzzle: [
-        update(schema.games).where(schema.games.c.id == puzzle.id).values(rematch_of=game.id)
-    ],
-    "too_many_hints": lambda game, puzzle: [
-        update(schema.hints).where(schema.hints.c.number == 2).values(number=3)
-    ],
-    "hint_untrue": lambda game, puzzle: [
-        update(schema.hints).where(schema.hints.c.number == 1).values(symbol="🥝")
-    ],
-    "finish_missing": lambda game, puzzle: [delete(finishes).where(finishes.c.player_id == ADA.id)],
-    "finish_wrong": lambda game, puzzle: [
-        update(finishes).where(finishes.c.player_id == BO.id).values(guesses=7)
-    ],
-    "season_not_the_sum": lambda game, puzzle: [
-        update(seasons).where(seasons.c.player_id == ADA.id, seasons.c.period == "all").values(wins=5)
-    ],
-    "season_missing": lambda game, puzzle: [
-        delete(seasons).where(seasons.c.scope == GROUP, seasons.c.player_id == BO.id)
-    ],
-    "season_not_its_parts": lambda game, puzzle: [
-        update(seasons).where(seasons.c.player_id == ADA.id, seasons.c.period == DAY[:7]).values(games=7)
-    ],
-    "totals_wrong": lambda game, puzzle: [
-        update(schema.totals).where(schema.totals.c.player_id == ADA.id).values(best=1)
-    ],
-    "points_wrong": lambda game, puzzle: [
-        update(schema.points).filter_by(scope=GROUP, player_id=ADA.id).values(points=1)
-    ],
-    "points_missing": lambda game, puzzle: [delete(schema.points).filter_by(scope=GROUP, player_id=BO.id)],
-    "points_months_wrong": lambda game, puzzle: [
-        update(schema.points).filter_by(period=DAY[:7], player_id=ADA.id).values(points=2)
-    ],
-    "forgotten_anew": lambda game, puzzle: [
-        insert(schema.players).values(id=PSEUDONYM_ID, first_name="", created_at=T0, seen_at=T0),
-        update(schema.guesses).where(schema.guesses.c.game_id == puzzle.id).values(player_id=PSEUDONYM_ID),
-    ],
-    "marked_too_long": lambda game, puzzle: [
-        insert(schema.pseudonyms).values(game_id=game.id, player_id=ADA.id, mark="")
-    ],
-    "waits_for_nobody": lambda game, puzzle: [
-        insert(schema.notices).values(
-            id=mint("JOB"), chat_id=new_pseudonym(), kind="text", data="{}", created_at=T0
-        )
-    ],
-}
 
 # Other checks that a planted violation unavoidably fails too.
 _SIDE_EFFECTS = {
@@ -197,10 +108,10 @@ _SIDE_EFFECTS = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", PLANTED)
+@pytest.mark.parametrize("name", MULTIPLAYER_DAMAGE)
 async def test_injected_violation_fails_only_the_matching_check(store, name):
     table, puzzle = await _play_games(store)
-    await _execute(store, *PLANTED[name](table.game, puzzle))
+    await _execute(store, *MULTIPLAYER_DAMAGE[name](table.game, puzzle))
 
     violations = await _violations(store)
 
@@ -251,7 +162,7 @@ async def test_player_in_two_rooms_is_reported_if_the_index_is_missing(own_datab
     other = await store.transact(_second_room)
     await _execute(store, "DROP INDEX uq_members_present")
 
-    await _execute(store, _member(other.id, ADA.id))
+    await _execute(store, member(other.id, ADA.id))
 
     [found] = await _violations(store)
     assert (found.name, found.samples) == ("in_two_rooms", [str(ADA.id)])
@@ -285,15 +196,14 @@ async def test_report_contains_no_secret_or_player_name(store):
     # Plant every violation, including those in open games.
     table, puzzle = await _play_games(store)
     [row] = await rows(store, schema.games, id=puzzle.id)
-    for plant in PLANTED.values():
+    for plant in MULTIPLAYER_DAMAGE.values():
         await _execute(store, *plant(table.game, puzzle))
 
     report = await store.read(lambda tx: audit(tx, NOW))
 
     output = json.dumps(report.as_dict(), ensure_ascii=False)
-    assert len(report.violations) >= len(PLANTED) - 1  # the unscored extra guess hides finished_day_missing
+    assert (
+        len(report.violations) >= len(MULTIPLAYER_DAMAGE) - 1
+    )  # the unscored extra guess hides finished_day_missing
     for word in (*SECRET, *row.secret, NONCE, "Ada", "Lovelace"):
         assert word not in output
-
-
-TESTED_CHECKS = set(PLANTED) | {"day_not_closed_in_time", "in_two_rooms"}

@@ -11,20 +11,13 @@ from telegram import MenuButtonCommands, MenuButtonWebApp, WebAppInfo
 from codemojex.bot.menu_button import publish_menu_button
 from codemojex.local.telegram import LocalTelegram
 from codemojex.play.rooms import group_links
+from tests.bot.app_links import URL, app_links
 from tests.local.telegram.conftest import client
 from tests.support.wording import has_message, message_text
-
-URL = "https://game.example/"
 
 
 def served_at(url):
     return pytest.mark.game(miniapp_url=url, miniapp_listen="127.0.0.1:0")
-
-
-def app_links(message):
-    buttons = [button for row in message.keyboard for button in row]
-    links = [button["web_app"]["url"] for button in buttons if "web_app" in button]
-    return links + [button["url"] for button in buttons if "startapp" in button.get("url", "")]
 
 
 async def test_menu_button_follows_the_setting_unless_the_operator_set_a_custom_button(store):

@@ -4,16 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.support.intake import ADA, BO, BOT_ID, FRUIT, MISS, NEAR, SECRET
+from tests.support.intake import ADA, BO, FORWARDED, FRUIT, MISS, NEAR, REPLIED, SECRET
 from tests.support.wording import has_message, message_text
-
-REPLIED = {
-    "message_id": 90,
-    "date": 1,
-    "chat": {"id": FRUIT, "type": "supergroup", "title": "Fruit"},
-    "from": {"id": BOT_ID, "is_bot": True, "first_name": "codemojex"},
-}
-FORWARDED = {"forward_origin": {"type": "hidden_user", "date": 1, "sender_user_name": "Zoë"}}
 
 
 async def test_six_emojis_in_private_are_a_guess(harness):

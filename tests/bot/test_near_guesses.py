@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.bot.test_guessing import FORWARDED, REPLIED
-from tests.support.intake import ADA, BO, FRUIT
+from tests.support.intake import ADA, BO, FORWARDED, FRUIT, REPLIED
 from tests.support.wording import has_message, message_text
 
 CODE = "🍎🍌🍇🍓"

@@ -17,7 +17,7 @@ from codemojex.bot.profile import ProfileMonitor
 from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.local.telegram import LocalTelegram
 from codemojex.monitoring.readiness import intake_readiness
-from tests.bot.test_webhook import SECRET, FakeIntake
+from tests.bot.webhooks import SECRET, FakeIntake
 from tests.support.clients import plain_http_bot
 from tests.support.ports import free_port
 from tests.system.deployment import until

@@ -1,7 +1,6 @@
 """The compatibility checks detect what they are meant to detect."""
 
 import inspect
-import pkgutil
 import shutil
 from dataclasses import dataclass, field
 
@@ -9,14 +8,12 @@ import pytest
 
 from emq.compat.calls import argument_aliases
 from emq.compat.connectors import accepts_connector
-from tests.compat import test_interface
 from tests.compat.frozen import (
     FOLDER,
     INTERFACE,
     RELEASES,
     ROOT,
     SEAL,
-    added_by,
     append_interface,
     changed_since_sealed,
     git,
@@ -54,26 +51,6 @@ def test_signature_changes_are_classified(frozen, today, expected):
 @pytest.mark.parametrize("path", ["emq.nowhere:Worker", "emq:Nothing", "emq:Worker.nothing"])
 def test_a_missing_module_name_or_attribute_is_reported(path):
     assert breaks(path) == [f"{path} is missing"]
-
-
-def paths_added_by(*releases):
-    return {line.split()[0] for release in releases for line in added_by(release, "python")}
-
-
-@pytest.mark.parametrize("release", RELEASES)
-def test_removing_a_method_that_a_release_introduced_fails_its_check(release, monkeypatch):
-    introduced = paths_added_by(release) - paths_added_by(*RELEASES[: RELEASES.index(release)])
-    for path in sorted(each for each in introduced if "." in each.partition(":")[2]):
-        class_path, _, name = path.rpartition(".")
-        cls = pkgutil.resolve_name(class_path)
-        if inspect.isfunction(vars(cls).get(name)) and not any(hasattr(base, name) for base in cls.__bases__):
-            monkeypatch.delattr(cls, name)
-            break
-    else:
-        pytest.skip("the release introduced no method")
-
-    with pytest.raises(AssertionError, match=f"{name} is missing"):
-        test_interface.test_python_names_exist_and_accept_the_same_calls(release)
 
 
 @pytest.mark.parametrize(

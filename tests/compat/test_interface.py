@@ -1,10 +1,18 @@
 """What a release offered is still offered and behaves the same. On a failure, restore it or add an alias."""
 
+import inspect
+import pkgutil
 import re
 
 import pytest
 
-from tests.compat.frozen import RELEASES, ROOT, added_by, interface, missing
+from tests.compat.frozen import (
+    RELEASES,
+    ROOT,
+    added_by,
+    interface,
+    missing,
+)
 from tests.compat.probes import (
     declared,
     defaults,
@@ -97,3 +105,23 @@ async def test_mini_app_api_behaves_as_in_earlier_releases(game):
 
 def matches(pattern, lines):
     return {match[1] for line in lines if (match := re.match(pattern, line))}
+
+
+def paths_added_by(*releases):
+    return {line.split()[0] for release in releases for line in added_by(release, "python")}
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_removing_a_method_that_a_release_introduced_fails_its_check(release, monkeypatch):
+    introduced = paths_added_by(release) - paths_added_by(*RELEASES[: RELEASES.index(release)])
+    for path in sorted(each for each in introduced if "." in each.partition(":")[2]):
+        class_path, _, name = path.rpartition(".")
+        cls = pkgutil.resolve_name(class_path)
+        if inspect.isfunction(vars(cls).get(name)) and not any(hasattr(base, name) for base in cls.__bases__):
+            monkeypatch.delattr(cls, name)
+            break
+    else:
+        pytest.skip("the release introduced no method")
+
+    with pytest.raises(AssertionError, match=f"{name} is missing"):
+        test_python_names_exist_and_accept_the_same_calls(release)

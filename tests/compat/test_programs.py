@@ -7,8 +7,8 @@ from aiohttp.test_utils import TestClient, TestServer
 
 from emq.embedded.temporary import temporary_server
 from tests.compat.frozen import FOLDER
+from tests.docs.files import PAGES as CURRENT_PAGES
 from tests.docs.reader import BLOCK, Reader
-from tests.docs.test_pages import PAGES as CURRENT_PAGES
 
 pytestmark = pytest.mark.slow
 

@@ -10,7 +10,7 @@ import pytest
 from dotenv import dotenv_values
 
 from codemojex.config.settings import read_settings
-from tests.docs.test_deploy import DEPLOY, SETTINGS, yaml
+from tests.docs.files import DEPLOY, SETTINGS, yaml
 
 ROOT = DEPLOY.parent
 SINGLE, SPLIT = (yaml.safe_load((folder / "compose.yaml").read_text("utf-8")) for folder in (ROOT, DEPLOY))

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-from pathlib import Path
 
 import pytest
 from typer.main import get_command
@@ -13,19 +12,14 @@ from codemojex.cli.main import app
 from codemojex.config.settings import Settings, read_settings
 from codemojex.monitoring.listener import Listener
 from emq.console.server import _STATIC_FILES, is_loopback
+from tests.docs.files import DEPLOY, IMAGE, SETTINGS, yaml
 
-yaml = pytest.importorskip("yaml")
-
-DEPLOY = Path(__file__).parents[2] / "deploy"
-IMAGE = (DEPLOY / "Dockerfile").read_text("utf-8")
 SERVICES = yaml.safe_load((DEPLOY / "compose.yaml").read_text("utf-8"))["services"]
 RESOURCES = list(yaml.safe_load_all((DEPLOY / "kubernetes.yaml").read_text("utf-8")))
 PODS = [each["spec"]["template"] for each in RESOURCES if "template" in each["spec"]]
 CONTAINERS = [container for pod in PODS for container in pod["spec"]["containers"]]
 CONSOLE_LISTEN = "0.0.0.0:9280"
 GAME_SERVICES = [service for service in SERVICES.values() if service["image"] == "codemojex"]
-
-SETTINGS = dict(re.findall(r"\b([A-Z_]+)=(\S+)", re.findall(r"^ENV .+", IMAGE, re.MULTILINE)[0]))
 
 
 def interpolated(value: str) -> str:

@@ -8,10 +8,9 @@ from pathlib import Path
 import pytest
 
 from emq.embedded.temporary import temporary_server
+from tests.docs.files import PAGES, ROOT
 from tests.docs.reader import Reader
 
-ROOT = Path(__file__).parents[2]
-PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md"), *(ROOT / "packaging").rglob("*.md")])
 LINK = re.compile(r"\]\((?!https?://)([^)#]*)#?([^)]*)\)")
 HEADING = re.compile(r"^#+ (.+)$", re.MULTILINE)
 CITED_TEST = re.compile(r"`(tests/[a-z_/]+\.py)(?:::(\w+))?`")

@@ -84,3 +84,11 @@ class EchoMQ:
 
     async def _write(self, row: str, state: str, payload: str, *more: str) -> None:
         await self._conn.command("HSET", row, "state", state, "attempts", 0, "payload", payload, *more)
+
+
+def chain(depth: int) -> emq.Flow:
+    """Return a flow of ``depth`` jobs that run one after another."""
+    flow = emq.Flow((emq.mint("JOB"), ""), [(emq.mint("JOB"), "")])
+    for _ in range(depth - 2):
+        flow = emq.Flow((emq.mint("JOB"), ""), [flow])
+    return flow

@@ -15,7 +15,7 @@ from codemojex.swarm.system import System
 from emq.keys import Keyspace, slot
 from tests.support.servers import Kind, ServerProcess
 from tests.support.topologies import clustered
-from tests.swarm.test_swarm import RecordingDisplay
+from tests.swarm.fakes import RecordingDisplay
 
 
 class Killer(RecordingDisplay):

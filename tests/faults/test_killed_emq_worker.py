@@ -8,8 +8,7 @@ import signal
 import emq
 from emq import console
 from tests.emq.control.command import lines, run_here
-from tests.emq.control.test_console import get
-from tests.emq.control.test_on_call import scrape, words
+from tests.emq.control.console import get, scrape, words
 from tests.emq.control.work_command import work_command
 
 REPORTS = """

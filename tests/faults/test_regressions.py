@@ -19,7 +19,7 @@ from emq.worker.leasing.lease import Lease
 from emq.worker.policy import Policies
 from emq.worker.running.dispatcher import Dispatcher
 from tests.play.makers import open_table
-from tests.scoring.test_bursts import admit_guesses, running
+from tests.scoring.parts import admit_guesses, running
 from tests.support.intake import ADA, IntakeHarness
 from tests.support.statements import rows
 from tests.system.deployment import until

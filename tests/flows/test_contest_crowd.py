@@ -12,7 +12,7 @@ from codemojex.play.daily import posts
 from codemojex.play.rooms import rooms
 from codemojex.store import schema
 from emq import mint
-from tests.flows.test_contest import MONDAY, contest, line, sent_count
+from tests.flows.contests import MONDAY, contest, line, sent_count
 from tests.support.wording import has_message
 
 MEMBER_IDS = range(1_000_000, 1_002_000)

@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.play.people import access
 from codemojex.testing.leaks import LeakScan
-from tests.flows.test_contest import JOIN, MONDAY, PLAY, contest, days_won, listed, play, winners
+from tests.flows.contests import JOIN, MONDAY, PLAY, contest, days_won, listed, play, winners
 from tests.support.wording import has_message, message_text, saw_message
 
 pytestmark = pytest.mark.game(at=MONDAY, secret=None, usual="", privacy=True)

@@ -2,35 +2,17 @@
 
 from __future__ import annotations
 
-import itertools
 from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
+from tests.flows.dailies import start_daily, wrong_guess, wrong_guesses
 from tests.support.wording import message_text, option_name, saw_message
 
 NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 pytestmark = pytest.mark.game(at=NOON)
-
-
-async def start_daily(game, name, **options):
-    """Create a player and start the daily puzzle."""
-    player = await game.person(name, **options)
-    await player.says("/daily")
-    return player
-
-
-def wrong_guess(played) -> str:
-    """Return a wrong guess made of the symbols that are not in the secret, padded with the secret's first ones."""
-    others = "".join(symbol for symbol in played.keyboard if symbol not in played.secret)
-    return (others + played.secret)[: len(played.secret)]
-
-
-def wrong_guesses(played, n: int) -> list[str]:
-    """Return ``n`` permutations of that wrong guess."""
-    return ["".join(guess) for guess in itertools.islice(itertools.permutations(wrong_guess(played)), n)]
 
 
 async def test_the_daily_has_one_secret_for_all_and_ten_guesses_in_pegs_mode(game):

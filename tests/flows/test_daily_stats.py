@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 import pytest
 
 from codemojex.play.views import stats
-from tests.flows.test_daily import start_daily, wrong_guesses
+from tests.flows.dailies import start_daily, wrong_guesses
 
 pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from codemojex.local.telegram import EventKind
-from tests.flows.test_daily import wrong_guesses
-from tests.flows.test_friend_reports import STOP, reports_of
+from tests.flows.dailies import wrong_guesses
+from tests.flows.friends import STOP, reports_of
 from tests.support.wording import has_message
 
 FIRST_DAY = datetime(2026, 12, 1, tzinfo=UTC)

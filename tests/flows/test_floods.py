@@ -6,7 +6,7 @@ from datetime import timedelta
 
 import pytest
 
-from tests.flows.test_friend_rooms import create_room
+from tests.flows.steps import create_room
 from tests.support.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560

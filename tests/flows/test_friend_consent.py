@@ -14,8 +14,9 @@ from codemojex.play.people import access
 from codemojex.play.people.pseudonyms import mark_of
 from codemojex.testing.leaks import LeakScan
 from codemojex.testing.miniapp import ApiError
-from tests.flows.test_friends import TUESDAY_NOON, link_of, payload_in, todays_daily
-from tests.flows.test_gate import _change as change_gate
+from tests.flows.dailies import TUESDAY_NOON, todays_daily
+from tests.flows.friends import link_of, payload_in
+from tests.flows.steps import change_gate
 from tests.support.wording import has_message, message_text, saw_message
 
 STEPS, SEED = 120, 1

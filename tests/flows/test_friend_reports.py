@@ -7,25 +7,12 @@ from dataclasses import replace
 
 import pytest
 
-from tests.flows.test_daily import wrong_guesses
-from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily, link_of, registered, todays_daily
+from tests.flows.dailies import TUESDAY_NOON, crack_daily, todays_daily, wrong_guesses
+from tests.flows.friends import STOP, accept, link_of, registered, reports_of, shared_daily
 from tests.support.wording import has_message, message_text
 
 # A periodic sweep would report a friend's result in the middle of a test.
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, sweep_seconds=3_600)
-
-STOP = "/settings friends off"
-
-
-def reports_of(player):
-    return [message for message in player.chat.messages if message.callback_data(STOP)]
-
-
-async def shared_daily(game, *names, guesses=6):
-    """Return Ada's link, Ada, who has finished today's daily, and other players."""
-    ada, *others = await registered(game, "Ada", *names)
-    await crack_daily(game, ada, guesses)
-    return await link_of(ada), ada, *others
 
 
 @pytest.mark.core

@@ -2,25 +2,14 @@
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
+from tests.flows.steps import create_room
 from tests.play.makers import WRONG
 from tests.support.wording import has_message, message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
-
-
-async def create_room(game, *names):
-    """Create Ada's room, add the named players, and return its join code."""
-    ada = await game.person("Ada")
-    await ada.says("/invite")
-    code = re.search(r"start=r_([2-9A-HJ-NP-Z]{6})", ada.last)[1]
-    for name in names:
-        await (await game.person(name)).starts(f"r_{code}")
-    return code
 
 
 async def test_friends_play_one_secret_in_their_own_chats(game):

@@ -4,63 +4,19 @@ from __future__ import annotations
 
 import json
 import re
-from datetime import UTC, datetime
 
 import pytest
 
 from codemojex.play.friends import friendships
 from codemojex.play.friends.links import LINK_LIFETIME
 from codemojex.testing.leaks import LeakScan
-from tests.flows.test_daily import wrong_guesses
-from tests.flows.test_privacy import KEPT_AFTER_FORGET
+from tests.flows.dailies import TUESDAY_NOON, crack_daily, todays_daily, wrong_guesses
+from tests.flows.friends import accept, add_button, friends_of_ada, link_of, payload_in, registered
+from tests.flows.steps import KEPT_AFTER_FORGET
 from tests.support.wording import has_message, message_text, saw_message
 
-TUESDAY_NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 # A periodic sweep would report a friend's result in the middle of a test.
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, sweep_seconds=3_600)
-
-
-def todays_daily(game):
-    return [each for each in game.games if each.day][-1]
-
-
-async def crack_daily(game, player, guesses):
-    await player.says("/daily")
-    daily = player.chat.played
-    await player.guesses(*wrong_guesses(daily, guesses - 1), daily.secret)
-
-
-async def link_of(player):
-    await player.says("/friends invite")
-    return payload_in(player.last)
-
-
-def payload_in(text):
-    return re.search(r"\?start(?:app)?=(\w+)", text)[1]
-
-
-def add_button(name):
-    return message_text("friends-button-add", name=name)
-
-
-async def accept(player, payload, sender_name):
-    await player.starts(payload)
-    await player.presses(add_button(sender_name))
-
-
-async def registered(game, *names):
-    players = [await game.person(name) for name in names]
-    for player in players:
-        await player.starts()
-    return players
-
-
-async def friends_of_ada(game, *names):
-    ada, *others = await registered(game, "Ada", *names)
-    link = await link_of(ada)
-    for other in others:
-        await accept(other, link, "Ada")
-    return ada, *others
 
 
 async def friend_names(game, player):

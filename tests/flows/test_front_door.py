@@ -6,9 +6,8 @@ import pytest
 
 from codemojex.play.people import access
 from codemojex.play.people.pseudonyms import mark_of
-from tests.flows.test_daily import wrong_guesses
-from tests.flows.test_friends import TUESDAY_NOON, crack_daily, todays_daily
-from tests.flows.test_gate import _change as change_gate
+from tests.flows.dailies import TUESDAY_NOON, crack_daily, todays_daily, wrong_guesses
+from tests.flows.steps import change_gate
 from tests.support.wording import has_message, message_text, saw_message
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")

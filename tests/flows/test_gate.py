@@ -5,19 +5,11 @@ from __future__ import annotations
 from codemojex.play.people import access
 from codemojex.play.people.pseudonyms import mark_of
 from codemojex.store.deployment import set_maintenance
+from tests.flows.steps import change_gate
 from tests.support.wording import message_text
 
 NEAR = "🍌🍎🍇🍓🍒🍍"
 FAR = "🍍🍒🍓🍇🍌🍎"
-
-
-async def _change(game, change):
-    """Apply an operator's change, and make the bot read it now instead of at its next poll."""
-    await game.app.store.transact(lambda tx: change(tx, game.clock()))
-    intake = game.app.watched.bot.intake
-    async with intake._lock:
-        await intake._refresh_gate()
-    await game.rest()
 
 
 async def test_a_banned_player_is_notified_once_and_others_keep_playing(game):
@@ -26,7 +18,7 @@ async def test_a_banned_player_is_notified_once_and_others_keep_playing(game):
     await ada.says("/new hard")
     mark = mark_of(ada.id, game.app.settings.token().encode())
 
-    await _change(game, lambda tx, now: access.ban(tx, ada.id, mark, now))
+    await change_gate(game, lambda tx, now: access.ban(tx, ada.id, mark, now))
     await ada.guesses(NEAR)
     await ada.alone.says("/new", "/new", "/help")
     await bo.guesses(FAR)
@@ -41,7 +33,7 @@ async def test_a_banned_player_is_notified_once_and_others_keep_playing(game):
     assert message_text("privacy-forgotten") in ada.alone.last
     await ada.guesses(NEAR)
     assert len(await game.guesses_of(played)) == 1
-    await _change(game, lambda tx, _: access.unban(tx, ada.id, mark))
+    await change_gate(game, lambda tx, _: access.unban(tx, ada.id, mark))
     await ada.guesses(NEAR)
     assert len(await game.guesses_of(played)) == 2
 
@@ -50,13 +42,13 @@ async def test_guesses_sent_during_maintenance_are_processed_afterwards(game):
     ada = await game.person("Ada", language="ru")
     await ada.says("/new hard")
 
-    await _change(game, set_maintenance)
+    await change_gate(game, set_maintenance)
     async with game.hurry():
         await ada.guesses(NEAR, FAR)
         await ada.sees("техработы")
         [played] = await game.played()
         assert await game.guesses_of(played) == []
-        await _change(game, lambda tx, _: set_maintenance(tx, None))
+        await change_gate(game, lambda tx, _: set_maintenance(tx, None))
 
     assert [guess.symbols for guess in await game.guesses_of(played)] == [NEAR, FAR]
     assert sum("техработы" in text for text in ada.chat.texts) == 1

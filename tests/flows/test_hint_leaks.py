@@ -9,8 +9,8 @@ import pytest
 
 from codemojex.testing.hint_leaks import HintLeakScan
 from codemojex.testing.leaks import LeakScan
+from tests.flows.planted_leaks import plant
 from tests.miniapp.scenes import scene
-from tests.miniapp.test_leaks import plant
 from tests.support.wording import message_text
 
 

@@ -16,10 +16,10 @@ from codemojex.testing import facts
 from codemojex.testing.api_leaks import ApiLeakScan
 from codemojex.testing.api_traffic import Received
 from codemojex.testing.leaks import LeakScan
-from codemojex.texts import language, symbols, texts_in
+from codemojex.texts import texts_in
+from tests.flows.dailies import TUESDAY_NOON, wrong_guesses
+from tests.flows.planted_leaks import PLANTED, planted, symbol_names
 from tests.flows.random_play import RandomPlayers
-from tests.flows.test_daily import wrong_guesses
-from tests.flows.test_friends import TUESDAY_NOON
 
 STEPS = 120
 
@@ -49,27 +49,6 @@ async def test_a_long_random_session_in_all_modes_leaks_no_secret(game, seed):
     assert {each.mode for each in game.games} == set(Mode)
     assert scan.searched > 20 * STEPS
     assert sum(not each.open for each in game.games) >= 3
-
-
-def symbol_names(code: str, secret: str) -> str:
-    """Return the names of the secret's symbols in a language."""
-    return ", ".join(str(symbols.name(language.language(code), char)) for char in secret)
-
-
-PLANTED = {
-    "as it is": lambda played: f"psst: {played.secret}",
-    "spread out": lambda played: " - ".join(played.secret),
-    "joined as for the seal": lambda played: "\x1e".join(played.secret),
-    "in JSON's escapes": lambda played: '{"secret": "' + played.secret.encode("utf-16-be").hex("~", 2) + '"}',
-    "by name": lambda played: symbol_names("en", played.secret),
-    "by name in Russian": lambda played: symbol_names("ru", played.secret).upper(),
-    "the nonce": lambda played: f"nonce {played.nonce.upper()}",
-}
-
-
-def planted(form, played) -> str:
-    """Return a text that leaks the secret in the given form."""
-    return PLANTED[form](played).replace("~", "\\u").replace('"secret": "', '"secret": "\\u')
 
 
 @pytest.mark.parametrize("form", PLANTED)

@@ -9,9 +9,8 @@ import pytest
 from codemojex.play.daily import daily
 from codemojex.testing.miniapp import ApiError
 from codemojex.texts.steps import PLAY_COMMAND
-from tests.flows.test_daily import start_daily, wrong_guesses
-from tests.flows.test_friend_reports import reports_of
-from tests.flows.test_friends import accept, crack_daily, friends_of_ada, link_of
+from tests.flows.dailies import crack_daily, start_daily, wrong_guesses
+from tests.flows.friends import accept, friends_of_ada, link_of, reports_of
 from tests.support.wording import has_message, saw_message
 
 TUESDAY, WEDNESDAY = "2026-12-01", "2026-12-02"

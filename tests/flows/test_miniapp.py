@@ -9,7 +9,7 @@ import pytest
 
 from codemojex.local.telegram import CannotDo
 from codemojex.testing.miniapp import ApiError
-from tests.flows.test_privacy import KEPT_AFTER_FORGET
+from tests.flows.steps import KEPT_AFTER_FORGET
 from tests.miniapp.scenes import assert_served, every_route
 from tests.support.wording import message_text
 

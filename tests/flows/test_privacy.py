@@ -8,13 +8,11 @@ from datetime import UTC, datetime
 
 import pytest
 
+from tests.flows.steps import KEPT_AFTER_FORGET
 from tests.support.wording import message_text, saw_message
 
 NEAR = "🍌🍎🍇🍓🍒🍍"  # 560
 FAR = "🍍🍒🍓🍇🍌🍎"  # 240
-
-# What remains after a deletion: the confirmation notice, and the record that deduplicates the update.
-KEPT_AFTER_FORGET = {"told_once.chat_id", "notices.chat_id", "updates.chat_id"}
 
 
 async def test_privacy_describes_the_stored_data(game):

@@ -14,18 +14,12 @@ from codemojex.testing.leaks import LeakScan
 from codemojex.texts import texts_in
 from codemojex.texts.markup import to_plain_text
 from codemojex.upkeep.queries import retention
-from tests.flows.test_privacy import KEPT_AFTER_FORGET
+from tests.flows.steps import KEPT_AFTER_FORGET, buttons, crack
 from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")
 
 TEXTS = texts_in("en")
-
-
-def buttons(player):
-    """Return the commands and links below the last message."""
-    rows = player.chat.messages[-1].keyboard
-    return [button.get("callback_data") or button["url"] for row in rows for button in row]
 
 
 async def press(player, start):
@@ -38,12 +32,6 @@ async def press(player, start):
         if (data := button.get("callback_data", "")).startswith(start)
     ]
     await player.presses(found[-1])
-
-
-async def crack(player, guesses=1, *, by_buttons=False):
-    code = player.chat.secret
-    for guess in [*(code[n:] + code[:n] for n in range(1, guesses)), code]:
-        await (player.composes(guess) if by_buttons else player.guesses(guess))
 
 
 async def challenge_link(player):

@@ -6,7 +6,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from tests.flows.test_rivalries import buttons, crack
+from tests.flows.steps import buttons, crack
 from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="")

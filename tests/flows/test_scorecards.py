@@ -11,7 +11,7 @@ from codemojex.game.keyboards import Level
 from codemojex.outbound.pictures import ResultCard
 from codemojex.play.views.scorecards import Scorecard
 from codemojex.texts import texts_in
-from tests.flows.test_daily import start_daily, wrong_guesses
+from tests.flows.dailies import start_daily, wrong_guesses
 from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))

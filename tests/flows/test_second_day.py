@@ -8,24 +8,17 @@ import pytest
 
 from codemojex.game.keyboards import Level
 from codemojex.texts.steps import PLAY_COMMAND
-from tests.flows.test_daily import wrong_guesses
-from tests.flows.test_friend_reports import reports_of, shared_daily
-from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily, friends_of_ada, payload_in
+from tests.flows.dailies import TUESDAY_NOON, crack_daily, lose_daily, wrong_guesses
+from tests.flows.friends import (
+    accept,
+    friends_on_their_second_day,
+    payload_in,
+    reports_of,
+    shared_daily,
+)
 from tests.support.wording import has_message, message_text, saw_message
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")
-
-
-async def friends_on_their_second_day(game, *names):
-    players = await friends_of_ada(game, *names)
-    game.clock.forward(timedelta(days=1))
-    await game.sweep()
-    return players
-
-
-async def lose_daily(player):
-    await player.says("/daily")
-    await player.guesses(*wrong_guesses(player.chat.played, 10))
 
 
 def labels(message) -> list[list[str]]:

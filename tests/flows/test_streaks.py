@@ -8,7 +8,7 @@ import pytest
 
 from codemojex.local.telegram import EventKind
 from codemojex.play.daily.reminders import load_reminder as reminder_of
-from tests.flows.test_daily import wrong_guesses
+from tests.flows.dailies import wrong_guesses
 from tests.support.wording import has_message, message_text
 
 NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)  # a Tuesday

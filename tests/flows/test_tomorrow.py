@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.flows.test_daily import start_daily, wrong_guesses
-from tests.flows.test_friend_reports import reports_of, shared_daily
-from tests.flows.test_friends import TUESDAY_NOON, accept, crack_daily
-from tests.flows.test_second_day import friends_on_their_second_day, lose_daily
+from tests.flows.dailies import TUESDAY_NOON, crack_daily, lose_daily, start_daily, wrong_guesses
+from tests.flows.friends import accept, friends_on_their_second_day, reports_of, shared_daily
 from tests.support.wording import has_message, message_text
 
 pytestmark = pytest.mark.game(at=TUESDAY_NOON, secret=None, usual="")

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from codemojex.game.candidates import Pegs, Total, all_codes
 from codemojex.game.coaching import CountFact, GuessResult, Hint, PositionFact, deduce, review
-from tests.game.test_candidates import answer, random_games
+from tests.game.random_games import answer, random_games
 
 
 def holds(fact, code) -> bool:

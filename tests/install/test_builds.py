@@ -13,7 +13,7 @@ import emq
 from codemojex.cli.deploy.build import Build
 from tests.compat.frozen import PREVIOUS_COMMIT, PREVIOUS_VERSION
 from tests.install.machine import UV, Machine
-from tests.install.test_upgrades import INSTALL_SOURCES, unpack
+from tests.install.projects import INSTALL_SOURCES, unpack
 
 
 @pytest.fixture

@@ -2,29 +2,15 @@
 
 from __future__ import annotations
 
-import subprocess
-from pathlib import Path
-
 import pytest
 
 import emq
 from tests.install.bytecode import copy_bytecode
-from tests.install.machine import ROOT, Machine
-from tests.support.requirements import missing
+from tests.install.machine import Machine
+from tests.install.projects import INSTALL_SOURCES, unpack
 
 ONE_PACKAGE, TWO_PACKAGES = "80f80da", "2272a5b"
 PROJECTS = {ONE_PACKAGE: ["."], TWO_PACKAGES: ["packaging/emq", "."]}
-INSTALL_SOURCES = ("install", "--no-deps", "--no-build-isolation")
-
-
-def unpack(machine: Machine, release: str) -> Path:
-    """Return a folder with the sources of a release."""
-    if subprocess.run(["git", "-C", ROOT, "cat-file", "-e", release], capture_output=True).returncode:
-        missing(f"the Git history of {release}")
-    folder, archive = machine.folder / release, machine.folder / f"{release}.tar"
-    machine.run("git", "-C", ROOT, "archive", f"--prefix={release}/", f"--output={archive}", release)
-    machine.run("tar", "-xf", archive)
-    return folder
 
 
 def assert_current(machine: Machine) -> None:

@@ -10,7 +10,7 @@ import emq
 from emq import console
 from emq.keys import Keyspace
 from tests.emq.control.command import run_here
-from tests.emq.control.test_console import get
+from tests.emq.control.console import get
 from tests.emq.core.makers import Maker
 from tests.limits.registry import HUGE_TEXT, Case, exceeds
 

@@ -24,7 +24,7 @@ from codemojex.miniapp.site import Site as MiniAppSite
 from codemojex.miniapp.stats import MiniAppStats
 from codemojex.net.bot_api import AiohttpRequest, NotTelegram
 from emq import console
-from tests.bot.test_webhook import SECRET, FakeIntake, listening, post
+from tests.bot.webhooks import SECRET, FakeIntake, listening, post
 from tests.limits.registry import Case, exceeds
 
 BLOCK = b" " * 2**16

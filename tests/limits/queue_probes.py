@@ -12,7 +12,7 @@ from emq.errors import MalformedArgument, MalformedPayload, MalformedQueue
 from emq.ids import mint_many
 from emq.limits import VALUE_BYTES
 from tests.emq.core.makers import as_strings
-from tests.emq.runtime.test_large_input import chain
+from tests.emq.flows import chain
 from tests.limits.registry import HUGE_TEXT, Case, exceeds
 
 OVERSIZED = bytes(VALUE_BYTES + 1)  # allocated before the cap, and never touched

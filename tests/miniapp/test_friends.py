@@ -7,7 +7,7 @@ import pytest
 from codemojex.play.friends import friendships
 from codemojex.play.people import access
 from codemojex.play.people.pseudonyms import mark_of
-from tests.flows.test_gate import _change as change_gate
+from tests.flows.steps import change_gate
 from tests.miniapp.scenes import friend_token_of, scene
 
 pytestmark = pytest.mark.slow

@@ -10,7 +10,6 @@ from hypothesis import strategies as st
 
 from codemojex.local.telegram.init_data import sign
 from codemojex.miniapp.init_data import secret_key, verified_fields
-from tests.local.telegram.test_objects import aiogram  # noqa: F401 - a fixture
 
 TOKEN = "123:TEST"
 

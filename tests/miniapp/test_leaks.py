@@ -16,11 +16,10 @@ from codemojex.game.modes import Feedback, Mode, feedback
 from codemojex.game.scoring import score
 from codemojex.game.secret import commitment
 from codemojex.local.telegram.init_data import sign
-from codemojex.miniapp import serializers
 from codemojex.store.schema import games
 from codemojex.testing.leaks import LeakScan
 from codemojex.testing.setup import Servers, running_game
-from tests.flows.test_leaks import PLANTED, planted
+from tests.flows.planted_leaks import PLANTED, plant, planted
 from tests.miniapp.scenes import KINDS, Request, error_of, requests, scene
 
 pytestmark = [
@@ -143,12 +142,6 @@ async def test_games_that_differ_only_in_hidden_information_get_identical_respon
 
     assert len(secrets) == 2
     assert seen[0] == seen[1]
-
-
-def plant(monkeypatch, change):
-    """Make the API pass each game's JSON through ``change``."""
-    original = serializers.game
-    monkeypatch.setattr(serializers, "game", lambda *args: change(original(*args)))
 
 
 async def test_response_comparison_detects_a_leak_that_the_scan_misses(fresh_game, monkeypatch):

@@ -10,7 +10,7 @@ from codemojex.game.rating import PROVISIONAL_GAMES
 from codemojex.miniapp.routes.records import _DAY_STATE_BY_MARK
 from codemojex.play.daily.streaks import Mark
 from codemojex.play.views import leaderboards
-from tests.miniapp.test_refusals import nothing_changes
+from tests.miniapp.stored import nothing_changes
 from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=None, dice=7, usual="", at=datetime(2026, 12, 1, 12, tzinfo=UTC))

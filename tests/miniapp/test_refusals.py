@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 from dataclasses import replace
 from datetime import timedelta
 from urllib.parse import parse_qsl, urlencode
 
 import pytest
-from sqlalchemy import select
 
 from bench.worst_requests.listeners import send_request
 from codemojex.local.telegram.init_data import sign
@@ -19,10 +17,10 @@ from codemojex.play.people import access
 from codemojex.play.people.pseudonyms import mark_of
 from codemojex.play.rooms import group_links
 from codemojex.store.deployment import set_maintenance
-from codemojex.store.schema import metadata
 from codemojex.testing.miniapp import ApiError
-from tests.flows.test_gate import _change as change_gate
+from tests.flows.steps import change_gate
 from tests.miniapp.scenes import Request, assert_served, error_of, every_route, requests, scene
+from tests.miniapp.stored import nothing_changes
 from tests.support.wording import message_text
 
 pytestmark = [pytest.mark.slow, pytest.mark.game(secret=None, dice=7, usual="")]
@@ -40,22 +38,6 @@ def init_data(game, player, start_param=None, *, token=None, age=timedelta()):
 
 def client_of(game, player, start_param=None):
     return game.miniapps.client(player.id, init_data(game, player, start_param))
-
-
-def all_rows(tx):
-    # Background tasks write to these two on a timer.
-    tables = [each for each in metadata.sorted_tables if each.name not in ("deployment", "heartbeats")]
-    return {table.name: sorted(map(repr, tx.execute(select(table)))) for table in tables}
-
-
-@contextlib.asynccontextmanager
-async def nothing_changes(game):
-    """Check that the block changes no row and sends nothing to any chat."""
-    await game.sweep()  # otherwise its timer could report a new friend during the block
-    rows, events = await game.app.store.read(all_rows), len(game.transcript.lines)
-    yield
-    assert await game.app.store.read(all_rows) == rows
-    assert game.transcript.lines[events:] == []
 
 
 async def assert_refused(request, client, expected, case=""):

@@ -5,9 +5,8 @@ from __future__ import annotations
 import pytest
 
 from codemojex.miniapp.routes import ROUTES
-from codemojex.play.people.players import is_known
-from codemojex.testing.game import Game
 from tests.miniapp.scenes import KINDS, Request, error_of, requests, scene
+from tests.miniapp.stored import is_registered
 
 pytestmark = pytest.mark.slow
 
@@ -19,10 +18,6 @@ STARTS = {
     "PUT api/room",
     "POST api/rooms/{code}/members",
 }
-
-
-async def is_registered(game: Game, player_id: int) -> bool:
-    return await game.app.store.read(lambda tx: is_known(tx, player_id))
 
 
 @pytest.mark.parametrize("kind", KINDS)

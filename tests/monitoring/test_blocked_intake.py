@@ -10,7 +10,7 @@ from codemojex.bot.webhook import Webhook, WebhookAddress
 from codemojex.concurrency.retry import Retry
 from codemojex.monitoring.readiness import SILENCE_TIMEOUT_S, intake_readiness
 from codemojex.store.errors import StoreDown
-from tests.bot.test_webhook import UPDATE, FakeIntake
+from tests.bot.webhooks import UPDATE, FakeIntake
 
 DAMAGED = "The database is damaged"
 

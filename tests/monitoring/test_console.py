@@ -18,7 +18,7 @@ from codemojex.play.admission import enqueued, updates
 from codemojex.store.deployment import set_maintenance
 from codemojex.store.engine import open_store
 from emq import console
-from tests.emq.control.test_console import ask, get, press
+from tests.emq.control.console import ask, get, press
 from tests.play.makers import ADA, NEAR, SECRET, T0, open_table
 from tests.support.forks import Program
 

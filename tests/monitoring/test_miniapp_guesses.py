@@ -10,7 +10,7 @@ import pytest
 from codemojex.monitoring import console
 from codemojex.monitoring.queries import reports
 from tests.monitoring.promql import evaluate
-from tests.monitoring.test_alerts import RULES, Scene
+from tests.monitoring.scenes import RULES, Scene
 from tests.play.makers import NEAR, T0
 
 ALERTS = {rule["alert"]: rule["expr"] for rule in RULES}

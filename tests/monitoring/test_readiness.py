@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from dataclasses import dataclass
 
 import pytest
@@ -20,6 +21,7 @@ from codemojex.monitoring.readiness import (
     worker_readiness,
 )
 from emq.worker.options import WorkerStats
+from tests.monitoring.coverage import run_all
 
 NOW = 1_000.0
 HEALTHY = server_readiness("queue", "", NOW - 1)
@@ -156,3 +158,10 @@ def test_poller_stuck_in_a_commit_is_not_reported_as_a_telegram_failure():
 def test_mini_app_at_capacity_reports_full_and_stays_ready(streams, state):
     found = readiness.miniapp_readiness(streams, capacity=10)
     assert (found.ready, found.state, bool(found.reason)) == (True, state, state == "full")
+
+
+def test_every_readiness_state_is_covered(uncovered_lines):
+    uncovered = uncovered_lines(readiness, readiness.PartState)
+    assert uncovered
+    assert run_all(sys.modules[__name__]) == ["test_every_readiness_state_is_covered"]
+    assert uncovered == set(), "lines of codemojex/monitoring/readiness.py"

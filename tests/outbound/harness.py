@@ -21,6 +21,7 @@ from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
 from codemojex.outbound.notifier import Notifier
 from codemojex.outbound.options import NotifierOptions
+from codemojex.outbound.send import deliver
 from codemojex.play.outbox import outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import Notice, NoticeRef
@@ -37,6 +38,7 @@ ANY_RATE = SendRate(per_second=1e6, burst=10**6)
 UNLIMITED = Budgets(
     private=ANY_RATE, group=ANY_RATE, bulk=ANY_RATE, drafts=ANY_RATE, draft_delay_s=0.0, draft_interval_s=0.0
 )
+CARD = {"rows": [[1, 2], [5, 0]], "places": 5, "limit": 10, "cracked": True, "note": "12/21"}
 
 
 def max_jitter() -> float:
@@ -253,3 +255,10 @@ def make_bot(tg: LocalTelegram, token: str | None = None) -> Bot:
         request=AiohttpRequest(connect_s=60, read_s=60),
         get_updates_request=AiohttpRequest(),
     )
+
+
+async def send_and_die(harness: Harness, chat_id: int) -> None:
+    """Simulate a sender that crashes after Telegram accepts its message, before recording the outcome."""
+    claimed = await harness.outbox().claim(chat_id)
+    assert claimed.message is not None
+    await deliver(harness.bot, claimed.message, 5.0)

@@ -16,9 +16,8 @@ from codemojex.outbound.notifier import Notifier
 from codemojex.play.outbox import cards
 from codemojex.play.people import preferences
 from codemojex.store import schema
-from tests.outbound.harness import OPTIONS, Harness
+from tests.outbound.harness import CARD, OPTIONS, Harness
 from tests.outbound.matches import EDIT, SEND, Match, group_match, solo_match
-from tests.outbound.test_pictures import CARD
 from tests.play.makers import NEAR
 from tests.support.commits import SUCCEEDS, FaultyCommits
 from tests.support.statements import rows

@@ -19,14 +19,7 @@ from codemojex.outbound.send import MessageSender, deliver
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.engine import open_store
-from tests.outbound.harness import OPTIONS, Harness, run_notifiers, until
-
-
-async def send_and_die(harness: Harness, chat_id: int) -> None:
-    """Simulate a sender that crashes after Telegram accepts its message, before recording the outcome."""
-    claimed = await harness.outbox().claim(chat_id)
-    assert claimed.message is not None
-    await deliver(harness.bot, claimed.message, 5.0)
+from tests.outbound.harness import OPTIONS, Harness, run_notifiers, send_and_die, until
 
 
 async def test_message_is_repeated_once_if_its_sender_crashes_after_telegram_accepts_it(

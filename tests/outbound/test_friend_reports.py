@@ -15,11 +15,9 @@ from codemojex.play.friends.friendships import MAX_FRIENDS
 from codemojex.play.lifecycle import friend_reports
 from codemojex.play.outbox.outbox import MAX_PENDING_BULK
 from codemojex.play.people import access
-from tests.outbound.harness import OPTIONS, Harness
-from tests.outbound.test_crashes import send_and_die
-from tests.play.actions.front_end import Dispatched, new_runner
+from tests.outbound.harness import OPTIONS, Harness, send_and_die
+from tests.play.actions.front_end import Dispatched, app_actor, new_runner
 from tests.play.makers import T0
-from tests.play.test_friends_crowd import app_actor
 
 FIRST_VISITOR_ID = 1_000_000
 LATER = T0 + timedelta(minutes=10)  # when a new friend without a result is reported

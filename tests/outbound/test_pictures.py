@@ -9,9 +9,7 @@ import pytest
 
 from codemojex.outbound import messages
 from codemojex.outbound.pictures import ResultCard, draw
-from tests.outbound.harness import OPTIONS, Harness
-
-CARD = {"rows": [[1, 2], [5, 0]], "places": 5, "limit": 10, "cracked": True, "note": "12/21"}
+from tests.outbound.harness import CARD, OPTIONS, Harness
 
 
 async def test_picture_is_uploaded_once_and_then_sent_by_file_id(harness: Harness) -> None:

@@ -19,9 +19,9 @@ from codemojex.store.heartbeats import release_number
 from codemojex.texts import Texts
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.monitoring.makers import heartbeat
+from tests.outbound.harness import CARD
 from tests.outbound.matches import shown_match, solo_match
-from tests.outbound.test_pictures import CARD
-from tests.system.test_pausing import NoOpReconciler, UnreachableLanes
+from tests.scoring.parts import NoOpReconciler, UnreachableLanes
 
 RELEASE = release_number(emq.__version__)
 

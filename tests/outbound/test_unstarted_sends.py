@@ -21,9 +21,8 @@ from codemojex.outbound.send import deliver
 from codemojex.store.engine import StoreDown, open_store
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
-from tests.outbound.harness import NOON, OPTIONS, Harness, run_notifiers, until
+from tests.outbound.harness import CARD, NOON, OPTIONS, Harness, run_notifiers, until
 from tests.outbound.matches import shown_match, solo_match
-from tests.outbound.test_pictures import CARD
 from tests.support.commits import FAILS, LOSES_REPLY, SUCCEEDS, FaultyCommits, out_of_files
 from tests.support.log_events import events
 from tests.support.proxy import FaultProxy

@@ -8,6 +8,7 @@ from contextlib import AbstractContextManager, contextmanager
 import pytest
 
 from codemojex.store.engine import Store, open_store
+from tests.play.dailies import in_batches
 from tests.play.makers import Table, open_table
 from tests.support.statements import sent_by
 

@@ -19,14 +19,13 @@ from bench.population.sql import base62, insert_rows, numbers, timestamp
 from codemojex.bot.intake import Intake
 from codemojex.play.actions import friends
 from codemojex.play.actions.miniapp import games as app_games
-from codemojex.play.context import Actor
 from codemojex.play.friends import comparison, friendships, news
 from codemojex.play.friends.friendships import MAX_FRIENDS, AddOutcome
-from codemojex.play.people.players import Person, Player
+from codemojex.play.people.players import Player
 from codemojex.play.privacy.forget import forget
 from codemojex.store import postgres, schema
 from codemojex.store.engine import open_store
-from tests.play.actions.front_end import Dispatched, new_runner
+from tests.play.actions.front_end import Dispatched, app_actor, new_runner
 from tests.play.makers import T0, mint
 from tests.support.clients import plain_http_bot
 from tests.support.servers import in_matrix
@@ -40,10 +39,6 @@ _ROWS_READ = (
     "SELECT sum(pg_stat_get_xact_tuples_returned(oid)) FROM pg_class "
     "WHERE relnamespace = 'public'::regnamespace"
 )
-
-
-def app_actor(player_id):
-    return Actor.for_app(Person(player_id, f"Player {player_id}"), reachable=True)
 
 
 class FrontEnds:

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Sequence
-from contextlib import asynccontextmanager
+from collections.abc import Sequence
 
 import pytest
 from sqlalchemy import select
@@ -19,7 +18,8 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.upkeep import outage_notices
-from tests.play.makers import WRONG, Table, group, open_table
+from tests.play.makers import group, open_table
+from tests.scoring.parts import admit_guesses, empty, high_limits, running
 from tests.support.proxy import FaultProxy
 from tests.support.statements import rows
 from tests.system.deployment import until
@@ -28,23 +28,6 @@ pytestmark = pytest.mark.core
 
 
 FAST_RETRIES = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
-
-
-async def admit_guesses(table: Table, count: int) -> list[GuessJob]:
-    """Admit ``count`` guesses and return their jobs."""
-    receipts = [await table.guess(WRONG[n]) for n in range(count)]
-    return [receipt.item for receipt in receipts]
-
-
-@asynccontextmanager
-async def running(component: Bursts | ScoreWorker | outage_notices.OutageNotifier) -> AsyncIterator[None]:
-    """Run a component for the duration of the block, then stop it gracefully."""
-    task = asyncio.create_task(component.run())
-    try:
-        yield
-    finally:
-        component.stop()
-        await asyncio.wait_for(task, 60)
 
 
 async def assert_each_guess_scored_once(
@@ -74,11 +57,6 @@ def _guess_ids(tx):
     )
 
 
-async def empty(conn: emq.Connector, queue: str) -> bool:
-    counts = await conn.queue(queue).admin.counts()
-    return counts.waiting + counts.active + counts.scheduled + counts.dead == 0
-
-
 async def count_pending(conn: emq.Connector, queue: str) -> int:
     """Return the number of pending guesses, in lanes or outside them."""
     return (await conn.queue(queue).admin.counts()).waiting
@@ -104,7 +82,7 @@ CUTS = {
 async def test_burst_interrupted_at_any_point_is_resent_and_each_guess_is_scored_once(
     store, real_server_url, queue, where
 ):
-    table = await group(store, limits=_high_limits())
+    table = await group(store, limits=high_limits())
     items = await admit_guesses(table, 60)
     async with FaultProxy(real_server_url) as proxy, await emq.connect(proxy.url) as conn:
         # Connect and load the script first, so that the cut happens during the burst.
@@ -125,7 +103,7 @@ async def test_burst_interrupted_at_any_point_is_resent_and_each_guess_is_scored
 
 
 async def test_guesses_are_enqueued_after_a_queue_outage(store, real_server_url, queue):
-    table = await group(store, limits=_high_limits())
+    table = await group(store, limits=high_limits())
     async with FaultProxy(real_server_url) as proxy, await emq.connect(proxy.url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, FAST_RETRIES)
         async with running(bursts):
@@ -142,7 +120,7 @@ async def test_guesses_are_enqueued_after_a_queue_outage(store, real_server_url,
 
 
 async def test_guesses_that_overflow_the_buffer_are_read_from_the_database(store, valkey_url, queue):
-    table = await group(store, limits=_high_limits())
+    table = await group(store, limits=high_limits())
     items = await admit_guesses(table, 90)
     async with await emq.connect(valkey_url) as conn:
         bursts = Bursts(GuessLanes(conn, queue), store, BurstLimits(held=20, flush=7))
@@ -221,12 +199,6 @@ async def test_bursts_enqueues_guesses_left_by_an_earlier_process(store, valkey_
         lane = emq.group("PLR", table.ada.id)
         assert [(claim.id, claim.payload) for claim in claims] == [(job.id, job.payload) for job in items]
         assert {claim.group for claim in claims} == {lane}
-
-
-def _high_limits():
-    from codemojex.play.admission.guesses import Limits
-
-    return Limits(alone=1_000, group=1_000, per_second=0)
 
 
 async def _true(value: bool) -> bool:

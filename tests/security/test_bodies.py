@@ -16,30 +16,16 @@ from aiohttp import web
 from codemojex.game.keyboards import keyboard
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import People, Site, Symbols
-from codemojex.monitoring.listener import Listener
-from codemojex.net.http_listener import Budget, HttpListener
-from tests.bot.test_webhook import FakeIntake, listening
+from tests.bot.webhooks import FakeIntake, listening
+from tests.security.listeners import LENGTH, ops_listener, served
 
-LENGTH = 64_000_000
 CHUNK = bytes(1_000_000)
-
-
-@contextlib.asynccontextmanager
-async def _served(app) -> AsyncIterator[int]:
-    server = HttpListener(app, Budget(8, LENGTH - 1), 1.0)
-    _, port = await server.listen("127.0.0.1", 0, "LISTEN")
-    yield port
-    await server.close()
 
 
 @contextlib.asynccontextmanager
 async def _webhook() -> AsyncIterator[int]:
     async with LocalTelegram() as telegram, listening(telegram, FakeIntake()) as address:
         yield address.port
-
-
-def _ops_listener() -> AbstractAsyncContextManager[int]:
-    return _served(Listener(asyncio.Event()).app())
 
 
 @contextlib.asynccontextmanager
@@ -61,7 +47,7 @@ Served = Callable[[], AbstractAsyncContextManager[int]]
 ENDPOINTS: dict[str, tuple[Served, str, int]] = {
     "webhook, no secret": (_webhook, "/hook", 401),
     "webhook, wrong path": (_webhook, "/", 404),
-    "operators": (_ops_listener, "/ready", 405),
+    "operators": (ops_listener, "/ready", 405),
     "page": (_web_client, "/x/do/person", 404),
     "local Telegram, wrong token": (_telegram, "/bot1:x/sendMessage", 404),
     "local Telegram, no control": (_telegram, "/control/x/people", 404),
@@ -103,7 +89,7 @@ def _app() -> web.Application:
 @pytest.mark.parametrize("make_app", [_app, lambda: _count])
 async def test_compressed_body_is_not_decompressed(make_app) -> None:
     compressed = zlib.compress(bytes(4_000_000))
-    async with _served(make_app()) as port, httpx.AsyncClient(verify=False) as http:
+    async with served(make_app()) as port, httpx.AsyncClient(verify=False) as http:
         answer = await http.post(
             f"http://127.0.0.1:{port}/", content=compressed, headers={"Content-Encoding": "deflate"}
         )

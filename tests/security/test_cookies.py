@@ -8,8 +8,8 @@ import pytest
 
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.web import People, Site, Symbols
-from tests.emq.control.test_console_access import FOREIGN_COOKIES, send
-from tests.security.test_bodies import _ops_listener
+from tests.emq.control.console import FOREIGN_COOKIES, send
+from tests.security.listeners import ops_listener
 
 pytestmark = pytest.mark.parametrize("cookies", FOREIGN_COOKIES.values(), ids=FOREIGN_COOKIES)
 
@@ -28,7 +28,7 @@ async def test_local_page_and_local_telegram_ignore_foreign_cookies(cookies: str
 
 
 async def test_metrics_server_ignores_foreign_cookies(cookies: str) -> None:
-    async with _ops_listener() as port:
+    async with ops_listener() as port:
         address = f"http://127.0.0.1:{port}"
         without = await send(address, "GET", "/ready")
 

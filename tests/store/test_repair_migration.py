@@ -16,8 +16,17 @@ from codemojex.store.clock import machine_time
 from codemojex.store.engine import open_store
 from codemojex.store.locks import lock_game
 from codemojex.upkeep import unreadable_notices
+from tests.play.dailies import (
+    DAY,
+    DAY_OVER_S,
+    advance_until_recorded,
+    boards,
+    crack,
+    execute,
+    in_batches,  # noqa: F401 - a fixture
+    points_violations,
+)
 from tests.play.histories import TZ, play_history
-from tests.play.lifecycle.test_daily_ending import advance_until_recorded, in_batches  # noqa: F401
 from tests.play.makers import (
     ADA,
     BO,
@@ -33,7 +42,6 @@ from tests.play.makers import (
     open_table,
     puzzle,
 )
-from tests.play.results.test_daily_points import DAY, DAY_OVER_S, boards, crack, execute, points_violations
 from tests.store.backups.support import connected
 from tests.support.statements import rows
 from tests.system.deployment import until

@@ -42,6 +42,13 @@ NAMES = {ADA: "Ada", BO: "Bo", CY: "Cy"}
 FRUIT = -1_009_000_000_001
 
 Raw = dict[str, Any]
+REPLIED = {
+    "message_id": 90,
+    "date": 1,
+    "chat": {"id": FRUIT, "type": "supergroup", "title": "Fruit"},
+    "from": {"id": BOT_ID, "is_bot": True, "first_name": "codemojex"},
+}
+FORWARDED = {"forward_origin": {"type": "hidden_user", "date": 1, "sender_user_name": "Zoë"}}
 
 
 class AdminBot(Bot):

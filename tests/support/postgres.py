@@ -112,3 +112,8 @@ def _find_programs() -> Path | None:
         return Path(on_path).resolve().parent
     folders = [program.parent for program in Path("/usr/lib/postgresql").glob("*/bin/postgres")]
     return max(folders, key=lambda folder: float(folder.parent.name), default=None)
+
+
+def psycopg_url(url: str) -> str:
+    """Convert a SQLAlchemy URL to one that psycopg accepts."""
+    return make_url(url).set(drivername="postgresql", query={}).render_as_string(hide_password=False)

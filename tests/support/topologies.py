@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
+import itertools
 import os
 import re
 import shutil
@@ -14,6 +16,9 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from emq.keys import Keyspace
+from emq.keys import slot as slot_of
+from tests.emq.runtime.conftest import until
 from tests.support.ports import free_ports
 from tests.support.servers import LAUNCHER, Kind, ServerProcess, binary_of, require_server
 
@@ -266,3 +271,19 @@ def tls_server(*options: str) -> Iterator[tuple[ServerProcess, str, str]]:
             yield server, f"redis://127.0.0.1:{port}/0", f"rediss://127.0.0.1:{tls_port}/0?{trust}"
         finally:
             server.stop()
+
+
+async def until_retried(cluster: TestCluster, call: asyncio.Task[object], code: str, before: int) -> None:
+    """Wait until the cluster has sent the error ``code`` twice since its count was ``before``, or the call ends."""
+    await until(lambda: call.done() or cluster.error_count(code) >= before + 2)
+
+
+def queues_by_node(cluster: TestCluster, prefix: str) -> list[str]:
+    """Return a queue name with the given prefix for each primary, in order."""
+    found: dict[ClusterNode, str] = {}
+    for number in itertools.count():
+        name = f"{prefix}.{number}"
+        found.setdefault(cluster.owner(slot_of(Keyspace(name).pending)), name)
+        if len(found) == 3:
+            return [found[node] for node in cluster.primaries]
+    raise AssertionError

@@ -24,8 +24,7 @@ from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.report import MiniAppActivity
 from codemojex.swarm.running import swarm
 from tests.support.commands import run_codemojex
-from tests.swarm.test_parts import GOOD
-from tests.swarm.test_swarm import RecordingDisplay
+from tests.swarm.fakes import GOOD, RecordingDisplay
 
 SOLO = Shares(1, 0, 0)
 

@@ -20,10 +20,11 @@ from codemojex.swarm.crowd import GameKind, Guess
 from codemojex.swarm.groups import GroupWatcher
 from codemojex.swarm.options import Shares, SwarmOptions
 from codemojex.swarm.players import GUESS_LIMIT_BY_KIND, ChatPlayer, GameChat, Players
-from codemojex.swarm.report import Calls, DatabaseCounts, Latency, Report, Snapshot
+from codemojex.swarm.report import Calls, DatabaseCounts, Latency, Snapshot
 from codemojex.swarm.setup import BotMessage, GameButtons, InProcessSetup, read_bot_message
 from codemojex.swarm.tapping import TapScheduler
 from codemojex.swarm.traffic import TrafficMeter
+from tests.swarm.fakes import GOOD
 
 SYMBOLS = tuple("🍎🍌🍇🍓🍒🍍🥝🍑")
 
@@ -245,21 +246,6 @@ def test_warm_up_refusals_count_in_overall_stats_but_not_in_steady_state_stats()
 
     assert (traffic.overall.calls, traffic.overall.refused_share) == (100, 0.11)
     assert traffic.settled == Calls(80, 1, 0.0125, 7.9)
-
-
-GOOD = Report(
-    rate=10.0,
-    seconds=2.0,
-    players=5,
-    sent=20,
-    answered=19,
-    answered_in_window=16,
-    held_back=0,
-    without_game=0,
-    latencies={"answer": Latency.of([0.1, 0.2, 0.3])},
-    database=DatabaseCounts(admitted=19, refused=1, scored=19, told=19),
-    audit=AuditReport(datetime(2026, 11, 30, tzinfo=UTC), {}, []),
-)
 
 
 def test_report_passes_when_each_guess_is_answered_or_refused_and_the_audit_is_clean():

@@ -11,23 +11,10 @@ import pytest
 
 from codemojex.store import revision
 from codemojex.swarm.options import Shares, SwarmOptions
-from codemojex.swarm.report import Snapshot
 from codemojex.swarm.running import swarm
 from tests.support.commands import run_codemojex
+from tests.swarm.fakes import RecordingDisplay
 from tests.system.deployment import on_sqlite
-
-
-class RecordingDisplay:
-    """A display that records its samples."""
-
-    def __init__(self) -> None:
-        self.seconds: list[Snapshot] = []
-
-    def say(self, text: str) -> None:
-        """Ignore status messages."""
-
-    def show(self, snapshot: Snapshot) -> None:
-        self.seconds.append(snapshot)
 
 
 async def test_every_guess_is_admitted_scored_delivered_and_seen(database_url):

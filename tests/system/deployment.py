@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import json
 import os
+import subprocess
+import sys
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
@@ -19,11 +22,14 @@ import pytest
 from codemojex.audit import AuditReport, audit
 from codemojex.store.engine import Store, open_store
 from tests.support.forks import Program
+from tests.support.ports import free_port
 
 on_sqlite = pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
 """Marks a test whose behaviour does not depend on the database backend."""
 
 TOKEN = "7000000001:systemTestTokenOfNoBotInTheWorld00"
+# A player cannot repeat a guess within a game.
+GUESSES = tuple("".join(six) for six in itertools.islice(itertools.permutations("🍎🍌🍇🍓🍒🍍"), 10))
 
 
 async def until(condition: Callable[[], Awaitable[bool]], description: str, within_s: float = 90.0) -> None:
@@ -146,3 +152,34 @@ class SimulatedUser:
 
         await until(received, f"{self.name} receives {words!r}", within_s)
         return next(text for text in await self.inbox() if words in text)
+
+
+def codemojex(
+    *words: str, home: Path, stdin: str | None = None, **settings: str
+) -> subprocess.CompletedProcess[str]:
+    keep = {name: os.environ[name] for name in ("PATH", "HOME", "LANG") if name in os.environ}
+    return subprocess.run(
+        [sys.executable, "-m", "codemojex.cli.main", *words],
+        env={**keep, "CODEMOJEX_HOME": str(home), "PYTHONIOENCODING": "utf-8", **settings},
+        cwd=home,
+        input=stdin,
+        stdin=subprocess.DEVNULL if stdin is None else None,
+        capture_output=True,
+        text=True,
+        timeout=200,
+        check=False,
+    )
+
+
+async def all_delivered(deployment: Deployment, guesses: int) -> bool:
+    counts = (await deployment.audit()).counts
+    return counts["admitted"] == counts["told"] == guesses and await deployment.pending() == 0
+
+
+def with_webhook(deployment: Deployment) -> None:
+    """Configure the deployment's bots to use a webhook."""
+    port = free_port()
+    deployment.settings |= {
+        "WEBHOOK_URL": f"http://127.0.0.1:{port}/telegram/4f6b",
+        "WEBHOOK_LISTEN": f"127.0.0.1:{port}",
+    }

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import os
 import re
 import shutil
 import subprocess
@@ -18,26 +17,10 @@ from sqlalchemy import create_engine, make_url, text
 import emq
 from codemojex.cli import main
 from tests.support.commands import run_codemojex
+from tests.system.deployment import codemojex
 
 ROOT = Path(__file__).parents[2]
 TOKEN = "7000000001:cliTestTokenOfNoBotInTheWorld000000"
-
-
-def codemojex(
-    *words: str, home: Path, stdin: str | None = None, **settings: str
-) -> subprocess.CompletedProcess[str]:
-    keep = {name: os.environ[name] for name in ("PATH", "HOME", "LANG") if name in os.environ}
-    return subprocess.run(
-        [sys.executable, "-m", "codemojex.cli.main", *words],
-        env={**keep, "CODEMOJEX_HOME": str(home), "PYTHONIOENCODING": "utf-8", **settings},
-        cwd=home,
-        input=stdin,
-        stdin=subprocess.DEVNULL if stdin is None else None,
-        capture_output=True,
-        text=True,
-        timeout=200,
-        check=False,
-    )
 
 
 def _assert_one_line_error(run: subprocess.CompletedProcess[str], *words: str) -> None:

@@ -13,8 +13,7 @@ import sys
 import pytest
 
 from tests.support.requirements import missing
-from tests.system.deployment import on_sqlite, until
-from tests.system.test_webhook import with_webhook
+from tests.system.deployment import on_sqlite, until, with_webhook
 
 UPDATES = 10
 ACKNOWLEDGEMENT = {"polling": r"offset=\d+", "webhook": r'"HTTP/1.1 200'}

@@ -3,23 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-import itertools
 import re
 from collections import Counter
 
 import pytest
 
 import emq
-from tests.system.deployment import Deployment, on_sqlite, until
+from tests.system.deployment import GUESSES, all_delivered, on_sqlite, until
 from tests.system.messages import HARD_GAME_STARTED
-
-# A player cannot repeat a guess within a game.
-GUESSES = tuple("".join(six) for six in itertools.islice(itertools.permutations("🍎🍌🍇🍓🍒🍍"), 10))
-
-
-async def all_delivered(deployment: Deployment, guesses: int) -> bool:
-    counts = (await deployment.audit()).counts
-    return counts["admitted"] == counts["told"] == guesses and await deployment.pending() == 0
 
 
 @pytest.mark.smoke

@@ -6,7 +6,7 @@ import asyncio
 
 from codemojex.local.miniapp_client import MiniAppClient, open_http
 from codemojex.local.telegram import LocalTelegram
-from tests.bot.test_app_buttons import URL, app_links
+from tests.bot.app_links import URL, app_links
 from tests.support.ports import free_ports
 from tests.system.deployment import TOKEN, Deployment, until
 

@@ -18,9 +18,10 @@ from codemojex.scoring.bursts import Bursts
 from codemojex.store import schema
 from codemojex.store.engine import StoreDown, open_store
 from tests.play.makers import NONCE, SECRET, open_table
-from tests.scoring.test_bursts import admit_guesses
+from tests.scoring.parts import admit_guesses
 from tests.support.databases import own_postgres_url  # noqa: F401  a fixture by import
 from tests.support.intake import ADA, IntakeHarness
+from tests.support.postgres import psycopg_url
 from tests.support.proxy import FaultProxy
 from tests.support.statements import rows
 from tests.system.deployment import TOKEN, Deployment, Program, until
@@ -41,11 +42,6 @@ def private_message(text: str, update_id: int, message_id: int) -> dict[str, Any
 
 
 STATEMENT_TIMEOUT_OPTION = "%20-cstatement_timeout%3D3000"  # appended to the URL's `options`
-
-
-def psycopg_url(url: str) -> str:
-    """Convert a SQLAlchemy URL to one that psycopg accepts."""
-    return make_url(url).set(drivername="postgresql", query={}).render_as_string(hide_password=False)
 
 
 @contextlib.contextmanager

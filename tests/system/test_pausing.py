@@ -2,56 +2,27 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
-from collections.abc import AsyncIterator, Sequence
-from contextlib import asynccontextmanager
-from datetime import datetime, timedelta
 
 import pytest
 
 import emq
 from codemojex.cli.doctor.checks import run_checks as examine_all
 from codemojex.config.settings import Settings
-from codemojex.play.admission import enqueued
-from codemojex.play.admission.guesses import GuessJob
 from codemojex.process.connections import run_audit
 from codemojex.scoring.guess_lanes import GuessLanes, lane_of
-from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
-from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from emq.ids import group_number
-from tests.play.makers import ADA, BO, MISS, SECRET, T0, WRONG, Table, group, open_table
+from tests.play.makers import ADA, BO, MISS, SECRET, Table, group, open_table
+from tests.scoring.parts import LATER, NoOpReconciler, UnreachableLanes, admit_and_enqueue, running_worker
 from tests.support.commands import run_codemojex
 from tests.system.deployment import until
-
-LATER = T0 + timedelta(hours=1)
-
-
-async def admit_and_enqueue(table: Table, lanes: GuessLanes, *people: object) -> list[str]:
-    """Admit and enqueue one guess for each of ``people``, and return the verdicts."""
-    fresh = WRONG[len(await table.guesses()) :]
-    items = [(await table.guess(six, person)).item for person, six in zip(people, fresh, strict=False)]  # type: ignore[arg-type]
-    verdicts = await lanes.enqueue_many(items)
-    await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, [job.id for job in items], table.at(1)))
-    return [str(verdict) for verdict in verdicts]
 
 
 async def scored(table: Table) -> list[int]:
     """Return the player id of each scored guess, in admission order."""
     return [row.player_id for row in await table.guesses() if row.scored_at is not None]
-
-
-@asynccontextmanager
-async def running_worker(lanes: GuessLanes, store: Store) -> AsyncIterator[None]:
-    worker = ScoreWorker(lanes, store, lambda refs: None, emq.WorkerOptions(beat_ms=100))
-    running = asyncio.create_task(worker.run())
-    try:
-        yield
-    finally:
-        worker.stop()
-        await asyncio.wait_for(running, 60)
 
 
 async def test_paused_players_guesses_wait_while_others_are_scored(
@@ -109,32 +80,6 @@ async def test_sweep_requeues_a_paused_players_lost_guess_only_after_resume(
 
         assert sweeper.counts.requeued == 2
         assert await lanes.waiting(ADA.id) == 1
-
-
-class NoOpReconciler(Reconciler):
-    """A reconciler that repairs nothing."""
-
-    def __init__(self) -> None:
-        pass
-
-    async def repair_notices(self, now: datetime) -> None:
-        pass
-
-    async def repair_jobs(self, now: datetime) -> None:
-        pass
-
-    async def remove_orphans(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
-        return []
-
-
-class UnreachableLanes(GuessLanes):
-    """Guess lanes on an unreachable queue server."""
-
-    def __init__(self) -> None:
-        pass
-
-    async def paused(self) -> list[int]:
-        raise emq.NotSent("nobody is there")
 
 
 async def test_sweep_settles_games_while_the_queue_is_unreachable(store: Store) -> None:

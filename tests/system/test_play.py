@@ -15,7 +15,7 @@ import pytest
 from codemojex.game.keyboards import THEMES
 from codemojex.play.daily.daily import local_day, theme_of
 from tests.support.commands import run_codemojex
-from tests.system.test_cli import codemojex
+from tests.system.deployment import codemojex
 
 SECRET = "🍎🍌🍇🍓🍒🍍"
 NEAR = "🍌🍎🍇🍓🍒🍍"

@@ -13,12 +13,11 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from emq.keys import Keyspace, slot
 from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, open_table
-from tests.scoring.test_bursts import _high_limits, running
+from tests.scoring.parts import high_limits, running, running_worker
 from tests.support.servers import Kind
 from tests.support.topologies import clustered
 from tests.system.deployment import Deployment, until
 from tests.system.messages import HARD_GAME_STARTED
-from tests.system.test_pausing import running_worker
 
 GUESSES = ("🍌🍎🍇🍓🍒🍍", "🍎🍇🍌🍓🍒🍍", "🍎🍌🍓🍇🍒🍍")
 
@@ -69,7 +68,7 @@ async def test_shard_count_can_change_while_guesses_are_queued(
 
 async def test_flood_in_one_shard_does_not_starve_another(store: Store, valkey_url: str, queue: str) -> None:
     # Ada has forty guesses in one shard, and Bo has one in another.
-    ada, bo = [await open_table(store, (person,), limits=_high_limits()) for person in (ADA, BO)]
+    ada, bo = [await open_table(store, (person,), limits=high_limits()) for person in (ADA, BO)]
     jobs = [receipt.item for receipt in await ada.admit(*((six, ADA) for six in WRONG[:40]))]
     notified: list[int] = []
     async with await emq.connect(valkey_url) as conn:

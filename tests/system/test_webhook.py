@@ -10,20 +10,10 @@ from collections.abc import Iterator
 import psycopg
 from sqlalchemy import make_url
 
-from tests.support.ports import free_port
-from tests.system.deployment import Deployment, on_sqlite, until
+from tests.system.deployment import Deployment, on_sqlite, until, with_webhook
 from tests.system.messages import HARD_GAME_STARTED, english
 
 GUESS = "🍎🍌🍇🍓🍒🍍"
-
-
-def with_webhook(deployment: Deployment) -> None:
-    """Configure the deployment's bots to use a webhook."""
-    port = free_port()
-    deployment.settings |= {
-        "WEBHOOK_URL": f"http://127.0.0.1:{port}/telegram/4f6b",
-        "WEBHOOK_LISTEN": f"127.0.0.1:{port}",
-    }
 
 
 @contextlib.contextmanager

@@ -14,8 +14,7 @@ import emq
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from tests.support.statements import rows
-from tests.system.deployment import Deployment, SimulatedUser, until
-from tests.system.test_guess_path import GUESSES, all_delivered
+from tests.system.deployment import GUESSES, Deployment, SimulatedUser, all_delivered, until
 
 PEOPLE, EACH = 8, 5
 

@@ -8,6 +8,7 @@ from typing import Any
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.game.modes import Mode
 from codemojex.game.secret import commitment
+from codemojex.local.telegram.entities import parse_html
 from codemojex.play.rooms.games import EndReason, GameState, GameView
 from codemojex.play.rooms.rooms import RoomKind
 from codemojex.play.views.boards import BoardRow, BoardView, FeedLine, Standing
@@ -144,3 +145,8 @@ def finished(**changes: Any) -> dict[str, Any]:
         "now": midnight - (7 * 60 + 12) * 60,
         "next_at": midnight,
     } | changes
+
+
+def visible_text(markup: str) -> str:
+    """Return the text that Telegram displays for ``markup``. Raises if Telegram would reject it."""
+    return parse_html(markup, lambda _: None)[0]

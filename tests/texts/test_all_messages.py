@@ -15,10 +15,10 @@ from codemojex.texts.language import language
 from codemojex.texts.markup import fits_in_message, to_plain_text
 from tests.support.catalogs import inspected, variables
 from tests.texts import makers
+from tests.texts.makers import visible_text
 from tests.texts.refused import SAMPLE_REFUSALS
 from tests.texts.samples import all_samples
 from tests.texts.samples.games import PINS
-from tests.texts.test_messages import visible_text
 
 MARK = "\ue005"
 HOSTILE = {

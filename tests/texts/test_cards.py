@@ -19,7 +19,7 @@ from codemojex.texts import Texts, texts_in
 from codemojex.texts.cards import MAX_FEED_LINES
 from codemojex.texts.markup import count_entities, fits_in_message, short_name
 from tests.texts import makers
-from tests.texts.test_messages import visible_text
+from tests.texts.makers import visible_text
 
 TEXTS = Texts()
 GUESS = "".join(makers.NEAR)

@@ -15,7 +15,7 @@ from codemojex.texts import Texts
 from codemojex.texts.greetings import HelpTab
 from codemojex.texts.markup import fits_in_message
 from tests.texts import makers
-from tests.texts.test_messages import visible_text
+from tests.texts.makers import visible_text
 
 TEXTS = Texts()
 

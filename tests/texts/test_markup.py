@@ -8,7 +8,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from codemojex.local.telegram.entities import parse_html
 from codemojex.texts.language import language
 from codemojex.texts.markup import (
     MAX_CODE_POINTS,
@@ -21,13 +20,9 @@ from codemojex.texts.markup import (
     to_plain_text,
     truncate,
 )
+from tests.texts.makers import visible_text
 
 INVISIBLE = ["", " ", "\u200b", "\u3164", "\u2800", "\u200d\ufe0f", "\u202e", "\u0301", "\n\t", "\ue000"]
-
-
-def visible_text(markup: str) -> str:
-    """Return the text that Telegram displays for ``markup``. Raises if Telegram would reject it."""
-    return parse_html(markup, lambda _: None)[0]
 
 
 def shown(name: str | None, player_id: int = 5_000_001_234) -> str:

@@ -11,7 +11,6 @@ import pytest
 from codemojex.bot.handlers import command_table
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
-from codemojex.local.telegram.entities import parse_html
 from codemojex.play.rooms.games import EndReason
 from codemojex.play.views.boards import Standing
 from codemojex.texts import Texts
@@ -20,15 +19,11 @@ from codemojex.texts.markup import split_messages
 from codemojex.texts.proof import verify_command
 from codemojex.texts.results import render_points_bar
 from tests.texts import makers
+from tests.texts.makers import visible_text
 
 TEXTS = Texts()
 # The ways in which a solo game can end.
 SOLO_END_REASONS = [cause for cause in EndReason if cause is not EndReason.DAY_OVER]
-
-
-def visible_text(markup: str) -> str:
-    """Return the text that Telegram displays for ``markup``. Raises if Telegram would reject it."""
-    return parse_html(markup, lambda _: None)[0]
 
 
 def test_a_classic_result_shows_points_percent_best_rank_and_a_bar() -> None:

@@ -15,7 +15,7 @@ from codemojex.play.rooms.rooms import Room, RoomKind
 from codemojex.play.views.scorecards import daily_scorecard
 from codemojex.texts import Texts, texts_in
 from tests.texts import makers
-from tests.texts.test_messages import visible_text
+from tests.texts.makers import visible_text
 
 TEXTS, RUSSIAN = Texts(), texts_in("ru")
 ROOM = Room(1, RoomKind.LINK, None, 0, "K7QP3M", code="K7QP3M")

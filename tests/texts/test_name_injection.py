@@ -11,9 +11,9 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.play.rooms.members import Member
 from codemojex.texts import texts_in
 from tests.texts import makers
+from tests.texts.makers import visible_text
 from tests.texts.samples import all_samples
 from tests.texts.samples.rooms import ROOM
-from tests.texts.test_messages import visible_text
 
 SPAM_NAMES = [
     "Free TON t.me/scamchan",

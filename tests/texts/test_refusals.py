@@ -8,8 +8,8 @@ from codemojex.game import refusals
 from codemojex.game.refusals import GameRefused, GuessRefused
 from codemojex.texts import Texts
 from codemojex.texts.refusals import REFUSAL_RENDERERS
+from tests.texts.makers import visible_text
 from tests.texts.refused import SAMPLE_REFUSALS
-from tests.texts.test_messages import visible_text
 
 TEXTS = Texts()
 

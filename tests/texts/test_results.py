@@ -9,7 +9,7 @@ import pytest
 from codemojex.play.rooms.games import NEXT
 from codemojex.texts import Texts
 from tests.texts import makers
-from tests.texts.test_messages import visible_text
+from tests.texts.makers import visible_text
 
 TEXTS = Texts()
 

@@ -8,8 +8,8 @@ from codemojex.play.people.languages import LANGUAGES
 from codemojex.texts import texts_in
 from codemojex.texts.language import language
 from codemojex.texts.screen_reader import screen_reader_for
+from tests.texts.makers import visible_text
 from tests.texts.samples import all_samples
-from tests.texts.test_messages import visible_text
 
 ENGLISH, RUSSIAN = screen_reader_for(language("en")), screen_reader_for(language("ru"))
 

@@ -12,7 +12,7 @@ from codemojex.game.refusals import GuessRefused
 from codemojex.texts import Texts
 from codemojex.texts.symbols import render_slots
 from tests.texts import makers
-from tests.texts.test_messages import visible_text
+from tests.texts.makers import visible_text
 
 TEXTS = Texts()
 BOARD = keyboard(level=Level.HARD)

@@ -10,7 +10,7 @@ from codemojex.bot.handlers import command_table
 from codemojex.game.refusals import BadOption, GameRefused, NoGame, NotASetting, UnknownArgument
 from codemojex.texts import Texts
 from codemojex.texts.suggestions import Suggestion
-from tests.texts.test_messages import visible_text
+from tests.texts.makers import visible_text
 
 TEXTS = Texts()
 COMMANDS = command_table().listed()

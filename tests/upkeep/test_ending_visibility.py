@@ -14,17 +14,18 @@ from codemojex.play.lifecycle import daily_ending
 from codemojex.store.engine import open_store
 from codemojex.upkeep import pacing
 from codemojex.upkeep.queries import broadcasts
-from tests.play.lifecycle.test_daily_ending import (
+from tests.play.dailies import (
+    DAY,
     DUE,
     advance,
     advance_until_recorded,
     close,
+    crack,
     crowded_daily,
     make_sweeper,
     record_results,
 )
 from tests.play.makers import ADA, BO, CY, puzzle
-from tests.play.results.test_daily_points import DAY, crack
 
 
 @pytest.fixture

@@ -4,9 +4,7 @@ import pytest
 
 import emq
 from codemojex.upkeep.repair import repair
-from tests.upkeep.test_reconciler import DAMAGE, LATER, harness  # noqa: F401
-
-# ruff: noqa: F811
+from tests.upkeep.damage import DAMAGE, LATER
 
 
 async def repairs(harness, *, apply):

@@ -23,7 +23,7 @@ from codemojex.upkeep.queries import broadcasts
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.play.makers import ADA, NEAR, SECRET, T0, open_table
-from tests.scoring.test_bursts import empty, running
+from tests.scoring.parts import empty, running
 from tests.support.commits import FaultyCommits
 from tests.support.statements import rows
 from tests.system.deployment import until

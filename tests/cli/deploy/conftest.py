@@ -18,10 +18,13 @@ from codemojex.cli.deploy.machine import Machine, UnitState
 from codemojex.cli.deploy.unit import read_builds, unit_path
 from codemojex.cli.doctor import checks, roles
 from codemojex.store.heartbeats import Heartbeat
+from tests.cli.deploy.upgrades import deploy_old
 from tests.support.commands import run_codemojex
 from tests.support.requirements import require_program
 
 DOMAIN = "play.example.test"
+PUBLIC = ("--yes", "--domain", DOMAIN)
+UNIT = Path("/etc/systemd/system/codemojex.service")
 OTHER_SITES = '# Mine\r\n:80 {\r\n\trespond "It works"\r\n}'
 RUNNING = UnitState(exists=True, is_enabled=True, is_started=True, is_ready=True, pid=1)
 

@@ -20,11 +20,9 @@ from codemojex.cli.doctor import roles
 from codemojex.cli.doctor.findings import Finding, Level
 from codemojex.config import env_file
 from codemojex.config.errors import CommandError
-from tests.cli.deploy.conftest import DOMAIN, OTHER_SITES, RUNNING
+from tests.cli.deploy.conftest import DOMAIN, OTHER_SITES, PUBLIC, RUNNING, UNIT
 from tests.support.commands import run_codemojex
 
-UNIT = Path("/etc/systemd/system/codemojex.service")
-PUBLIC = ("--yes", "--domain", DOMAIN)
 MANUAL_UNIT = (Path(__file__).parents[3] / "deploy/systemd/codemojex.service").read_text()
 
 pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("needs_caddy")]

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from codemojex.store import revision
-from tests.cli.deploy.test_upgrade import NEW, NEXT, OLD, deploy_old  # noqa: F401
+from tests.cli.deploy.upgrades import NEW, NEXT, OLD
 from tests.support.commands import run_codemojex
 
 pytestmark = pytest.mark.slow
@@ -22,7 +22,7 @@ def old(tmp_path):
 
 
 @pytest.fixture
-def service(deploy_old, old):  # noqa: F811
+def service(deploy_old, old):
     """A service that was rolled back over a migration."""
     service = deploy_old(build=old)
     service.server.configure(TELEGRAM_API_URL="http://127.0.0.1:9")

@@ -6,7 +6,7 @@ import pytest
 
 import emq
 from emq.scripts import script
-from tests.emq.conformance.test_extend import TABLE
+from tests.emq.conformance.steps import TABLE
 from tests.emq.core.makers import Maker
 
 

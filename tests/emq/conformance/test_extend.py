@@ -9,19 +9,10 @@ from emq.errors import MalformedArgument, MalformedId
 from emq.results import Counts
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
+from tests.emq.conformance.steps import TABLE
 from tests.emq.core.makers import Maker, ids
 
 pytestmark = pytest.mark.core
-
-
-TABLE = [
-    ("active", None),
-    ("gone", emq.Gone),
-    ("stale", emq.Stale),
-    ("reaped", emq.NotActive),
-    ("scheduled", emq.NotActive),
-    ("dead", emq.NotActive),
-]
 
 
 @pytest.mark.parametrize(("state", "error"), TABLE)

@@ -15,24 +15,11 @@ from emq.queue.flows import Flows
 from emq.queue.views import State
 from emq.results import Children
 from tests.emq.conformance import sends_nothing
-from tests.emq.conformance.test_partial_failures import login
+from tests.emq.conformance.steps import claimed, die, login
 from tests.emq.core.makers import Maker, as_strings
 from tests.emq.flows import EchoMQ, job, process_all
 from tests.emq.lanes.consistency import METRICS, A, B, find_inconsistencies, keys_of
 from tests.support.servers import ServerProcess
-
-
-async def claimed(queue: emq.Queue) -> emq.Claim:
-    claim = await queue.claim()
-    assert claim is not None
-    return claim
-
-
-async def die(queue: emq.Queue, error: str = "no hope") -> str:
-    """Claim the oldest pending job, dead-letter it and return its id."""
-    claim = await claimed(queue)
-    assert await queue.retry(claim.id, claim.token, max_attempts=1, error=error) == "dead"
-    return claim.id
 
 
 async def test_parent_waits_for_all_children_and_reads_their_results(here: emq.Queue) -> None:

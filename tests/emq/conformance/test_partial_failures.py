@@ -10,17 +10,12 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.queue.views import State
+from tests.emq.conformance.steps import login
 from tests.emq.core.makers import Maker, ids
 from tests.support.servers import ServerProcess
 
 GROUP = "PRT0KHTxoFhxxo"
 OTHER = "PRT0KHTxoFhxxp"
-
-
-async def login(own_real_server: ServerProcess, without: str) -> emq.Connector:
-    """Connect as a user whose ACL denies a single command. Operators often omit one by mistake."""
-    own_real_server.command("ACL", "SETUSER", "w", "reset", "on", ">p", "~*", "&*", "+@all", without)
-    return await emq.connect(own_real_server.url + "&username=w&password=p")
 
 
 @pytest.mark.slow

@@ -9,7 +9,7 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.queue.views import State
-from tests.emq.conformance.test_flows import claimed, die
+from tests.emq.conformance.steps import claimed, die
 from tests.emq.flows import EchoMQ, job, process_all
 from tests.emq.lanes.consistency import METRICS, keys_of
 from tests.emq.runtime.working import running

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import html
 import json
 import re
 
@@ -17,7 +16,7 @@ from emq.queue import search
 from emq.queue.declarations import Declarations, Limit, Rate
 from emq.queue.search import NO_TASK, Search, Selection, error_kind
 from tests.emq.control.command import lines
-from tests.emq.control.test_console import HOSTILE, get, press
+from tests.emq.control.console import HOSTILE, call, fail, forms, get, press
 
 
 @pytest.fixture(autouse=True)
@@ -25,36 +24,11 @@ def small_steps(monkeypatch):
     monkeypatch.setattr(search, "STEP_JOBS", 3)
 
 
-def call(task, **arguments):
-    return json.dumps({"task": task, "arguments": arguments}, separators=(",", ":"))
-
-
-async def fail(jobs, *payloads, error="SMTPError: refused", max_attempts=1):
-    """Enqueue jobs, fail their first attempt, and return their ids."""
-    ids = emq.mint_many("JOB", len(payloads))
-    await jobs.enqueue_many(zip(ids, payloads, strict=True))
-    for claim in await jobs.claim_batch(len(ids)):
-        await jobs.retry(claim.id, claim.token, max_attempts=max_attempts, error=error, delay_ms=600_000)
-    return ids
-
-
 @pytest.fixture
 async def incident(jobs):
     """The ids of four dead mails, and of the four dead charges between them."""
     ids = await fail(jobs, *[call("mail"), call("mail_charge")] * 4)
     return ids[::2], ids[1::2]
-
-
-def forms(page):
-    """Return the label of each form's first button, and the form's hidden fields."""
-    return [
-        (
-            re.search(r"<button[^>]*>([^<]*)", form)[1].removesuffix(" …"),
-            {name: html.unescape(value) for name, value in hidden},
-        )
-        for form in re.findall(r"<form.*?</form>", page.body, re.DOTALL)
-        if (hidden := re.findall(r'type="hidden" name="(\w+)" value="([^"]*)"', form))
-    ]
 
 
 async def test_tasks_are_recognized_in_every_kind_of_payload(server_url, queue):

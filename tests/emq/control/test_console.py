@@ -4,21 +4,20 @@ from __future__ import annotations
 
 import asyncio
 import re
-from http.client import HTTPConnection, HTTPResponse
 from urllib.parse import urlencode, urlsplit
 
 import pytest
 
 import emq
 from emq import console
-from emq.console.markup import Html, chart, tag
+from emq.console.markup import chart, tag
 from emq.console.pages import TABS
 from emq.console.site import Page, Request, Section
 from emq.errors import MalformedArgument
+from tests.emq.control.console import HOSTILE, ask, get, press
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill
 
-HOSTILE = "<script>alert(1)</script>\x1b[2J\u202e\"'"
 PAYLOADS = {
     HOSTILE.encode(): "&lt;script&gt;alert(1)&lt;/script&gt;\\u001b[2J\\u202e&quot;&#x27;",
     b"\x00\xff\x89PNG": "6 bytes, binary",
@@ -40,22 +39,6 @@ def test_chart_leaves_a_gap_for_missing_values() -> None:
     assert 'd="M0.0 79.4L0.0 79.4M600.0 40.2L600.0 40.2" class="line0"' in drawn
     assert ">5<" in drawn
     assert "Waiting" in chart("Waiting", "0", [[]])
-
-
-async def get(site: console.Site, path: str, **query: str) -> Page:
-    return await site.answer(Request(tuple(path.split("/")), query))
-
-
-async def press(
-    site: console.Site, path: str, do: str, query: dict[str, str] | None = None, **form: str | list[str]
-) -> str:
-    """Submit an action and return the status message that the console shows."""
-    filled = {name: [value] if isinstance(value, str) else value for name, value in form.items()}
-    path_, query = tuple(path.split("/")), query or {}
-    page = await site.answer(Request(path_, query, {"do": [do], **filled}))
-    assert page.status == 303
-    shown = site.document(Request(path_, {"said": page.body}), Page("", Html()))
-    return re.findall(r'role="status">(.*?)</p>', shown)[0]
 
 
 async def test_every_page_escapes_job_data(make: Maker, lanes: emq.Lanes, queue: str) -> None:
@@ -119,14 +102,6 @@ async def test_console_actions_change_the_queue(make: Maker, lanes: emq.Lanes, q
     assert await press(site, f"{at}/job", "remove", {"id": one}) == "Removed the job."
     assert "has no row" in await press(site, f"{at}/job", "remove", {"id": one})
     assert "Unknown action" in await press(site, f"{at}/job", "explode", {"id": one})
-
-
-def ask(address: str, method: str = "GET", path: str = "/", body: str = "", **headers: str) -> HTTPResponse:
-    where = urlsplit(address)
-    line = HTTPConnection(where.hostname or "", where.port)
-    named = {name.replace("_", "-"): value for name, value in headers.items()}
-    line.request(method, path, body or None, named)
-    return line.getresponse()
 
 
 async def test_loopback_console_rejects_foreign_hosts_and_cross_site_posts(make: Maker, queue: str) -> None:

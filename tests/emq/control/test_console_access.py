@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import AsyncIterator
-from http.client import HTTPResponse
 
 import pytest
 
@@ -12,31 +10,17 @@ from emq import console
 from emq.cli.console import read_token
 from emq.console.pages import TABS
 from emq.console.site import Request
-from tests.emq.control.test_console import ask, get
+from tests.emq.control.console import FOREIGN_COOKIES, get, send
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A
 
 TOKEN = "sixteen-characters-or-more"
-FOREIGN_COOKIES = {
-    "json": 'prefs={"theme":"dark"}',
-    "spaces": "seen=Mon, 1 Jan",
-    "nameless": "flag",
-    "open-quote": 'q="open',
-    "reserved-name": "path=/; $Version=1; cart[0]=1",
-    "not-ascii": "name=Zoë",
-    "large": "; ".join(f"session{n}={'x' * 4_000}" for n in range(12)),
-}
 
 
 @pytest.fixture
 async def address(make: Maker, queue: str) -> AsyncIterator[str]:
     async with console.serving(console.Site(make.conn, [queue]), token=TOKEN) as address:
         yield address
-
-
-async def send(address: str, *request: str, **headers: str) -> HTTPResponse:
-    with await asyncio.to_thread(ask, address, *request, Connection="close", **headers) as response:
-        return response
 
 
 async def log_in(address: str) -> str:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import html
 import re
 import sys
 
@@ -15,8 +14,7 @@ from emq.console.markup import tag
 from emq.console.site import Page, Section
 from emq.keys import Keyspace
 from tests.emq.control.command import lines, run_here
-from tests.emq.control.test_by_task import call, fail, forms
-from tests.emq.control.test_console import HOSTILE, ask, get, press
+from tests.emq.control.console import HOSTILE, ask, call, fail, forms, get, press, scrape, words
 from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of
 
 TOKEN = "sixteen-characters"
@@ -30,18 +28,6 @@ def anywhere_url(request):
 @pytest.fixture
 def site(jobs):
     return console.Site(jobs.conn, [jobs.name])
-
-
-def words(page):
-    return " ".join(html.unescape(re.sub("<[^>]*>", " ", page.body)).split())
-
-
-async def scrape(address, **headers):
-    def fetch():
-        with ask(address, "GET", "/metrics", Connection="close", **headers) as response:
-            return response.status, response.read().decode()
-
-    return await asyncio.to_thread(fetch)
 
 
 async def test_the_first_page_and_stats_report_the_same_problems_with_working_links(emq_, jobs, site):

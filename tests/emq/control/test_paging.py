@@ -14,7 +14,7 @@ import emq
 from emq import console
 from emq.console.site import Request
 from tests.emq.control.command import lines, run_here
-from tests.emq.control.test_console import HOSTILE, get, press
+from tests.emq.control.console import HOSTILE, get, press
 from tests.emq.core.makers import Maker, pairs
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import itertools
 from collections.abc import Iterator
 
 import pytest
@@ -13,9 +12,15 @@ from emq.errors import Unreachable, VersionMismatch
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_admin_methods, exercise_job_methods, ids
-from tests.emq.runtime.conftest import until
 from tests.support.servers import REAL_KINDS, Kind
-from tests.support.topologies import ClusterNode, TestCluster, clustered, wait_for
+from tests.support.topologies import (
+    ClusterNode,
+    TestCluster,
+    clustered,
+    queues_by_node,
+    until_retried,
+    wait_for,
+)
 
 pytestmark = pytest.mark.slow
 
@@ -32,22 +37,6 @@ def disposable_cluster(request: pytest.FixtureRequest) -> Iterator[TestCluster]:
     """A cluster for one test only, which may fail over or kill its nodes."""
     with clustered(Kind(request.param)) as cluster:
         yield cluster
-
-
-async def until_retried(cluster: TestCluster, call: asyncio.Task[object], code: str, before: int) -> None:
-    """Wait until the cluster has sent the error ``code`` twice since its count was ``before``, or the call ends."""
-    await until(lambda: call.done() or cluster.error_count(code) >= before + 2)
-
-
-def queues_by_node(cluster: TestCluster, prefix: str) -> list[str]:
-    """Return a queue name with the given prefix for each primary, in order."""
-    found: dict[ClusterNode, str] = {}
-    for number in itertools.count():
-        name = f"{prefix}.{number}"
-        found.setdefault(cluster.owner(slot_of(Keyspace(name).pending)), name)
-        if len(found) == 3:
-            return [found[node] for node in cluster.primaries]
-    raise AssertionError
 
 
 async def test_job_methods_work_on_every_node_and_the_version_key_is_stored_once(

@@ -9,7 +9,7 @@ import pytest
 from emq.keys import Keyspace
 from emq.queue import batches, core, lanes
 from emq.scripts import folder
-from tests.emq.core.test_scripts import VERBS, header
+from tests.emq.core.script_calls import VERBS, header
 
 DOCS = folder().parent / "docs/contributing/emq"
 KEYS = (DOCS / "keys.md").read_text()

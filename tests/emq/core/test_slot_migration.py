@@ -24,7 +24,7 @@ from emq.queue import admin
 from emq.scripts import Script
 from tests.emq.core.makers import ids
 from tests.emq.core.migrations import Migration, Workload, migration_of, until, working
-from tests.emq.core.test_scripts import COROUTINES, VERBS, Recorder, header
+from tests.emq.core.script_calls import COROUTINES, VERBS, Recorder, header
 from tests.support.servers import REAL_KINDS, Kind
 from tests.support.topologies import TestCluster, clustered
 

@@ -13,7 +13,7 @@ import emq
 from emq import console
 from emq.keys import Keyspace, slot
 from tests.emq.control.command import run_here
-from tests.emq.control.test_console import get
+from tests.emq.control.console import get
 from tests.emq.core.migrations import Migration, migration_of, working
 from tests.emq.flows import job
 from tests.support.servers import Kind

@@ -8,8 +8,8 @@ import pytest
 
 from emq.connection.resp import ServerError
 from emq.keys import Keyspace
+from tests.emq.native.calls import ONE, TWO, extend_many, extend_one, make_job
 from tests.emq.native.raw import Raw
-from tests.emq.native.test_commands import ONE, TWO, extend_many, extend_one, make_job
 from tests.support.servers import ServerProcess
 
 

@@ -12,7 +12,7 @@ from emq.connection.native import is_missing
 from emq.connection.resp import ServerError
 from emq.errors import NoNative
 from emq.keys import Keyspace
-from tests.emq.conformance.test_extend import TABLE
+from tests.emq.conformance.steps import TABLE
 from tests.emq.core.makers import Maker, exercise_job_methods, ids
 from tests.emq.native.raw import Raw
 from tests.emq.runtime.conftest import until

@@ -9,29 +9,14 @@ import pytest
 from emq.cli import native
 from emq.connection.resp import ServerError, Word
 from emq.keys import Keyspace
+from tests.emq.native.calls import ONE, THREE, TWO, extend_many, extend_one, make_job
 from tests.emq.native.raw import Raw
 from tests.emq.native.states import ODD_LEASES, normalize_reply
-
-ONE, TWO, THREE = (f"JOB0KHTOWnGLu{at}" for at in "ABC")
 
 
 @pytest.fixture
 def k(queue: str) -> Keyspace:
     return Keyspace(queue)
-
-
-def make_job(raw: Raw, k: Keyspace, id: str, fence: str = "1", *, active: bool = True) -> None:
-    raw.ask("HSET", k.job(id), "state", "active", "attempts", fence, "payload", "x")
-    if active:
-        raw.ask("ZADD", k.active, 5, id)
-
-
-def extend_one(k: Keyspace, id: str, fence: Word = "1", lease: Word = "5000") -> tuple[Word, ...]:
-    return ("EMQ.EXTEND", "2", k.active, k.job(id), id, fence, lease)
-
-
-def extend_many(k: Keyspace, *pairs: Word, lease: Word = "5000") -> tuple[Word, ...]:
-    return ("EMQ.EXTENDS", "2", k.active, k.base, lease, *pairs)
 
 
 def test_extend_command_renews_an_active_lease_and_reports_other_states(raw: Raw, k: Keyspace) -> None:

@@ -11,10 +11,10 @@ import pytest
 
 from emq.keys import Keyspace
 from tests.emq.native import fuzz
+from tests.emq.native.calls import ONE, TWO, extend_many, extend_one, make_job
 from tests.emq.native.conftest import server_with
 from tests.emq.native.raw import Raw
 from tests.emq.native.states import normalize_reply
-from tests.emq.native.test_commands import ONE, TWO, extend_many, extend_one, make_job
 from tests.support.ports import free_ports
 from tests.support.servers import Kind, ServerProcess
 from tests.support.topologies import kill_servers, wait_for

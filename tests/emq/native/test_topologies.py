@@ -18,9 +18,15 @@ from emq.errors import NoNative
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_job_methods
-from tests.emq.core.test_cluster import queues_by_node, until_retried
 from tests.support.servers import REAL_KINDS, Kind, require_server
-from tests.support.topologies import ClusterNode, SentinelGroup, TestCluster, wait_for
+from tests.support.topologies import (
+    ClusterNode,
+    SentinelGroup,
+    TestCluster,
+    queues_by_node,
+    until_retried,
+    wait_for,
+)
 
 MAY_LOAD = ("--enable-module-command", "yes")
 

@@ -9,11 +9,19 @@ import psycopg
 import sqlalchemy as sa
 from django.db import connections, transaction
 from django.db.backends.signals import connection_created
+from sqlalchemy import orm
 from sqlalchemy.ext.asyncio import create_async_engine
 
 import emq
 from emq.outbox.relay import OutboxRelay
 from tests.emq.django.in_process import DATABASE, django_handler, django_project, django_task, in_view
+
+OPENERS = {
+    "connection": lambda shop: shop.engine.connect(),
+    "session": lambda shop: orm.Session(shop.engine),
+    "scoped": lambda shop: orm.scoped_session(orm.sessionmaker(shop.engine)),
+    "binds": lambda shop: orm.Session(binds={shop.orders: shop.engine}),
+}
 
 
 class Shop(contextlib.ExitStack):

@@ -12,7 +12,7 @@ from sqlalchemy.ext.asyncio import AsyncSession
 
 import emq
 from emq.outbox.rows import RESEND_UNTIL_MS
-from tests.emq.outbox.test_transactions import OPENERS
+from tests.emq.outbox.shops import OPENERS
 from tests.support.log_events import records
 from tests.support.servers import in_matrix
 

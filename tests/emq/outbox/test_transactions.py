@@ -18,15 +18,9 @@ from sqlalchemy.ext.asyncio import AsyncSession, async_scoped_session, async_ses
 import emq
 from emq.errors import OutboxError
 from emq.outbox import relay as outbox_relay
+from tests.emq.outbox.shops import OPENERS
 from tests.emq.runtime.conftest import until
 from tests.emq.runtime.working import running
-
-OPENERS = {
-    "connection": lambda shop: shop.engine.connect(),
-    "session": lambda shop: orm.Session(shop.engine),
-    "scoped": lambda shop: orm.scoped_session(orm.sessionmaker(shop.engine)),
-    "binds": lambda shop: orm.Session(binds={shop.orders: shop.engine}),
-}
 
 
 @pytest.mark.core

@@ -8,14 +8,7 @@ import pytest
 
 import emq
 from emq.limits import NOTE_BYTES
-
-
-def chain(depth: int) -> emq.Flow:
-    """Return a flow of ``depth`` jobs that run one after another."""
-    flow = emq.Flow((emq.mint("JOB"), ""), [(emq.mint("JOB"), "")])
-    for _ in range(depth - 2):
-        flow = emq.Flow((emq.mint("JOB"), ""), [flow])
-    return flow
+from tests.emq.flows import chain
 
 
 async def test_failure_propagates_up_a_deep_flow_in_bounded_steps(jobs: emq.Queue) -> None:

@@ -46,12 +46,6 @@ _EXPECTED_UPDATE_KINDS = {
 }
 
 
-@pytest.fixture(scope="session")
-def aiogram() -> Any:
-    """The aiogram package, imported lazily because it takes seconds to load."""
-    return pytest.importorskip("aiogram", reason="aiogram does not support this Python")
-
-
 def _assert_no_extra_fields(value: Any, where: str = "") -> None:
     """Assert that no model in the value has an undeclared field."""
     if isinstance(value, BaseModel):

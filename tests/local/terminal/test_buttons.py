@@ -16,7 +16,7 @@ from codemojex.texts.marks import mark_row
 from codemojex.texts.markup import Html
 from tests.local.telegram.conftest import client
 from tests.local.terminal.conftest import KEYS, EchoBot, buttons
-from tests.local.terminal.test_pipe import chat_over_pipe
+from tests.local.terminal.terminals import chat_over_pipe
 
 
 async def pipe_output(echo: EchoBot, you: Person, folder: Path, *typed: str) -> list[str]:

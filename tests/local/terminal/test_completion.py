@@ -9,7 +9,7 @@ from prompt_toolkit.document import Document
 from codemojex.local.terminal.letters import Letters
 from codemojex.local.terminal.screen import ChatCompleter
 from tests.local.terminal.conftest import KEYS
-from tests.local.terminal.test_screen import CHOICES
+from tests.local.terminal.terminals import CHOICES
 
 COMPLETER = ChatCompleter(Letters(KEYS), lambda: [("new", "start a game"), ("help", "how to play")], CHOICES)
 

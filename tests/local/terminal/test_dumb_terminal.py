@@ -13,7 +13,7 @@ import pytest
 from codemojex.local.telegram import Person
 from codemojex.local.terminal import chat
 from tests.local.terminal.conftest import KEYS, EchoBot
-from tests.local.terminal.test_screen import Terminal
+from tests.local.terminal.terminals import Terminal
 
 
 @contextlib.asynccontextmanager

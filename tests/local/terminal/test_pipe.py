@@ -16,28 +16,9 @@ from codemojex.local.terminal import chat
 from codemojex.local.terminal.pipe import read_lines
 from codemojex.texts.console import console
 from tests.local.terminal.conftest import KEYS, EchoBot
+from tests.local.terminal.terminals import chat_over_pipe
 
 EMPTY = console().empty()
-
-
-async def chat_over_pipe(echo: EchoBot, you: Person, typed: bytes, folder: Path) -> tuple[int, str]:
-    """Chat over a real pipe. Return the exit code and the output."""
-    reading, writing = os.pipe()
-
-    def feed() -> None:
-        with os.fdopen(writing, "wb") as pipe:
-            pipe.write(typed)
-
-    feeder = threading.Thread(target=feed)
-    feeder.start()
-    with (
-        os.fdopen(reading, encoding="utf-8") as stdin,
-        (folder / "out").open("w+", encoding="utf-8") as stdout,
-    ):
-        code = await chat(you, settled=echo.settled, keyboard=KEYS, stdin=stdin, stdout=stdout, tty=False)
-        feeder.join()
-        stdout.seek(0)
-        return code, stdout.read()
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ import pty
 import re
 import struct
 import termios
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 
 import pytest
 
@@ -19,56 +19,8 @@ from codemojex.local.terminal import ChatContext, chat
 from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 from tests.local.terminal.conftest import KEYS, EchoBot
+from tests.local.terminal.terminals import CHOICES, Terminal
 from tests.system.messages import english
-
-_ESCAPES = re.compile(r"\x1b(?:\[[0-9;?]*[A-Za-z]|\][^\x07]*\x07|[=>78])")
-
-CHOICES = {
-    "new": [["easy", "normal", "hard"], ["classic", "pegs", "blind"], ["fruit", "animals"]],
-    "settings": [["language", "mode"]],
-    "settings language": [["en", "ru"]],
-    "settings mode": [["classic", "pegs", "blind"]],
-}
-
-_CURSOR_QUERY = "\x1b[6n"
-"""The escape sequence that requests the cursor position. Every real terminal answers it."""
-
-
-class Terminal:
-    """The master side of a pseudo-terminal, which records the output and sends key presses."""
-
-    def __init__(self, master: int) -> None:
-        self._master = master
-        self.raw_output = ""
-
-    def read(self) -> None:
-        with contextlib.suppress(OSError):
-            data = os.read(self._master, 65_536).decode("utf-8", "replace")
-            self.raw_output += data
-            for _ in range(data.count(_CURSOR_QUERY)):
-                self.press("\x1b[9;1R")
-
-    def press(self, keys: str) -> None:
-        os.write(self._master, keys.encode())
-
-    @property
-    def text(self) -> str:
-        """The output so far, without escape sequences."""
-        return _ESCAPES.sub("", self.raw_output)
-
-    async def wait_for(self, expected: str | Callable[[str], bool], timeout_s: float = 60.0) -> None:
-        """Wait until the output contains the text or satisfies the predicate."""
-        try:
-            async with asyncio.timeout(timeout_s):
-                while not (expected(self.text) if callable(expected) else expected in self.text):
-                    await asyncio.sleep(0.01)
-        except TimeoutError:
-            raise AssertionError(
-                f"{expected!r} was not drawn; the screen was:\n{self.text[-2000:]}"
-            ) from None
-
-    def clear(self) -> None:
-        self.raw_output = ""
 
 
 @contextlib.asynccontextmanager

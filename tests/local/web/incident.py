@@ -9,7 +9,7 @@ import random
 import emq
 from emq.keys import Keyspace
 from emq.queue.journal import HOUR_MS
-from tests.emq.control.test_by_task import call, fail
+from tests.emq.control.console import call, fail
 from tests.emq.journals import add_last_run, add_runs, add_worker, runs_of
 
 # Each task's queue, runs per hour and median duration in ms.

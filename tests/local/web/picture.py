@@ -30,7 +30,7 @@ from codemojex.testing.setup import Servers, Setup, running_game
 from emq import console
 from emq.embedded.server import EmbeddedServer
 from emq.testing import queue_server
-from tests.flows.test_contest import JOIN, play
+from tests.flows.contests import JOIN, play
 from tests.local.web import incident, phone_screens
 from tests.local.web.conftest import served
 from tests.local.web.tab import Scheme, Windows

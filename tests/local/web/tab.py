@@ -16,6 +16,32 @@ TIMEOUT_MS = 60_000
 expect.set_options(timeout=TIMEOUT_MS)
 
 Scheme = Literal["light", "dark"]
+CONTRAST = """
+(element) => {
+  const canvas = new OffscreenCanvas(1, 1).getContext("2d", { willReadFrequently: true });
+  const layers = (name) => {
+    const found = [];
+    for (let each = element; each; each = each.parentElement) found.unshift(getComputedStyle(each)[name]);
+    return found;
+  };
+  canvas.fillStyle = "#fff";
+  canvas.fillRect(0, 0, 1, 1);
+  const read = () => [...canvas.getImageData(0, 0, 1, 1).data].slice(0, 3);
+  const gradient = getComputedStyle(element).backgroundImage.match(/(?:oklab|rgb|color)[^)]*\\)/);
+  for (const colour of [...layers("backgroundColor"), ...(gradient ? [gradient[0]] : [])]) {
+    canvas.fillStyle = colour;
+    canvas.fillRect(0, 0, 1, 1);
+  }
+  const behind = read();
+  canvas.fillStyle = getComputedStyle(element).color;
+  canvas.fillRect(0, 0, 1, 1);
+  const linear = (each) => each <= 0.04045 ? each / 12.92 : ((each + 0.055) / 1.055) ** 2.4;
+  const light = (rgb) => rgb.map((each) => linear(each / 255))
+    .reduce((sum, each, index) => sum + each * [0.2126, 0.7152, 0.0722][index], 0);
+  const [one, other] = [light(behind), light(read())];
+  return (Math.max(one, other) + 0.05) / (Math.min(one, other) + 0.05);
+}
+"""
 
 
 class Windows:

@@ -6,11 +6,10 @@ from playwright.async_api import Browser, Page, expect
 
 import emq
 from emq import console
-from tests.emq.control.test_by_task import call, fail
+from tests.emq.control.console import call, fail
 from tests.emq.core.makers import Maker
 from tests.emq.journals import add_runs, add_worker, runs_of
-from tests.local.web.tab import PHONE
-from tests.local.web.test_layout import CONTRAST
+from tests.local.web.tab import CONTRAST, PHONE
 
 DESKTOP = (1280, 800)
 WIDTHS = "[document.documentElement.scrollWidth, innerWidth]"

@@ -6,7 +6,7 @@ import pytest
 from playwright.async_api import expect
 
 from tests.miniapp.page.app import FAR, SECRET, App
-from tests.miniapp.test_registration import is_registered
+from tests.miniapp.stored import is_registered
 from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET)

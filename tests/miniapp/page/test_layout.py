@@ -10,8 +10,8 @@ from playwright.async_api import expect
 
 from codemojex.play.people import access
 from tests.miniapp.page.app import FAR, SECRET
+from tests.miniapp.page.dailies import TUESDAY_NOON, finishes_daily
 from tests.miniapp.page.devices import SMALL_DARK, SMALL_LIGHT, on
-from tests.miniapp.page.test_second_day import TUESDAY_NOON, finishes_daily
 from tests.support.wording import level_name, message_text
 
 

@@ -8,45 +8,20 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from playwright.async_api import expect
 
-from tests.miniapp.page.app import FAR, SECRET, App
+from tests.miniapp.page.app import FAR, SECRET
+from tests.miniapp.page.dailies import TUESDAY_NOON, daily_secret, finishes_daily, reopens
 from tests.miniapp.page.devices import LARGE_DARK, LARGE_LIGHT, SMALL_LIGHT, on
-from tests.miniapp.page.phone import Phone
 from tests.support.wording import message_text
 
-TUESDAY_NOON = datetime(2026, 12, 1, 12, tzinfo=UTC)
 BEFORE_MIDNIGHT = datetime(2026, 12, 1, 23, 58, tzinfo=UTC)
 
 pytestmark = pytest.mark.game(secret=SECRET, at=TUESDAY_NOON)
-
-
-async def daily_secret(game) -> str:
-    return [each.secret for each in await game.played() if each.day][-1]
-
-
-def wrong_guesses(secret: str, count: int) -> list[str]:
-    rotations = [secret[shift:] + secret[:shift] for shift in range(1, len(secret))]
-    return [*rotations, secret[::-1]][:count]
-
-
-async def finishes_daily(game, player, guess_count: int = 1) -> str:
-    """Crack the daily in the app, and return the link that shares it."""
-    app = await player.open_app()
-    await app.daily()
-    await app.guess(*wrong_guesses(app.secret, guess_count - 1), app.secret)
-    link = (await app.share())["link"]
-    await app.close()
-    return link
 
 
 async def befriends(player, link: str) -> None:
     app = await player.open_app(link)
     await app.client.call("POST", "api/friends", {"token": link.partition("daily_")[2]})
     await app.close()
-
-
-async def reopens(phone: Phone, screen: str = "board") -> App:
-    await phone.closes_app()
-    return await phone.launches(screen=screen)
 
 
 @on(LARGE_LIGHT)

@@ -9,14 +9,8 @@ import pytest
 from playwright.async_api import expect
 
 from tests.miniapp.page.app import FAR, NEAR, SECRET
+from tests.miniapp.page.dailies import TUESDAY_NOON, daily_secret, finishes_daily, reopens, wrong_guesses
 from tests.miniapp.page.devices import LARGE_DARK, LARGE_LIGHT, SMALL_DARK, on
-from tests.miniapp.page.test_second_day import (
-    TUESDAY_NOON,
-    daily_secret,
-    finishes_daily,
-    reopens,
-    wrong_guesses,
-)
 from tests.support.wording import message_text
 
 pytestmark = pytest.mark.game(secret=SECRET, at=TUESDAY_NOON)

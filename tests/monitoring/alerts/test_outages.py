@@ -36,7 +36,7 @@ from codemojex.store.errors import StoreDown
 from codemojex.testing.game import Game
 from codemojex.testing.setup import Servers, Setup, running_game
 from emq import console
-from tests.emq.control.test_console import get
+from tests.emq.control.console import get
 from tests.monitoring.makers import heartbeat, write_backup
 from tests.play.makers import NEAR
 from tests.support.proxy import FaultProxy

@@ -48,3 +48,7 @@ def new_runner(store, dispatched, **rules):
 
 def in_group(actor, **changes):
     return replace(actor, chat=GROUP, **changes)
+
+
+def app_actor(player_id):
+    return Actor.for_app(Person(player_id, f"Player {player_id}"), reachable=True)

@@ -8,7 +8,7 @@ import shutil
 from collections import Counter
 from contextlib import aclosing, suppress
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
 import pytest
 from sqlalchemy import delete, insert, make_url, update
@@ -29,50 +29,23 @@ from codemojex.play.views import stats
 from codemojex.store import revision, schema
 from codemojex.store.engine import open_store
 from codemojex.store.errors import SchemaError
-from codemojex.upkeep import pacing
-from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
+from tests.play.dailies import (
+    DAY,
+    DUE,
+    NEXT_DAY,
+    advance,
+    advance_until_recorded,
+    board,
+    close,
+    crack,
+    crowded_daily,
+    execute,
+    make_sweeper,
+    record_results,
+)
 from tests.play.makers import ADA, BO, CY, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle
-from tests.play.privacy.test_export import export_all
-from tests.play.results.test_daily_points import DAY, NEXT_DAY, board, crack, execute
+from tests.play.privacy.subjects import export_all
 from tests.support.statements import rows
-from tests.system.test_pausing import NoOpReconciler, UnreachableLanes
-
-DUE = datetime(2026, 12, 2, tzinfo=UTC) + daily.GRACE_PERIOD
-
-
-@pytest.fixture
-def in_batches(monkeypatch):
-    """Treat every daily as large, and let the sweep record one result at a time."""
-    monkeypatch.setattr(daily_ending, "SMALL_DAILY_GUESSES", 0)
-    monkeypatch.setattr(pacing, "PACES", dict.fromkeys(pacing.PACES, pacing.Pace(1, 0)))
-
-
-async def crowded_daily(store, player_count=120):
-    """Fill the database, and return the id of its open daily."""
-    await populate(store, Population(player_count, unfinished_share=0.4, now=DUE - timedelta(minutes=11)))
-    daily_rooms = {row.id for row in await rows(store, schema.rooms, kind="daily")}
-    [game_id] = [
-        row.id for row in await rows(store, schema.games, state="open") if row.room_id in daily_rooms
-    ]
-    return game_id
-
-
-async def close(store, game_id, now=DUE):
-    return await store.transact(lambda tx: settlement.settle(tx, game_id, now, mint, tz="UTC"))
-
-
-async def advance(store, batch_size=7, now=DUE):
-    return await store.transact(lambda tx: daily_ending.advance(tx, now, mint, "UTC", batch_size))
-
-
-async def record_results(store, batch_size=7):
-    while await store.read(daily_ending.incomplete_results):
-        await advance(store, batch_size)
-
-
-async def advance_until_recorded(store, game_id, result_count, batch_size=1):
-    while len(await rows(store, schema.finishes, game_id=game_id)) < result_count:
-        await advance(store, batch_size)
 
 
 async def violations(store, now=DUE):
@@ -82,11 +55,6 @@ async def violations(store, now=DUE):
 async def all_time_points(store):
     found = await rows(store, schema.points, scope=GLOBAL_SCOPE, period=ALL_TIME)
     return Counter({row.player_id: row.points + row.unsettled_points for row in found})
-
-
-def make_sweeper(store, now=DUE):
-    intervals = SweepIntervals(tz="UTC")
-    return Sweeper(store, UnreachableLanes(), lambda refs: None, intervals, NoOpReconciler(), lambda: now)
 
 
 class Crash(Exception):

@@ -8,19 +8,7 @@ import pytest
 
 from codemojex.play.privacy.export import export
 from tests.play.makers import ADA, BO, FAR, MISS, NEAR, NONCE, SECRET, finish_days, group
-from tests.play.privacy.test_privacy import ZED, populate
-
-
-async def export_all(store, player_id, page_size=500):
-    """Return all pages of a player's export, merged."""
-    exported, after = {}, None
-    while True:
-        page = await store.read(lambda tx, after=after: export(tx, player_id, after, page_size))
-        for subject, found in page.rows.items():
-            exported.setdefault(subject, []).extend(json.loads(row) for row in found)
-        after = page.after
-        if after is None:
-            return exported
+from tests.play.privacy.subjects import ZED, export_all, populate
 
 
 async def test_export_contains_all_of_a_players_data_as_json(store):

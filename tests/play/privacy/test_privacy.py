@@ -8,25 +8,21 @@ from datetime import timedelta
 from typing import TypedDict
 
 import pytest
-from sqlalchemy import insert, select, update
+from sqlalchemy import select
 
 from codemojex.audit import audit
-from codemojex.play.admission import updates
 from codemojex.play.admission.guesses import Guesses, Source
-from codemojex.play.admission.updates import UpdateKey
 from codemojex.play.aids import drafts
-from codemojex.play.daily import daily, reminders
-from codemojex.play.outbox import kinds, once, outbox
+from codemojex.play.daily import daily
+from codemojex.play.outbox import kinds, outbox
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.people import players, preferences
 from codemojex.play.people.players import Person
-from codemojex.play.people.preferences import PERSONAL_SETTINGS
 from codemojex.play.people.pseudonyms import is_pseudonym, mark_of, new_pseudonym
 from codemojex.play.privacy import forget as forget_
 from codemojex.play.privacy import requests
 from codemojex.play.privacy.requests import Request, RequestKind
 from codemojex.play.rooms import members, rooms
-from codemojex.play.rooms.games import EndReason
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
 from codemojex.upkeep.privacy_requests import PrivacyWorker
@@ -42,14 +38,12 @@ from tests.play.makers import (  # fmt: skip
     NONCE,
     SECRET,
     T0,
-    finish_days,
     group,
     mint,
-    open_table,
 )
+from tests.play.privacy.subjects import ZED, populate
 from tests.support.statements import rows  # fmt: skip
 
-ZED = Person(5_000_000_777, "Zed & Zo", "Quux<3", "zedquux", "en")
 LATER = T0 + timedelta(minutes=5)
 IDENTIFIERS = ("5000000777", "Zed", "Quux", "zedquux")
 
@@ -74,47 +68,6 @@ async def _dump_rows(store):
 
 def _all(tx, query):
     return list(tx.execute(query))
-
-
-async def populate(store):
-    """Give Zed data in as many tables as possible, and return his group game and his solo game."""
-    shared_game = await group(store, (ZED, BO, CY))
-    await shared_game.score(*await shared_game.admit((NEAR, ZED), (FAR, BO)))
-    await shared_game.settle(EndReason.GAVE_UP)
-    solo = await open_table(store, [ZED])
-    await solo.score(*await solo.admit((NEAR, ZED), (FAR, ZED)))
-    await solo.admit((MISS, ZED))
-    zed = solo.people[ZED.id]
-
-    def leave_traces(tx):
-        mine = {"game_id": solo.game.id, "player_id": ZED.id}
-        tx.execute(insert(schema.pins).values(**mine, position=1, symbol="🍎", pinned_at=T0))
-        tx.execute(insert(schema.hints).values(**mine, number=1, symbol="🍎", asked_at=T0))
-        tx.execute(insert(schema.drafts).values(**mine, symbols="🍎", changed_at=T0))
-        tx.execute(insert(schema.votes).values(**mine, voted_at=T0))
-        card = insert(schema.cards).values(**mine, kind="composer", chat_id=ZED.id, message_id=9)
-        [card_id] = tx.execute(card).inserted_primary_key
-        greeting = NewNotice(ZED.id, "text", {"text": "Hello Zed"}, reply_to=3)
-        [ref] = outbox.write_many(tx, mint, T0, [greeting])
-        tx.execute(update(schema.notices).where(schema.notices.c.id == ref.id).values(card_id=card_id))
-        outbox.mark_delivered(tx, [ref.id], 10, T0)
-        reply = NewNotice(GROUP, "text", {"text": "1. Zed"}, reply_to=4)
-        voted = NewNotice(BO.id, "vote", {"name": zed.name, "votes": 1}, player_id=ZED.id)
-        refs = outbox.write_many(tx, mint, T0, [reply, voted])
-        outbox.mark_delivered(tx, [ref.id for ref in refs], 11, T0)
-        outbox.write_many(tx, mint, T0, [NewNotice(BO.id, "joined", {"name": zed.name, "id": ZED.id})])
-        members.get_or_create_room(tx, zed, T0, random.Random(1))
-        preferences.choose(tx, ZED.id, PERSONAL_SETTINGS["language"], "ru")
-        daily.begin(tx, zed, "2026-12-01")
-        finish_days(tx, ZED.id, "2026-12-01")
-        reminders.choose(tx, ZED.id, 1200, T0, "UTC")
-        once.record_if_new(tx, ZED.id, "edited", T0)
-        once.record_if_new(tx, GROUP, once.subject_for("edited", ZED.id), T0)
-        updates.record(tx, UpdateKey(1, "message", ZED.id, 1), "handled", T0)
-        updates.quarantine_update(tx, 2, "ValueError", f'{{"from": {{"id": {ZED.id}}}}}', T0, ZED.id)
-
-    await store.transact(leave_traces)
-    return shared_game, solo
 
 
 async def test_forget_leaves_no_id_or_name_in_any_table(store):

@@ -10,7 +10,6 @@ from datetime import timedelta
 import pytest
 from sqlalchemy import insert, text, update
 
-from codemojex.audit import audit
 from codemojex.game.modes import Mode
 from codemojex.game.scoring import HINT_COST
 from codemojex.play.daily import daily
@@ -21,35 +20,18 @@ from codemojex.play.views import points as points_view
 from codemojex.play.views.leaderboards import TOP_SIZE, Period
 from codemojex.store import schema
 from codemojex.store.engine import open_store
+from tests.play.dailies import (
+    DAY,
+    DAY_OVER_S,
+    NEXT_DAY,
+    board,
+    boards,
+    crack,
+    execute,
+    points_violations,
+)
 from tests.play.makers import ADA, BO, NEAR, SECRET, T0, WRONG, mint, open_table, puzzle
 from tests.support.statements import rows
-
-DAY, NEXT_DAY = "2026-12-01", "2026-12-02"
-DAY_OVER_S = 13 * 3_600
-PERIODS = (Period.TODAY, Period.WEEK, Period.MONTH, Period.ALL)
-
-
-async def board(store, period=Period.ALL, today=DAY):
-    """Return the points on a global leaderboard, by player id."""
-    top = await store.read(lambda tx: points_view.points_board(tx, GLOBAL_SCOPE, period, today, ADA.id))
-    return {row.player_id: row.points for row in top.rows}
-
-
-async def boards(store):
-    return [await board(store, period) for period in PERIODS]
-
-
-async def points_violations(store):
-    report = await store.read(lambda tx: audit(tx, T0))
-    return [each.name for each in report.violations if each.name.startswith(("points", "totals"))]
-
-
-async def crack(table, person):
-    await table.score(await table.guess(SECRET, person))
-
-
-async def execute(store, *statements):
-    await store.transact(lambda tx: [tx.execute(statement) for statement in statements])
 
 
 async def test_a_finished_daily_counts_at_once_and_settlement_does_not_count_it_again(store):

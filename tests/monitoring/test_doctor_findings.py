@@ -1,86 +1,34 @@
-"""Tests cover every state of /ready and every finding of `doctor`. A failure names the uncovered lines."""
+"""The findings of `codemojex doctor`. One test reaches each of them, and names the lines that it misses."""
 
 from __future__ import annotations
 
-import ast
-import inspect
-import itertools
 import sys
-from collections.abc import Callable
-from types import ModuleType
+from datetime import UTC, datetime
 from typing import Any
 
 import pytest
 from sqlalchemy import Connection, insert, text
+from telegram import WebhookInfo
 
 import emq
 from codemojex.cli.doctor import checks as doctor
-from codemojex.config.settings import BadSettings, read_settings
+from codemojex.cli.doctor.checks import (
+    Level,
+    inline_finding,
+    privacy_finding,
+    webhook_finding,
+)
+from codemojex.config.settings import BadSettings, Settings, read_settings
 from codemojex.local.telegram import LocalTelegram
-from codemojex.monitoring import readiness
 from codemojex.process.queue_owners import QueueOwners
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.store import deployment
 from codemojex.store.engine import Store, open_store
 from codemojex.store.schema import rooms
-from tests.monitoring import test_readiness
+from tests.monitoring.coverage import run_all
 from tests.play.makers import ADA, T0
-from tests.system import test_doctor
 
-
-def _constructor_lines(module: ModuleType, cls: type) -> set[int]:
-    """Return the lines of a module that construct this type."""
-    calls = (node for node in ast.walk(ast.parse(inspect.getsource(module))) if isinstance(node, ast.Call))
-    return {call.lineno for call in calls if isinstance(call.func, ast.Name) and call.func.id == cls.__name__}
-
-
-@pytest.fixture
-def uncovered_lines(monkeypatch: pytest.MonkeyPatch) -> Callable[[ModuleType, type], set[int]]:
-    """A function that returns the lines of a module that construct a type. Each line is removed once it has run."""
-
-    def watch(module: ModuleType, cls: type) -> set[int]:
-        uncovered, original_init = _constructor_lines(module, cls), cls.__init__
-
-        def recording_init(self: object, *args: Any, **kwargs: Any) -> None:
-            caller = sys._getframe(1)
-            if caller.f_code.co_filename == module.__file__:
-                uncovered.discard(caller.f_lineno)
-            original_init(self, *args, **kwargs)
-
-        monkeypatch.setattr(cls, "__init__", recording_init)
-        return uncovered
-
-    return watch
-
-
-def _run_all(module: ModuleType) -> list[str]:
-    """Run every case of a module's tests that need no fixture, and return the names of the other tests."""
-    skipped = []
-    for name, test in list(vars(module).items()):
-        if not name.startswith("test_"):
-            continue
-        marks = [mark.args for mark in getattr(test, "pytestmark", ()) if mark.name == "parametrize"]
-        parameters = {each for names, _ in marks for each in _names(names)}
-        if inspect.iscoroutinefunction(test) or set(inspect.signature(test).parameters) != parameters:
-            skipped.append(name)
-            continue
-        for values in itertools.product(*(cases for _, cases in marks)):
-            arguments: dict[str, Any] = {}
-            for (names, _), value in zip(marks, values, strict=True):
-                arguments |= zip(_names(names), [value] if isinstance(names, str) else value, strict=True)
-            test(**arguments)
-    return skipped
-
-
-def _names(given: str | tuple[str, ...]) -> tuple[str, ...]:
-    return (given,) if isinstance(given, str) else given
-
-
-def test_every_readiness_state_is_covered(uncovered_lines):
-    uncovered = uncovered_lines(readiness, readiness.PartState)
-    assert uncovered
-    assert _run_all(test_readiness) == []
-    assert uncovered == set(), "lines of codemojex/monitoring/readiness.py"
+HOOK_URL = "https://example.org/hook"
 
 
 async def _run_doctor(**settings: Any) -> dict[str, list[doctor.Finding]]:
@@ -113,7 +61,7 @@ async def test_every_doctor_finding_is_covered(
 ):
     uncovered = uncovered_lines(doctor, doctor.Finding)
     assert uncovered
-    _run_all(test_doctor)
+    run_all(sys.modules[__name__])
     for free in (0, doctor.DEFAULT_POOL_SIZE):
         doctor.connections_finding(free)
     monkeypatch.chdir(tmp_path)
@@ -192,3 +140,56 @@ async def _without_config_permission(conn: emq.Connector, *words: Any) -> object
     if words[0] == "CONFIG":
         raise emq.ServerRefused("NOPERM", "no")
     return await _command(conn, *words)
+
+
+def settings(**given: Any) -> Settings:
+    return read_settings(_env_file=None, **given)
+
+
+def webhook_info(url: str = "", pending: int = 0, **more: Any) -> WebhookInfo:
+    return WebhookInfo(url, has_custom_certificate=False, pending_update_count=pending, **more)
+
+
+@pytest.mark.parametrize(
+    ("url", "info", "level", "seen"),
+    [
+        (None, webhook_info(pending=3), Level.OK, "long polling; 3 waiting"),
+        (None, webhook_info(HOOK_URL), Level.NOTE, "a webhook is set"),
+        (HOOK_URL, webhook_info(HOOK_URL, 2), Level.OK, "webhook at WEBHOOK_URL; 2 waiting"),
+        (HOOK_URL, webhook_info(), Level.NOTE, "does not post to WEBHOOK_URL yet"),
+        (HOOK_URL, webhook_info("https://example.org/other"), Level.NOTE, "does not post to WEBHOOK_URL yet"),
+        ("http://example.org/hook", webhook_info(), Level.FAILED, "requires HTTPS"),
+        ("https://example.org:8080/hook", webhook_info(), Level.FAILED, "port 8080"),
+        ("https://example.org:8443/hook", webhook_info(), Level.NOTE, "does not post to WEBHOOK_URL yet"),
+    ],
+)
+def test_webhook_finding_describes_update_delivery_and_suggests_a_fix(url, info, level, seen):
+    finding = webhook_finding(settings(webhook_url=url), info)
+    assert (finding.level, seen in finding.seen) == (level, True)
+    assert bool(finding.cure) is (level is not Level.OK)
+
+
+@pytest.mark.parametrize(("pending", "level"), [(4, Level.FAILED), (0, Level.OK)])
+def test_webhook_error_fails_only_while_updates_are_pending(pending, level):
+    info = webhook_info(
+        HOOK_URL, pending, last_error_message="Connection refused", last_error_date=datetime.now(UTC)
+    )
+    finding = webhook_finding(settings(webhook_url=HOOK_URL), info)
+    assert finding.level is level
+    assert ("Connection refused" in finding.seen) is (level is Level.FAILED)
+
+
+def test_plain_http_webhook_is_allowed_with_a_self_hosted_bot_api():
+    plain = "http://10.0.0.2:8080/hook"
+    finding = webhook_finding(
+        settings(webhook_url=plain, telegram_api_url="http://10.0.0.1:8081"), webhook_info(plain)
+    )
+    assert finding.level is Level.OK
+
+
+def test_privacy_and_inline_findings_suggest_the_botfather_commands():
+    assert "/setinline" in inline_finding(False).cure
+    assert inline_finding(True).level is Level.OK
+    on, off = privacy_finding(False), privacy_finding(True)
+    assert (on.level, off.level) == (Level.NOTE, Level.OK)
+    assert "/setprivacy" in on.cure

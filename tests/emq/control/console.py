@@ -1,0 +1,92 @@
+"""Request and read the pages of emq's console, and give it failed calls to show."""
+
+from __future__ import annotations
+
+import asyncio
+import html
+import json
+import re
+from http.client import HTTPConnection, HTTPResponse
+from urllib.parse import urlsplit
+
+import emq
+from emq import console
+from emq.console.markup import Html
+from emq.console.site import Page, Request
+
+HOSTILE = "<script>alert(1)</script>\x1b[2J\u202e\"'"
+FOREIGN_COOKIES = {
+    "json": 'prefs={"theme":"dark"}',
+    "spaces": "seen=Mon, 1 Jan",
+    "nameless": "flag",
+    "open-quote": 'q="open',
+    "reserved-name": "path=/; $Version=1; cart[0]=1",
+    "not-ascii": "name=Zoë",
+    "large": "; ".join(f"session{n}={'x' * 4_000}" for n in range(12)),
+}
+
+
+async def get(site: console.Site, path: str, **query: str) -> Page:
+    return await site.answer(Request(tuple(path.split("/")), query))
+
+
+async def press(
+    site: console.Site, path: str, do: str, query: dict[str, str] | None = None, **form: str | list[str]
+) -> str:
+    """Submit an action and return the status message that the console shows."""
+    filled = {name: [value] if isinstance(value, str) else value for name, value in form.items()}
+    path_, query = tuple(path.split("/")), query or {}
+    page = await site.answer(Request(path_, query, {"do": [do], **filled}))
+    assert page.status == 303
+    shown = site.document(Request(path_, {"said": page.body}), Page("", Html()))
+    return re.findall(r'role="status">(.*?)</p>', shown)[0]
+
+
+def ask(address: str, method: str = "GET", path: str = "/", body: str = "", **headers: str) -> HTTPResponse:
+    where = urlsplit(address)
+    line = HTTPConnection(where.hostname or "", where.port)
+    named = {name.replace("_", "-"): value for name, value in headers.items()}
+    line.request(method, path, body or None, named)
+    return line.getresponse()
+
+
+def call(task, **arguments):
+    return json.dumps({"task": task, "arguments": arguments}, separators=(",", ":"))
+
+
+async def fail(jobs, *payloads, error="SMTPError: refused", max_attempts=1):
+    """Enqueue jobs, fail their first attempt, and return their ids."""
+    ids = emq.mint_many("JOB", len(payloads))
+    await jobs.enqueue_many(zip(ids, payloads, strict=True))
+    for claim in await jobs.claim_batch(len(ids)):
+        await jobs.retry(claim.id, claim.token, max_attempts=max_attempts, error=error, delay_ms=600_000)
+    return ids
+
+
+def forms(page):
+    """Return the label of each form's first button, and the form's hidden fields."""
+    return [
+        (
+            re.search(r"<button[^>]*>([^<]*)", form)[1].removesuffix(" …"),
+            {name: html.unescape(value) for name, value in hidden},
+        )
+        for form in re.findall(r"<form.*?</form>", page.body, re.DOTALL)
+        if (hidden := re.findall(r'type="hidden" name="(\w+)" value="([^"]*)"', form))
+    ]
+
+
+def words(page):
+    return " ".join(html.unescape(re.sub("<[^>]*>", " ", page.body)).split())
+
+
+async def scrape(address, **headers):
+    def fetch():
+        with ask(address, "GET", "/metrics", Connection="close", **headers) as response:
+            return response.status, response.read().decode()
+
+    return await asyncio.to_thread(fetch)
+
+
+async def send(address: str, *request: str, **headers: str) -> HTTPResponse:
+    with await asyncio.to_thread(ask, address, *request, Connection="close", **headers) as response:
+        return response

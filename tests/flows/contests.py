@@ -1,0 +1,55 @@
+"""Start and play a group's daily contest, and read its post."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC, datetime
+
+from codemojex.local.telegram import EventKind
+from tests.flows.dailies import wrong_guesses
+
+MONDAY = datetime(2026, 11, 30, 9, 20, tzinfo=UTC)
+PLAY, JOIN = "/daily", "/daily join"
+
+
+async def contest(game, *members, hour="09:00"):
+    """Return a group of Ada, Bo and Cy with a daily post, on which ``members`` have pressed Join."""
+    group = await game.group("Fruit", "Bo", "Cy", admins=["Ada"])
+    await group.ada.says(f"/settings daily {hour}")
+    for name in members:
+        await group[name].presses(JOIN)
+    return group
+
+
+async def finish(player, guesses, hints=0):
+    """Crack the daily that the player has opened, or with 0 ``guesses`` fail a weekday's."""
+    chat = player.alone.chat
+    misses = wrong_guesses(chat.played, guesses - 1 if guesses else 10)
+    await player.alone.guesses(*misses)
+    await player.alone.says(*["/hint"] * hints)
+    await player.alone.guesses(*[chat.secret] * bool(guesses))
+
+
+async def play(player, guesses=1, hints=0):
+    await player.alone.says("/daily")
+    await finish(player, guesses, hints)
+
+
+def listed(post):
+    return re.findall(r"^[🎉🏁] (\w+) ·", post, re.MULTILINE)
+
+
+def line(post, emoji):
+    return next((each for each in post.splitlines() if each.startswith(emoji)), "")
+
+
+def winners(post, emoji="👑"):
+    return " ".join(sorted(re.findall(r"\b(?:Ada|Bo|Cy|Di|Ed)\b", line(post, emoji))))
+
+
+def days_won(post):
+    return line(post, "🏅").partition(": ")[2].replace(" ·", ",")
+
+
+def sent_count(chat):
+    return sum(event.kind is EventKind.MESSAGE for event in chat.events)

@@ -1,0 +1,82 @@
+"""Chat through a pipe or a pseudo-terminal."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import os
+import re
+import threading
+from collections.abc import Callable
+from pathlib import Path
+
+from codemojex.local.telegram import Person
+from codemojex.local.terminal import chat
+from tests.local.terminal.conftest import KEYS, EchoBot
+
+_ESCAPES = re.compile(r"\x1b(?:\[[0-9;?]*[A-Za-z]|\][^\x07]*\x07|[=>78])")
+CHOICES = {
+    "new": [["easy", "normal", "hard"], ["classic", "pegs", "blind"], ["fruit", "animals"]],
+    "settings": [["language", "mode"]],
+    "settings language": [["en", "ru"]],
+    "settings mode": [["classic", "pegs", "blind"]],
+}
+_CURSOR_QUERY = "\x1b[6n"
+"""The escape sequence that requests the cursor position. Every real terminal answers it."""
+
+
+async def chat_over_pipe(echo: EchoBot, you: Person, typed: bytes, folder: Path) -> tuple[int, str]:
+    """Chat over a real pipe. Return the exit code and the output."""
+    reading, writing = os.pipe()
+
+    def feed() -> None:
+        with os.fdopen(writing, "wb") as pipe:
+            pipe.write(typed)
+
+    feeder = threading.Thread(target=feed)
+    feeder.start()
+    with (
+        os.fdopen(reading, encoding="utf-8") as stdin,
+        (folder / "out").open("w+", encoding="utf-8") as stdout,
+    ):
+        code = await chat(you, settled=echo.settled, keyboard=KEYS, stdin=stdin, stdout=stdout, tty=False)
+        feeder.join()
+        stdout.seek(0)
+        return code, stdout.read()
+
+
+class Terminal:
+    """The master side of a pseudo-terminal, which records the output and sends key presses."""
+
+    def __init__(self, master: int) -> None:
+        self._master = master
+        self.raw_output = ""
+
+    def read(self) -> None:
+        with contextlib.suppress(OSError):
+            data = os.read(self._master, 65_536).decode("utf-8", "replace")
+            self.raw_output += data
+            for _ in range(data.count(_CURSOR_QUERY)):
+                self.press("\x1b[9;1R")
+
+    def press(self, keys: str) -> None:
+        os.write(self._master, keys.encode())
+
+    @property
+    def text(self) -> str:
+        """The output so far, without escape sequences."""
+        return _ESCAPES.sub("", self.raw_output)
+
+    async def wait_for(self, expected: str | Callable[[str], bool], timeout_s: float = 60.0) -> None:
+        """Wait until the output contains the text or satisfies the predicate."""
+        try:
+            async with asyncio.timeout(timeout_s):
+                while not (expected(self.text) if callable(expected) else expected in self.text):
+                    await asyncio.sleep(0.01)
+        except TimeoutError:
+            raise AssertionError(
+                f"{expected!r} was not drawn; the screen was:\n{self.text[-2000:]}"
+            ) from None
+
+    def clear(self) -> None:
+        self.raw_output = ""

@@ -1,0 +1,95 @@
+"""Run the scoring parts on their own, and stand in for the parts that a test leaves out."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from datetime import datetime, timedelta
+
+import emq
+from codemojex.play.admission import enqueued
+from codemojex.play.admission.guesses import GuessJob
+from codemojex.scoring.bursts import Bursts
+from codemojex.scoring.guess_lanes import GuessLanes
+from codemojex.scoring.worker import ScoreWorker
+from codemojex.store.engine import Store
+from codemojex.upkeep import outage_notices
+from codemojex.upkeep.reconciler import Reconciler
+from tests.play.makers import T0, WRONG, Table
+
+LATER = T0 + timedelta(hours=1)
+
+
+async def admit_and_enqueue(table: Table, lanes: GuessLanes, *people: object) -> list[str]:
+    """Admit and enqueue one guess for each of ``people``, and return the verdicts."""
+    fresh = WRONG[len(await table.guesses()) :]
+    items = [(await table.guess(six, person)).item for person, six in zip(people, fresh, strict=False)]  # type: ignore[arg-type]
+    verdicts = await lanes.enqueue_many(items)
+    await table.store.transact(lambda tx: enqueued.mark_enqueued(tx, [job.id for job in items], table.at(1)))
+    return [str(verdict) for verdict in verdicts]
+
+
+@asynccontextmanager
+async def running_worker(lanes: GuessLanes, store: Store) -> AsyncIterator[None]:
+    worker = ScoreWorker(lanes, store, lambda refs: None, emq.WorkerOptions(beat_ms=100))
+    running = asyncio.create_task(worker.run())
+    try:
+        yield
+    finally:
+        worker.stop()
+        await asyncio.wait_for(running, 60)
+
+
+class NoOpReconciler(Reconciler):
+    """A reconciler that repairs nothing."""
+
+    def __init__(self) -> None:
+        pass
+
+    async def repair_notices(self, now: datetime) -> None:
+        pass
+
+    async def repair_jobs(self, now: datetime) -> None:
+        pass
+
+    async def remove_orphans(self, jobs: Sequence[GuessJob]) -> list[GuessJob]:
+        return []
+
+
+class UnreachableLanes(GuessLanes):
+    """Guess lanes on an unreachable queue server."""
+
+    def __init__(self) -> None:
+        pass
+
+    async def paused(self) -> list[int]:
+        raise emq.NotSent("nobody is there")
+
+
+async def admit_guesses(table: Table, count: int) -> list[GuessJob]:
+    """Admit ``count`` guesses and return their jobs."""
+    receipts = [await table.guess(WRONG[n]) for n in range(count)]
+    return [receipt.item for receipt in receipts]
+
+
+@asynccontextmanager
+async def running(component: Bursts | ScoreWorker | outage_notices.OutageNotifier) -> AsyncIterator[None]:
+    """Run a component for the duration of the block, then stop it gracefully."""
+    task = asyncio.create_task(component.run())
+    try:
+        yield
+    finally:
+        component.stop()
+        await asyncio.wait_for(task, 60)
+
+
+async def empty(conn: emq.Connector, queue: str) -> bool:
+    counts = await conn.queue(queue).admin.counts()
+    return counts.waiting + counts.active + counts.scheduled + counts.dead == 0
+
+
+def high_limits():
+    from codemojex.play.admission.guesses import Limits
+
+    return Limits(alone=1_000, group=1_000, per_second=0)
