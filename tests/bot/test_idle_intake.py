@@ -8,8 +8,8 @@ import pytest
 
 from codemojex.bot import intake
 from codemojex.store.deployment import set_maintenance
-from tests.outbound.harness import until
 from tests.support.intake import ADA, NEAR, IntakeHarness
+from tests.support.waiting import until
 
 
 async def test_maintenance_that_began_while_idle_holds_the_next_guess_only_until_it_ends(

@@ -21,7 +21,7 @@ from codemojex.concurrency.retry import Retry
 from codemojex.local.telegram import LocalTelegram
 from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
 from codemojex.store.errors import StoreDown
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 
 class FakeIntake:

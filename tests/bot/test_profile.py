@@ -20,7 +20,7 @@ from codemojex.monitoring.readiness import intake_readiness
 from tests.bot.webhooks import SECRET, FakeIntake
 from tests.support.clients import plain_http_bot
 from tests.support.ports import free_port
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 
 @pytest.fixture

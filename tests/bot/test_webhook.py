@@ -25,7 +25,7 @@ from tests.bot.webhooks import SECRET, FakeIntake, listening, post
 from tests.support.clients import plain_http_bot
 from tests.support.log_events import events
 from tests.support.ports import free_port
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 
 @pytest.fixture(autouse=True)

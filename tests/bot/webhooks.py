@@ -15,7 +15,7 @@ from codemojex.bot.webhook import SECRET_HEADER, Webhook, WebhookAddress
 from codemojex.local.telegram import LocalTelegram
 from tests.support.clients import plain_http_bot
 from tests.support.ports import free_port
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 SECRET = "aSecretOfThisTest"
 UPDATE = {"update_id": 7, "message": {"text": "🍎"}}

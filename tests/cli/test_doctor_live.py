@@ -15,8 +15,8 @@ from codemojex.cli.doctor.live.checks import formatting_samples
 from codemojex.config.settings import read_settings
 from codemojex.local.telegram import LocalTelegram
 from codemojex.local.telegram.refusals import Refusal
-from tests.outbound.harness import until
 from tests.support.commands import run_codemojex
+from tests.support.waiting import until
 
 
 @pytest.fixture(autouse=True)

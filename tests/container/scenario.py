@@ -22,7 +22,7 @@ from codemojex.local.telegram import LocalTelegram
 from tests.container.container import Container
 from tests.container.images import ROOT, Images
 from tests.support.postgres import temporary_server
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 USER = 10001
 

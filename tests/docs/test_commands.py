@@ -27,7 +27,7 @@ from tests.docs.walkthrough import OWN_PROCESS, Operator
 from tests.play.makers import ADA, SECRET, open_table
 from tests.store.backups.support import connected, contents
 from tests.support.forks import Program
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 DATA_FOLDER = ".local/share/codemojex"
 DATABASE = f"{DATA_FOLDER}/codemojex.sqlite3"

@@ -19,8 +19,8 @@ import httpx
 import pytest
 
 from tests.support.ports import free_ports
-from tests.support.processes import eventually
 from tests.support.requirements import require_program
+from tests.support.waiting import eventually
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+")

@@ -13,7 +13,7 @@ from sqlalchemy import select
 from codemojex.game.keyboards import Level, keyboard
 from codemojex.store import schema
 from tests.faults.stage import Stage
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 KEYS = keyboard(level=Level.HARD).chars
 _names = itertools.count(1)

@@ -13,7 +13,7 @@ from codemojex.play.outbox.outbox import ANSWER_LOST, MAX_SENDS
 from codemojex.store import schema
 from tests.faults.crowd import Sent, rows_of
 from tests.faults.stage import Stage
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 
 @dataclass(frozen=True, slots=True)

@@ -25,7 +25,8 @@ from tests.faults import places
 from tests.faults.actors import Actor
 from tests.faults.stage import Stage
 from tests.support.proxy import FaultProxy, Stream
-from tests.system.deployment import TOKEN, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN
 
 SETTINGS = {"MINIAPP_URL": "https://game.example/", "MINIAPP_LISTEN": "127.0.0.1:0"}
 _WITHIN_S = 45

@@ -21,7 +21,8 @@ from tests.faults.actors import Actor, Proxies
 from tests.support.forks import Program
 from tests.support.proxy import FaultProxy
 from tests.support.servers import ServerProcess
-from tests.system.deployment import TOKEN, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN
 
 LEASE_MS = 1_000
 PLAYERS = "PLR"  # the prefix of lane groups, so it appears in every script call that enqueues guesses

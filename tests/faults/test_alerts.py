@@ -25,7 +25,8 @@ from codemojex.monitoring.monitor import INTERVAL_S
 from tests.monitoring.makers import write_backup
 from tests.support.proxy import FaultProxy
 from tests.support.requirements import missing, require_program
-from tests.system.deployment import TOKEN, Deployment, SimulatedUser, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN, Deployment, SimulatedUser
 
 pytestmark = [pytest.mark.usefixtures("at_length"), pytest.mark.timeout(600)]
 

@@ -18,7 +18,7 @@ from tests.faults.harms import busy
 from tests.faults.lengths import LONG, SEED
 from tests.faults.stage import Stage
 from tests.support.requirements import needs_proc
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.asyncio(loop_scope="session")
 

@@ -16,7 +16,7 @@ from codemojex.store.schema import notices, reminders
 from codemojex.upkeep.queries import broadcasts
 from tests.faults import places
 from tests.faults.crowd import Player, rows_of
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 PLAYERS = MAX_PENDING_BULK + 20  # more than one batch of each kind
 

@@ -9,8 +9,8 @@ from signal import SIGKILL, SIGSTOP, SIGTERM
 import pytest
 
 from codemojex.store.heartbeats import Role
+from tests.support.waiting import until
 from tests.system.conftest import deployment  # noqa: F401  a fixture by import
-from tests.system.deployment import until
 from tests.system.monitor import Monitor, start_role
 
 pytestmark = pytest.mark.usefixtures("at_length")

@@ -14,7 +14,8 @@ from tests.faults import places
 from tests.faults.miniapp import SETTINGS, Balancer
 from tests.miniapp.page.devices import LARGE_LIGHT
 from tests.miniapp.page.native import NativePhone
-from tests.system.deployment import TOKEN, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN
 
 # The process to kill, and the step of `tests.faults.steps` at which it dies.
 KILLS = (("bot", "app_in_transaction"), ("bot", "committed"), ("worker", "scored"))

@@ -14,7 +14,7 @@ from tests.faults.delivery_checks import findings, wait_until_delivered, wait_un
 from tests.faults.lengths import SEED
 from tests.faults.stage import Stage
 from tests.support.statements import rows
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.asyncio(loop_scope="session")
 

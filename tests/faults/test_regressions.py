@@ -19,10 +19,10 @@ from emq.worker.leasing.lease import Lease
 from emq.worker.policy import Policies
 from emq.worker.running.dispatcher import Dispatcher
 from tests.play.makers import open_table
-from tests.scoring.parts import admit_guesses, running
+from tests.scoring.parts import admit_guesses
 from tests.support.intake import ADA, IntakeHarness
 from tests.support.statements import rows
-from tests.system.deployment import until
+from tests.support.waiting import running, until
 
 QUICK = BurstLimits(first_wait_s=0.01, longest_wait_s=0.05)
 

@@ -14,7 +14,8 @@ from emq.keys import slot
 from tests.emq.core.migrations import Workload
 from tests.support.requirements import require_program
 from tests.support.servers import Kind
-from tests.support.topologies import ClusterNode, TestCluster, clustered, wait_for
+from tests.support.topologies import ClusterNode, TestCluster, clustered
+from tests.support.waiting import eventually
 
 RESHARDS = 20
 
@@ -43,7 +44,7 @@ async def test_live_reshards_lose_no_job(kind: Kind) -> None:
             workload = Workload(conn, name, "other")
             async with workload.working(), workload.working():
                 for _ in range(RESHARDS):
-                    await asyncio.to_thread(wait_for, lambda: cli(cluster, "check").returncode == 0)
+                    await asyncio.to_thread(eventually, lambda: cli(cluster, "check").returncode == 0)
                     await workload.queue.admin.pause()
                     await workload.send(plain=3_000, mixed=100)
                     await workload.queue.admin.resume()

@@ -17,7 +17,8 @@ from codemojex.store.schema import notices
 from codemojex.testing.game import Game
 from codemojex.testing.groups import Group
 from codemojex.testing.setup import SECRET
-from tests.outbound.harness import ManualClock, until
+from tests.outbound.harness import ManualClock
+from tests.support.waiting import until
 
 CODES = ["".join(order) for order in itertools.permutations("🍋🍉🥝🍑🍈🍐")]
 

@@ -22,7 +22,8 @@ from codemojex.store.heartbeats import Heartbeat, Role
 from emq.console.history import History
 from tests.monitoring.makers import heartbeat
 from tests.play.makers import open_table
-from tests.system.deployment import on_sqlite, until
+from tests.support.waiting import until
+from tests.system.deployment import on_sqlite
 
 
 async def states_after(store: Store, *rows: Heartbeat) -> dict[str, str]:

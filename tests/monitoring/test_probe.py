@@ -8,7 +8,8 @@ import pytest
 
 from codemojex.monitoring import probe as probing
 from codemojex.monitoring.probe import Probe
-from tests.outbound.harness import ManualClock, until
+from tests.outbound.harness import ManualClock
+from tests.support.waiting import until
 
 
 class Server:

@@ -13,7 +13,7 @@ from codemojex.store import wal
 from codemojex.telemetry.histogram import BUCKET_BOUNDS_S, Histogram
 from codemojex.testing.game import Game
 from tests.play.makers import NEAR
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 
 @pytest.mark.slow

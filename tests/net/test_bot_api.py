@@ -16,6 +16,7 @@ from codemojex.net import bot_api
 from codemojex.net.bot_api import NOT_SENT_ERRORS, AiohttpRequest, NotTelegram
 from codemojex.process import bot
 from tests.support.log_events import events
+from tests.support.waiting import until
 
 TOKEN = "7000000001:systemTestTokenOfNoBotInTheWorld00"
 
@@ -205,8 +206,7 @@ async def test_a_request_that_finds_the_pool_full_fails_as_not_sent():
     url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/bot1:x/getMe"
     async with server, AiohttpRequest(read_s=60, connections=1) as calls:
         unanswered = asyncio.create_task(calls.do_request(url, "POST"))
-        while not connections:
-            await asyncio.sleep(0.001)
+        await until(lambda: connections)
 
         with pytest.raises(TimedOut) as raised:
             await calls.do_request(url, "POST", connect_timeout=0.01)

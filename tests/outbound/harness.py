@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
@@ -30,6 +30,7 @@ from codemojex.store import schema
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown
 from codemojex.texts import texts_in
+from tests.support.waiting import until
 
 T = TypeVar("T")
 
@@ -229,22 +230,6 @@ async def run_notifiers(*notifiers: Notifier) -> AsyncIterator[None]:
         for notifier in notifiers:
             notifier.stop()
         await asyncio.gather(*runs)
-
-
-async def until(condition: Callable[[], Awaitable[bool] | bool], within_s: float = 60.0) -> None:
-    """Wait until the condition is true.
-
-    Raises:
-        TimeoutError: it did not become true in time.
-    """
-    async with asyncio.timeout(within_s):
-        while True:
-            result = condition()
-            if isinstance(result, Awaitable):
-                result = await result
-            if result:
-                return
-            await asyncio.sleep(0.005)
 
 
 def make_bot(tg: LocalTelegram, token: str | None = None) -> Bot:

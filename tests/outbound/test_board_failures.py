@@ -17,10 +17,11 @@ from codemojex.play.outbox import cards
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from codemojex.texts import Texts
-from tests.outbound.harness import OPTIONS, Harness, run_notifiers, until
+from tests.outbound.harness import OPTIONS, Harness, run_notifiers
 from tests.outbound.matches import EDIT, SEND, shown_match
 from tests.play.makers import NEAR, WRONG
 from tests.support.log_events import events
+from tests.support.waiting import until
 
 
 async def test_deleted_board_is_sent_again_and_its_results_are_delivered_once(harness: Harness) -> None:

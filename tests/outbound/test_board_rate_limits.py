@@ -12,9 +12,10 @@ from codemojex.outbound.limits.rate_limits import Budgets
 from codemojex.outbound.next_message import MAX_GROUP_SIZE
 from codemojex.outbound.options import NotifierOptions
 from codemojex.texts.markup import MAX_CODE_POINTS
-from tests.outbound.harness import Harness, until
+from tests.outbound.harness import Harness
 from tests.outbound.matches import EDIT, MANY, deliver_now, shown_match
 from tests.play.makers import FAR, NEAR, WRONG
+from tests.support.waiting import until
 
 
 async def test_board_cooldown_delays_its_next_edit_but_no_other_message(harness: Harness) -> None:

@@ -15,10 +15,11 @@ from codemojex.play.outbox import cards
 from codemojex.store import schema
 from codemojex.texts.cards import MAX_FEED_LINES
 from codemojex.texts.language import language
-from tests.outbound.harness import Harness, until
+from tests.outbound.harness import Harness
 from tests.outbound.matches import EDIT, MANY, SEND, deliver_now, group_match, shown_match
 from tests.play.makers import FAR, MISS, NEAR, SECRET
 from tests.support.statements import rows
+from tests.support.waiting import until
 
 
 async def test_a_board_is_sent_with_buttons_and_edited_when_a_result_comes(harness: Harness) -> None:

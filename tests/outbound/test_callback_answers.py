@@ -13,8 +13,9 @@ from codemojex.local.telegram import LocalTelegram, Person
 from codemojex.local.telegram.model import EventKind
 from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.play.outbox.buttons import CallbackAnswer
-from tests.outbound.harness import make_bot, until
+from tests.outbound.harness import make_bot
 from tests.support.log_events import events
+from tests.support.waiting import until
 
 GO_BUTTON = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}
 

@@ -16,10 +16,11 @@ from codemojex.play.lifecycle import migration
 from codemojex.play.rooms import rooms
 from codemojex.play.rooms.rooms import ChatRef
 from codemojex.store import schema
-from tests.outbound.harness import OPTIONS, Harness, until
+from tests.outbound.harness import OPTIONS, Harness
 from tests.outbound.matches import EDIT, group_match, shown_match
 from tests.play.makers import NEAR, mint
 from tests.support.statements import rows
+from tests.support.waiting import until
 
 
 async def register_group(harness: Harness, group: Group) -> None:

@@ -19,10 +19,11 @@ from codemojex.play.people.players import Person
 from codemojex.play.people.preferences import PERSONAL_SETTINGS
 from codemojex.store.engine import open_store
 from codemojex.store.schema import games
-from tests.outbound.harness import Harness, until
+from tests.outbound.harness import Harness
 from tests.outbound.matches import SEND, Match, solo_match
 from tests.play.makers import FAR as FAR_OFF
 from tests.play.makers import NEAR, SECRET, WRONG
+from tests.support.waiting import until
 
 APPLE, BANANA = SECRET[0], SECRET[1]
 TITLE = "🔐 Hard level"

@@ -11,7 +11,8 @@ from aiohttp.client_proto import ResponseHandler
 from aiohttp.web import RequestHandler
 
 from codemojex.outbound.notifier import RESEND_DELAY_S
-from tests.outbound.harness import Harness, until
+from tests.outbound.harness import Harness
+from tests.support.waiting import until
 
 
 @pytest.fixture

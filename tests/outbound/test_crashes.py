@@ -19,7 +19,8 @@ from codemojex.outbound.send import MessageSender, deliver
 from codemojex.play.outbox.outbox import ANSWER_LOST
 from codemojex.play.outbox.priority import Priority
 from codemojex.store.engine import open_store
-from tests.outbound.harness import OPTIONS, Harness, run_notifiers, send_and_die, until
+from tests.outbound.harness import OPTIONS, Harness, run_notifiers, send_and_die
+from tests.support.waiting import until
 
 
 async def test_message_is_repeated_once_if_its_sender_crashes_after_telegram_accepts_it(

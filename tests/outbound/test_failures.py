@@ -23,9 +23,10 @@ from codemojex.process.bot import NOTIFIER_GRACE_S
 from codemojex.process.run import _FORCED_EXIT_TIMEOUT_S
 from codemojex.store import postgres, schema
 from codemojex.upkeep.queries import sweep
-from tests.outbound.harness import OPTIONS, Harness, make_bot, until
+from tests.outbound.harness import OPTIONS, Harness, make_bot
 from tests.support.log_events import events
 from tests.support.ports import held
+from tests.support.waiting import until
 
 
 async def test_flood_wait_delays_only_its_own_chat(harness: Harness) -> None:

@@ -7,7 +7,8 @@ import asyncio
 from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.options import NotifierOptions
 from codemojex.texts.markup import MAX_CODE_POINTS
-from tests.outbound.harness import OPTIONS, Harness, until
+from tests.outbound.harness import OPTIONS, Harness
+from tests.support.waiting import until
 from tests.texts import makers
 
 

@@ -9,8 +9,9 @@ import pytest
 from codemojex.outbound import housekeeper
 from codemojex.outbound.housekeeper import BUSY_DELETE_DELAY_S
 from codemojex.outbound.notifier import Notifier
-from tests.outbound.harness import OPTIONS, Harness, until
+from tests.outbound.harness import OPTIONS, Harness
 from tests.outbound.matches import Match, solo_match
+from tests.support.waiting import until
 
 ALWAYS_BUSY = replace(OPTIONS, busy_sends=1)
 

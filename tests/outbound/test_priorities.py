@@ -11,9 +11,10 @@ from codemojex.play.outbox import cards
 from codemojex.play.outbox.new_notice import NewNotice
 from codemojex.play.outbox.outbox import write_many
 from codemojex.play.outbox.priority import Priority
-from tests.outbound.harness import Harness, until
+from tests.outbound.harness import Harness
 from tests.outbound.matches import Match, deliver_now, solo_match
 from tests.play.makers import NEAR
+from tests.support.waiting import until
 
 
 async def tap(match: Match, symbol: str) -> None:

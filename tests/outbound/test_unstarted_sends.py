@@ -21,11 +21,12 @@ from codemojex.outbound.send import deliver
 from codemojex.store.engine import StoreDown, open_store
 from codemojex.texts import Texts
 from codemojex.texts.markup import Html
-from tests.outbound.harness import CARD, NOON, OPTIONS, Harness, run_notifiers, until
+from tests.outbound.harness import CARD, NOON, OPTIONS, Harness, run_notifiers
 from tests.outbound.matches import shown_match, solo_match
 from tests.support.commits import FAILS, LOSES_REPLY, SUCCEEDS, FaultyCommits, out_of_files
 from tests.support.log_events import events
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 FLOOD_WAIT = Unsent(1.0, unreachable=False, reason="flood wait")
 NO_GRACE = replace(OPTIONS, grace_s=0.0)

@@ -13,9 +13,10 @@ from codemojex.outbound.wakeups import NoticeIntake, Waker, announce, notice_pay
 from codemojex.play.outbox.outbox import NoticeRef
 from codemojex.play.outbox.priority import Priority
 from tests.emq.core.makers import load_scripts
-from tests.outbound.harness import Harness, until
+from tests.outbound.harness import Harness
 from tests.support.proxy import FaultProxy
 from tests.support.servers import ServerProcess
+from tests.support.waiting import until
 
 
 @contextlib.asynccontextmanager

@@ -18,7 +18,8 @@ from codemojex.process.queue_guard import QueueGuard
 from codemojex.process.queue_owners import ForeignQueue, QueueOwners
 from codemojex.store import deployment, heartbeats
 from codemojex.store.heartbeats import Heartbeat, ProcessState, Role
-from tests.system.deployment import on_sqlite, until
+from tests.support.waiting import until
+from tests.system.deployment import on_sqlite
 
 LIVE, TEST = 7, 8
 NEWCOMER = Claimant(TEST, is_new=True, is_stopped=True)

@@ -14,6 +14,7 @@ from codemojex.process import server_guard, supervisor
 from codemojex.process.supervisor import Part, Supervisor
 from emq import EmbeddedServer
 from emq.errors import NoServer
+from tests.support.waiting import until
 
 
 class FakePart:
@@ -165,8 +166,7 @@ async def test_server_guard_learns_of_an_exit_without_polling(tmp_path, monkeypa
         os.kill(first_pid, signal.SIGKILL)
         async with asyncio.timeout(60):
             await exit_wait
-            while server.pid == first_pid:
-                await asyncio.sleep(0.01)
+            await until(lambda: server.pid != first_pid)
     finally:
         guard.stop()
         await running

@@ -10,11 +10,9 @@ from datetime import datetime, timedelta
 import emq
 from codemojex.play.admission import enqueued
 from codemojex.play.admission.guesses import GuessJob
-from codemojex.scoring.bursts import Bursts
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
-from codemojex.upkeep import outage_notices
 from codemojex.upkeep.reconciler import Reconciler
 from tests.play.makers import T0, WRONG, Table
 
@@ -71,17 +69,6 @@ async def admit_guesses(table: Table, count: int) -> list[GuessJob]:
     """Admit ``count`` guesses and return their jobs."""
     receipts = [await table.guess(WRONG[n]) for n in range(count)]
     return [receipt.item for receipt in receipts]
-
-
-@asynccontextmanager
-async def running(component: Bursts | ScoreWorker | outage_notices.OutageNotifier) -> AsyncIterator[None]:
-    """Run a component for the duration of the block, then stop it gracefully."""
-    task = asyncio.create_task(component.run())
-    try:
-        yield
-    finally:
-        component.stop()
-        await asyncio.wait_for(task, 60)
 
 
 async def empty(conn: emq.Connector, queue: str) -> bool:

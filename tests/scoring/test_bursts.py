@@ -19,10 +19,10 @@ from codemojex.store import schema
 from codemojex.store.engine import Store
 from codemojex.upkeep import outage_notices
 from tests.play.makers import group, open_table
-from tests.scoring.parts import admit_guesses, empty, high_limits, running
+from tests.scoring.parts import admit_guesses, empty, high_limits
 from tests.support.proxy import FaultProxy
 from tests.support.statements import rows
-from tests.system.deployment import until
+from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.core
 

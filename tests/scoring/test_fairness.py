@@ -21,7 +21,7 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from emq.queue.admin import Admin
 from tests.play.makers import ADA, MISS, SECRET, WRONG, open_table
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 FLOOD = 2_000
 SMALL_FLOOD = 600  # enough to fill several batches

@@ -17,9 +17,9 @@ from codemojex.store import postgres
 from codemojex.store.engine import open_store
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.play.makers import ADA, BO, FAR, MISS, NEAR, SECRET, group, open_table
-from tests.scoring.parts import LATER, NoOpReconciler, UnreachableLanes, admit_and_enqueue, running
+from tests.scoring.parts import LATER, NoOpReconciler, UnreachableLanes, admit_and_enqueue
 from tests.support.postgres import psycopg_url
-from tests.system.deployment import until
+from tests.support.waiting import running, until
 
 TOO_LARGE = 2**62
 

@@ -14,6 +14,7 @@ from aiohttp import web
 from codemojex.net.http_listener import Budget, HttpListener, read_body
 from emq.http import connection
 from emq.http.budget import HEAD_BYTES, LARGE_HEAD_BYTES, MAX_LARGE_HEADS
+from tests.support.waiting import until
 
 GET = b"GET / HTTP/1.1\r\nHost: x\r\n\r\n"
 HELD = b"GET /held HTTP/1.1\r\nHost: x\r\n\r\n"
@@ -65,11 +66,6 @@ class Echo:
             self.held += 1
             await self.release.wait()
         return web.Response(body=body)
-
-
-async def until(condition):
-    while not condition():
-        await asyncio.sleep(0.001)
 
 
 def served(connections=LIMIT):

@@ -15,7 +15,7 @@ from codemojex.store.clock import SharedClock
 from codemojex.store.engine import Store, open_store
 from tests.support.statements import rows
 from tests.support.system_clock import SystemClock
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 MINUTE, HOUR, MONTH, LEAP = timedelta(minutes=1), timedelta(hours=1), timedelta(days=30), timedelta(days=400)
 both_ways = pytest.mark.parametrize("jump", [LEAP, -2 * HOUR], ids=["forward", "back"])

@@ -44,7 +44,7 @@ from tests.play.makers import (
 )
 from tests.store.backups.support import connected
 from tests.support.statements import rows
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 AS_SCORED_BY_0_2 = delete(schema.points), update(schema.tallies).values(credited=0)
 AS_SETTLED_BY_0_1 = (

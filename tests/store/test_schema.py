@@ -19,6 +19,7 @@ from codemojex.store.revision import SchemaAhead, SchemaBehind, SchemaMissing
 from codemojex.testing.servers import conninfo
 from tests.play.makers import ADA, T0
 from tests.support.statements import rows
+from tests.support.waiting import until
 
 PUBLIC_COLUMNS = {
     "guesses": "id game_id player_id chat_id message_id symbols points admitted_at enqueued_at scored_at told_at",
@@ -232,8 +233,7 @@ async def test_blocked_upgrade_does_not_block_other_writers_for_long(own_postgre
 
         upgrade = asyncio.create_task(asyncio.to_thread(revision.upgrade, own_postgres_url))
         waits = "SELECT count(*) FROM pg_locks WHERE relation = 'guesses'::regclass AND NOT granted"
-        while player.execute(waits).fetchone() == (0,):
-            await asyncio.sleep(0.01)
+        await until(lambda: player.execute(waits).fetchone() != (0,))
 
         # Another writer gets its lock meanwhile, and the upgrade finishes once the table is free.
         player.execute("SET lock_timeout = '20s'")

@@ -14,7 +14,7 @@ from codemojex.store.engine import Store, StoreDown, open_store
 from tests.play.makers import T0
 from tests.support.proxy import FaultProxy
 from tests.support.statements import rows
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 pytestmark = [pytest.mark.matrix, pytest.mark.timeout(120)]
 

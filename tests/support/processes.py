@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import subprocess
 import sys
-import time
-from collections.abc import Callable
 from pathlib import Path
 
 HAS_PROC = sys.platform == "linux"
@@ -48,11 +46,3 @@ def children(pid: int) -> list[int]:
     for listing in Path(f"/proc/{pid}/task").glob("*/children"):
         found += [int(child) for child in listing.read_text().split()]
     return found
-
-
-def eventually(condition: Callable[[], bool], within_s: float = 60.0) -> None:
-    """Wait until ``condition()`` holds."""
-    deadline = time.monotonic() + within_s
-    while not condition():
-        assert time.monotonic() < deadline, "timed out waiting for the condition"
-        time.sleep(0.005)

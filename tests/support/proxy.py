@@ -55,9 +55,13 @@ Stream = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 class FaultProxy:
-    """Listens on 127.0.0.1 and forwards to ``target``: a redis, unix, http or postgresql address."""
+    """Listens on 127.0.0.1 and forwards to ``target``: a redis, unix, http or postgresql address.
 
-    def __init__(self, target: str, *, resp: bool = True) -> None:
+    ``bytes_per_s`` limits the speed of the requests.
+    """
+
+    def __init__(self, target: str, *, resp: bool = True, bytes_per_s: float = 0.0) -> None:
+        self.bytes_per_s = bytes_per_s
         self._target = urlsplit(target)
         self._resp = resp
         self._server: asyncio.Server | None = None
@@ -104,6 +108,8 @@ class FaultProxy:
             self._reservation.bind(("127.0.0.1", 0))
             self._port = self._reservation.getsockname()[1]
         self._server = await asyncio.start_server(self._accept, "127.0.0.1", self._port)
+        if self.bytes_per_s:  # a small receive window keeps the sender from getting far ahead
+            self._server.sockets[0].setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, CHUNK)
 
     async def stop(self) -> None:
         """Cut everything and stop listening: connecting is refused from now on. ``start()`` undoes it."""
@@ -245,6 +251,8 @@ class Link:
     async def _requests(self) -> None:
         """Forward requests until the client disconnects or a cut is due. Returning ends the link."""
         while data := await self._next_data():
+            if self._proxy.bytes_per_s:
+                await asyncio.sleep(len(data) / self._proxy.bytes_per_s)
             faults = self._proxy.faults
             if faults.half_open or self.frozen:
                 continue

@@ -5,7 +5,6 @@ from __future__ import annotations
 import socket
 import subprocess
 import sys
-import time
 from pathlib import Path
 
 import psycopg
@@ -13,6 +12,7 @@ import pytest
 
 from codemojex.testing.servers import conninfo
 from tests.support import postgres
+from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
 
@@ -55,8 +55,7 @@ def test_temporary_server_ends_if_the_test_process_is_killed():
         folder = data_folder(url)
         owner.kill()
 
-    while folder.parent.exists():  # bounded by the test's timeout
-        time.sleep(0.02)
+    eventually(lambda: not folder.parent.exists())
     with pytest.raises(psycopg.OperationalError):
         data_folder(url)
 

@@ -9,8 +9,9 @@ import subprocess
 import pytest
 
 from tests.support import processes
-from tests.support.processes import alive, children, eventually, stopped
+from tests.support.processes import alive, children, stopped
 from tests.support.requirements import needs_proc, require_program
+from tests.support.waiting import eventually
 
 
 @pytest.mark.slow

@@ -12,23 +12,14 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 from emq.keys import Keyspace
 from emq.keys import slot as slot_of
-from tests.emq.runtime.conftest import until
 from tests.support.ports import free_ports
 from tests.support.servers import LAUNCHER, Kind, ServerProcess, binary_of, require_server
-
-
-def wait_for(condition: Callable[[], bool], within_s: float = 90.0) -> None:
-    """Poll until the condition holds. Cluster and sentinel changes offer no signal to wait for."""
-    deadline = time.monotonic() + within_s
-    while not condition():
-        assert time.monotonic() < deadline, "timed out waiting for the servers"
-        time.sleep(0.02)
+from tests.support.waiting import eventually, until
 
 
 class ClusterNode(ServerProcess):
@@ -86,7 +77,7 @@ class TestCluster:
             node.command("CLUSTER", "SET-CONFIG-EPOCH", epoch)
         for node in self.nodes[1:]:
             node.command("CLUSTER", "MEET", "127.0.0.1", self.nodes[0].port, self.nodes[0].bus_port)
-        wait_for(lambda: all(self._settled(node) for node in self.nodes))
+        eventually(lambda: all(self._settled(node) for node in self.nodes))
 
     def stop(self) -> None:
         kill_servers(*self.nodes)
@@ -97,19 +88,19 @@ class TestCluster:
     def follow(self, replica: ClusterNode, primary: ClusterNode) -> None:
         """Make ``replica`` a replica of ``primary``, caught up."""
         replica.command("CLUSTER", "REPLICATE", primary.id)
-        wait_for(lambda: "master_link_status:up" in replica.text("INFO", "replication"))
+        eventually(lambda: "master_link_status:up" in replica.text("INFO", "replication"))
 
     def catch_up(self, replica: ClusterNode, primary: ClusterNode) -> None:
         """Wait until ``replica`` has received all of ``primary``'s writes so far."""
         wanted = _replication_info(primary, "master_repl_offset")
-        wait_for(lambda: _replication_info(replica, "slave_repl_offset") >= wanted)
+        eventually(lambda: _replication_info(replica, "slave_repl_offset") >= wanted)
 
     def promote(self, replica: ClusterNode) -> None:
         """Force ``replica`` to take over, and wait until the other primaries know."""
         replica.command("CLUSTER", "FAILOVER", "TAKEOVER")
-        wait_for(lambda: "role:master" in replica.text("INFO", "replication"))
+        eventually(lambda: "role:master" in replica.text("INFO", "replication"))
         others = (self.primaries[0], self.primaries[2])
-        wait_for(lambda: all(f":{replica.port}@" in _primaries_of(node) for node in others))
+        eventually(lambda: all(f":{replica.port}@" in _primaries_of(node) for node in others))
 
     def _settled(self, node: ClusterNode) -> bool:
         info = node.text("CLUSTER", "INFO")
@@ -171,7 +162,7 @@ class SentinelGroup:
     def start(self) -> None:
         self.master.start()
         self.replica.start()
-        wait_for(lambda: b"master_link_status:up" in self.replica.command("INFO", "replication"))
+        eventually(lambda: b"master_link_status:up" in self.replica.command("INFO", "replication"))
         settings = self.folder / "sentinel.conf"
         settings.write_text(
             f"port {self.sentinel_port}\nbind 127.0.0.1\nprotected-mode no\ndir {self.folder}\n"
@@ -181,18 +172,18 @@ class SentinelGroup:
         binary = binary_of(Kind.REDIS7)
         assert binary is not None
         self._sentinel = start_guarded([binary, str(settings), "--sentinel"], self.folder)
-        wait_for(lambda: self._sentinel_command("SENTINEL", "REPLICAS", "main").count(b"127.0.0.1") > 0)
+        eventually(lambda: self._sentinel_command("SENTINEL", "REPLICAS", "main").count(b"127.0.0.1") > 0)
 
     def fail_over(self) -> None:
         """Promote the replica and wait until the sentinel reports it as the master."""
-        wait_for(lambda: self._sentinel_command("SENTINEL", "FAILOVER", "main").startswith(b"+OK"))
+        eventually(lambda: self._sentinel_command("SENTINEL", "FAILOVER", "main").startswith(b"+OK"))
         named = str(self.ports[self.replica]).encode()
-        wait_for(lambda: named in self._sentinel_command("SENTINEL", "MASTER", "main"))
+        eventually(lambda: named in self._sentinel_command("SENTINEL", "MASTER", "main"))
         if self.master.process is None:
             return
         # The sentinel would do this too, but ten seconds later.
         self.master.command("REPLICAOF", "127.0.0.1", self.ports[self.replica])
-        wait_for(self._demoted)
+        eventually(self._demoted)
 
     def swap_roles(self) -> None:
         """After `fail_over`, exchange ``master`` and ``replica``, and start the new replica if it was killed."""

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import itertools
 import json
 import os
 import subprocess
 import sys
-import time
-from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
@@ -23,6 +20,7 @@ from codemojex.audit import AuditReport, audit
 from codemojex.store.engine import Store, open_store
 from tests.support.forks import Program
 from tests.support.ports import free_port
+from tests.support.waiting import until
 
 on_sqlite = pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
 """Marks a test whose behaviour does not depend on the database backend."""
@@ -30,15 +28,6 @@ on_sqlite = pytest.mark.parametrize("database_url", ["sqlite"], indirect=True)
 TOKEN = "7000000001:systemTestTokenOfNoBotInTheWorld00"
 # A player cannot repeat a guess within a game.
 GUESSES = tuple("".join(six) for six in itertools.islice(itertools.permutations("🍎🍌🍇🍓🍒🍍"), 10))
-
-
-async def until(condition: Callable[[], Awaitable[bool]], description: str, within_s: float = 90.0) -> None:
-    """Poll until the condition is true, and fail with its description after ``within_s`` seconds."""
-    deadline = time.monotonic() + within_s
-    while not await condition():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"timed out after {within_s:g} s waiting until {description}")
-        await asyncio.sleep(0.05)
 
 
 @dataclass

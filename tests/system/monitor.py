@@ -9,7 +9,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from tests.support.forks import Program
-from tests.system.deployment import Deployment, until
+from tests.support.waiting import until
+from tests.system.deployment import Deployment
 
 
 def start_role(deployment: Deployment, role: str) -> Program:

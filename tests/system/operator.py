@@ -10,7 +10,8 @@ from typing import Any
 import httpx
 from prometheus_client.parser import text_string_to_metric_families
 
-from tests.system.deployment import Deployment, Program, until
+from tests.support.waiting import until
+from tests.system.deployment import Deployment, Program
 
 _ADDRESS = re.compile(r"\baddress=(\S+) .*\bevent_key=ops\.listening")
 

@@ -29,7 +29,7 @@ from codemojex.store import schema
 from codemojex.texts import texts_in
 from tests.support.intake import ADA, BO, NEAR, SECRET, IntakeHarness
 from tests.support.statements import rows
-from tests.system.deployment import until
+from tests.support.waiting import until
 from tests.system.messages import english
 from tests.system.operator import operator
 

@@ -9,7 +9,8 @@ import pytest
 
 import tests
 from tests.faults.host import CLOCK
-from tests.system.deployment import Deployment, until
+from tests.support.waiting import until
+from tests.system.deployment import Deployment
 from tests.system.messages import HARD_GAME_STARTED
 
 

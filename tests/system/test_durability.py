@@ -13,7 +13,8 @@ import sys
 import pytest
 
 from tests.support.requirements import missing
-from tests.system.deployment import on_sqlite, until, with_webhook
+from tests.support.waiting import until
+from tests.system.deployment import on_sqlite, with_webhook
 
 UPDATES = 10
 ACKNOWLEDGEMENT = {"polling": r"offset=\d+", "webhook": r'"HTTP/1.1 200'}

@@ -9,7 +9,8 @@ from collections import Counter
 import pytest
 
 import emq
-from tests.system.deployment import GUESSES, all_delivered, on_sqlite, until
+from tests.support.waiting import until
+from tests.system.deployment import GUESSES, all_delivered, on_sqlite
 from tests.system.messages import HARD_GAME_STARTED
 
 

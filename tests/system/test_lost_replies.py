@@ -8,7 +8,8 @@ import emq
 from codemojex.local.telegram import LocalTelegram
 from emq.scripts import script
 from tests.support.proxy import FaultProxy
-from tests.system.deployment import TOKEN, Deployment, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN, Deployment
 from tests.system.messages import HARD_GAME_STARTED
 from tests.system.operator import operator
 

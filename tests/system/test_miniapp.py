@@ -8,7 +8,8 @@ from codemojex.local.miniapp_client import MiniAppClient, open_http
 from codemojex.local.telegram import LocalTelegram
 from tests.bot.app_links import URL, app_links
 from tests.support.ports import free_ports
-from tests.system.deployment import TOKEN, Deployment, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN, Deployment
 
 
 async def test_app_link_from_a_separate_notifier_works_and_its_stream_ends_cleanly_at_shutdown(

@@ -13,7 +13,8 @@ from codemojex.store.deployment import set_maintenance
 from codemojex.store.heartbeats import Role
 from codemojex.store.schema import heartbeats
 from tests.support.commands import run_codemojex
-from tests.system.deployment import on_sqlite, until
+from tests.support.waiting import until
+from tests.system.deployment import on_sqlite
 from tests.system.monitor import Monitor, start_role
 
 

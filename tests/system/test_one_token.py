@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from tests.system.deployment import Deployment, until
+from tests.support.waiting import until
+from tests.system.deployment import Deployment
 
 PEOPLE = 20
 BOTS = 4

@@ -24,7 +24,8 @@ from tests.support.intake import ADA, IntakeHarness
 from tests.support.postgres import psycopg_url
 from tests.support.proxy import FaultProxy
 from tests.support.statements import rows
-from tests.system.deployment import TOKEN, Deployment, Program, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN, Deployment, Program
 
 
 def private_message(text: str, update_id: int, message_id: int) -> dict[str, Any]:

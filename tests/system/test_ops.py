@@ -14,7 +14,8 @@ from tests.support.ports import free_port
 from tests.support.proxy import FaultProxy
 from tests.support.servers import Kind, ServerProcess
 from tests.support.statements import rows
-from tests.system.deployment import TOKEN, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN
 from tests.system.messages import HARD_GAME_STARTED
 from tests.system.operator import operator
 

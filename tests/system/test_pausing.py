@@ -17,7 +17,7 @@ from emq.ids import group_number
 from tests.play.makers import ADA, BO, MISS, SECRET, Table, group, open_table
 from tests.scoring.parts import LATER, NoOpReconciler, UnreachableLanes, admit_and_enqueue, running_worker
 from tests.support.commands import run_codemojex
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 
 async def scored(table: Table) -> list[int]:

@@ -20,7 +20,7 @@ from codemojex.store import revision
 from codemojex.store.engine import open_store
 from tests.play.makers import open_table
 from tests.support.commands import run_codemojex
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 OTHER = "8000000001:anotherBotsTokenThatNobodyKnows0000"
 SECRET = "whatTelegramRepeats"

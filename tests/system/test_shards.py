@@ -13,10 +13,11 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from emq.keys import Keyspace, slot
 from tests.play.makers import ADA, BO, CY, MISS, NEAR, WRONG, open_table
-from tests.scoring.parts import high_limits, running, running_worker
+from tests.scoring.parts import high_limits, running_worker
 from tests.support.servers import Kind
 from tests.support.topologies import clustered
-from tests.system.deployment import Deployment, until
+from tests.support.waiting import running, until
+from tests.system.deployment import Deployment
 from tests.system.messages import HARD_GAME_STARTED
 
 GUESSES = ("🍌🍎🍇🍓🍒🍍", "🍎🍇🍌🍓🍒🍍", "🍎🍌🍓🍇🍒🍍")

@@ -11,7 +11,8 @@ import pytest
 
 from codemojex.local.web.listener import free_address
 from tests.support.forks import Program
-from tests.system.deployment import TOKEN, Deployment, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN, Deployment
 
 TEST_TOKEN = "8000000001:systemTestTokenOfTheSecondBot00000"
 PLAYERS = 5

@@ -12,7 +12,8 @@ from codemojex.cli.settings import env_template
 from codemojex.store import revision
 from codemojex.upkeep.backups.catalog import catalog_file
 from tests.support.forks import Program
-from tests.system.deployment import TOKEN, Deployment, until
+from tests.support.waiting import until
+from tests.system.deployment import TOKEN, Deployment
 
 
 @pytest.fixture

@@ -10,7 +10,8 @@ from collections.abc import Iterator
 import psycopg
 from sqlalchemy import make_url
 
-from tests.system.deployment import Deployment, on_sqlite, until, with_webhook
+from tests.support.waiting import until
+from tests.system.deployment import Deployment, on_sqlite, with_webhook
 from tests.system.messages import HARD_GAME_STARTED, english
 
 GUESS = "🍎🍌🍇🍓🍒🍍"

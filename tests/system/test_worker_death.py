@@ -14,7 +14,8 @@ import emq
 from codemojex.store import schema
 from codemojex.store.engine import open_store
 from tests.support.statements import rows
-from tests.system.deployment import GUESSES, Deployment, SimulatedUser, all_delivered, until
+from tests.support.waiting import until
+from tests.system.deployment import GUESSES, Deployment, SimulatedUser, all_delivered
 
 PEOPLE, EACH = 8, 5
 

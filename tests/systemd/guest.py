@@ -10,9 +10,9 @@ import asyncio
 import contextlib
 import os
 import subprocess
-from collections.abc import Awaitable, Callable
 from pathlib import Path
 
+from tests.support.waiting import until
 from tests.systemd.image import Image
 
 UNSHARE = ("unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "--kill-child")
@@ -107,11 +107,3 @@ class Guest:
         output = (await asyncio.wait_for(process.communicate(), 900))[0].decode()
         assert status in (None, process.returncode), f"$ {script}\n{output}"
         return output
-
-
-async def until(condition: Callable[[], Awaitable[object]], description: str, timeout_s: float = 240) -> None:
-    """Wait until a condition holds."""
-    deadline = asyncio.get_running_loop().time() + timeout_s
-    while not await condition():
-        assert asyncio.get_running_loop().time() < deadline, f"timed out until {description}"
-        await asyncio.sleep(0.5)

@@ -7,7 +7,7 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.compat.frozen import PREVIOUS_COMMIT
+from tests.compat.rolling.releases import BEFORE_MIGRATION
 
 ROOT = Path(__file__).parents[2]
 CACHE = ROOT / "build/systemd"
@@ -39,7 +39,7 @@ class Image:
         if not self.system.exists():
             self._download_system()
         previous_pins = subprocess.check_output(
-            ["git", "show", f"{PREVIOUS_COMMIT}:requirements.txt"], cwd=ROOT
+            ["git", "show", f"{BEFORE_MIGRATION.root.name}:requirements.txt"], cwd=ROOT
         )
         download = [sys.executable, "-m", "pip", "download", "--quiet", "--no-deps", "-d", self.wheels]
         download += ["--only-binary=:all:", f"--python-version={self.python_version}"]

@@ -9,8 +9,9 @@ import subprocess
 from contextlib import closing
 from pathlib import Path
 
+from tests.support.waiting import until
 from tests.systemd import terminal
-from tests.systemd.guest import Guest, until
+from tests.systemd.guest import Guest
 from tests.systemd.image import ROOT, Image
 
 DOMAIN = "play.example.test"

@@ -26,7 +26,7 @@ from emq.keys import Keyspace
 from emq.queue.admin import Admin
 from tests.play.makers import ADA, BO, FAR, NEAR, SECRET, T0, Table, group
 from tests.scoring.parts import running_worker
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 guesses, notices, games = schema.guesses, schema.notices, schema.games
 LATER = T0 + timedelta(hours=3)

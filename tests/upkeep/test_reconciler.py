@@ -18,7 +18,7 @@ from codemojex.upkeep.daily_check.inspection import known_audit
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.play.makers import ADA, BO, CY, FAR, MISS, NEAR, T0, open_table
 from tests.support.statements import rows
-from tests.system.deployment import until
+from tests.support.waiting import until
 from tests.upkeep.damage import (
     DAMAGE,
     LATER,

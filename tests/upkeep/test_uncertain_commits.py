@@ -23,10 +23,10 @@ from codemojex.upkeep.queries import broadcasts
 from codemojex.upkeep.reconciler import Reconciler
 from codemojex.upkeep.sweeper import Sweeper, SweepIntervals
 from tests.play.makers import ADA, NEAR, SECRET, T0, open_table
-from tests.scoring.parts import empty, running
+from tests.scoring.parts import empty
 from tests.support.commits import FaultyCommits
 from tests.support.statements import rows
-from tests.system.deployment import until
+from tests.support.waiting import running, until
 
 SCRIPTS = ("FFFF", "FFFL")  # more failures than a job has attempts
 

@@ -11,7 +11,7 @@ from emq.errors import Cancelled, LeaseLost, WrongState
 from emq.queue.views import State
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill, find_inconsistencies, keys_of
-from tests.emq.runtime.working import running
+from tests.support.waiting import running
 
 WITHIN_S = 20
 

@@ -18,7 +18,7 @@ from emq.status import state_notices, take_snapshot
 from tests.emq.conformance.steps import claimed, die
 from tests.emq.flows import job, process_all
 from tests.emq.lanes.consistency import METRICS, A, find_inconsistencies, keys_of
-from tests.emq.runtime.working import running
+from tests.support.waiting import running
 
 WITHIN_S = 30
 

@@ -12,7 +12,7 @@ from emq.keys import Keyspace
 from emq.queue import result_waiter
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.consistency import A
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 WITHIN_S = 20
 
@@ -77,8 +77,7 @@ async def test_result_waiters_share_one_subscription_and_close_it(conn: emq.Conn
     await jobs.enqueue_many([(id, "x") for id in some])
     waits = [asyncio.create_task(jobs.result(id)) for id in some]
     async with asyncio.timeout(WITHIN_S):
-        while not await _listeners(conn, queue):
-            await asyncio.sleep(0.01)
+        await until(lambda: _listeners(conn, queue))
         assert await _listeners(conn, queue) == 1
 
         for wait in waits:

@@ -8,8 +8,7 @@ import pytest
 
 import emq
 from tests.emq.core.makers import Maker
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 
 @pytest.mark.parametrize("verb", ["complete", "retry"])

@@ -12,7 +12,7 @@ from emq.queue.views import State
 from tests.emq.conformance.steps import claimed, die
 from tests.emq.flows import EchoMQ, job, process_all
 from tests.emq.lanes.consistency import METRICS, keys_of
-from tests.emq.runtime.working import running
+from tests.support.waiting import running
 
 
 async def never_called(held: emq.HeldJob) -> None:

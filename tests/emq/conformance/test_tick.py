@@ -11,8 +11,8 @@ from emq.keys import Keyspace
 from emq.queue.journal import read_tasks
 from emq.queue.tick import Needs, read_needs
 from emq.worker.claiming import waiting
-from tests.emq.runtime.conftest import enqueued, expire_lease, until, until_idle
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued, expire_lease, until_idle
+from tests.support.waiting import running, until
 
 DAY_MS = 86_400_000
 

@@ -18,8 +18,7 @@ from emq.keys import Keyspace
 from tests.emq.core.makers import Maker, ids
 from tests.emq.lanes.consistency import METRICS, A, B, C, fill, find_inconsistencies, groups, keys_of
 from tests.emq.lanes.working import start
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 
 async def test_one_worker_serves_both_lanes_and_pending(

@@ -17,10 +17,10 @@ from emq.queue.admin import Admin
 from emq.queue.events import Event, Events, decode_event, encode_event
 from tests.emq.core.makers import ids
 from tests.emq.lanes.consistency import A, fill
-from tests.emq.runtime.conftest import enqueued, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued
 from tests.support.proxy import FaultProxy
 from tests.support.servers import ServerProcess
+from tests.support.waiting import running, until
 
 
 class Listener:

@@ -16,8 +16,9 @@ from emq.cli.runner.config import CLEANUP_TIMEOUT_S, LIFESPAN_TIMEOUT_S
 from emq.cli.runner.supervisor import KILL_AFTER_S
 from emq.worker.options import COMMAND_GRACE_MS
 from tests.emq.control.work_command import Work
-from tests.support.processes import alive, eventually
+from tests.support.processes import alive
 from tests.support.servers import ServerProcess
+from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
 

@@ -14,7 +14,8 @@ import pytest
 import emq
 from tests.emq.control.work_command import Running, Work
 from tests.emq.core.makers import pairs
-from tests.support.processes import alive, eventually
+from tests.support.processes import alive
+from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
 

@@ -12,13 +12,8 @@ import redis
 import emq
 from emq.keys import slot
 from tests.emq.core.makers import ids
-from tests.support.topologies import TestCluster, wait_for
-
-
-async def until(condition: Callable[[], object]) -> None:
-    async with asyncio.timeout(90):
-        while not condition():
-            await asyncio.sleep(0.01)
+from tests.support.topologies import TestCluster
+from tests.support.waiting import eventually, until
 
 
 class Migration:
@@ -63,7 +58,7 @@ def migration_of(cluster: TestCluster, key: str) -> Iterator[Migration]:
     The spare has the highest configuration epoch, so no gossip can take a slot back from it.
     """
     nodes = cluster.owner(slot(key)), cluster.spare
-    wait_for(lambda: all("handshake" not in node.text("CLUSTER", "NODES") for node in nodes))
+    eventually(lambda: all("handshake" not in node.text("CLUSTER", "NODES") for node in nodes))
     source, target = (
         redis.Redis("127.0.0.1", node.port, decode_responses=True, socket_timeout=60) for node in nodes
     )

@@ -13,14 +13,8 @@ from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_admin_methods, exercise_job_methods, ids
 from tests.support.servers import REAL_KINDS, Kind
-from tests.support.topologies import (
-    ClusterNode,
-    TestCluster,
-    clustered,
-    queues_by_node,
-    until_retried,
-    wait_for,
-)
+from tests.support.topologies import ClusterNode, TestCluster, clustered, queues_by_node, until_retried
+from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
 
@@ -187,9 +181,9 @@ async def test_connector_follows_a_failover(disposable_cluster: TestCluster) -> 
         assert await jobs.enqueue_many(burst) == [emq.DUPLICATE, emq.ENQUEUED]
 
         # Kill the new primary and fail back.
-        wait_for(lambda: "master_link_status:up" in primary.text("INFO", "replication"))
+        eventually(lambda: "master_link_status:up" in primary.text("INFO", "replication"))
         cluster.catch_up(primary, spare)
-        wait_for(lambda: primary.text("ZCARD", Keyspace(queue).pending).startswith("-MOVED"))
+        eventually(lambda: primary.text("ZCARD", Keyspace(queue).pending).startswith("-MOVED"))
         spare.kill()
         cluster.promote(primary)
 

@@ -16,6 +16,7 @@ from emq.errors import Closed, ServerRefused, Unreachable
 from emq.keys import Keyspace
 from emq.scripts import script
 from tests.emq.core.makers import exercise_job_methods, pairs
+from tests.support.waiting import until
 
 
 @pytest.mark.slow
@@ -40,15 +41,12 @@ async def test_cancelled_block_pop_does_not_consume_a_token(real_server_url: str
     keys = Keyspace(queue)
     async with await emq.connect(real_server_url) as conn:
         first = asyncio.create_task(conn.block_pop(keys.wake, 60.0))
-        while not await _blocked(conn, 1):
-            await asyncio.sleep(0.005)
+        await until(lambda: _blocked(conn, 1))
         second = asyncio.create_task(conn.block_pop(keys.wake, 60.0))
-        while not await _blocked(conn, 2):
-            await asyncio.sleep(0.005)
+        await until(lambda: _blocked(conn, 2))
         first.cancel()
         await asyncio.gather(first, return_exceptions=True)
-        while not await _blocked(conn, 1):
-            await asyncio.sleep(0.005)
+        await until(lambda: _blocked(conn, 1))
 
         await conn.command("LPUSH", keys.wake, "1")
         assert await asyncio.wait_for(second, 60) == b"1"

@@ -14,7 +14,8 @@ from emq.errors import Unreachable
 from emq.keys import Keyspace
 from tests.emq.core.makers import exercise_job_methods, ids
 from tests.support.servers import Kind, require_server
-from tests.support.topologies import SentinelGroup, wait_for
+from tests.support.topologies import SentinelGroup
+from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
 
@@ -41,7 +42,7 @@ async def test_the_master_is_found_and_found_again_after_a_failover(
         old, new = ids(2)
         assert await jobs.enqueue(old, b"x") is emq.ENQUEUED
         row = Keyspace(queue + ".2").job(old)
-        wait_for(lambda: watched.replica.command("EXISTS", row) == b":1\r\n")
+        eventually(lambda: watched.replica.command("EXISTS", row) == b":1\r\n")
 
         # An open connection may still reach the demoted master, which refuses writes.
         watched.fail_over()

@@ -12,8 +12,8 @@ import emq
 from emq.connection.server import KEPT_IDLE
 from emq.scripts import Script
 from tests.emq.core.makers import load_scripts, pairs
-from tests.emq.runtime.conftest import until
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 ECHO = Script.of("echo", "return ARGV[1]")
 

@@ -23,10 +23,11 @@ from emq.keys import PROTOCOL_VERSION, VERSION_KEY, Keyspace
 from emq.queue import admin
 from emq.scripts import Script
 from tests.emq.core.makers import ids
-from tests.emq.core.migrations import Migration, Workload, migration_of, until, working
+from tests.emq.core.migrations import Migration, Workload, migration_of, working
 from tests.emq.core.script_calls import COROUTINES, VERBS, Recorder, header
 from tests.support.servers import REAL_KINDS, Kind
 from tests.support.topologies import TestCluster, clustered
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 

@@ -14,7 +14,7 @@ from pathlib import Path
 import django
 import pytest
 
-from tests.support.processes import eventually
+from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
 

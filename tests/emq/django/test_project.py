@@ -14,7 +14,8 @@ from sqlalchemy import make_url
 
 import emq
 from codemojex.testing.servers import conninfo
-from tests.support.processes import alive, eventually
+from tests.support.processes import alive
+from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
 

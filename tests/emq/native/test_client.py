@@ -15,8 +15,8 @@ from emq.keys import Keyspace
 from tests.emq.conformance.steps import TABLE
 from tests.emq.core.makers import Maker, exercise_job_methods, ids
 from tests.emq.native.raw import Raw
-from tests.emq.runtime.conftest import until
 from tests.support.servers import ServerProcess
+from tests.support.waiting import until
 
 WIRES: list[emq.connection.native.Wire] = [4, 6, "auto"]
 

@@ -28,7 +28,7 @@ from tests.emq.native.states import (
     row_key,
 )
 from tests.support.servers import Kind, ServerProcess
-from tests.support.topologies import wait_for
+from tests.support.waiting import eventually
 
 CASES = int(os.environ.get("EMQ_CASES", "2000"))
 CASE_BATCH_SIZE = 50
@@ -293,7 +293,7 @@ def test_both_executors_refuse_to_extend_on_a_replica(
             for executor in "sn":
                 raw.flush([*case.state.commands(case.base(executor)), ("PING",)])
         raw.ask("REPLICAOF", "127.0.0.1", "1")
-        wait_for(lambda: b"role:slave" in raw.ask("INFO", "replication"))
+        eventually(lambda: b"role:slave" in raw.ask("INFO", "replication"))
 
         for case in cases:
             for executor in "sn":

@@ -17,7 +17,8 @@ from tests.emq.native.raw import Raw
 from tests.emq.native.states import normalize_reply
 from tests.support.ports import free_ports
 from tests.support.servers import Kind, ServerProcess
-from tests.support.topologies import kill_servers, wait_for
+from tests.support.topologies import kill_servers
+from tests.support.waiting import eventually
 
 
 def dump_server(raw: Raw) -> dict[bytes, Any]:
@@ -41,14 +42,14 @@ def pair(kind: Kind, module: Path, short_folder: Path) -> Iterator[tuple[Raw, Ra
     primary = server_with(kind, short_folder / "p", module, "--port", str(port), *options).start()
     replica = ServerProcess(kind, short_folder / "r", "--replicaof", f"127.0.0.1 {port}", *options).start()
     with Raw(primary.socket_path) as first, Raw(replica.socket_path) as second:
-        wait_for(lambda: b"master_link_status:up" in second.ask("INFO", "replication"))
+        eventually(lambda: b"master_link_status:up" in second.ask("INFO", "replication"))
         yield first, second
     kill_servers(replica, primary)
 
 
 def wait_for_replica(primary: Raw, replica: Raw) -> None:
     primary.ask("SET", "mark", random.randbytes(8).hex())
-    wait_for(lambda: replica.ask("GET", "mark") == primary.ask("GET", "mark"))
+    eventually(lambda: replica.ask("GET", "mark") == primary.ask("GET", "mark"))
 
 
 def test_replica_without_the_module_matches_the_primary(pair: tuple[Raw, Raw]) -> None:

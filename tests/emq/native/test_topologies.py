@@ -19,14 +19,8 @@ from emq.keys import Keyspace
 from emq.keys import slot as slot_of
 from tests.emq.core.makers import Maker, exercise_job_methods
 from tests.support.servers import REAL_KINDS, Kind, require_server
-from tests.support.topologies import (
-    ClusterNode,
-    SentinelGroup,
-    TestCluster,
-    queues_by_node,
-    until_retried,
-    wait_for,
-)
+from tests.support.topologies import ClusterNode, SentinelGroup, TestCluster, queues_by_node, until_retried
+from tests.support.waiting import eventually
 
 MAY_LOAD = ("--enable-module-command", "yes")
 
@@ -140,7 +134,7 @@ async def test_unresponsive_primary_delays_one_call_and_causes_a_fallback_to_scr
             assert conn.executor == "scripts"
         finally:
             cluster.primaries[1].resume()
-    wait_for(lambda: all("cluster_state:ok" in node.text("CLUSTER", "INFO") for node in cluster.primaries))
+    eventually(lambda: all("cluster_state:ok" in node.text("CLUSTER", "INFO") for node in cluster.primaries))
 
 
 async def test_lease_extension_waits_for_a_slot_migration(cluster: TestCluster) -> None:
@@ -215,7 +209,7 @@ def test_module_allows_atomic_slot_migration(cluster: TestCluster) -> None:
         source.command("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id) == b"+OK\r\n"
     )
 
-    wait_for(lambda: target.command(*extend) == b"*0\r\n")
+    eventually(lambda: target.command(*extend) == b"*0\r\n")
 
 
 async def test_failover_to_a_replica_without_the_module_falls_back_to_scripts(
@@ -231,11 +225,11 @@ async def test_failover_to_a_replica_without_the_module_falls_back_to_scripts(
 
         # Wait for the replica to catch up before promoting it.
         written = _offset(cluster.primaries[1], "master_repl_offset")
-        wait_for(lambda: _offset(cluster.spare, "slave_repl_offset") >= written)
-        wait_for(lambda: len({_epoch(node) for node in cluster.nodes}) == 1)
+        eventually(lambda: _offset(cluster.spare, "slave_repl_offset") >= written)
+        eventually(lambda: len({_epoch(node) for node in cluster.nodes}) == 1)
         cluster.promote(cluster.spare)
         active = Keyspace(queue).active
-        wait_for(lambda: _demoted(cluster.primaries[1], active))
+        eventually(lambda: _demoted(cluster.primaries[1], active))
 
         assert await jobs.extend_locks([(claim.id, 1), (claim.id, 2)], 60_000) == [claim.id]
         assert conn.executor == "scripts"
@@ -279,7 +273,7 @@ async def test_native_support_is_probed_again_after_a_sentinel_failover(module: 
             assert await jobs.extend_locks([(claim.id, 1)], 60_000) == []
             assert conn.executor == "scripts"
             row = Keyspace(queue).job(claim.id)
-            wait_for(lambda: b"active" in watched.replica.command("HGET", row, "state"))
+            eventually(lambda: b"active" in watched.replica.command("HGET", row, "state"))
 
             watched.fail_over()
 

@@ -10,11 +10,10 @@ import sqlalchemy as sa
 
 from emq.outbox.store import RELAY_SETTINGS_SQL
 from emq.prometheus import serving
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
 from tests.support.log_events import records
 from tests.support.proxy import FaultProxy
 from tests.support.servers import in_matrix
+from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.parametrize("empty_database_url", [in_matrix("postgres")], indirect=True)
 

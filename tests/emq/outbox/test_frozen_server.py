@@ -8,8 +8,7 @@ import pytest
 from sqlalchemy import orm
 
 import emq
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.slow
 

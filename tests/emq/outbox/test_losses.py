@@ -11,9 +11,8 @@ from emq.ids import unix_ms
 from emq.outbox.receipts import Receipts, receipts_key
 from emq.outbox.rows import RESEND_UNTIL_MS
 from emq.outbox.sender import send_batch
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
 from tests.support.log_events import records
+from tests.support.waiting import running, until
 
 app_only = pytest.mark.parametrize("store", ["sqlalchemy"])
 every_driver = pytest.mark.parametrize("store", ["sqlalchemy", "async", "django"])
@@ -150,8 +149,7 @@ async def test_a_caller_keeps_waiting_if_the_server_loses_the_job_meanwhile(shop
     with pytest.raises(TimeoutError, match=r" 0\.05 s"):
         await handle.result(0.05)
     waiting = asyncio.create_task(handle.result())
-    while not await jobs.events.heard():
-        await asyncio.sleep(0.002)
+    await until(jobs.events.heard)
 
     await shop.lose_everything(jobs.conn)
     await asyncio.wait([waiting], timeout=0.1)

@@ -11,11 +11,9 @@ import emq
 from emq.errors import OutboxError
 from emq.outbox import relay as outbox_relay
 from emq.outbox import sender
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
 from tests.support.log_events import records
 from tests.support.servers import in_matrix
-from tests.support.topologies import wait_for
+from tests.support.waiting import eventually, running, until
 
 app_only = pytest.mark.parametrize("store", ["sqlalchemy"])
 """Django's tasks have no keys, and their results can be neither awaited nor cancelled."""
@@ -210,7 +208,7 @@ async def test_a_backlog_without_statistics_is_not_scanned_for_each_batch(shop, 
         shop.engine.dispose()  # a connection reports its counts when it closes
         with shop.engine.connect().execution_options(isolation_level="AUTOCOMMIT") as connection:
             others = "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() OFFSET 1"
-            wait_for(lambda: not connection.exec_driver_sql(others).all())
+            eventually(lambda: not connection.exec_driver_sql(others).all())
             return connection.exec_driver_sql(
                 "SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables WHERE relname = 'emq_outbox'"
             ).scalar_one()

@@ -8,11 +8,10 @@ import emq
 from emq.keys import Keyspace, slot
 from emq.outbox import relay as outbox_relay
 from emq.outbox.waker import wake_key
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
 from tests.support.relay import distant
 from tests.support.servers import Kind
 from tests.support.topologies import clustered, queues_by_node, tls_server
+from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.slow
 

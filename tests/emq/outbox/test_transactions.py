@@ -19,8 +19,7 @@ import emq
 from emq.errors import OutboxError
 from emq.outbox import relay as outbox_relay
 from tests.emq.outbox.shops import OPENERS
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 
 @pytest.mark.core

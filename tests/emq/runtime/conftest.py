@@ -12,6 +12,7 @@ import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import load_scripts
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 
 @pytest.fixture
@@ -36,14 +37,6 @@ def no_late_release(monkeypatch: pytest.MonkeyPatch) -> None:
     Otherwise a pause of 200 ms on a busy machine makes the worker release them and claim them again.
     """
     monkeypatch.setattr("emq.worker.running.dispatcher.MAX_WAIT_S", 600)
-
-
-async def until(condition: Callable[[], bool], within_s: float = 60.0) -> None:
-    """Wait until ``condition()`` holds. The default timeout allows for a busy machine."""
-    deadline = time.monotonic() + within_s
-    while not condition():
-        assert time.monotonic() < deadline, "timed out waiting for the condition"
-        await asyncio.sleep(0.002)
 
 
 async def until_idle(worker: emq.Worker) -> None:

@@ -22,10 +22,11 @@ from emq.embedded.server import EmbeddedServer
 from emq.errors import NoServer
 from tests.emq.runtime.host import Host, owned
 from tests.support.log_events import records
-from tests.support.processes import alive, children, eventually
+from tests.support.processes import alive, children
 from tests.support.requirements import needs_proc
 from tests.support.resp import packed
 from tests.support.servers import LAUNCHER, REAL_KINDS, Kind, binary_of, require_server
+from tests.support.waiting import eventually
 
 pytestmark = pytest.mark.slow
 

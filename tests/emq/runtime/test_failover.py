@@ -11,9 +11,9 @@ import pytest
 
 import emq
 from emq import sync
-from tests.emq.runtime.conftest import until
 from tests.support.relay import distant
 from tests.support.servers import Kind, ServerProcess, require_server
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 

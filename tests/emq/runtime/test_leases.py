@@ -19,9 +19,10 @@ import emq
 from emq.errors import LeaseLost
 from emq.worker.leasing.lease import now
 from emq.worker.leasing.lease_keeper import Lease, LeaseKeeper
-from tests.emq.runtime.conftest import enqueued, expire_lease, steal, until
+from tests.emq.runtime.conftest import enqueued, expire_lease, steal
 from tests.support.log_events import records
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 # The keeper renews every 200 ms, which leaves enough slack on a busy machine.
 LEASE_MS = 600

@@ -12,8 +12,8 @@ import emq
 from emq.queue import metrics
 from emq.queue.metrics import Metric
 from emq.worker.options import WorkerStats
-from tests.emq.runtime.conftest import enqueued, steal, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued, steal
+from tests.support.waiting import running, until
 
 
 def value(found: Sequence[Metric], name: str, *labels: str) -> float:

@@ -13,8 +13,7 @@ from emq.errors import MalformedArgument
 from emq.worker.handlers import HeldJob, Middleware
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 Next = Callable[[Any], Awaitable[object]]
 

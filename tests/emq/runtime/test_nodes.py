@@ -16,9 +16,9 @@ from emq import ids, nodes
 from emq.connection.connector import open_connector
 from emq.ids import ECHOMQ_NODE, NODES, process_minter
 from emq.worker.leasing.lease_keeper import LeaseKeeper
-from tests.emq.runtime.conftest import until
 from tests.support.proxy import FaultProxy
 from tests.support.servers import ServerProcess
+from tests.support.waiting import until
 
 
 @pytest.fixture(autouse=True)

@@ -23,8 +23,7 @@ from emq.testing import held_job, run_until_empty
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 SPANS = InMemorySpanExporter()
 

@@ -9,6 +9,7 @@ import pytest
 
 from tests.support.proxy import FaultProxy
 from tests.support.resp import packed
+from tests.support.waiting import until
 
 Stream = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
@@ -121,8 +122,7 @@ async def test_heal_closes_a_connection_that_lost_a_reply(proxy: FaultProxy, que
     stream = await dial(proxy)
     proxy.cut_after_commands(2)
     stream[1].write(packed("INCR", queue))
-    while proxy.counts.commands < 1:
-        await asyncio.sleep(0.001)
+    await until(lambda: proxy.counts.commands >= 1)
 
     proxy.heal()
 

@@ -16,9 +16,9 @@ from emq.worker.handlers import HeldJob
 from emq.worker.job import JobRecords
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, steal, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued, steal
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import running, until
 
 
 async def test_next_attempt_resumes_from_the_checkpoint(

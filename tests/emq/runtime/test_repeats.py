@@ -17,8 +17,8 @@ import pytest
 import emq
 from emq.keys import Keyspace
 from emq.queue.repeats import Repeat, Repeats
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import WorkerProcess, running
+from tests.emq.runtime.working import WorkerProcess
+from tests.support.waiting import running, until
 
 # Each zone changes its clocks twice a year, on a Sunday, and goes forward at 2:00.
 ZONES = ("Europe/Berlin", "Australia/Sydney", "America/New_York")

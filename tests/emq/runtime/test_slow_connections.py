@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 import pickle
-import socket
 import time
 from collections.abc import AsyncIterator
-from urllib.parse import unquote, urlsplit
 
 import pytest
 
@@ -19,76 +16,8 @@ from emq.connection.wire import Wire
 from emq.errors import HandshakeRefused, VersionMismatch
 from emq.worker.leasing.lease_keeper import LeaseKeeper
 from tests.emq.core.makers import load_scripts, pairs
-from tests.emq.runtime.conftest import until
-
-
-class Relay:
-    """A TCP relay to a Unix socket that can be slow, or silently drop traffic as a firewall does."""
-
-    def __init__(self, target: str, bytes_per_s: float = 0.0, delay_s: float = 0.0) -> None:
-        self._path = unquote(urlsplit(target).path)
-        self._bytes_per_s = bytes_per_s
-        self._delay_s = delay_s
-        self._epoch = 0
-        self._writers: list[asyncio.StreamWriter] = []
-        self._server: asyncio.Server | None = None
-
-    @property
-    def url(self) -> str:
-        assert self._server is not None
-        return f"redis://127.0.0.1:{self._server.sockets[0].getsockname()[1]}"
-
-    def forget(self) -> None:
-        """Discard all traffic on existing connections. New connections work."""
-        self._epoch += 1
-
-    def cut(self) -> None:
-        """Close all existing connections."""
-        for writer in self._writers:
-            writer.close()
-
-    async def __aenter__(self) -> Relay:
-        # A small receive window, so that the sender is never far ahead of the relay.
-        sock = socket.socket()
-        sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
-        sock.bind(("127.0.0.1", 0))
-        self._server = await asyncio.start_server(self._accept, sock=sock, limit=16384)
-        return self
-
-    async def __aexit__(self, *_: object) -> None:
-        assert self._server is not None
-        self._server.close()
-        for writer in self._writers:
-            writer.close()
-        for writer in self._writers:
-            with contextlib.suppress(OSError):
-                await writer.wait_closed()
-
-    async def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        up_reader, up_writer = await asyncio.open_unix_connection(self._path)
-        self._writers += writer, up_writer
-        epoch = self._epoch
-        await asyncio.gather(
-            self._copy(reader, up_writer, epoch, self._bytes_per_s, 0.0),
-            self._copy(up_reader, writer, epoch, 0.0, self._delay_s),
-        )
-
-    async def _copy(
-        self,
-        source: asyncio.StreamReader,
-        sink: asyncio.StreamWriter,
-        epoch: int,
-        bytes_per_s: float,
-        delay_s: float,
-    ) -> None:
-        with contextlib.suppress(OSError):
-            while data := await source.read(16384):
-                if bytes_per_s or delay_s:
-                    await asyncio.sleep(delay_s + (len(data) / bytes_per_s if bytes_per_s else 0))
-                if epoch == self._epoch:
-                    sink.write(data)
-                    await sink.drain()
-            sink.close()
+from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 
 @pytest.fixture
@@ -98,18 +27,12 @@ async def conn(valkey_url: str) -> AsyncIterator[emq.Connector]:
         yield conn
 
 
-@pytest.fixture
-async def relay(valkey_url: str) -> AsyncIterator[Relay]:
-    async with Relay(valkey_url) as relay:
-        yield relay
-
-
 @pytest.mark.slow
-async def test_one_timeout_discards_all_idle_connections(relay: Relay, queue: str) -> None:
-    async with await emq.connect(relay.url + "?socket_timeout=2") as conn:
+async def test_one_timeout_discards_all_idle_connections(proxy: FaultProxy, queue: str) -> None:
+    async with await emq.connect(proxy.url + "&socket_timeout=2") as conn:
         jobs = emq.Jobs(conn, queue)
         await asyncio.gather(*(jobs.enqueue_many(pairs(1)) for _ in range(10)))
-        relay.forget()
+        proxy.freeze()
 
         burst, failures = pairs(3), 0
         while failures < 10:
@@ -127,8 +50,8 @@ async def test_slow_upload_does_not_trigger_the_socket_timeout(valkey_url: str, 
     # The upload takes 4 s, longer than the timeout. The sender makes progress throughout, except while the buffers
     # drain at the end, which takes half a second or more.
     async with (
-        Relay(valkey_url, bytes_per_s=10e6) as relay,
-        await emq.connect(relay.url + "?socket_timeout=3") as conn,
+        FaultProxy(valkey_url, resp=False, bytes_per_s=10e6) as proxy,
+        await emq.connect(proxy.url + "&socket_timeout=3") as conn,
     ):
         verdict = await emq.Jobs(conn, queue).enqueue(emq.mint("JOB"), b"x" * 40_000_000)
 
@@ -149,8 +72,8 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
     monkeypatch.setattr(Wire, "_write", watched)
     burst = [(emq.mint("JOB"), b"x" * 100_000) for _ in range(200)]
     async with (
-        Relay(valkey_url, bytes_per_s=40e6) as relay,
-        await emq.connect(relay.url) as conn,
+        FaultProxy(valkey_url, resp=False, bytes_per_s=40e6) as proxy,
+        await emq.connect(proxy.url) as conn,
     ):
         jobs = emq.Jobs(conn, queue)
 
@@ -164,10 +87,10 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
 
 @pytest.mark.slow
 async def test_worker_outage_log_omits_the_advice_meant_for_callers(
-    relay: Relay, queue: str, caplog: pytest.LogCaptureFixture
+    proxy: FaultProxy, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    async with await emq.connect(relay.url + "?socket_timeout=2") as conn:
-        relay.forget()
+    async with await emq.connect(proxy.url + "&socket_timeout=2") as conn:
+        proxy.freeze()
         with pytest.raises(emq.Uncertain, match="same ids") as lost:
             await emq.Jobs(conn, queue).enqueue_many(pairs(1))
 
@@ -207,14 +130,15 @@ async def test_leases_are_kept_over_a_slow_connection(
     leased_at = time.monotonic()
     claim = await jobs.claim(lease_ms=lease_ms)
     assert claim is not None
-    async with Relay(conn.url, delay_s=0.2) as relay:
-        keeper = LeaseKeeper(relay.url, queue, lease_ms)
+    async with FaultProxy(conn.url) as proxy:
+        proxy.delay(0.2)
+        keeper = LeaseKeeper(proxy.url, queue, lease_ms)
         keeper.start()
         try:
             lease = keeper.track(claim.id, claim.token, leased_at)
             await asyncio.sleep(1.5)
             if cut:
-                relay.cut()  # reconnecting takes longer than one renewal's timeout
+                proxy.cut()  # reconnecting takes longer than one renewal's timeout
             await asyncio.sleep(3.2)
             assert lease.held
         finally:

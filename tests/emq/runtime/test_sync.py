@@ -16,9 +16,9 @@ import emq
 from emq import sync
 from emq.errors import Closed
 from tests.emq.core.makers import ids, pairs
-from tests.emq.runtime.conftest import until
 from tests.support.proxy import FaultProxy
 from tests.support.requirements import needs_proc
+from tests.support.waiting import until
 
 
 @pytest.fixture

@@ -15,8 +15,8 @@ from emq import sync
 from emq.connection.loop_thread import LoopThread
 from emq.scripts import script
 from tests.emq.core.makers import ids
-from tests.emq.runtime.conftest import until
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 
 def warmed_up(queue: sync.Queue) -> sync.Queue:

@@ -17,9 +17,9 @@ from emq.results import DONE, Again, Counts, Dead, Outcome
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, expire_lease, until, until_idle, until_saturated
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued, expire_lease, until_idle, until_saturated
 from tests.support.servers import ServerProcess
+from tests.support.waiting import running, until
 
 SOON = WorkerOptions(beat_ms=50, backoff=exponential(0, 0))
 

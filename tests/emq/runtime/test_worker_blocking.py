@@ -13,9 +13,8 @@ import redis
 
 import emq
 from emq.keys import Keyspace
-from tests.emq.runtime.conftest import enqueued, until, until_saturated
-from tests.emq.runtime.working import running
-from tests.support.processes import eventually
+from tests.emq.runtime.conftest import enqueued, until_saturated
+from tests.support.waiting import eventually, running, until
 
 
 async def test_every_slot_has_a_thread_and_the_application_keeps_its_default_executor(jobs: emq.Jobs) -> None:
@@ -90,7 +89,7 @@ async def test_until_empty_does_not_wait_for_a_hung_thread(jobs: emq.Jobs) -> No
 def block_until(url: str, condition: Callable[[redis.Redis], bool]) -> None:
     """Block the event loop until the server is in some state."""
     with redis.Redis.from_url(url) as client:
-        eventually(lambda: condition(client), 20)
+        eventually(lambda: condition(client), within_s=20)
 
 
 async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_ones(

@@ -11,9 +11,9 @@ import pytest
 
 import emq
 from tests.emq.core.makers import Maker
-from tests.emq.runtime.conftest import enqueued, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued
 from tests.support.log_events import records
+from tests.support.waiting import running, until
 
 RERUN = emq.WorkerOptions(max_attempts=1, rerun_interrupted=True)
 

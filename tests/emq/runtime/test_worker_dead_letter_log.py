@@ -11,11 +11,10 @@ import emq
 from emq.scripts import script
 from emq.testing import run_until_empty
 from tests.emq.core.makers import Maker
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
 from tests.emq.tasks.process_tasks import give_up, give_up_in_child
 from tests.support.log_events import records
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import running, until
 
 
 @emq.task(attempts=2)

@@ -8,8 +8,7 @@ import pytest
 
 import emq
 from emq.backoff import fixed
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 NO_BEAT = emq.WorkerOptions(beat_ms=600_000, backoff=fixed(60))
 

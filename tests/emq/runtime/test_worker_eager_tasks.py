@@ -8,7 +8,7 @@ import sys
 import pytest
 
 import emq
-from tests.emq.runtime.working import running
+from tests.support.waiting import running
 
 pytestmark = pytest.mark.skipif(sys.version_info < (3, 12), reason="eager tasks need Python 3.12")
 

@@ -11,8 +11,8 @@ from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.flows import job
-from tests.emq.runtime.conftest import expire_lease, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import expire_lease
+from tests.support.waiting import running, until
 
 
 async def test_parent_reads_the_results_of_single_and_batch_handlers(conn: emq.Connector, queue: str) -> None:

@@ -19,9 +19,9 @@ from emq.results import DONE, Again, Dead
 from emq.worker.handlers import EachHandler, HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, steal, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued, steal
 from tests.support.log_events import records
+from tests.support.waiting import running, until
 
 SOON = WorkerOptions(beat_ms=50, backoff=exponential(0, 0))
 LEASE = WorkerOptions(beat_ms=600_000, lease_ms=600)

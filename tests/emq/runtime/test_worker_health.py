@@ -11,9 +11,8 @@ import pytest
 import emq
 from emq.worker.running import health, loop_guard
 from emq.worker.running.health import Stuck
-from tests.emq.runtime.conftest import enqueued, until
-from tests.emq.runtime.working import running
-from tests.support.processes import eventually
+from tests.emq.runtime.conftest import enqueued
+from tests.support.waiting import eventually, running, until
 
 LANE = emq.group("USR", 1)
 
@@ -72,7 +71,7 @@ async def test_a_blocked_loop_is_stuck_until_it_recovers_and_another_queue_is_no
     recovered = asyncio.Event()
 
     def block() -> None:
-        eventually(lambda: neighbour.stuck == worker.stuck == Stuck.LOOP, 60)
+        eventually(lambda: neighbour.stuck == worker.stuck == Stuck.LOOP, within_s=60)
         recovered.set()
 
     async def handle(job: emq.HeldJob) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import threading
-from collections.abc import Awaitable, Callable
 from datetime import timedelta
 from functools import partial
 from pathlib import Path
@@ -23,9 +22,9 @@ from emq.queue.metrics import of_worker
 from emq.worker.running import tally
 from emq.worker.upkeep import heartbeat
 from tests.emq.journals import add_runs, runs_of, state_of
-from tests.emq.runtime.conftest import enqueued, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued
 from tests.support.log_events import records
+from tests.support.waiting import running, until
 
 
 @pytest.fixture(autouse=True)
@@ -33,13 +32,6 @@ def _fast_heartbeats(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(heartbeat, "NEWS_INTERVAL_S", 0.005)
     monkeypatch.setattr(heartbeat, "QUIET_INTERVAL_S", 0.02)
     monkeypatch.setattr(heartbeat, "FINAL_TIMEOUT_S", 60)
-
-
-async def eventually(read: Callable[[], Awaitable[Any]], holds: Callable[[Any], object] = bool) -> Any:
-    async with asyncio.timeout(60):
-        while not holds(value := await read()):
-            await asyncio.sleep(0.005)
-    return value
 
 
 async def nothing(_: object) -> None:
@@ -69,9 +61,9 @@ async def test_a_worker_is_listed_with_its_running_job_until_it_stops(
         await release.wait()
 
     async with running(emq.Worker(jobs, handle)):
-        await eventually(lambda: read_workers(jobs))
+        await until(lambda: read_workers(jobs))
         await enqueue_calls(jobs, "mail")
-        (row,) = await eventually(lambda: read_workers(jobs), lambda rows: rows[0].running)
+        (row,) = await until(lambda: read_workers(jobs), holds=lambda rows: rows[0].running)
         assert (row.pid, row.version, row.busy, row.slots) == (os.getpid(), emq.__version__, 1, 16)
         assert row.started_ms <= row.running[0].started_ms <= row.seen_ms
         assert row.running[0].task == "mail"
@@ -157,7 +149,7 @@ async def test_a_blocked_worker_keeps_reporting_and_says_that_it_is_stuck(jobs: 
     async def observe() -> None:
         try:
             async with emq.connect(jobs.conn.url) as conn:
-                found.extend(await eventually(lambda: diagnose(conn.queue(jobs.name))))
+                found.extend(await until(lambda: diagnose(conn.queue(jobs.name))))
         finally:
             release.set()
 
@@ -181,9 +173,9 @@ async def test_a_failing_outbox_is_reported_until_it_recovers(jobs: emq.Queue, t
     async def mail() -> None: ...
 
     async with running(emq.Worker(jobs, emq.tasks(app))):
-        assert [problem.kind for problem in await eventually(lambda: diagnose(jobs))] == ["stalled_outbox"]
+        assert [problem.kind for problem in await until(lambda: diagnose(jobs))] == ["stalled_outbox"]
         metadata.create_all(engine)
-        await eventually(lambda: diagnose(jobs), lambda problems: not problems)
+        await until(lambda: diagnose(jobs), holds=lambda problems: not problems)
     engine.dispose()
 
 
@@ -226,7 +218,7 @@ async def test_a_repeat_from_another_process_gets_its_last_run(jobs: emq.Queue) 
         await jobs.repeats.every("rarely", timedelta(days=1), "b")
         await jobs.repeats.every("often", 10, "a")
 
-        assert [*await eventually(lambda: read_last_runs(jobs, ["often", "rarely"]))] == ["often"]
+        assert [*await until(lambda: read_last_runs(jobs, ["often", "rarely"]))] == ["often"]
 
 
 async def test_heartbeats_renew_declarations_and_ask_for_a_sync_only_after_a_change(
@@ -248,12 +240,12 @@ async def test_heartbeats_renew_declarations_and_ask_for_a_sync_only_after_a_cha
         assert len(declared) == 4
         for key in declared:
             await command("PEXPIRE", key, 30_000)
-            await eventually(partial(command, "PTTL", key), lambda ms: ms > 30_000)
+            await until(partial(command, "PTTL", key), holds=lambda ms: ms > 30_000)
         assert len(syncs) == 1
 
         for key in (keys.glimit, keys.grate, keys.cron, keys.declarations):
             await command("DEL", key)
-            await eventually(partial(command, "EXISTS", key))
+            await until(partial(command, "EXISTS", key))
 
 
 async def test_a_worker_bounds_the_number_and_length_of_task_names(

@@ -11,8 +11,7 @@ import emq
 from emq.connection.delivery import Delivery
 from emq.worker.running import cancellations, loop_guard
 from emq.worker.upkeep import maintenance
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 TICKS = 10
 

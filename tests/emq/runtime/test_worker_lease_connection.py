@@ -10,9 +10,8 @@ import pytest
 import redis
 
 import emq
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
 from tests.support.log_events import records
+from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.slow
 

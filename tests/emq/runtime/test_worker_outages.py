@@ -19,11 +19,12 @@ from emq.scripts import script
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, until, until_idle
-from tests.emq.runtime.working import WorkerProcess, running
+from tests.emq.runtime.conftest import enqueued, until_idle
+from tests.emq.runtime.working import WorkerProcess
 from tests.support.log_events import records
 from tests.support.proxy import FaultProxy
 from tests.support.servers import Kind, ServerProcess
+from tests.support.waiting import running, until
 
 QUICK = WorkerOptions(beat_ms=100, lease_ms=1_000)
 # Long enough that no lease expires during a restart or reconnect, even on a slow machine.

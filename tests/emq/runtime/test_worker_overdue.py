@@ -12,8 +12,7 @@ import pytest
 import emq
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill, find_inconsistencies, keys_of
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 
 class Overrun:

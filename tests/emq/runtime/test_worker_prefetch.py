@@ -11,8 +11,8 @@ import pytest
 import emq
 from emq.worker.claiming.prefetch import MAX_WINDOW_S, Prefetch
 from tests.emq.lanes.consistency import A
-from tests.emq.runtime.conftest import enqueued, steal, until, until_saturated
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued, steal, until_saturated
+from tests.support.waiting import running, until
 
 
 class PausingHandler:

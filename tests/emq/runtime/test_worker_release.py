@@ -10,8 +10,8 @@ import pytest
 
 import emq
 from emq.worker.running.dispatcher import MAX_WAIT_S
-from tests.emq.runtime.conftest import enqueued, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued
+from tests.support.waiting import running, until
 
 
 class FastThenWaitingHandler:

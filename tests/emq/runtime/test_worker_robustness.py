@@ -10,9 +10,9 @@ from typing import Any
 import pytest
 
 import emq
-from tests.emq.runtime.conftest import enqueued, until, until_idle
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued, until_idle
 from tests.support.servers import ServerProcess
+from tests.support.waiting import running, until
 
 
 async def test_stop_does_not_wait_for_busy_handler_threads(

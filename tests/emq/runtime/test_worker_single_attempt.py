@@ -18,9 +18,9 @@ from emq.worker.running.slots import start_with
 from emq.worker.workload import ATTRIBUTE, Workload
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
-from tests.emq.runtime.conftest import enqueued, expire_lease, until
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import enqueued, expire_lease
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import running, until
 
 ONCE = emq.WorkerOptions(max_attempts=1)
 

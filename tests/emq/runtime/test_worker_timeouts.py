@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import threading
-import time
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 
@@ -20,9 +19,10 @@ from emq.worker.options import WorkerOptions
 from emq.worker.policy import JobPolicy
 from emq.worker.running.slots import apply_policy
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued, until
-from tests.emq.runtime.working import WorkerProcess, running
+from tests.emq.runtime.conftest import enqueued
+from tests.emq.runtime.working import WorkerProcess
 from tests.support.log_events import records
+from tests.support.waiting import eventually, running, until
 
 LEASE_MS = 600
 
@@ -278,8 +278,7 @@ async def test_blocked_loop_without_a_timeout_fails_its_jobs_after_three_leases(
     how = {"lease_ms": 200, "max_attempts": 1, "seconds": 3600, "blocks": True}
     with WorkerProcess(valkey_url, queue, tmp_path / "given", **how):
         letters = DeadLetters(conn, queue)
-        while not await letters.count():
-            await asyncio.sleep(0.01)
+        await until(letters.count)
 
     # The traceback shows the blocking call.
     letter = await letters.peek(id)
@@ -297,8 +296,7 @@ async def test_loop_blocked_for_one_lease_is_logged_and_keeps_its_jobs(
     caplog.set_level(logging.ERROR)
 
     async def handle(job: HeldJob) -> None:
-        while not records(caplog, "emq.worker.loop_blocked"):
-            time.sleep(0.001)  # otherwise the keeper's thread is starved and may connect too late
+        eventually(lambda: records(caplog, "emq.worker.loop_blocked"))
 
     options = WorkerOptions(lease_ms=400, beat_ms=600_000)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:

@@ -14,10 +14,9 @@ from emq.queue import repeat_copies
 from emq.queue.lane_sweep import LaneSweep
 from emq.queue.repeat_copies import RepeatCopies
 from tests.emq.lanes.consistency import fill, find_inconsistencies
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
 from tests.support.log_events import records
 from tests.support.servers import Kind, ServerProcess
+from tests.support.waiting import running, until
 
 FAST_TICKS = emq.WorkerOptions(beat_ms=10)
 HOUR = timedelta(hours=1)

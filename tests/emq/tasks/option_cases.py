@@ -16,8 +16,7 @@ from django.db import transaction
 
 import emq
 from tests.emq.django.in_process import DATABASE, django_handler, django_project, django_task, in_view
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 WORKER_OPTIONS = emq.WorkerOptions(max_attempts=1, backoff=emq.fixed(1), beat_ms=20)
 

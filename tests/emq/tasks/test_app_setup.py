@@ -13,8 +13,7 @@ import pytest
 import emq
 from emq.connection.urls import parse_url
 from emq.testing import run_until_empty
-from tests.emq.runtime.conftest import until
-from tests.emq.runtime.working import running
+from tests.support.waiting import running, until
 
 
 def test_the_url_can_be_set_until_first_use(valkey_url, queue):

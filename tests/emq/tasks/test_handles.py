@@ -13,8 +13,8 @@ from emq import State
 from emq.errors import Cancelled, MalformedArgument
 from emq.queue.repeats import Repeats
 from emq.testing import run_until_empty
-from tests.emq.runtime.conftest import until
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 ADA = emq.group("USR", 7)
 

@@ -15,10 +15,10 @@ import pytest
 import emq
 from emq.errors import Died, MalformedArgument, ResultError
 from emq.testing import held_job, run_until_empty
-from tests.emq.runtime.conftest import until
 from tests.emq.tasks import process_tasks
 from tests.emq.tasks.process_tasks import hang, misbehave, overrun, whoami
 from tests.support.processes import alive, children
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.slow
 

@@ -14,8 +14,8 @@ from emq.queue import outgoing
 from emq.scripts import script
 from emq.testing import run_until_empty
 from tests.emq.core.makers import load_scripts
-from tests.emq.runtime.conftest import until
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 
 @contextlib.asynccontextmanager

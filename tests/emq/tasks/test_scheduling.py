@@ -12,9 +12,9 @@ import emq
 from emq.queue.declarations import Declarations, Limit, Rate, tasks_of_lanes
 from emq.testing import run_until_empty
 from emq.worker.upkeep import declarer
-from tests.emq.runtime.conftest import until, until_idle
-from tests.emq.runtime.working import running
+from tests.emq.runtime.conftest import until_idle
 from tests.support.log_events import records
+from tests.support.waiting import running, until
 
 MINUTE = timedelta(minutes=1)
 DAY_MS = 86_400_000

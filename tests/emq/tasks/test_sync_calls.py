@@ -13,7 +13,7 @@ from fastapi import BackgroundTasks
 import emq
 from emq.errors import Died
 from emq.testing import held_job, run_until_empty
-from tests.emq.runtime.conftest import until
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("recwarn")  # it keeps Python's own warnings out of the report
 
@@ -131,7 +131,7 @@ async def test_an_enqueue_that_another_thread_drops_is_logged_with_the_cure(jobs
     background.add_task(ship.enqueue, jobs)
 
     await background()
-    await until(lambda: bool(caplog.records), 5)
+    await until(lambda: bool(caplog.records), within_s=5)
 
     (record,) = caplog.records
     assert (record.levelname, (await jobs.counts()).pending) == ("ERROR", 1)

@@ -12,7 +12,8 @@ from emq.keys import Keyspace
 from tests.faults.outbox.journal import Journal
 from tests.support.postgres import OwnServer
 from tests.support.servers import ServerProcess
-from tests.support.topologies import SentinelGroup, wait_for
+from tests.support.topologies import SentinelGroup
+from tests.support.waiting import eventually
 
 CRASH_FAILOVER = "failover after a crash, with a lagging replica"
 LIVE_FAILOVER = "failover while the master accepts writes"
@@ -89,11 +90,11 @@ class Outages:
     def _wait_for_replica(self) -> float:
         """Wait until both servers have complete files, and return a time up to which the replica has every write."""
         master, replica = self._group.master, self._group.replica
-        wait_for(lambda: _info(replica, "master_link_status") == "up")
+        eventually(lambda: _info(replica, "master_link_status") == "up")
         busy = ("aof_rewrite_in_progress", "aof_rewrite_scheduled")
-        wait_for(lambda: all(_info(server, name) == "0" for server in (master, replica) for name in busy))
+        eventually(lambda: all(_info(server, name) == "0" for server in (master, replica) for name in busy))
         at, offset = time.time(), int(_info(master, "master_repl_offset"))
-        wait_for(lambda: int(_info(replica, "slave_repl_offset")) >= offset)
+        eventually(lambda: int(_info(replica, "slave_repl_offset")) >= offset)
         return at
 
 

@@ -19,7 +19,8 @@ from tests.faults.outbox.journal import VARIABLE, Journal
 from tests.faults.outbox.outages import Outages
 from tests.support.postgres import own_server
 from tests.support.servers import Kind, require_server
-from tests.support.topologies import SentinelGroup, wait_for
+from tests.support.topologies import SentinelGroup
+from tests.support.waiting import eventually
 
 QUEUES = ("mail", "billing")
 DRAIN_WITHIN_S = 100
@@ -62,7 +63,7 @@ def soak(kind: str, seconds: float, seed: int, folder: Path) -> Report:
         environment = {VARIABLE: str(journal.path), database.VARIABLE: url, "REDIS_URL": group.url}
         fleet = Fleet(environment, journal, seed, life_s=min(20, seconds / 10))
         with fleet.running():
-            wait_for(lambda: bool(journal.read()["end"]))
+            eventually(lambda: bool(journal.read()["end"]))
             outages = Outages(group, postgres, journal, seed)
             outages.run(until=time.time() + seconds, gap_s=min(15, seconds / 25))
             fleet.producing.clear()

@@ -10,15 +10,11 @@ from enum import StrEnum
 from functools import cached_property
 
 import emq
+from emq.support.clock import now
 from emq.worker.handlers import EachHandler
 from emq.worker.policy import JobPolicy
 from tests.faults.workers import releases
 from tests.faults.workers.journal import Run, is_first_time, record
-
-try:
-    from emq.support.clock import now
-except ModuleNotFoundError:  # emq 0.5.0 runs this module too
-    from emq.clock import now
 
 LEASE_VARIABLE = "EMQ_TEST_LEASE_S"
 SERVICE_VARIABLE = "EMQ_TEST_SERVICE"

@@ -11,10 +11,10 @@ import pytest
 
 import emq
 from tests.emq.core.makers import Maker
-from tests.emq.runtime.conftest import until
 from tests.faults.workers import charges
 from tests.faults.workers.fleet import ROOT, WITHIN_S
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 
 @pytest.mark.parametrize("fault", ["kill", "grace", "connection"])

@@ -14,12 +14,12 @@ from telegram.error import Conflict
 from codemojex.local.telegram import LocalTelegram, Person
 from codemojex.local.telegram.updates import UpdateQueue
 from tests.local.telegram.conftest import client
+from tests.support.waiting import until
 
 
 async def wait_for_poll(tg: LocalTelegram) -> None:
     """Wait until a poll is held."""
-    while not tg.polling:
-        await asyncio.sleep(0.005)
+    await until(lambda: tg.polling)
 
 
 async def test_an_update_is_redelivered_until_a_higher_offset_confirms_it(

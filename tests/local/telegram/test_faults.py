@@ -20,6 +20,7 @@ from telegram.error import (
 )
 
 from codemojex.local.telegram import LocalTelegram, Person
+from tests.support.waiting import until
 
 
 @pytest.fixture(autouse=True)
@@ -138,8 +139,7 @@ async def test_hanging_poll_blocks_until_it_is_released(tg: LocalTelegram, bot: 
     with pytest.raises(TimedOut):
         await bot.get_updates(timeout=0, read_timeout=0.2)
     hanging = asyncio.create_task(bot.get_updates(timeout=0))
-    while fault.hits < 2:
-        await asyncio.sleep(0.01)
+    await until(lambda: fault.hits >= 2)
     await bot.get_me()  # a later request is answered first
     assert not hanging.done()
     tg.release()
@@ -166,8 +166,7 @@ async def test_stop_does_not_wait_for_hanging_or_delayed_requests(
         asyncio.create_task(call)
         for call in (bot.send_message(ada.id, "x"), bot.get_me(), bot.get_updates(offset=10, timeout=30))
     ]
-    while not all(fault.hits for fault in faults):
-        await asyncio.sleep(0.01)
+    await until(lambda: all(fault.hits for fault in faults))
 
     started = asyncio.get_running_loop().time()
     await tg.stop()

@@ -6,7 +6,6 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator
 from itertools import pairwise
-from typing import Any
 
 import pytest
 import telegram
@@ -15,6 +14,7 @@ from telegram.error import BadRequest, Conflict
 from codemojex.local.telegram import LocalTelegram, Options, Person, WebhookRetries
 from tests.local.telegram.conftest import Call
 from tests.local.telegram.endpoint import Endpoint
+from tests.support.waiting import until
 
 
 @pytest.fixture
@@ -23,12 +23,6 @@ async def tg(request: pytest.FixtureRequest) -> AsyncIterator[LocalTelegram]:
     retries = WebhookRetries(pause_s=0.02, longest_pause_s=0.05, timeout_s=getattr(request, "param", 60.0))
     async with LocalTelegram(options=Options(patience=retries)) as local:
         yield local
-
-
-async def until(condition: Any) -> None:
-    async with asyncio.timeout(60):
-        while not condition():
-            await asyncio.sleep(0.005)
 
 
 async def test_pending_and_new_updates_are_delivered_with_the_secret_token(

@@ -10,6 +10,7 @@ import telegram
 
 from codemojex.local.telegram import LocalTelegram, Person
 from tests.local.telegram.conftest import client
+from tests.support.waiting import until
 
 KEYS = [
     ("a", "🍎", "apple"),
@@ -77,8 +78,7 @@ class EchoBot:
         await message.edit_text(f"{message.text}\nnow {query.data}", reply_markup=message.reply_markup)
 
     async def settled(self) -> None:
-        while self.tg.pending():
-            await asyncio.sleep(0.01)
+        await until(lambda: not self.tg.pending())
 
 
 @pytest.fixture

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import os
 import re
@@ -13,6 +12,7 @@ from pathlib import Path
 from codemojex.local.telegram import Person
 from codemojex.local.terminal import chat
 from tests.local.terminal.conftest import KEYS, EchoBot
+from tests.support.waiting import until
 
 _ESCAPES = re.compile(r"\x1b(?:\[[0-9;?]*[A-Za-z]|\][^\x07]*\x07|[=>78])")
 CHOICES = {
@@ -70,9 +70,7 @@ class Terminal:
     async def wait_for(self, expected: str | Callable[[str], bool], timeout_s: float = 60.0) -> None:
         """Wait until the output contains the text or satisfies the predicate."""
         try:
-            async with asyncio.timeout(timeout_s):
-                while not (expected(self.text) if callable(expected) else expected in self.text):
-                    await asyncio.sleep(0.01)
+            await until(lambda: expected(self.text) if callable(expected) else expected in self.text)
         except TimeoutError:
             raise AssertionError(
                 f"{expected!r} was not drawn; the screen was:\n{self.text[-2000:]}"

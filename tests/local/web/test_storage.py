@@ -9,6 +9,7 @@ from telegram import Bot
 
 from codemojex.local.telegram import LocalTelegram, Options
 from codemojex.local.web import People, Storage
+from tests.support.waiting import until
 
 
 async def test_people_groups_messages_and_reactions_are_restored(tmp_path):
@@ -94,9 +95,7 @@ async def test_history_is_saved_periodically_and_on_cancellation(tmp_path, monke
     autosave_task = asyncio.create_task(Storage(roster, path).autosave())
 
     await ada.send("first")
-    async with asyncio.timeout(60):
-        while not (path.exists() and "first" in path.read_text("utf-8")):
-            await asyncio.sleep(0.01)
+    await until(lambda: path.exists() and "first" in path.read_text("utf-8"))
     await ada.send("last words")
     autosave_task.cancel()
     await asyncio.gather(autosave_task, return_exceptions=True)

@@ -15,8 +15,8 @@ from tests.miniapp.page.app import FAR, NEAR, SECRET, App
 from tests.miniapp.page.devices import SMALL_LIGHT, on
 from tests.miniapp.page.gateway import cut, gateway, hang, refusal, status, visitor
 from tests.miniapp.upgrades import upgraded_page
+from tests.support.waiting import until
 from tests.support.wording import message_text
-from tests.system.deployment import until
 
 __all__ = ["gateway", "visitor"]
 

@@ -12,7 +12,7 @@ import pytest
 from codemojex.miniapp.routes import events
 from codemojex.testing.participants import Participant
 from tests.miniapp.raw import Api
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 
 async def poll(api: Api, who: Participant, game_id: int, cursor: str) -> dict[str, Any]:

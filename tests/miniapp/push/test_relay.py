@@ -16,7 +16,7 @@ from codemojex.store.changes import game, player
 from tests.support.proxy import FaultProxy
 from tests.support.servers import Kind, ServerProcess
 from tests.support.topologies import SentinelGroup, clustered
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 SUBSCRIBED = "subscribed"
 

@@ -26,7 +26,7 @@ from codemojex.store.deployment import set_maintenance
 from codemojex.store.errors import StoreDown
 from codemojex.testing.participants import Participant
 from tests.miniapp.raw import Api
-from tests.system.deployment import until
+from tests.support.waiting import until
 
 SECRET, MISS, OTHER_MISS = "🍎🍌🍇🍓", "🍌🍎🍇🍒", "🍒🍎🍇🍌"
 pytestmark = [pytest.mark.slow, pytest.mark.game(secret=SECRET)]

@@ -20,7 +20,8 @@ from tests.store.backups.support import (
     execute,
 )
 from tests.support.commands import run_codemojex
-from tests.system.deployment import on_sqlite, until
+from tests.support.waiting import until
+from tests.system.deployment import on_sqlite
 from tests.system.messages import HARD_GAME_STARTED
 
 
