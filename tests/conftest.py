@@ -8,17 +8,24 @@ import sys
 import tempfile
 import uuid
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
+from typing import TYPE_CHECKING
 
 import hypothesis
 import pytest
 
 from tests.support.servers import ALL_KINDS, REAL_KINDS, Kind, ServerProcess, binary_of, require_server
 
+if TYPE_CHECKING:
+    from codemojex.testing.setup import Setup
+
 pytest_plugins = [
     "tests.support.levels",
     "tests.support.collection",
+    "tests.support.pauses",
+    "tests.support.timers",
     "tests.support.databases",
     "tests.support.browser",
     "codemojex.testing.plugin",
@@ -40,6 +47,12 @@ def pytest_configure() -> None:
         disk = os.statvfs(_RAM_DISK)
         if disk.f_bavail * disk.f_frsize > 4 * 2**30 and not disk.f_flag & os.ST_NOEXEC:
             os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(_RAM_DISK))
+
+
+@pytest.fixture
+def game_setup(game_setup: Setup) -> Setup:
+    """Sweep only when a test asks, with `game.sweep` or `game.pass_time`, unless it sets ``sweep_seconds``."""
+    return replace(game_setup, settings={"sweep_seconds": 3_600, **game_setup.settings})
 
 
 @pytest.fixture

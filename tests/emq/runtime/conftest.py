@@ -30,15 +30,6 @@ async def direct_jobs(valkey_url: str, queue: str) -> AsyncIterator[emq.Jobs]:
         yield emq.Jobs(conn, queue)
 
 
-@pytest.fixture
-def no_late_release(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let claimed jobs wait to start, for a test that counts claims, releases or tokens.
-
-    Otherwise a pause of 200 ms on a busy machine makes the worker release them and claim them again.
-    """
-    monkeypatch.setattr("emq.worker.running.dispatcher.MAX_WAIT_S", 600)
-
-
 async def until_idle(worker: emq.Worker) -> None:
     """Wait until the worker has found nothing to claim and is waiting for a wake token."""
     await until(lambda: worker._waiting.pop is not None)

@@ -31,7 +31,6 @@ async def row(conn: emq.Connector, queue: str, id: str) -> dict[str, str]:
     return {flat[at].decode(): flat[at + 1].decode() for at in range(0, len(flat), 2)}
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_handler_receives_each_job_with_its_metadata_and_the_job_completes(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -256,7 +255,6 @@ async def test_an_idle_worker_reaps_and_promotes(conn: emq.Connector, jobs: emq.
     assert (worker.stats.reaped, worker.stats.promoted) == (1, 1)
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_busy_worker_still_reaps_expired_leases(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -280,7 +278,6 @@ async def test_busy_worker_still_reaps_expired_leases(
 
 
 @pytest.mark.parametrize("mode", ["handler", "batch"])
-@pytest.mark.usefixtures("no_late_release")
 async def test_worker_claims_no_more_than_its_concurrency_allows(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, mode: str
 ) -> None:

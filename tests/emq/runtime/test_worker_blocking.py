@@ -51,7 +51,6 @@ async def test_job_that_uses_many_threads_does_not_starve_another_job(jobs: emq.
         await until(lambda: worker.stats.completed == 2)
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_a_hung_thread_keeps_its_slot_and_the_worker_claims_nothing(jobs: emq.Jobs) -> None:
     hung, *_ = await enqueued(jobs, 4)
     go, given = threading.Event(), list[emq.HeldJob]()

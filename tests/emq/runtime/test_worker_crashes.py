@@ -207,7 +207,6 @@ async def test_suspect_that_crashed_in_its_trial_waits_until_the_process_is_idle
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("lease_ms", "outcome"), [(600, "delayed"), (600_000, "released")])
-@pytest.mark.usefixtures("no_late_release")
 async def test_suspect_job_that_cannot_be_isolated_is_returned_without_using_an_attempt(
     make: Maker, conn: emq.Connector, queue: str, lease_ms: int, outcome: str
 ) -> None:

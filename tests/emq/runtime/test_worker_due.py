@@ -62,7 +62,6 @@ async def test_job_scheduled_before_the_worker_started_runs_when_due(
 
 
 @pytest.mark.parametrize("payload", ["twice", "later"])
-@pytest.mark.usefixtures("no_late_release")
 async def test_a_second_attempt_begins_when_it_is_due(
     jobs: emq.Jobs, worker: emq.Worker, given: list[str], payload: str
 ) -> None:

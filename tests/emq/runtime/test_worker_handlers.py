@@ -360,7 +360,6 @@ async def test_handler_that_blocks_the_loop_for_over_a_lease_keeps_its_jobs(
 
 
 @pytest.mark.core
-@pytest.mark.usefixtures("no_late_release")
 async def test_worker_holds_201_jobs_for_five_lease_periods(valkey_url: str, queue: str) -> None:
     options = WorkerOptions(lease_ms=600, concurrency=201, batch=201)
     async with await emq.connect(valkey_url) as conn:

@@ -62,7 +62,6 @@ async def test_until_empty_returns_once_only_a_stuck_handler_remains(jobs: emq.Q
     assert (worker.stuck, await jobs.admin.state(hung)) == (Stuck.HANDLER, "scheduled")
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_a_blocked_loop_is_stuck_until_it_recovers_and_another_queue_is_not_blamed(
     jobs: emq.Queue,
 ) -> None:
@@ -88,7 +87,6 @@ async def test_a_blocked_loop_is_stuck_until_it_recovers_and_another_queue_is_no
     assert (neighbour.stats.claimed, neighbour.stats.lost) == (1, 0)
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_stop_claiming_outlasts_the_grace_period_until_stop_shortens_it(jobs: emq.Queue) -> None:
     first, second, third = await enqueued(jobs, 3)
     ends = {first: asyncio.Event(), second: asyncio.Event()}

@@ -52,7 +52,6 @@ def failures(worker: Worker, operation: str) -> int:
 @pytest.mark.slow
 @pytest.mark.parametrize("forget", [False, True], ids=["keeps its data", "forgets everything"])
 @pytest.mark.parametrize("when", ["parked", "working"])
-@pytest.mark.usefixtures("no_late_release")
 async def test_worker_survives_a_server_restart(
     own_server: ServerProcess, queue: str, forget: bool, when: str, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -125,7 +124,6 @@ async def test_worker_started_during_an_outage_begins_when_the_server_returns(
 
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["nothing applied", "some applied", "all applied", "not sent"])
-@pytest.mark.usefixtures("no_late_release")
 async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
 ) -> None:
@@ -155,7 +153,6 @@ async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
     assert proxy.counts.cuts == (0 if fault == "not sent" else 1)
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_retry_with_a_lost_reply_is_applied_once(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -174,7 +171,6 @@ async def test_retry_with_a_lost_reply_is_applied_once(
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("no_late_release")
 async def test_claim_after_a_lost_reply_asks_for_only_one_job(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:

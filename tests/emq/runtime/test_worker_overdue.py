@@ -86,7 +86,6 @@ async def test_timed_out_handler_keeps_its_ordered_lane(
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("no_late_release")
 async def test_timed_out_thread_keeps_its_lease_and_is_charged_at_shutdown(
     make: Maker, handler: Overrun
 ) -> None:

@@ -30,7 +30,6 @@ class PausingHandler:
 
 
 @pytest.mark.slow
-@pytest.mark.usefixtures("no_late_release")
 async def test_slow_handlers_get_no_prefetched_jobs(conn: emq.Connector, jobs: emq.Jobs, queue: str) -> None:
     await enqueued(jobs, 8)
     peak = ended = 0
@@ -64,7 +63,6 @@ async def test_fast_handlers_get_a_bounded_number_of_prefetched_jobs(
     assert len(set(handler.given)) == len(handler.given) == 2_000
 
 
-@pytest.mark.usefixtures("no_late_release")  # the prefetched jobs must stay until their leases are extended
 async def test_prefetched_job_whose_lease_is_lost_does_not_start(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -114,7 +112,6 @@ async def test_a_stopping_worker_completes_or_releases_every_prefetched_batch(
 
 
 @pytest.mark.parametrize("in_lanes", [False, True])
-@pytest.mark.usefixtures("no_late_release")
 async def test_large_payloads_are_not_prefetched(
     jobs: emq.Queue, in_lanes: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -32,7 +32,6 @@ async def attempts_of_waiting(jobs: emq.Jobs) -> dict[str, int]:
     return {claim.id: claim.attempt for claim in await jobs.claim_batch(1_000)}
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_stop_releases_unstarted_jobs_while_running_ones_finish(jobs: emq.Jobs) -> None:
     ids, handler = await enqueued(jobs, 160), FastThenWaitingHandler(100)
     worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=2, max_attempts=1, prefetch=400))

@@ -109,7 +109,6 @@ async def test_requeued_dead_letters_are_not_run_in_isolation(make: Maker) -> No
 
 
 @pytest.mark.parametrize("how", ["stop", "cancel"])
-@pytest.mark.usefixtures("no_late_release")
 async def test_shutdown_dead_letters_only_the_started_single_attempt_jobs_in_a_batch(
     make: Maker, how: str
 ) -> None:
@@ -225,7 +224,6 @@ async def test_every_job_runs_once_after_a_lost_reply(
 
 
 @pytest.mark.parametrize("is_wrapped", [False, True])
-@pytest.mark.usefixtures("no_late_release")
 async def test_the_mark_is_on_the_server_before_the_task_is_called(make: Maker, is_wrapped: bool) -> None:
     @emq.task(attempts=1)
     async def read_mark(job: emq.HeldJob) -> int:
@@ -258,7 +256,6 @@ async def test_a_shutdown_releases_a_job_whose_mark_is_unconfirmed(
     assert (handler.calls, await calls_of(make.jobs)) == ([], [id])
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_prefetched_jobs_are_not_marked_and_marks_are_sent_together(
     make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -282,7 +279,6 @@ async def test_prefetched_jobs_are_not_marked_and_marks_are_sent_together(
     assert max(held) > 4
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_a_batch_is_marked_if_any_of_its_jobs_has_a_single_attempt(make: Maker) -> None:
     await make.jobs.enqueue_many([(emq.mint("JOB"), attempts) for attempts in "5155"])
     marks: list[bytes | None] = []
@@ -316,7 +312,7 @@ class MarksItself(Recorder):
 
 @pytest.mark.parametrize("is_stored", [True, False])
 async def test_a_first_checkpoint_replaces_the_mark_unless_it_fails(
-    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch, no_late_release, is_stored: bool
+    jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch, is_stored: bool
 ) -> None:
     async def first_checkpoint(job: emq.HeldJob) -> bool:
         if is_stored:

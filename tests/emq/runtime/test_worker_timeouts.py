@@ -87,7 +87,6 @@ async def test_warnings_name_the_task_and_show_where_its_thread_waits(
     assert "_bootstrap" not in stack
 
 
-@pytest.mark.usefixtures("no_late_release")
 async def test_job_that_always_hangs_is_dead_lettered_with_a_traceback(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -230,7 +229,6 @@ async def test_batch_timeout_is_the_longest_of_its_jobs(
 
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", ["hangs", "blocks"])
-@pytest.mark.usefixtures("no_late_release")
 async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
     valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path, fault: str
 ) -> None:
