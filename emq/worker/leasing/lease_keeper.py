@@ -295,6 +295,7 @@ class _RenewalThread:
         self._stopping = False
         self._connect_task: asyncio.Task[tuple[Connector, Jobs]] | None = None
         self._failures = 0
+        self._not_before = -math.inf  # the end of the backoff after a failed call
         self.thread = threading.Thread(target=self._main, name="emq-leases", daemon=True)
         self.thread.start()
 
@@ -320,21 +321,24 @@ class _RenewalThread:
 
     async def _run(self) -> None:
         self._task = asyncio.current_task()
-        not_before = -math.inf
         watch_tasks = [] if self._watch is None else [asyncio.create_task(self._watch(self._queue))]
         try:
             while not self._stopping:
-                await self._sleep_until(self._lease_table.next_wake(not_before))
-                leases = self._lease_table.collect_held_leases()
-                if leases:
-                    self._connection()  # connect now, so that a slow connection is ready when a renewal is due
-                renew_at = min((lease.renew_at for lease in leases), default=math.inf)
-                if max(renew_at, not_before) <= now():
-                    await self._renew(leases)
-                    not_before = now() + self._backoff(self._failures) / 1000 if self._failures else -math.inf
+                await self._sleep_until(self._lease_table.next_wake(self._not_before))
+                await self._once()
         finally:
             await cancel_and_wait(*watch_tasks)
             await self._disconnect(self._connect_task)
+
+    async def _once(self) -> None:
+        """Report the leases that have expired, and extend all the others if one of them is due."""
+        leases = self._lease_table.collect_held_leases()
+        if leases:
+            self._connection()  # connect now, so that a slow connection is ready when a renewal is due
+        renew_at = min((lease.renew_at for lease in leases), default=math.inf)
+        if max(renew_at, self._not_before) <= now():
+            await self._renew(leases)
+            self._not_before = now() + self._backoff(self._failures) / 1000 if self._failures else -math.inf
 
     async def _queue(self) -> Jobs:
         _, jobs = await asyncio.shield(self._connection())
