@@ -27,28 +27,28 @@ except ImportError:
         return pytest.fixture(name=function.__name__)(lambda: pytest.fail(message, pytrace=False))
 
 
-from . import sync
-from .app import App
-from .app.running.apps import tasks
-from .backoff import fixed
-from .connection import connector
-from .connection.connector import Connector, connect
-from .durations import Duration, to_ms
-from .embedded.temporary import empty_process_server, process_server_url, temporary_server
-from .errors import Died, EmqError, LeaseLost, MalformedArgument
-from .ids import mint
-from .keys import Keyspace
-from .queue.admin import parse_scores
-from .queue.jobs import Queue
-from .queue.validation import encode_payload
-from .results import Again, Children, Dead, Later, Result, described
-from .support.clock import unfrozen
-from .worker.handlers import BatchHandler, EachHandler
-from .worker.job import HeldJob, JobRecords
-from .worker.leasing.lease import Lease, now
-from .worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
-from .worker.worker import Worker
-from .worker.workload import Workload, is_test
+from .. import sync
+from ..app import App
+from ..app.running.apps import tasks
+from ..backoff import fixed
+from ..connection import connector
+from ..connection.connector import Connector, connect
+from ..durations import Duration, to_ms
+from ..embedded.temporary import empty_process_server, process_server_url, temporary_server
+from ..errors import Died, EmqError, LeaseLost, MalformedArgument
+from ..ids import mint
+from ..keys import Keyspace
+from ..queue.admin import parse_scores
+from ..queue.jobs import Queue
+from ..queue.validation import encode_payload
+from ..results import Again, Children, Dead, Later, Result, described
+from ..support.clock import unfrozen
+from ..worker.handlers import BatchHandler, EachHandler
+from ..worker.job import HeldJob, JobRecords
+from ..worker.leasing.lease import Lease, now
+from ..worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
+from ..worker.worker import Worker
+from ..worker.workload import Workload, is_test
 
 Stats = TypeVar("Stats", WorkerStats, LeaseStats)
 
