@@ -24,6 +24,7 @@ async def _complete_pending(jobs: emq.Jobs | emq.Lanes, count: int) -> list[str]
     return [claim.id for claim in claims]
 
 
+@pytest.mark.core
 @pytest.mark.parametrize("chunk", [1, 200])
 async def test_resending_a_completed_burst_returns_duplicates(
     conn: emq.Connector, queue: str, chunk: int
@@ -37,6 +38,7 @@ async def test_resending_a_completed_burst_returns_duplicates(
     assert await jobs.claim() is None
 
 
+@pytest.mark.core
 async def test_completed_ids_are_duplicates_for_lane_and_scheduled_enqueues_too(
     conn: emq.Connector, queue: str
 ) -> None:

@@ -27,6 +27,7 @@ async def test_a_job_is_written_with_exactly_its_three_fields(
     assert await make.score(make.keys.pending, id) == 0
 
 
+@pytest.mark.core
 async def test_enqueue_many_returns_a_verdict_per_item_and_duplicates_on_resend(
     jobs: emq.Jobs, make: Maker
 ) -> None:
@@ -49,6 +50,7 @@ async def test_enqueue_many_returns_a_verdict_per_item_and_duplicates_on_resend(
     assert await jobs.enqueue(claim.id, b"") is emq.DUPLICATE
 
 
+@pytest.mark.core
 async def test_id_repeated_within_a_burst_is_enqueued_once(jobs: emq.Jobs, make: Maker) -> None:
     one, other = ids(2)
 
@@ -58,6 +60,7 @@ async def test_id_repeated_within_a_burst_is_enqueued_once(jobs: emq.Jobs, make:
     assert await make.field(one, "payload") == b"1"
 
 
+@pytest.mark.core
 @pytest.mark.parametrize("state", ["active", "scheduled", "dead", "reaped"])
 async def test_enqueue_returns_duplicate_for_a_known_id_in_any_state(
     jobs: emq.Jobs, make: Maker, state: str

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from unittest.mock import AsyncMock
+
 import pytest
 
 import emq
 from emq.errors import MalformedArgument, MalformedId
+from emq.queue.batches import EXTEND_SLICE
 from emq.results import Counts
 from emq.scripts import script
 from tests.emq.conformance import sends_nothing
@@ -93,6 +96,22 @@ async def test_extend_locks_gives_thousands_of_leases_one_deadline_and_reports_c
     assert await make.conn.command("ZCOUNT", make.keys.active, f"{end:.0f}", f"{end:.0f}") == 3_000 - len(
         done
     )
+
+
+@pytest.mark.parametrize("count", [EXTEND_SLICE + 1, 2 * EXTEND_SLICE])
+async def test_extend_locks_reads_the_clock_once_for_two_calls(
+    jobs: emq.Jobs, make: Maker, monkeypatch: pytest.MonkeyPatch, count: int
+) -> None:
+    await jobs.enqueue_many([(id, b"") for id in ids(count)])
+    held = await jobs.claim_batch(count)
+    # A script that read the clock itself could not get this time.
+    reading_ms = await make.server_ms() - 1_000
+    monkeypatch.setattr(emq.Connector, "clock", AsyncMock(side_effect=[reading_ms]))
+
+    assert await jobs.extend_locks(held, 600_000) == []
+
+    deadline_ms = reading_ms + 600_000
+    assert await make.conn.command("ZCOUNT", make.keys.active, deadline_ms, deadline_ms) == count
 
 
 async def test_extend_locks_script_handles_5000_leases_without_a_stack_overflow(

@@ -214,6 +214,7 @@ async def test_read_only_replica_refuses_each_item_of_a_chunk_as_transient(
     assert all(isinstance(verdict, emq.Refused) and verdict.transient for verdict in verdicts)
 
 
+@pytest.mark.core
 async def test_disconnect_between_chunks_keeps_the_verdicts_already_read(server_url: str, queue: str) -> None:
     # Four chunks, and one invalid item that is never sent.
     burst: Burst = pairs(20)

@@ -44,6 +44,7 @@ async def test_disconnect_before_any_command_raises_uncertain_with_no_verdicts(
     assert await jobs.enqueue_many(burst) == [emq.ENQUEUED] * 20
 
 
+@pytest.mark.core
 async def test_disconnect_mid_burst_keeps_the_verdicts_read_and_a_resend_completes_it(
     proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:
@@ -69,6 +70,7 @@ async def test_disconnect_mid_burst_keeps_the_verdicts_read_and_a_resend_complet
     assert await jobs.pending_size() == 20
 
 
+@pytest.mark.core
 async def test_resend_after_lost_replies_returns_duplicates(
     proxy: FaultProxy, proxied_conn: emq.Connector, queue: str
 ) -> None:

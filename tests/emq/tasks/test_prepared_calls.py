@@ -183,6 +183,7 @@ def test_mistakes_raise_before_anything_is_sent(mistake):
         mistake()
 
 
+@pytest.mark.core
 @pytest.mark.parametrize("lost", ["enqueue", "flow_enqueue", "flow_link", "schedule"])
 async def test_a_batch_whose_reply_is_lost_is_resent_and_creates_each_job_once(valkey_url, jobs, lost):
     await load_scripts(valkey_url)
