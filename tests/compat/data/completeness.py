@@ -8,7 +8,7 @@ from typing import Any
 
 from sqlalchemy import NullPool, create_engine, inspect
 
-from tests.compat.data.rows import Tables, read_tables
+from tests.compat.data.rows import Row, Tables, read_tables
 
 # Keys and fields that the release's emq does not keep in a healthy queue.
 _NOT_RECORDED = {
@@ -17,11 +17,14 @@ _NOT_RECORDED = {
     "events",  # a channel
     "codemojex.owner",  # in the game's queues; see recorders/history.py
     "outbox:<queue>",  # a wake token, which no later release needs
+    "emq:receipts:{q}:audit",  # a lock that lasts ten seconds
     "node:<n>",  # names the recording process
     "lease_epoch",  # names one run of a server with the native module
 }
 # Set only on a notice that a newer release wrote, so a release cannot record it alone.
 _NOT_RECORDED_COLUMNS = {"notices.unreadable_by"}
+# The state of a kept outbox row, by whether its job and its receipt exist.
+_KEPT_STATES = {(True, True): "unfinished", (False, True): "ended", (False, False): "lost"}
 
 
 def unused_columns(database_url: str) -> list[str]:
@@ -47,16 +50,30 @@ def kinds_never_pending(tables: Tables, delivered: list[str]) -> list[str]:
     return sorted(kinds - {notice["kind"] for notice in tables["notices"] if notice["id"] in delivered})
 
 
+def missing_outbox_rows(rows: list[Row], keys: Mapping[str, Any]) -> list[str]:
+    """Return the states in which an outbox has no row, given the dump of its queues."""
+
+    def state_of(row: Row) -> str | None:
+        if row["sent_ms"] is None:
+            return "unsent"
+        receipts = keys.get(f"emq:receipts:{{{row['queue']}}}", {}).get("value", ())
+        has_job = f"emq:{{{row['queue']}}}:job:{row['job_id']}" in keys
+        is_kept, has_receipt = row["error"] == "", f"{row['job_id']}:{row['id']}" in receipts
+        return _KEPT_STATES.get((has_job, has_receipt)) if is_kept else None
+
+    return sorted({"unsent", *_KEPT_STATES.values()}.difference(map(state_of, rows)))
+
+
 def unused_keys(documentation: str, keys: Mapping[str, Any]) -> list[str]:
-    """Return the queue keys and row fields that emq's key reference lists, but that a queue dump lacks."""
-    documented = {
-        name.removeprefix("{emq}:")
-        for cell in re.findall(r"^\| (`.*?) \|", documentation, re.MULTILINE)
-        for name in re.findall(r"`(.*?)`", cell)
-    }
+    """Return the queue keys, and the fields of jobs and repeats, that emq's key reference lists but a dump lacks."""
+    cells = re.findall(r"^\| (`.*?) \|", documentation, re.MULTILINE)
+    repeat_fields = re.findall(r"^\| `repeat:<name>` (.*)", documentation, re.MULTILINE)
+    documented = {name.removeprefix("{emq}:") for name in re.findall(r"`(.*?)`", "".join(cells))}
+    documented |= {f"repeat.{name}" for name in re.findall(r"`(.*?)`", "".join(repeat_fields))}
     found = {key.partition("}:")[2] for key in keys}
     found |= {re.sub(r"{.*?}", "{q}", key, count=1) for key in keys}
     found |= {field for key in keys if re.search(r"}:job:\w+$", key) for field in keys[key]["value"]}
+    found |= {f"repeat.{field}" for key in keys if "}:repeat:" in key for field in keys[key]["value"]}
     return sorted(
         name
         for name in documented - _NOT_RECORDED

@@ -17,12 +17,16 @@ import redis
 _FIRST_TIMESTAMP_MS = 10**12
 # The same inside a value, such as the expiry of a rate limit's bucket.
 _TIMESTAMP_MS = re.compile(r"\b\d{13}\b")
+_HOUR_MS = 3_600_000
+# Hours since 1970, which end the name of a journal's key and begin the value of a receipt.
+_JOURNAL_HOUR, _RECEIPT_HOUR = re.compile(r"(?<=:journal:runs:)\d+$"), re.compile(r"^\d+")
+_HEARTBEAT_HOST = re.compile(r'(?<="host":")[^"]*')
 # Latin-1 maps every byte to one character, so binary payloads survive JSON.
 _ENCODING = "latin-1"
 
 
 def dump(url: str, file: Path) -> None:
-    """Write every key to ``file``, except node id leases, which name the recording process."""
+    """Write every key to ``file``, except node id leases, which name the recording process. Hide the host's name."""
     with _connect(url) as client:
         keys = {
             key: {"type": client.type(key), "ttl_ms": client.pttl(key), "value": _read(client, key)}
@@ -38,8 +42,12 @@ def load(file: Path, url: str, *, age: timedelta) -> None:
     age_ms = age // timedelta(milliseconds=1)
     with _connect(url) as client:
         shift_ms = _now_ms(client) - age_ms - dumped["at_ms"]
-        for key, entry in dumped["keys"].items():
-            _write(client, _raw(key), entry["type"], entry["value"], shift_ms)
+        hours = (dumped["at_ms"] + shift_ms) // _HOUR_MS - dumped["at_ms"] // _HOUR_MS
+        for name, entry in dumped["keys"].items():
+            key, value = _add(hours, _JOURNAL_HOUR, name), entry["value"]
+            if re.fullmatch(r"emq:receipts:{.*}", key):
+                value = {receipt: _add(hours, _RECEIPT_HOUR, text) for receipt, text in value.items()}
+            _write(client, _raw(key), entry["type"], value, shift_ms)
             if entry["ttl_ms"] >= 0:
                 client.pexpire(_raw(key), entry["ttl_ms"] - age_ms)
 
@@ -58,7 +66,8 @@ def _read(client: redis.Redis, key: str) -> Any:
         case "string":
             return client.get(key)
         case "hash":
-            return client.hgetall(key)
+            fields = client.hgetall(key).items()
+            return {field: _HEARTBEAT_HOST.sub("recorded.invalid", text) for field, text in fields}
         case "list":
             return client.lrange(key, 0, -1)
         case "set":
@@ -74,8 +83,12 @@ def _raw(text: str) -> bytes:
     return text.encode(_ENCODING)
 
 
+def _add(amount: int, numbers: re.Pattern[str], text: str) -> str:
+    return numbers.sub(lambda found: str(int(found[0]) + amount), text)
+
+
 def _shifted(text: str, shift_ms: int) -> bytes:
-    return _raw(_TIMESTAMP_MS.sub(lambda found: str(int(found[0]) + shift_ms), text))
+    return _raw(_add(shift_ms, _TIMESTAMP_MS, text))
 
 
 def _write(client: redis.Redis, key: bytes, kind: str, value: Any, shift_ms: int) -> None:

@@ -13,8 +13,8 @@
         queue.json        Django tasks in every status (recorders/django_project.py)
         report.json       their results
     sqlalchemy_outbox/, django_outbox/, each with sqlite/ and postgresql/
-        database.gz       an application's database, with sent and unsent rows in `emq_outbox`
-        queue.json        its queues at that moment
+        database.gz       an application's database, with kept and unsent rows in `emq_outbox`
+        queue.json        its queues and receipts at that moment
     play/                 CODEMOJEX_HOME after `codemojex play` and `play --web`, each file compressed
 
 Recording needs PostgreSQL, and for the game's database PgBouncer.
@@ -33,6 +33,7 @@ import subprocess
 import tempfile
 import time
 import urllib.request
+from collections import ChainMap
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
@@ -86,6 +87,7 @@ def record(python: Path, source: Path, target: Path) -> None:
             for recorder in ("sqlalchemy_outbox", "django_outbox"):
                 _record_outbox(release, recorder, new_database, target / recorder / kind)
         _record_jobs(release, target / "emq")
+        _require_every_key(release, target / "emq", target / "sqlalchemy_outbox/sqlite")
         _record_django(release, target / "django")
         _record_play(release, target / "play")
         paths = (release.scratch, release.source, release.python.parent.parent)
@@ -216,9 +218,12 @@ def _record_jobs(release: Release, target: Path) -> None:
     with queue_server() as redis_url:
         release.run("recorders.jobs", redis_url, target.absolute() / "report.json")
         queue_dump.dump(redis_url, target / "queue.json")
+
+
+def _require_every_key(release: Release, *recordings: Path) -> None:
     documentation = (release.source / "docs/contributing/emq/keys.md").read_text("utf-8")
-    missing = completeness.unused_keys(documentation, read_json(target / "queue.json")["keys"])
-    refuse(missing, "recorders/jobs.py leaves none of these keys and fields")
+    keys = ChainMap(*(read_json(folder / "queue.json")["keys"] for folder in recordings))
+    refuse(completeness.unused_keys(documentation, keys), "no scene leaves these keys and fields")
 
 
 def _record_django(release: Release, target: Path) -> None:
@@ -238,6 +243,8 @@ def _record_outbox(release: Release, recorder: str, new_database: NewDatabase, t
             refuse(completeness.unused_columns(url), f"recorders/{recorder}.py does not use these columns")
         compress(database_dump.dump(url), target / "database.gz")
         queue_dump.dump(redis_url, target / "queue.json")
+        rows, keys = read_tables(url)["emq_outbox"], read_json(target / "queue.json")["keys"]
+    refuse(completeness.missing_outbox_rows(rows, keys), f"recorders/{recorder}.py leaves no such rows")
 
 
 def _record_play(release: Release, target: Path) -> None:

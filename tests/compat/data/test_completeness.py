@@ -7,7 +7,12 @@ import json
 import sqlite3
 from contextlib import closing
 
-from tests.compat.data.completeness import kinds_never_pending, unused_columns, unused_keys
+from tests.compat.data.completeness import (
+    kinds_never_pending,
+    missing_outbox_rows,
+    unused_columns,
+    unused_keys,
+)
 from tests.compat.data.scrub import scrub_tracebacks, traces
 
 
@@ -42,6 +47,22 @@ def test_unused_keys_recognizes_keys_that_are_documented_by_their_full_names():
     documentation = "| `emq:receipts:{q}`, `emq:receipts:{q}:followers` | Outside the queue's prefix |\n"
 
     assert unused_keys(documentation, {"emq:receipts:{mail}": {}}) == ["emq:receipts:{q}:followers"]
+
+
+def test_unused_keys_does_not_take_a_field_of_a_job_for_that_of_a_repeat():
+    documentation = "| `repeat:<name>` | hash | `template`; optionally `group` |\n"
+    keys = {"emq:{q}:repeat:tidy": {"value": {"template": ""}}, "emq:{q}:job:JOB1": {"value": {"group": ""}}}
+
+    assert unused_keys(documentation, keys) == ["repeat.group"]
+
+
+def test_missing_outbox_rows_reports_each_state_that_no_row_is_in():
+    kept = {"id": 1, "job_id": "JOB1", "queue": "q", "sent_ms": 5, "error": ""}
+    receipt, job = {"emq:receipts:{q}": {"value": {"JOB1:1": "7"}}}, {"emq:{q}:job:JOB1": {}}
+
+    assert missing_outbox_rows([kept], receipt | job) == ["ended", "lost", "unsent"]
+    assert missing_outbox_rows([kept, kept | {"id": 2}], receipt) == ["unfinished", "unsent"]
+    assert missing_outbox_rows([kept | {"error": None}], {}) == ["ended", "lost", "unfinished", "unsent"]
 
 
 def test_scrub_tracebacks_keeps_only_file_names_at_any_depth_of_json(tmp_path):

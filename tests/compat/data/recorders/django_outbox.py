@@ -1,4 +1,4 @@
-"""A Django project with sent and unsent rows in its outbox.
+"""A Django project with kept and unsent rows in its outbox.
 
 Usage: REDIS_URL=... DATABASE_URL=... python -m recorders.django_outbox record|resume
 
@@ -7,6 +7,7 @@ The tests run ``resume`` with the current version. It prints the calls that a wo
 
 from __future__ import annotations
 
+import asyncio
 import json
 import os
 import sys
@@ -18,6 +19,8 @@ from django.conf import settings
 from django.core.management import call_command
 from django.db import transaction
 from sqlalchemy import make_url
+
+from .kept_rows import finish_one_job_and_lose_the_next
 
 url = make_url(os.environ["DATABASE_URL"])
 if url.get_backend_name() == "sqlite":
@@ -55,8 +58,10 @@ def work(queue: str = "default") -> None:
 def record() -> None:
     note.enqueue("completed")
     work()
-    note.enqueue("sent")
-    work("other")  # it sends the row, but does not run its job
+    for label in ("finished", "lost", "sent"):
+        note.enqueue(label)
+    work("other")  # it sends the rows, but does not run their jobs
+    asyncio.run(finish_one_job_and_lose_the_next())
     with transaction.atomic():
         note.enqueue("large", text="Вера" * 5_000)
         note.using(run_after=datetime(2020, 1, 1, tzinfo=UTC)).enqueue("past")
@@ -65,8 +70,8 @@ def record() -> None:
 
 
 def resume() -> None:
-    work("other")
-    work()
+    for queue in ("other", "default", "default"):  # the last worker checks the rows that remain
+        work(queue)
     print(json.dumps(calls))
 
 

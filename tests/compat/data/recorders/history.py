@@ -28,7 +28,7 @@ from codemojex.testing.setup import Servers, Setup, running_game
 
 from .in_flight import InFlight
 from .mini_app import MiniAppScenes
-from .stage import HAS_CONTESTS, QUEUE, Stage, miss
+from .stage import QUEUE, Stage, miss
 
 END = datetime(2026, 6, 11, 10, tzinfo=UTC)
 PLAYERS = {"Ada": 7001, "Bo": 7002, "Вера": 7003, "Dee": 7004, "Eli": 7005, "Fay": 7006}
@@ -72,8 +72,7 @@ class History(Stage):
                 await self.choose_preferences()
                 await self.add_friends()
                 await self.visit_the_group()
-                if HAS_CONTESTS:
-                    await self.win_a_contest()
+                await self.win_a_contest()
             elif days_ago == 1:
                 await self.play_in_the_forum()
                 await self.group.ada.says("/settings daily 18:00")  # counts today's post as idle again

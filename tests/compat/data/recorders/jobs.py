@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import os
 import sys
 from collections import defaultdict
 from collections.abc import AsyncIterator
@@ -332,15 +333,62 @@ async def declarations(conn: emq.Connector, ids: Ids) -> None:
     ids["urgent"] = (await urgent.aenqueue()).id
 
 
+async def failure_origins(conn: emq.Connector, ids: Ids) -> None:
+    """A task has died, and the signal that names it has not reached its parent's queue."""
+    queue, other = conn.queue("failure_origins"), conn.queue("failure_origins.other")
+    id, payload = print_order.job(ORDER, "child")
+    ids["child"] = str(id)
+    await queue.flows.enqueue(emq.Flow(ids.job("parent"), [emq.Child((id, payload), queue=other.name)]))
+    [child] = await other.claim_batch(1)
+    await other.retry(child.id, child.token, max_attempts=1, error="out of paper")
+
+
+async def journal(conn: emq.Connector, ids: Ids) -> None:
+    """One schedule's run has died, and another's must not overlap. Its worker keeps running, so this scene is last."""
+    app, queue = emq.App(conn.url), conn.queue("journal")
+
+    @app.task(queue=queue.name, name="tidy", cron="0 3 29 2 *", attempts=1)
+    async def tidy(job: emq.HeldJob) -> None:
+        ids["dead"] = job.id
+        raise emq.Again(error="out of bins")
+
+    @app.task(queue=queue.name, name="report", cron="0 3 29 2 *", overlap=False)
+    async def report(job: emq.HeldJob) -> None:
+        ids["running"] = job.id
+        await asyncio.Event().wait()
+
+    worker = asyncio.create_task(emq.Worker(queue, emq.tasks(app)).run())
+    while len(repeats := await queue.repeats.browse()) < 2:
+        await asyncio.sleep(0.01)
+    for repeat in repeats:
+        await queue.repeats.run(repeat.name)
+    while not (
+        await conn.command("HEXISTS", "emq:{journal}:repeat:task:tidy", "run")
+        and b'"report"' in b"".join(await conn.command("HVALS", "emq:{journal}:journal:workers"))
+    ):
+        assert not worker.done()
+        await asyncio.sleep(0.01)
+
+
 async def main(redis_url: str, report_file: str) -> None:
     features = [states, paused, lanes, results, keys, rates, flows, repeats, tasks]
     features += [task_options, ordered, crashes, failed_flows, cancellations, busy_lanes]
-    features += [stopping, unknown_tasks, folded, generation, lingering, declarations]
+    features += [
+        stopping,
+        unknown_tasks,
+        folded,
+        generation,
+        lingering,
+        declarations,
+        failure_origins,
+        journal,
+    ]
     report: dict[str, Ids] = defaultdict(Ids)
     async with await emq.connect(redis_url) as conn:
         for feature in features:
             await feature(conn, report[feature.__name__])
-    Path(report_file).write_text(json.dumps(report, indent=1) + "\n", "utf-8")
+        Path(report_file).write_text(json.dumps(report, indent=1) + "\n", "utf-8")
+        os._exit(0)  # a graceful stop would withdraw the last worker's heartbeat
 
 
 if __name__ == "__main__":

@@ -18,6 +18,8 @@ from sqlalchemy import MetaData, create_engine
 
 import emq
 
+from .kept_rows import finish_one_job_and_lose_the_next
+
 engine, metadata = create_engine(os.environ["DATABASE_URL"]), MetaData()
 app = emq.App(outbox=emq.sqlalchemy.Outbox(engine, metadata))
 calls: list[tuple[str, object]] = []
@@ -56,9 +58,9 @@ async def work(queue: str = "default") -> None:
         await emq.Worker(conn.queue(queue), emq.tasks(app), options=options).run(until_empty=True)
 
 
-def commit(label: str, text: str | None = None, **options: object) -> str:
+def commit(label: str, text: str | None = None, **options: object) -> None:
     with engine.begin() as tx:
-        return note.using(transaction=tx, **options).enqueue(label, text).id
+        note.using(transaction=tx, **options).enqueue(label, text)
 
 
 def record() -> None:
@@ -66,16 +68,18 @@ def record() -> None:
     commit("completed")
     asyncio.run(work())
 
-    commit("sent")
-    lost = commit("lost")
+    for label in ("finished", "lost", "sent"):
+        commit(label)
+    for label in ("replaced", "follower"):
+        commit(label, key="folded", debounce=timedelta(minutes=1))
     asyncio.run(work("other"))  # it sends the rows, but does not run their jobs
-    note.queue.admin.remove(lost)
 
     commit("refused")
     with redis.Redis.from_url(os.environ["REDIS_URL"]) as server:
         server.execute_command("ACL", "SETUSER", "default", "resetkeys", "~emq:{other}:*", "~{emq}:*")
         asyncio.run(work("other"))
         server.execute_command("ACL", "SETUSER", "default", "allkeys")
+    asyncio.run(finish_one_job_and_lose_the_next())
 
     commit("large", "Вера" * 5_000)
     for label, options in OPTIONS.items():
@@ -87,8 +91,8 @@ def record() -> None:
 
 
 def resume() -> None:
-    asyncio.run(work("other"))
-    asyncio.run(work())
+    for queue in ("other", "default", "default"):  # the last worker checks the rows that remain
+        asyncio.run(work(queue))
     print(json.dumps(calls))
 
 

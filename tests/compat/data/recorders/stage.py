@@ -11,14 +11,12 @@ from typing import Any
 
 from sqlalchemy import NullPool, create_engine, text
 
-from codemojex.store import schema
 from codemojex.testing.facts import StoredGame
 from codemojex.testing.game import Game
 from codemojex.testing.miniapp import MiniApp
 from codemojex.testing.participants import Participant
 
 QUEUE = "cm"
-HAS_CONTESTS = hasattr(schema, "contests")  # since 0.6.0
 
 
 def miss(played: StoredGame, shift: int = 1) -> str:
