@@ -93,8 +93,10 @@ def without_folded_lines(text: str) -> str:
     return _FOLDED_LINES.sub("", _NEXT_PUZZLE_TIME.sub(r"\1", text))
 
 
-def api_leaves(leaves: set[tuple[str, object]]) -> set[tuple[str, object]]:
+def api_leaves(release: str, leaves: set[tuple[str, object]]) -> set[tuple[str, object]]:
     """Return the (path, value) pairs of a release's API response that the current response must repeat."""
+    if release not in ("71dd5f3", "e6a0543", "a21040f"):
+        return leaves
     # Since 0.5.0, the app opens on the daily more often, a daily has a closing time, and the settings end with `check`.
     leaves = leaves - {(".daily.opens_first", False)}
     if (".game.kind", "daily") in leaves:

@@ -175,7 +175,9 @@ async def check_mini_app_responses(upgraded, game):
 
     for index, (request, response) in enumerate(zip(requests, responses, strict=True)):
         expected = common(leaves_of(restart["responses"][index]) for restart in upgraded.restarts)
-        assert changes.api_leaves(expected) - leaves_of(response) == set(), f"{request} returned {response}"
+        assert changes.api_leaves(upgraded.release, expected) - leaves_of(response) == set(), (
+            f"{request} returned {response}"
+        )
 
 
 async def check_repeated_app_guess_is_a_duplicate(upgraded, game):
@@ -272,6 +274,26 @@ def check_open_daily_counts_once(before, after, daily_id):
     assert {id: daily[id] for id in early} == early
     assert leaderboards.settled(after, "all") == leaderboards.settled(before, "all") + earned
     assert {row["unsettled_points"] for row in after["points"]} == {0}
+
+
+@for_releases(
+    lambda release: has_database(release) and b"contest_wins" in read(data_of(release) / "sqlite/database.gz")
+)
+async def test_contest_keeps_its_members_wins_and_streak(upgraded, game):
+    """Xan joined and won on Monday. Bo only pressed Play, and won on Wednesday, which began the group's streak."""
+    group, xan = await upgraded.group(game), await game.person("Xan")
+    await group.ada.says("/top")
+    assert re.search(r"Xan\D+1\b", group.ada.last), group.ada.last
+
+    await xan.says("/daily")
+    await xan.guesses(xan.chat.secret)
+    await game.pass_time(days=1)
+
+    await group.ada.says("/top")
+    assert re.search(r"Xan\D+2\b", group.ada.last), group.ada.last
+    tables = read_tables(upgraded.database_url)
+    assert losses({"contest_wins": upgraded.expected["contest_wins"]}, tables) == {}
+    assert [contest["streak"] for contest in tables["contests"]] == [2]
 
 
 @for_releases(lambda release: (data_of(release) / "sqlite/backup.gz").exists())

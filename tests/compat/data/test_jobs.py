@@ -11,6 +11,7 @@ import redis
 
 import emq
 from emq.errors import Cancelled, WrongState
+from emq.queue import journal
 from emq.queue.repeat_copies import RepeatCopies
 from tests.compat.data import queue_dump
 from tests.compat.data.recorders.jobs import (
@@ -379,3 +380,43 @@ async def test_declared_settings_last_until_no_worker_declares_them(
         assert len(recorded) == 3
         assert await settings() == (recorded if is_kept else [])
         assert await queue.admin.state(IDS[release]["declarations"]["urgent"]) == "completed"
+
+
+@releases_with("failure_origins")
+async def test_parent_names_the_task_that_died_before_the_upgrade(conn, release):
+    await conn.queue("failure_origins.other").flows.deliver()
+
+    [letter] = await conn.queue("failure_origins").dead_letters.browse()
+    assert letter.reason.count(IDS[release]["failure_origins"]["child"]) == 1
+    assert "print" in letter.reason
+    assert letter.reason.endswith("out of paper")
+
+
+@releases_with("journal")
+async def test_journal_lists_the_killed_worker_and_adds_new_runs_to_its_own(release, empty_server_url):
+    queue_dump.load(data_of(release) / "emq/queue.json", empty_server_url, age=timedelta(minutes=5))
+    async with emq.connect(empty_server_url) as conn:
+        queue, ids = conn.queue("journal"), IDS[release]["journal"]
+        [worker], [task] = await journal.read_workers(queue), await journal.read_tasks(queue)
+        assert (worker.host, worker.alive, worker.busy) == ("recorded.invalid", False, 1)
+        assert [(job.id, job.task) for job in worker.running] == [(ids["running"], "report")]
+        assert (task.name, task.last_run.id, task.last_run.outcome) == ("tidy", ids["dead"], "dead")
+        assert task.last_failure_ms == task.last_run.ended_ms
+        assert await journal.read_last_runs(queue, ["task:tidy"]) == {"task:tidy": task.last_run}
+
+        await journal.write_heartbeat(
+            queue, "new", None, 1, [("task", "tidy", "0 1.0 completed JOB", "- 0 1")]
+        )
+
+        [task] = await journal.read_tasks(queue)
+        assert (task.total.runs, task.total.failures, task.last_run.outcome) == (2, 1, "completed")
+
+
+@releases_with("journal")
+async def test_repeat_without_overlap_waits_for_its_unfinished_run(conn, release):
+    queue = conn.queue("journal")
+    assert await queue.repeats.run("task:report") is None
+
+    await queue.complete(IDS[release]["journal"]["running"], 1)
+
+    assert await queue.repeats.run("task:report") is not None

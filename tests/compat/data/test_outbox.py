@@ -1,15 +1,20 @@
-"""The rows that a release left in an application's `emq_outbox` table run exactly once. See recorders/*_outbox.py."""
+"""The rows that a release left in an application's `emq_outbox` table run exactly once. See recorders/*_outbox.py.
+
+Since 0.6.0, the jobs of two kept rows are absent: "finished" has a receipt and must not run again, and "lost" has none.
+"""
 
 from __future__ import annotations
 
 from datetime import timedelta
 
 import pytest
+import redis
 from sqlalchemy import NullPool, create_engine, make_url, text
 
 import emq
 from emq.ids import unix_ms
 from tests.compat.data import database_dump, queue_dump
+from tests.compat.data.recorders.kept_rows import RECEIPTS_KEY
 from tests.compat.data.recordings import data_of, for_releases, read, read_json, resume
 from tests.compat.data.rows import read_tables
 
@@ -20,6 +25,11 @@ SHIFT_TIMES = text("""
 UPDATE emq_outbox
 SET created_ms = created_ms + :ms, sent_ms = sent_ms + :ms, due_ms = CASE due_ms WHEN 0 THEN 0 ELSE due_ms + :ms END
 """)
+
+
+def has_receipts(release):
+    return release != "3a2e30e"
+
 
 with_outbox = for_releases(lambda release: (data_of(release) / "sqlalchemy_outbox").exists())
 
@@ -38,7 +48,11 @@ def run_worker(release, empty_database_url, emq_server):
 
         calls = resume(recorder, REDIS_URL=emq_server, DATABASE_URL=empty_database_url)
 
-        assert [row for row in read_tables(empty_database_url)["emq_outbox"] if not row["sent_ms"]] == []
+        rows = read_tables(empty_database_url)["emq_outbox"]
+        assert [row for row in rows if not row["sent_ms"]] == []
+        with redis.Redis.from_url(emq_server, decode_responses=True) as server:
+            assert {row["job_id"] for row in rows} == set(server.zrange("emq:{default}:schedule", 0, -1))
+            assert {f"{row['job_id']}:{row['id']}" for row in rows} == set(server.hkeys(RECEIPTS_KEY))
         assert len(dict(calls)) == len(calls)
         assert calls[0] == ["urgent", None]
         return dict(calls[1:])
@@ -47,9 +61,11 @@ def run_worker(release, empty_database_url, emq_server):
 
 
 @with_outbox
-async def test_sqlalchemy_rows_run_once_with_their_options(run_worker, emq_server):
+async def test_sqlalchemy_rows_run_once_with_their_options(release, run_worker, emq_server):
     plain = ("sent", "lost", "refused", "due", "past", "throttled", "grandchild", "child", "sibling")
     others = {"large": LARGE, "in a lane": emq.group("CUS", 7), "parent": ["child", "sibling"]}
+    if has_receipts(release):
+        plain += ("follower",)
 
     assert run_worker("sqlalchemy_outbox") == dict.fromkeys(plain) | others
 
@@ -60,8 +76,10 @@ async def test_sqlalchemy_rows_run_once_with_their_options(run_worker, emq_serve
 
 
 @with_outbox
-async def test_django_rows_run_once_with_their_options(run_worker, emq_server):
-    assert run_worker("django_outbox") == {"sent": None, "large": LARGE, "past": None}
+async def test_django_rows_run_once_with_their_options(release, run_worker, emq_server):
+    restored = {"lost": None} if has_receipts(release) else {}
+
+    assert run_worker("django_outbox") == {"sent": None, "large": LARGE, "past": None} | restored
 
     async with emq.connect(emq_server) as conn:
         assert (await conn.queue("default").counts()).scheduled == 1
