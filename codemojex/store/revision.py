@@ -67,7 +67,14 @@ __all__ = [
 # The newest migration. It is repeated here so that startup need not load the migrations.
 _HEAD = "0041"
 
-RELEASE_REVISIONS = {"0.1.0": "0024", "0.2.0": "0030", "0.3.0": "0037", "0.4.0": "0039", "0.5.0": "0040"}
+RELEASE_REVISIONS = {
+    "0.1.0": "0024",
+    "0.2.0": "0030",
+    "0.3.0": "0037",
+    "0.4.0": "0039",
+    "0.5.0": "0040",
+    "0.6.0": "0041",
+}
 """The versions that `downgrade` can return to, with their revisions."""
 _FIRST_REVISION_WITH_POINTS = "0025"
 

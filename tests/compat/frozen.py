@@ -10,7 +10,7 @@ FOLDER = Path(__file__).with_name("releases")
 INTERFACE = FOLDER / "interface.txt"
 """The append-only list of what the releases offered. A line is under ``[release probe]`` of the first that had it."""
 
-PREVIOUS_COMMIT, PREVIOUS_VERSION = "3a2e30e3", "0.5.0"
+PREVIOUS_COMMIT, PREVIOUS_VERSION = "fe328bcf", "0.6.0"
 """The latest release: the only one that the working tree must be able to run beside."""
 
 SEAL = "COMMIT"

@@ -100,16 +100,9 @@ CONFLICTS = [
     ),
 ]
 
-# The lines of the previous release's game flows that may fail, by reason and file; see game_flows.py. List a line only
+# The lines of the previous release's game flows that may fail, as {reason: {file: [line]}}. List a line only
 # if it checks wording, the absence of a new button, an internal name, or a result that the changelog corrects.
-OUTDATED_LINES = {
-    "3a2e30e": {
-        "The check of a guess has a new sentence.": {"test_draft_check.py": [38, 67, 78, 122]},
-        "The board marks the row that a typed guess contradicts.": {"test_cards.py": [34]},
-        "/top mentions the rating only after a rated game.": {"test_ratings.py": [109]},
-        "A daily's result also has a button for today's puzzle.": {"test_front_door.py": [49]},
-    }
-}
+OUTDATED_LINES = {"fe328bc": {}}
 
 
 def reason_for(release, test):

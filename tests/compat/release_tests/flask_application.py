@@ -10,13 +10,7 @@ from tests.compat.release_tests.running import run_pytest
 from tests.compat.rolling import releases
 
 # Exactly these tests fail on each release; docs/reference/releases.md says why. None may fail on the working tree.
-KNOWN_FAILURES = {
-    "0.4.0": {"test_a_jobs_span_is_named_after_its_task"},
-    "0.5.0": {
-        "test_a_queue_call_in_a_view_can_read_the_request",
-        "test_jobs_can_use_a_connection_that_the_worker_opened_at_import",
-    },
-}
+KNOWN_FAILURES = {"0.4.0": {"test_a_jobs_span_is_named_after_its_task"}}
 _OPTIONS = (
     "-p",
     "emq.testing",

@@ -1,11 +1,10 @@
-"""Runs a release's game flows against the working tree.
+"""Runs a release's game flows, with its own test helpers, against the working tree.
 
 Every flow runs. Most name a message by its key, so rewording it changes nothing. An assertion that is outdated by a
 change of wording or internals is listed by its line in `conflicts.OUTDATED_LINES`; the rest of its flow still counts.
 """
 
 import ast
-import shutil
 
 from tests.compat.frozen import ROOT
 from tests.compat.release_tests.conflicts import OUTDATED_LINES
@@ -18,12 +17,7 @@ _EXCUSE = "with __import__('contextlib').suppress(AssertionError, LookupError, I
 
 def check(release, folder, options):
     """Return the ids of the flows that fail, apart from known conflicts."""
-    # The shared helpers and fixtures use internal names, so they come from the working tree.
-    shutil.copytree(ROOT / "tests", folder / "tests", ignore=shutil.ignore_patterns("__pycache__"))
-    shutil.rmtree(folder / FLOWS)
-    unpack(release, folder, FLOWS, "docs/testing.md")
-    for name in ("pyproject.toml", "README.md", f"{FLOWS}/conftest.py"):
-        shutil.copy(ROOT / name, folder / name)
+    unpack(release, folder, "tests", "docs/testing.md", "pyproject.toml", "README.md")
 
     print(f"The game flows of {release}.", flush=True)
     for reason, lines_by_file in OUTDATED_LINES.get(release, {}).items():

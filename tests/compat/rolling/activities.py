@@ -17,7 +17,6 @@ from codemojex.local.telegram import Group, Message
 from codemojex.miniapp.routes import ROUTES
 from tests.compat.rolling.cluster import BOTS
 from tests.compat.rolling.players import Crowd, Player, callback_data
-from tests.compat.rolling.releases import NEW
 
 Activity = Callable[[Crowd], Awaitable[None]]
 ACTIVITIES: list[Activity] = []
@@ -122,12 +121,7 @@ async def compare_the_daily_with_a_friend(crowd: Crowd) -> None:
     await bo.win()
     for _ in BOTS:
         await ada.say("/friends")
-    # The previous release writes no report. This one does when its bot adds the friend, or its worker scores the win.
-    new_slots = crowd.observer.cluster.slots_of(NEW)
-    if "worker" in new_slots or new_slots >= set(BOTS):
-        await ada.sees(
-            "a report about the friend", lambda each: "/settings friends off" in callback_data(each)
-        )
+    await ada.sees("a report about the friend", lambda each: "/settings friends off" in callback_data(each))
     await ada.sees("the friend's result", lambda each: re.search(rf"{bo.name}\D+2\b", each.text))
 
 
@@ -137,18 +131,16 @@ async def join_a_contest_and_lapse(crowd: Crowd) -> None:
     ada = await crowd.player()
     group = crowd.group(ada)
     await ada.say("/daily", group)
-    post = await ada.sees("the post", lambda each: "/daily" in callback_data(each), group)
-    with_join = {"inline_keyboard": [[{"text": "Join", "callback_data": "/daily join"}]]}
-    await ada.press(post, "/daily", group)  # the previous release lists only those who pressed Play
+    post = await ada.sees("the post", lambda each: "/daily join" in callback_data(each), group)
     for _ in BOTS:
-        await ada.press(Message(post.raw | {"reply_markup": with_join}), "/daily join", group)
+        await ada.press(post, "/daily join", group)
     await ada.say("/daily")
     await ada.win()
     await ada.sees("the result on the post", lambda each: ada.name in each.text, group)
-    if "worker" in crowd.observer.cluster.slots_of(NEW) and await crowd.observer.rows(
+    assert await crowd.observer.rows(
         "UPDATE contestants SET seen_at = now() - interval '31 days' WHERE player_id = %s RETURNING 1", ada.id
-    ):
-        await ada.sees("the lapse", lambda each: "30 days" in each.text)
+    )
+    await ada.sees("the lapse", lambda each: "30 days" in each.text)
 
 
 @activity

@@ -59,10 +59,6 @@ class Cluster:
             f"{each.launcher.release.name} {slot}" for slot, each in sorted(self.running.items())
         )
 
-    def slots_of(self, release: Release) -> set[str]:
-        """Return the slots in which this release is running."""
-        return {slot for slot, each in self.running.items() if each.launcher.release is release}
-
     async def command(self, release: Release, *words: str) -> str:
         """Run a command that must succeed, and return its output."""
         process = self._start(release, words)

@@ -15,6 +15,7 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
 import emq
+from codemojex.store import revision
 from tests.compat.frozen import PREVIOUS_COMMIT, PREVIOUS_VERSION, ROOT, git
 from tests.support.requirements import missing
 
@@ -31,11 +32,17 @@ class Release:
 NEW = Release("new", emq.__version__, ROOT.resolve())
 _UNPACKED = NEW.root / "build" / "previous-release"  # each folder in it is named after its commit
 OLD = Release("old", PREVIOUS_VERSION, _UNPACKED / PREVIOUS_COMMIT)
+VERSION_0_5 = Release("0.5.0", "0.5.0", _UNPACKED / "3a2e30e3")
 VERSION_0_4 = Release("0.4.0", "0.4.0", _UNPACKED / "a21040f7")
 VERSION_0_3 = Release("0.3.0", "0.3.0", _UNPACKED / "e6a05434")
 VERSION_0_2 = Release("0.2.0", "0.2.0", _UNPACKED / "71dd5f3e")
-EARLIER = (OLD, VERSION_0_4, VERSION_0_3, VERSION_0_2)
+EARLIER = (OLD, VERSION_0_5, VERSION_0_4, VERSION_0_3, VERSION_0_2)
 """Each release whose Mini App page a player may still have open."""
+
+BEFORE_MIGRATION = next(
+    each for each in EARLIER if revision.RELEASE_REVISIONS[each.version] < revision.head()
+)
+"""The latest release whose database needs a migration."""
 
 
 def has_history(release: Release) -> bool:

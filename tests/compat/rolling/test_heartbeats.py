@@ -13,7 +13,7 @@ from emq.queue.diagnosis import diagnose
 from emq.queue.journal import read_workers
 from emq.queue.metrics import fleet_metrics
 from tests.compat.rolling import releases
-from tests.emq.runtime.test_worker_heartbeats import eventually
+from tests.support.waiting import until
 
 TASKS = """
 import os, time, emq
@@ -25,11 +25,11 @@ def sleep(seconds: float = 0) -> None:
     time.sleep(seconds)
 """
 
-# Each queue's release, its worker's flags, and the seconds that its jobs take.
+# Each queue's release, its worker's flags, and the seconds that its jobs take. 0.5.0 writes no heartbeats.
 FLEET = {
-    "old-idle": (releases.OLD, [], [0]),
-    "old-busy": (releases.OLD, [], [0.1] * 2_000),
-    "old-long": (releases.OLD, [], [3_600] * 2),
+    "old-idle": (releases.VERSION_0_5, [], [0]),
+    "old-busy": (releases.VERSION_0_5, [], [0.1] * 2_000),
+    "old-long": (releases.VERSION_0_5, [], [3_600] * 2),
     "polling": (releases.NEW, ["--poll", "30"], [0]),
     "long": (releases.NEW, [], [3_600] * 2),
     "killed": (releases.NEW, [], [3_600] * 2),
@@ -37,7 +37,7 @@ FLEET = {
 
 
 async def test_only_the_killed_worker_of_a_mixed_fleet_is_reported(tmp_path, emq_server):
-    releases.require(releases.OLD)
+    releases.require(releases.VERSION_0_5)
     (tmp_path / "jobs.py").write_text(TASKS)
     async with emq.connect(emq_server) as conn, contextlib.AsyncExitStack() as stack:
         queues, workers = {name: conn.queue(name) for name in FLEET}, {}
@@ -46,10 +46,10 @@ async def test_only_the_killed_worker_of_a_mixed_fleet_is_reported(tmp_path, emq
             command = [sys.executable, "-m", "emq", "work", "jobs:app", "--concurrency", "1", *flags]
             workers[name] = stack.enter_context(subprocess.Popen(command, cwd=tmp_path, env=env))
             stack.callback(workers[name].kill)
-            await eventually(queues[name].repeats.browse)
+            await until(queues[name].repeats.browse)
             calls = [f'{{"task":"sleep","arguments":{{"seconds":{seconds}}}}}' for seconds in durations]
             await queues[name].enqueue_many([(emq.mint("JOB"), call) for call in calls])
-        await eventually(lambda: read_workers(queues["killed"]), lambda rows: rows and rows[0].running)
+        await until(lambda: read_workers(queues["killed"]), holds=lambda rows: rows and rows[0].running)
         assert await diagnose(*queues.values()) == []
 
         workers["killed"].kill()

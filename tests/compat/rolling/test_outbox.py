@@ -1,4 +1,4 @@
-"""Workers of 0.5.0, which has no receipts, share an outbox with this release. Every job runs exactly once."""
+"""Workers of the previous release, or of 0.5.0, which has no receipts, share an outbox with this one. Jobs run once."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import sys
 
 import pytest
 
-from tests.compat.rolling.releases import NEW, OLD, require
+from tests.compat.rolling.releases import NEW, OLD, VERSION_0_5, require
 from tests.emq.outbox.shops import AppShop
-from tests.support.processes import eventually
+from tests.support.waiting import eventually
 
 TASKS = """
 import os, emq, sqlalchemy as sa
@@ -85,23 +85,30 @@ class Fleet:
         assert sorted(label for label, _ in self.runs()) == sorted(self.labels)
 
 
+@pytest.fixture(params=[OLD, VERSION_0_5], ids=lambda release: release.version)
+def old(request):
+    require(request.param)
+    return request.param
+
+
 @pytest.fixture
 def fleet(empty_database_url, emq_server, tmp_path):
-    require(OLD)
     with AppShop(empty_database_url, emq_server, "default") as shop:
         yield Fleet(shop, emq_server, tmp_path)
 
 
-def test_a_mixed_fleet_runs_each_job_once(fleet):
+def test_a_mixed_fleet_runs_each_job_once(old, fleet):
+    marks = {None, ""} if old is VERSION_0_5 else {""}
+
     def both_have_run_jobs() -> bool:
         fleet.commit()
         return len({version for _, version in fleet.runs()}) == 2
 
     def both_have_sent_rows() -> bool:
         fleet.commit()
-        return {row.error for row in fleet.shop.rows()[-40:] if row.sent_ms} == {None, ""}
+        return {row.error for row in fleet.shop.rows()[-40:] if row.sent_ms} == marks
 
-    with fleet.worker(OLD), fleet.worker(NEW):
+    with fleet.worker(old), fleet.worker(NEW):
         eventually(both_have_run_jobs)
         fleet.queue.admin.pause()
         eventually(both_have_sent_rows)
@@ -113,8 +120,9 @@ def test_a_mixed_fleet_runs_each_job_once(fleet):
 
 
 @pytest.mark.parametrize("overnight", [False, True], ids=["at once", "after a night"])
-@pytest.mark.parametrize(("first", "second"), [(OLD, NEW), (NEW, OLD)], ids=["upgrade", "rollback"])
-def test_a_release_takes_over_the_rows_of_the_other(fleet, first, second, overnight):
+@pytest.mark.parametrize("is_rollback", [False, True], ids=["upgrade", "rollback"])
+def test_a_release_takes_over_the_rows_of_the_other(old, fleet, is_rollback, overnight):
+    first, second = (NEW, old) if is_rollback else (old, NEW)
     fleet.leave_rows_of_every_kind(first)
     if overnight:
         fleet.pass_night()

@@ -1,4 +1,4 @@
-"""What `deploy --rollback` relies on: the previous release plays through a migration and its downgrade."""
+"""What `deploy --rollback` relies on: an earlier release plays through a migration and its downgrade."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ from codemojex.store import revision, schema
 from codemojex.store.urls import database_url
 from tests.compat.rolling import releases
 from tests.compat.rolling.processes import Launcher
-from tests.compat.rolling.releases import OLD
+from tests.compat.rolling.releases import BEFORE_MIGRATION
 
 
 async def test_after_a_downgrade_under_its_bot_the_previous_release_backs_up_and_restores(
     empty_database_url, valkey_url, queue, tmp_path
 ):
     url, file = empty_database_url, str(tmp_path / "game.backup")
-    releases.require(OLD)
+    releases.require(BEFORE_MIGRATION)
     async with contextlib.AsyncExitStack() as stack:
         telegram = await stack.enter_async_context(LocalTelegram())
-        launcher = stack.enter_context(contextlib.closing(Launcher(OLD, tmp_path)))
+        launcher = stack.enter_context(contextlib.closing(Launcher(BEFORE_MIGRATION, tmp_path)))
         await launcher.verify()
         player = telegram.person("Bo")
         settings = {
