@@ -63,7 +63,7 @@ class Player:
     async def play(self) -> None:
         """Start a game and wait until it is stored."""
         await self.say("/new hard")
-        await until(self.has_a_game, f"{self.id} has a game", 45)
+        await until(self.has_a_game, f"{self.id} has a game", within_s=45)
 
     async def secret(self) -> str:
         """Read the secret of the player's open game from the database."""

@@ -58,7 +58,7 @@ async def wait_until_delivered(stage: Stage, sent: list[Sent], within_s: float =
         return not (await stage.store.read(lambda tx: rows_of(tx, pending_count)))[0][0]
 
     try:
-        await until(delivered, "every guess is delivered", within_s)
+        await until(delivered, "every guess is delivered", within_s=within_s)
     except AssertionError as error:
         left = await unfinished_guesses(stage, sent)
         raise AssertionError(f"{error}: {len(left)} are not: {list(left.items())[:5]}") from None
@@ -177,7 +177,7 @@ async def wait_until_idle(stage: Stage, within_s: float = 90.0) -> None:
             return False
         return not (await stage.store.read(lambda tx: rows_of(tx, pending)))[0][0]
 
-    await until(is_idle, "the system is idle", within_s)
+    await until(is_idle, "the system is idle", within_s=within_s)
 
 
 async def count_resent(stage: Stage) -> int:

@@ -127,7 +127,7 @@ async def kill_at(who: str, step: str, case: Case) -> Any:
     async def died() -> bool:
         return actor.now.code is not None
 
-    await until(died, f"the {who} dies at {step}", _WITHIN_S)
+    await until(died, f"the {who} dies at {step}", within_s=_WITHIN_S)
     receipt = await sending  # if the bot has died, from the other one
     await case.stage.start(actor)
     return receipt
@@ -151,7 +151,7 @@ async def lose_reply_to_commit(case: Case) -> Any:
     async def committed() -> bool:
         return len(await case.stored()) == 2
 
-    await until(committed, "the guess is committed", _WITHIN_S)
+    await until(committed, "the guess is committed", within_s=_WITHIN_S)
     database.cut()
     database.heal()
     receipt = await sending

@@ -109,7 +109,7 @@ class Stage:
             assert child.code is None, f"{actor.name} ended with {child.code}:\n{child.output[-3000:]}"
             return "process.running" in child.output
 
-        await until(running, f"{actor.name} runs", 45)
+        await until(running, f"{actor.name} runs", within_s=45)
 
     async def explain(self) -> str:
         """Return each process's stacks and the end of its output."""
@@ -188,7 +188,7 @@ class Stage:
             self.telegram_url, self.control_url = addresses["url"], addresses["control"]
             return True
 
-        await until(answers, "the local Telegram says where it listens", 45)
+        await until(answers, "the local Telegram says where it listens", within_s=45)
 
     async def _start_proxies(self) -> Proxies:
         database = FaultProxy(self.database_url, resp=False) if self.on_postgres else None

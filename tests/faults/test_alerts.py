@@ -50,7 +50,7 @@ class Operator:
             await asyncio.sleep(0.5)
             return len(await self.headings()) >= len(headings)
 
-        await until(have_arrived, f"the operator has {headings}", WITHIN_S)
+        await until(have_arrived, f"the operator has {headings}", within_s=WITHIN_S)
         await asyncio.sleep(2 * INTERVAL_S)
         print(*await self.chat.inbox(), sep="\n---\n")
         assert await self.headings() == list(headings)

@@ -73,7 +73,7 @@ async def test_guesses_survive_a_queue_outage_with_a_delay_notice_and_are_scored
     async def all_admitted() -> bool:
         return await admitted(stage) == len(sent)
 
-    await until(all_admitted, "every guess is admitted without a queue", 60)
+    await until(all_admitted, "every guess is admitted without a queue", within_s=60)
     await asyncio.sleep(max(0.0, OUTAGE_S - (time.monotonic() - began)))
 
     # Each player is reassured, memory stays bounded, and reconnects back off.
@@ -81,7 +81,7 @@ async def test_guesses_survive_a_queue_outage_with_a_delay_notice_and_are_scored
         received = await together(*(received_texts(player) for player in players))
         return all(REASSURANCES.intersection(texts) for texts in received)
 
-    await until(all_know, "every player knows that the guesses are safe", 30)
+    await until(all_know, "every player knows that the guesses are safe", within_s=30)
     seconds = time.monotonic() - began
     assert proxy.counts.connections - connections_before < 20 * seconds
     assert memory(stage) - before < GROWTH_BYTES

@@ -28,7 +28,7 @@ async def test_kills_neither_lose_nor_double_reminders_and_broadcasts(at_length,
         players = [await Player.create(stage, random.Random(n)) for n in range(PLAYERS)]
         await asyncio.gather(*(player.say("/new") for player in players))
         for player in players:
-            await until(player.has_a_game, "the player is registered", 120)
+            await until(player.has_a_game, "the player is registered", within_s=120)
 
         def start(tx):
             now = datetime.now(UTC)
@@ -47,7 +47,7 @@ async def test_kills_neither_lose_nor_double_reminders_and_broadcasts(at_length,
             async def are_sent():
                 return sum(row.sent_at is not None for row in await bulk_notices()) >= count
 
-            await until(are_sent, f"{count} bulk messages are sent", 120)
+            await until(are_sent, f"{count} bulk messages are sent", within_s=120)
 
         await stage.store.transact(start)
         for sent_count in (PLAYERS // 4, PLAYERS + PLAYERS // 4):

@@ -70,7 +70,7 @@ async def test_invalid_job_is_dead_lettered_with_a_reason_and_blocks_no_other_jo
         found.update(await dead(stage, queue))
         return id in found or await failed(stage, queue) > before
 
-    await until(dead_lettered, "the job is dead-lettered", 30)
+    await until(dead_lettered, "the job is dead-lettered", within_s=30)
     # The sweep removes dead jobs that name no guess, possibly before this test has read them.
     assert why in found.get(id, why)
 
@@ -126,7 +126,7 @@ async def test_notice_that_telegram_always_refuses_is_dropped_and_others_are_del
             for row in await rows(stage.store, schema.notices, chat_id=refused.id)
         )
 
-    await until(given_up, "the refused notice is given up", 30)
+    await until(given_up, "the refused notice is given up", within_s=30)
     [row] = await rows(stage.store, schema.guesses, chat_id=refused.id)
     assert row.scored_at is not None
     assert row.message_id == lost.message_id

@@ -18,6 +18,7 @@ from emq.testing import LocalRecords
 from emq.worker.leasing.lease import Lease
 from emq.worker.policy import Policies
 from emq.worker.running.dispatcher import Dispatcher
+from emq.worker.workload import Workload
 from tests.play.makers import open_table
 from tests.scoring.parts import admit_guesses
 from tests.support.intake import ADA, IntakeHarness
@@ -54,7 +55,7 @@ async def test_bursts_retry_reading_unqueued_guesses_without_a_new_guess(store, 
             return all(row.enqueued_at for row in await rows(store, schema.guesses))
 
         async with running(bursts):
-            await until(queued, f"{len(items)} guesses are in the queue", 5)
+            await until(queued, f"{len(items)} guesses are in the queue", within_s=5)
 
 
 @pytest.mark.parametrize("odd", [{"id": {}}, [[]], None, 7], ids=str)
@@ -102,7 +103,7 @@ async def test_dispatcher_frees_capacity_when_leases_expire_before_dispatch():
         raise AssertionError("nothing may be worked on")
 
     options = emq.WorkerOptions(concurrency=1)
-    records, policies = LocalRecords(None, None), Policies(options, work)
+    records, policies = LocalRecords(None, None), Policies(options, work, Workload())
     dispatcher = Dispatcher(
         work, 10, _ExpiredKeeper(), None, None, _IdleCompleter(), options, records, policies
     )

@@ -68,7 +68,7 @@ class Scoring:
         async def enqueued() -> bool:
             return self.bursts.counts.enqueued == count
 
-        await until(enqueued, f"{count} guesses are in the queue", 200)
+        await until(enqueued, f"{count} guesses are in the queue", within_s=200)
 
     async def pause(self) -> None:
         """Pause the queue and wait for the batch in flight."""
@@ -85,7 +85,7 @@ class Scoring:
         async def announced() -> bool:
             return sum(map(len, self.batches)) >= count
 
-        await until(announced, f"{count} guesses have their score", 200)
+        await until(announced, f"{count} guesses have their score", within_s=200)
 
 
 @asynccontextmanager

@@ -139,7 +139,7 @@ class SimulatedUser:
         async def received() -> bool:
             return any(words in text for text in await self.inbox())
 
-        await until(received, f"{self.name} receives {words!r}", within_s)
+        await until(received, f"{self.name} receives {words!r}", within_s=within_s)
         return next(text for text in await self.inbox() if words in text)
 
 

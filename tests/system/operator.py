@@ -66,7 +66,7 @@ class OpsClient:
             return answer.status == status and answer.of(part)[1] == state
 
         try:
-            await until(matches, f"{part} is {state!r} and /ready answers {status}", within_s)
+            await until(matches, f"{part} is {state!r} and /ready answers {status}", within_s=within_s)
         except AssertionError as error:
             raise AssertionError(f"{error}: {answer}") from None
         return answer

@@ -60,7 +60,9 @@ async def test_repeatedly_killed_bot_neither_loses_nor_duplicates_guesses(deploy
         bot.kill()
     deployment.start("bot")
 
-    await until(lambda: all_delivered(deployment, 300), "300 guesses are admitted and delivered", 200)
+    await until(
+        lambda: all_delivered(deployment, 300), "300 guesses are admitted and delivered", within_s=200
+    )
     report = await deployment.audit()
     assert report.counts["scored"] == 300
     assert not report.violations

@@ -98,7 +98,7 @@ async def streams_drop_to(api: Api, count: int) -> None:
     async def dropped() -> bool:
         return api.server.stats.streams == count
 
-    await until(dropped, f"{count} streams are open", 10)
+    await until(dropped, f"{count} streams are open", within_s=10)
 
 
 async def test_stream_sends_the_current_state_and_then_changes_from_the_app_and_the_chat(game, api):
