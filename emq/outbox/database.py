@@ -25,18 +25,13 @@ class Database:
     """Lends the connection to one part of the relay at a time.
 
     Args:
-        is_test: use the application's connections instead, because a test's database may have only one.
-        run_blocking: runs the calls of a blocking database library, by default in a thread of the connection's own.
         turn: a lock to hold while writing.
     """
 
-    def __init__(
-        self, store: Store, is_test: bool, run_blocking: RunBlocking | None, turn: asyncio.Lock | None
-    ) -> None:
+    def __init__(self, store: Store, turn: asyncio.Lock | None = None) -> None:
         self._store = store
-        self._is_test = is_test
-        self._run_blocking = run_blocking
         self._turn = turn
+        self._close_timeout_s: float | None = CLOSE_TIMEOUT_S
         self._lock = asyncio.Lock()
         self._connection: Connection | None = None
         self._closing: set[asyncio.Task[None]] = set()
@@ -47,10 +42,7 @@ class Database:
         async with self._turn if self._turn and writes else contextlib.nullcontext(), self._lock:
             try:
                 with database_errors():
-                    connection = self._connection = self._connection or Connection(
-                        self._store._table(own_connection=not self._is_test),
-                        self._store._bridge() or self._run_blocking,
-                    )
+                    connection = self._connection = self._connection or self._connect()
                     yield connection
                     await connection.run(lambda table: table.close())
             except BaseException:
@@ -69,11 +61,14 @@ class Database:
             self._closing.add(closing := start_task(connection.close()))
             closing.add_done_callback(self._closing.discard)
         if self._closing:
-            await asyncio.wait(self._closing, timeout=None if self._is_test else CLOSE_TIMEOUT_S)
+            await asyncio.wait(self._closing, timeout=self._close_timeout_s)
+
+    def _connect(self) -> Connection:
+        return Connection(self._store._table(own_connection=True), self._store._bridge())
 
 
 class Connection:
-    """Runs operations on a table without blocking the event loop."""
+    """Runs operations on a table without blocking the event loop, by default in a thread of its own."""
 
     def __init__(self, table: Table, run_blocking: RunBlocking | None) -> None:
         self._table = table

@@ -19,7 +19,7 @@ from .database import Database
 from .receipts import Receipts
 from .rows import BATCH_ROWS
 from .sender import REFUSED_DELAY_MS, Sender
-from .store import Backlog, RunBlocking, Store
+from .store import Backlog, Store
 from .waker import wake_key
 from .watcher import Watcher
 
@@ -47,27 +47,19 @@ class OutboxRelay:
 
     Args:
         queues: the queues whose commits wake it. It sends the rows of any queue.
-        is_test: send only in :meth:`drain`, so that no query runs beside a task on a test's only connection. Keep no
-            rows, so that no job reappears in a later test.
-        run_blocking, turn: see `Database`.
+        database: the connection to use. By default, the relay opens its own.
     """
 
+    _keeps_rows = True
+
     def __init__(
-        self,
-        store: Store,
-        conn: Connector,
-        queues: Sequence[str],
-        *,
-        is_test: bool = False,
-        run_blocking: RunBlocking | None = None,
-        turn: asyncio.Lock | None = None,
+        self, store: Store, conn: Connector, queues: Sequence[str], database: Database | None = None
     ) -> None:
         self.store = store
         self.conn = conn
         self._wake_keys = [wake_key(queue) for queue in queues]
-        self._is_test = is_test
         self._woken, self._is_idle, self._has_settled, self._has_batch = (asyncio.Event() for _ in range(4))
-        self._database = Database(store, is_test, run_blocking, turn)
+        self._database = database or Database(store)
         self._receipts = Receipts(conn)
         self._watcher = Watcher(conn, self._receipts, self._database, queues, self._woken.set)
         self._sending, self._deleting, self._patrolling = (asyncio.Lock() for _ in range(3))
@@ -87,15 +79,8 @@ class OutboxRelay:
     async def running(self, poll_s: float = 0) -> AsyncIterator[None]:
         """Relay in the background for as long as any worker is in this block. ``poll_s`` can slow the idle queries."""
         self._workers += 1
-        if not self._tasks and not self._is_test:
-            loops = (
-                self._repeat(self._send, lambda: self._wait_for_rows(max(poll_s, POLL_INTERVAL_S))),
-                self._repeat(self._delete_ended, self._wait_for_settled),
-                self._repeat(self._patrol, lambda: asyncio.sleep(max(poll_s, PATROL_INTERVAL_S))),
-                self._repeat(self._watcher.sweep, lambda: asyncio.sleep(SWEEP_INTERVAL_S)),
-                self._listen(),
-            )
-            self._tasks = [start_task(loop) for loop in loops]
+        if not self._tasks:
+            self._start(poll_s)
         try:
             yield
         finally:
@@ -103,13 +88,22 @@ class OutboxRelay:
             if not self._workers:
                 await self._stop()
 
+    def _start(self, poll_s: float) -> None:
+        loops = (
+            self._repeat(self._send, lambda: self._wait_for_rows(max(poll_s, POLL_INTERVAL_S))),
+            self._repeat(self._delete_ended, self._wait_for_settled),
+            self._repeat(self._patrol, lambda: asyncio.sleep(max(poll_s, PATROL_INTERVAL_S))),
+            self._repeat(self._watcher.sweep, lambda: asyncio.sleep(SWEEP_INTERVAL_S)),
+            self._listen(),
+        )
+        self._tasks = [start_task(loop) for loop in loops]
+
     def note_settled(self, ids: Iterable[str]) -> None:
         """Note that a worker has settled these jobs, so that the rows of those that ended are soon deleted."""
-        if not self._is_test:
-            self._watcher.settled += ids
-            self._has_settled.set()
-            if len(self._watcher.settled) >= BATCH_ROWS:
-                self._has_batch.set()
+        self._watcher.settled += ids
+        self._has_settled.set()
+        if len(self._watcher.settled) >= BATCH_ROWS:
+            self._has_batch.set()
 
     async def drain(self) -> bool:
         """Look for a loss, and send every row that is due. Return false if the queue server is unavailable.
@@ -117,8 +111,7 @@ class OutboxRelay:
         Raises:
             OutboxError: the table cannot be read or changed.
         """
-        if not self._is_test:
-            await self._patrol()
+        await self._patrol()
         try:
             while await self._send():
                 pass
@@ -157,7 +150,7 @@ class OutboxRelay:
         """Handle one batch of due rows, and return whether there were any."""
         self._woken.clear()
         async with self._sending, self._database.session() as connection:
-            sender = Sender(self.conn, self._receipts, connection, keeps_rows=not self._is_test)
+            sender = Sender(self.conn, self._receipts, connection, keeps_rows=self._keeps_rows)
             await sender.run()
         self._watcher.note_losses(sender.losses)
         if sender.refusal is not None:

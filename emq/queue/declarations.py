@@ -154,6 +154,11 @@ class Declarations:
         self.checks: Sequence[Entry] = ()
         self.schedules: list[Schedule] = [each for each in declared if isinstance(each, Schedule)]
 
+    def without_schedules(self) -> Declarations:
+        """Return the limits and rates alone."""
+        limits = [each for each in self._declared.values() if not isinstance(each, Schedule)]
+        return Declarations(self._queue, limits, log=self.log)
+
     async def sync(self) -> None:
         """Apply and renew these declarations, and withdraw those that no running worker makes.
 

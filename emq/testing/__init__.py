@@ -27,6 +27,8 @@ except ImportError:
         return pytest.fixture(name=function.__name__)(lambda: pytest.fail(message, pytrace=False))
 
 
+from functools import partial
+
 from .. import sync
 from ..app import App
 from ..app.running.apps import tasks
@@ -48,7 +50,8 @@ from ..worker.job import HeldJob, JobRecords
 from ..worker.leasing.lease import Lease, now
 from ..worker.options import MAX_ATTEMPTS, LeaseStats, WorkerOptions, WorkerStats
 from ..worker.worker import Worker
-from ..worker.workload import Workload, is_test
+from ..worker.workload import Workload
+from ._parts import LoneWorker
 
 Stats = TypeVar("Stats", WorkerStats, LeaseStats)
 
@@ -138,9 +141,8 @@ async def _run_queues(
         while True:
             claimed_before = total.claimed
             for queue in queues:
-                total = _sum_stats(
-                    total, await _run_workers(queue, handler, None, options, skip_delays, raise_errors)
-                )
+                make_worker = partial(LoneWorker, queue, handler, options=options)
+                total = _sum_stats(total, await _run_workers(queue, make_worker, skip_delays, raise_errors))
             if total.claimed == claimed_before or len(queues) == 1:
                 return total
             skip_delays = skip_delays is True  # a duration is skipped only once
@@ -173,7 +175,8 @@ async def run_until_empty(
         EmqError: ``skip_delays`` is ``True`` and a job keeps postponing itself.
     """
     async with _test_run(handler, options, raise_errors) as options:
-        return await _run_workers(queue, handler, batch, options, skip_delays, raise_errors)
+        make_worker = partial(LoneWorker, queue, handler, batch=batch, options=options)
+        return await _run_workers(queue, make_worker, skip_delays, raise_errors)
 
 
 @contextlib.asynccontextmanager
@@ -192,29 +195,21 @@ async def _test_run(
             errors.append(error)
             raise (error if isinstance(error, Dead) else Dead(described(error))) from error.__cause__
 
-    token = is_test.set(True)
     lifespan = options.lifespan or Workload.of(handler).lifespan or contextlib.nullcontext
     middleware = [record_error, *options.middleware] if raise_errors else options.middleware
-    try:
-        with unfrozen(asyncio.get_running_loop()) if "freezegun" in sys.modules else contextlib.nullcontext():
-            async with lifespan() as state:
-                try:
-                    yield replace(
-                        options, middleware=middleware, lifespan=lambda: contextlib.nullcontext(state)
-                    )
-                except Died as death:
-                    errors.append(death)
-    finally:
-        is_test.reset(token)
+    with unfrozen(asyncio.get_running_loop()) if "freezegun" in sys.modules else contextlib.nullcontext():
+        async with lifespan() as state:
+            try:
+                yield replace(options, middleware=middleware, lifespan=lambda: contextlib.nullcontext(state))
+            except Died as death:
+                errors.append(death)
     if errors:  # raised only now, so that the lifespan ends as it does in a worker
         raise errors[0]
 
 
 async def _run_workers(
     queue: Queue,
-    handler: EachHandler | None,
-    batch: BatchHandler | None = None,
-    options: WorkerOptions | None = None,
+    make_worker: Callable[[], Worker],
     skip_delays: bool | Duration = False,
     raise_errors: bool = False,
 ) -> WorkerStats:
@@ -222,7 +217,7 @@ async def _run_workers(
     remaining_ms = math.inf if skip_delays is True else to_ms(skip_delays or 0, "skip_delays")
     total, idle_skips = WorkerStats(), 0
     while True:
-        worker = Worker(queue, handler, batch=batch, options=options)
+        worker = make_worker()
         await worker.run(until_empty=True)
         stats = worker.stats
         total = _sum_stats(total, stats)

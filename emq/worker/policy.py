@@ -63,7 +63,7 @@ class Policies:
         workload: what the handler says about its tasks.
     """
 
-    def __init__(self, options: WorkerOptions, handler: object) -> None:
+    def __init__(self, options: WorkerOptions, handler: object, workload: Workload) -> None:
         self._options = options
         # Look at the class and the instance dict, because hasattr() on a mock handler is always true.
         attributes = getattr(handler, "__dict__", {})
@@ -71,7 +71,7 @@ class Policies:
         self._job_policy: Callable[[Claim], object] = (
             cast(Any, handler).job_policy if has_job_policy else _nothing
         )
-        self.workload: Workload = Workload.of(handler)
+        self.workload: Workload = workload
         self.late: dict[Lease, JobPolicy] = {}
 
     def is_at_most_once(self, limit: int) -> bool:

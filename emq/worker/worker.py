@@ -38,7 +38,7 @@ from .policy import Policies
 from .retries import SHORT_WAIT_S, Retries
 from .running import job_log
 from .running.cancellations import watch_cancellations
-from .running.dispatcher import Dispatcher
+from .running.dispatcher import Dispatcher, Work
 from .running.finishing import Finishing
 from .running.health import Stuck, has_stuck_handler
 from .running.loop_guard import LoopGuard
@@ -46,11 +46,12 @@ from .settling.completer import Completer
 from .upkeep.declarer import Declarer
 from .upkeep.flow_delivery import FlowDelivery
 from .upkeep.maintenance import Maintenance
-from .workload import is_test
+from .workload import Workload
 
 if TYPE_CHECKING:
     from ..outbox.relay import OutboxRelay
     from ..queue.repeats import Repeat
+    from .upkeep.heartbeat import Heartbeat
 
 KEEPER_STOP_TIMEOUT_S = 0.5
 RELEASE_TIMEOUT_S = 1.0
@@ -133,10 +134,11 @@ class Worker:
         )
         self._publisher = EventPublisher(queue.events, self._options.events)
         self._completer = Completer(self._jobs, self._retries, self._on_settled, self._publisher)
-        policies = Policies(self._options, batch if handler is None else handler)
+        self._workload = self._read_workload(any_handler := batch if handler is None else handler)
+        policies = Policies(self._options, any_handler, self._workload)
         middleware = [*sentry.middleware(), *job_log.middleware(), *options.middleware]
         self._finishing: Finishing | None = None
-        if (must_finish := policies.workload.must_finish(options.rerun_interrupted)) is not None:
+        if (must_finish := self._workload.must_finish(options.rerun_interrupted)) is not None:
             self._finishing = Finishing(
                 must_finish, self.stop_claiming, lambda: self.stop(grace_ms=options.grace_ms)
             )
@@ -151,7 +153,7 @@ class Worker:
             work, jobs_per_call = handlers.batch(batch, middleware), self._options.batch
         self._records = JobRecords(queue, self._options.lease_ms)
         self._dispatcher = Dispatcher(
-            work,
+            self._decide(work),
             jobs_per_call,
             self._keeper,
             Starter(self._jobs, self._retries),
@@ -161,7 +163,6 @@ class Worker:
             self._records,
             policies,
         )
-        self._workload = policies.workload
         self._outbox_relay: OutboxRelay | None = None
         declarations = self._workload.declarations(queue)
         self._declarer = Declarer(queue.name, declarations, self._retries)
@@ -262,16 +263,14 @@ class Worker:
             self._ended.set()
 
     async def _serve(self, until_empty: bool) -> None:
-        from .upkeep.heartbeat import Heartbeat  # deferred: producers do not need it
-
         enable_loggers()
         self._workload.adopt(self._queue.name)
         self._guard = guard = LoopGuard(
             self._queue, self._options.lease_ms, self._dispatcher, self._completer
         )
         gate = LeaseGate(self._queue.name, self._retries, self._dispatcher.changed)
-        heartbeat = Heartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
-        watches = [guard.watch, gate.watch] if is_test.get() else [guard.watch, gate.watch, heartbeat.run]
+        heartbeat = self._make_heartbeat()
+        watches = [guard.watch, gate.watch, heartbeat.run]
 
         async def watch_from_keeper(connect: Callable[[], Awaitable[Queue]]) -> None:
             await asyncio.gather(*(watch(connect) for watch in watches), return_exceptions=True)
@@ -292,8 +291,7 @@ class Worker:
             finally:
                 self._guard = None
                 await self._stop_helpers([*helpers, self._claiming] if self._claiming else helpers)
-                if not is_test.get():
-                    await heartbeat.finish(self._queue)
+                await heartbeat.finish(self._queue)
         if self._helper_error is not None:
             raise self._helper_error
 
@@ -504,6 +502,20 @@ class Worker:
         self._keeper.signal()
         await asyncio.gather(*helpers, return_exceptions=True)
         await self._keeper.stopped(KEEPER_STOP_TIMEOUT_S)
+
+    # `emq.testing` overrides the next three methods.
+
+    def _read_workload(self, handler: object) -> Workload:
+        return Workload.of(handler)
+
+    def _decide(self, work: Work) -> Work:
+        """Return the function that decides the outcomes, given the one that calls the handler."""
+        return work
+
+    def _make_heartbeat(self) -> Heartbeat:
+        from .upkeep.heartbeat import Heartbeat  # deferred: producers do not need it
+
+        return Heartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
 
     def _health(self) -> dict[str, str | None]:
         return {"stuck": self.stuck} | ({"outbox": self._outbox_relay.problem} if self._outbox_relay else {})

@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Collection, Sequence
-from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
@@ -27,9 +26,6 @@ ATTRIBUTE = "__emq_workload__"
 """Where a handler has its workload. `functools.wraps` copies it to a wrapper."""
 
 log: logging.Logger = logging.getLogger("emq.worker")
-
-is_test: ContextVar[bool] = ContextVar("emq_is_test", default=False)
-"""Set by the test helpers. Their worker waits for no other worker, and adds no jobs in the background."""
 
 unadopted_apps: WeakKeyDictionary[Any, Callable[[Any, str], bool]] = WeakKeyDictionary()
 """The apps that no worker has run yet. Each has a function that says whether it needs a worker to fill a queue."""
@@ -86,16 +82,9 @@ class Workload:
         if (outbox := self.outbox()) is None:
             return None
         if self._relay is None or (self._relay.conn, self._relay.store) != (conn, outbox):
-            from ..outbox.relay import OutboxRelay  # deferred: most workers do not need it
+            from ..outbox import database, relay  # deferred: most workers do not need them
 
-            self._relay = OutboxRelay(
-                outbox,
-                conn,
-                self.queues,
-                is_test=is_test.get(),
-                run_blocking=self.in_test_thread,
-                turn=self.turn,
-            )
+            self._relay = relay.OutboxRelay(outbox, conn, self.queues, database.Database(outbox, self.turn))
         return self._relay
 
     def adopt(self, queue: str) -> None:

@@ -14,7 +14,7 @@ from ...queue.jobs import Queue
 from ...queue.priorities import APP_RANKS
 from ...results import WAIT_FOR_WORKER
 from ...worker.handlers import EachHandler
-from ...worker.workload import Workload, is_test
+from ...worker.workload import Workload
 from ..app_task import AppTask
 from ..application import App, check_app
 from ..definition import BaseTask
@@ -94,10 +94,7 @@ def _describe(tasks: Sequence[AppTask[..., ..., Any]]) -> Workload:
         own_tasks = [task for task in tasks if task.queue_name == queue.name]
         # A queue without tasks is being drained, and its jobs must keep their limits.
         declared = [limit for task in own_tasks or tasks for limit in task.options.limits()]
-        if not is_test.get():
-            declared += [
-                task.options.schedule(task.payload()) for task in own_tasks if task.options.is_periodic
-            ]
+        declared += [task.options.schedule(task.payload()) for task in own_tasks if task.options.is_periodic]
         return Declarations(queue, declared)
 
     finishing = {task.name for task in tasks if task.must_finish}

@@ -13,7 +13,7 @@ from ...worker.handlers import EachHandler
 from ...worker.job import HeldJob
 from ...worker.policy import JobPolicy
 from ...worker.running.slots import apply_policy, current_queue
-from ...worker.workload import ATTRIBUTE, Workload, is_test, warn_of_hidden
+from ...worker.workload import ATTRIBUTE, Workload, warn_of_hidden
 from ..arguments import PAYLOAD_PREFIX, parse_payload
 from ..returns import RefusedResult
 from .runner import Runner
@@ -25,7 +25,7 @@ _MAX_LOGGED_PROBLEMS = 100  # the maximum number of distinct problems that one h
 
 def cannot_run(reason: str, wait_ms: int | timedelta = WAIT_FOR_WORKER) -> Again:
     """Return the outcome of a job that this worker cannot run: it waits for another worker, or fails its attempt."""
-    return Unrunnable(reason, wait_ms) if wait_ms and not is_test.get() else Again(error=reason)
+    return Unrunnable(reason, wait_ms) if wait_ms else Again(error=reason)
 
 
 class TaskHandler:
@@ -113,9 +113,7 @@ class TaskHandler:
     def _refuse(self, reason: str) -> Again:
         outcome = cannot_run(reason, self._wait_ms)
         if isinstance(outcome, Unrunnable):
-            self._log_once(
-                reason, "Such jobs return to the queue, because another worker may be able to run them"
-            )
+            self._log_once(reason, "Such jobs are kept, because another worker may be able to run them")
         else:
             self._log_once(reason, "Such jobs fail their attempts")
         return outcome

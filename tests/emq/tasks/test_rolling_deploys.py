@@ -7,8 +7,8 @@ from datetime import timedelta
 import pytest
 
 import emq
-from emq.testing import _run_workers as run_workers
-from emq.testing import run_until_empty
+from emq.testing import _run_workers, run_until_empty
+from emq.worker.settling import endings
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, find_inconsistencies
 
@@ -36,6 +36,11 @@ async def phone() -> None:
 
 
 OLD, NEW = emq.tasks(old_send), emq.tasks(new_send, post, phone)
+
+
+async def run_workers(jobs: emq.Queue, handler, options=None, skip_delays=False) -> emq.WorkerStats:
+    """Like `run_until_empty`, but with production workers."""
+    return await _run_workers(jobs, lambda: emq.Worker(jobs, handler, options=options), skip_delays)
 
 
 @pytest.mark.parametrize("payload", [post.payload("first"), new_send.payload("first", "Bert")])
@@ -90,7 +95,10 @@ async def test_without_a_wait_each_claim_is_a_failed_attempt(make: Maker) -> Non
 
 
 @pytest.mark.parametrize("payload", [post.payload("Ada"), new_send.payload("Ada", "Bert")])
-async def test_run_until_empty_fails_a_job_that_its_worker_cannot_run(make: Maker, payload: str) -> None:
+async def test_run_until_empty_fails_a_job_that_its_worker_cannot_run(
+    make: Maker, monkeypatch: pytest.MonkeyPatch, payload: str
+) -> None:
+    monkeypatch.setattr(endings, "UNRUNNABLE_DELAY_MS", (600_000, 600_000))
     await make.waiting(payload.encode())
     options = emq.WorkerOptions(max_attempts=2, backoff=emq.backoff.fixed(0))
 

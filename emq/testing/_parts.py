@@ -1,0 +1,105 @@
+"""The worker of the test helpers, and the parts in which it differs from a production worker.
+
+It waits for no other worker, adds no jobs in the background, and leaves nothing behind for a later test.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from dataclasses import fields
+
+from ..connection.connector import Connector
+from ..outbox.database import Connection, Database
+from ..outbox.relay import OutboxRelay
+from ..outbox.store import RunBlocking, Store
+from ..queue.declarations import Declarations
+from ..queue.jobs import Queue
+from ..results import Again, Unrunnable
+from ..worker.handlers import Outcomes
+from ..worker.job import HeldJob
+from ..worker.running.dispatcher import Work
+from ..worker.upkeep.heartbeat import Heartbeat
+from ..worker.worker import Worker
+from ..worker.workload import Workload
+
+
+class LoneWorker(Worker):
+    """A worker that is the only one of its queue."""
+
+    def _read_workload(self, handler: object) -> Workload:
+        return _LoneWorkload.copy_of(Workload.of(handler))
+
+    def _decide(self, work: Work) -> Work:
+        """Fail a job that this worker cannot run, instead of keeping it for another."""
+
+        async def run(jobs: Sequence[HeldJob]) -> Outcomes:
+            return {
+                id: Again(error=outcome.error) if isinstance(outcome, Unrunnable) else outcome
+                for id, outcome in (await work(jobs)).items()
+            }
+
+        return run
+
+    def _make_heartbeat(self) -> Heartbeat:
+        return _NoHeartbeat(self._dispatcher, self._declarer, self._options.beat_ms, self._health)
+
+
+class _NoHeartbeat(Heartbeat):
+    async def run(self, connect: Callable[[], Awaitable[Queue]]) -> None:
+        pass
+
+    async def finish(self, queue: Queue) -> None:
+        pass
+
+
+class _LoneWorkload(Workload):
+    @classmethod
+    def copy_of(cls, workload: Workload) -> Workload:
+        """Return a copy that declares no schedules, and refuses no job in advance."""
+
+        def limits_of(queue: Queue) -> Declarations | None:
+            declarations = workload.declarations(queue)
+            return declarations and declarations.without_schedules()
+
+        copy = cls(**{field.name: getattr(workload, field.name) for field in fields(workload)})
+        copy.declarations, copy.refusal_for = limits_of, lambda _: None
+        return copy
+
+    def relay(self, conn: Connector) -> OutboxRelay | None:
+        if (store := self.outbox()) is None:
+            return None
+        return _DrainingRelay(store, conn, self.queues, _PooledDatabase(store, self.in_test_thread))
+
+
+class _DrainingRelay(OutboxRelay):
+    """Sends only in `drain`, so that no query runs beside a task on a test's only connection.
+
+    It keeps no rows, so that no job reappears in a later test.
+    """
+
+    _keeps_rows = False
+
+    def _start(self, poll_s: float) -> None:
+        pass
+
+    def note_settled(self, ids: Iterable[str]) -> None:
+        pass
+
+    async def _patrol(self) -> None:
+        pass
+
+
+class _PooledDatabase(Database):
+    """Uses the application's connections, because a test's database may have only one.
+
+    Args:
+        run_blocking: runs a call in the only thread that sees the test's transaction, if there is such a thread.
+    """
+
+    def __init__(self, store: Store, run_blocking: RunBlocking | None) -> None:
+        super().__init__(store)
+        self._run_blocking = run_blocking
+        self._close_timeout_s = None  # the test needs the connection back
+
+    def _connect(self) -> Connection:
+        return Connection(self._store._table(), self._store._bridge() or self._run_blocking)
