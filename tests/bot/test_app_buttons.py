@@ -12,7 +12,7 @@ from codemojex.bot.menu_button import publish_menu_button
 from codemojex.local.telegram import LocalTelegram
 from codemojex.play.rooms import group_links
 from tests.bot.app_links import URL, app_links
-from tests.local.telegram.conftest import client
+from tests.support.clients import plain_http_bot
 from tests.support.wording import has_message, message_text
 
 
@@ -21,7 +21,7 @@ def served_at(url):
 
 
 async def test_menu_button_follows_the_setting_unless_the_operator_set_a_custom_button(store):
-    async with LocalTelegram() as telegram, client(telegram) as bot:
+    async with LocalTelegram() as telegram, plain_http_bot(telegram.token, f"{telegram.url}/bot") as bot:
 
         async def button_after_start(app_url):
             await publish_menu_button(bot, store, app_url)

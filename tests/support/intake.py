@@ -11,12 +11,12 @@ from datetime import UTC, datetime
 from typing import Any
 
 from telegram import Bot, ChatMember, ChatMemberMember, User
-from telegram.request import HTTPXRequest
 
 import emq
 from codemojex.bot.intake import Intake
 from codemojex.game.keyboards import Level
 from codemojex.game.modes import Mode
+from codemojex.net.bot_api import AiohttpRequest
 from codemojex.play.actions.runner import Runner
 from codemojex.play.admission.guesses import GuessJob, Limits
 from codemojex.play.context import AfterCommit, Rules
@@ -55,8 +55,7 @@ class AdminBot(Bot):
     """A bot that returns fixed group admins and makes no requests."""
 
     def __init__(self, admins: dict[int, list[int]]) -> None:
-        # Nothing is sent, so skip the cost of loading CA certificates in each test.
-        idle = HTTPXRequest(httpx_kwargs={"verify": False})
+        idle = AiohttpRequest()  # unlike the default transport, it costs nothing until it is opened
         token = f"{BOT_ID}:noTokenOfAnyBotInTheWorld0000000000"
         super().__init__(token, request=idle, get_updates_request=idle)
         self._bot_user = User(BOT_ID, "codemojex", True, username=BOT_NAME, can_read_all_group_messages=False)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Any
 
@@ -15,6 +16,9 @@ from tests.local.telegram.endpoint import endpoint
 
 Call = Callable[..., Awaitable[tuple[int, dict[str, Any]]]]
 
+# The server uses plain HTTP on loopback, so no client needs to load certificates or look for a proxy.
+_PLAIN_HTTP = {"verify": ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), "trust_env": False}
+
 
 @pytest.fixture
 async def tg() -> AsyncIterator[LocalTelegram]:
@@ -24,14 +28,12 @@ async def tg() -> AsyncIterator[LocalTelegram]:
 
 def client(tg: LocalTelegram, token: str | None = None) -> telegram.Bot:
     """Return a python-telegram-bot client that is not yet initialized."""
-    # The server uses plain HTTP, so skip loading the certificate store in each test.
-    no_tls = {"verify": False}
     return telegram.Bot(
         token or tg.token,
         base_url=f"{tg.url}/bot",
-        request=HTTPXRequest(connect_timeout=60, read_timeout=60, pool_timeout=60, httpx_kwargs=no_tls),
+        request=HTTPXRequest(connect_timeout=60, read_timeout=60, pool_timeout=60, httpx_kwargs=_PLAIN_HTTP),
         get_updates_request=HTTPXRequest(
-            connect_timeout=60, read_timeout=60, connection_pool_size=8, httpx_kwargs=no_tls
+            connect_timeout=60, read_timeout=60, connection_pool_size=8, httpx_kwargs=_PLAIN_HTTP
         ),
     )
 
@@ -61,7 +63,7 @@ async def bot(tg: LocalTelegram) -> AsyncIterator[telegram.Bot]:
 @pytest.fixture
 async def call(tg: LocalTelegram) -> AsyncIterator[Call]:
     """A function that calls any method with unvalidated form fields, and returns the status and body."""
-    async with httpx.AsyncClient(verify=False) as client:
+    async with httpx.AsyncClient(timeout=60, **_PLAIN_HTTP) as client:
 
         async def call_method(method: str, **params: Any) -> tuple[int, dict[str, Any]]:
             response = await client.post(f"{tg.url}/bot{tg.token}/{method}", data=params)

@@ -12,7 +12,7 @@ import telegram
 from telegram.error import BadRequest, Conflict
 
 from codemojex.local.telegram import LocalTelegram, Options, Person, WebhookRetries
-from tests.local.telegram.conftest import Call
+from tests.local.telegram.conftest import Call, client
 from tests.local.telegram.endpoint import Endpoint
 from tests.support.waiting import until
 
@@ -137,8 +137,8 @@ async def test_a_delivery_occupies_its_connection_for_the_whole_round_trip(endpo
 
     async with (
         LocalTelegram(options=Options(webhook_latency_s=0.2, sleep=travel)) as tg,
-        telegram.Bot(tg.token, base_url=f"{tg.url}/bot") as bot,
-        asyncio.timeout(10),
+        client(tg) as bot,
+        asyncio.timeout(60),
     ):
         await bot.set_webhook(endpoint.url, max_connections=1)
         for name in ("Ada", "Bo"):

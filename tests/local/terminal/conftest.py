@@ -9,7 +9,7 @@ import pytest
 import telegram
 
 from codemojex.local.telegram import LocalTelegram, Person
-from tests.local.telegram.conftest import client
+from tests.support.clients import plain_http_bot
 from tests.support.waiting import until
 
 KEYS = [
@@ -44,7 +44,7 @@ class EchoBot:
         self._handled = 0
 
     async def run(self) -> None:
-        async with client(self.tg) as bot:
+        async with plain_http_bot(self.tg.token, f"{self.tg.url}/bot") as bot:
             await bot.set_my_commands([("new", "start a game"), ("help", "how to play")])
             while not self.stopping:
                 for update in await bot.get_updates(offset=self._handled, timeout=20):
@@ -86,14 +86,11 @@ async def echo() -> AsyncIterator[EchoBot]:
     async with LocalTelegram() as tg:
         bot = EchoBot(tg)
         running = asyncio.create_task(bot.run())
-        while not tg.world.commands and not running.done():  # Tab completion needs the bot's command menu
-            await asyncio.sleep(0.01)
+        await until(lambda: tg.world.commands or running.done())  # Tab completion needs the command menu
         yield bot
         # Stop the bot without cancelling it, because a client cancelled while connecting leaks its socket.
         bot.stopping = True
-        while not running.done():
-            tg.world.updates.release_poll()
-            await asyncio.sleep(0.01)
+        await until(lambda: running.done() or tg.world.updates.release_poll())
         await running
 
 
