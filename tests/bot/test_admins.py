@@ -10,6 +10,9 @@ from telegram.error import NetworkError, TimedOut
 from codemojex.bot import admins as admins_
 from codemojex.bot.admins import Admins, groups_needing_admins
 from tests.support.intake import ADA, BO, FRUIT, NEAR
+from tests.support.system_clock import advance_event_loop
+from tests.support.timers import PATIENT_S
+from tests.support.waiting import until
 
 
 def test_only_admin_commands_in_groups_need_an_admin_lookup(offline_harness):
@@ -71,26 +74,28 @@ async def test_admins_are_cached_for_a_minute(offline_harness):
     assert bot.calls == 2
 
 
-@pytest.mark.slow
 async def test_admin_lookups_are_concurrent_and_a_timeout_affects_only_the_slow_one(
     offline_harness, monkeypatch
 ):
-    monkeypatch.setattr(admins_, "_TIMEOUT_S", 3)
-    asked, all_asked = set(), asyncio.Event()
+    monkeypatch.setattr(admins_, "_TIMEOUT_S", PATIENT_S)
+    asked, answered, all_asked = set(), set(), asyncio.Event()
 
     async def slow(chat_id):
         asked.add(chat_id)
         if len(asked) == 20:
             all_asked.set()
         await (asyncio.Event() if chat_id == FRUIT else all_asked).wait()
+        answered.add(chat_id)
         return ()
 
     admins = Admins(CountingBot(slow), _no_restricted_groups)  # type: ignore[arg-type]
     batch = [offline_harness.message(ADA, "/giveup", FRUIT - n) for n in range(20)]
 
-    known = await admins.of(batch)
+    lookup = asyncio.create_task(admins.of(batch))
+    await until(lambda: len(answered) == 19)
+    advance_event_loop(PATIENT_S)
 
-    assert set(known) == {FRUIT - n for n in range(1, 20)}
+    assert set(await lookup) == {FRUIT - n for n in range(1, 20)}
 
 
 @pytest.mark.parametrize("error", [TimedOut(), NetworkError("away")], ids=str)

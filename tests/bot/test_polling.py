@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
+from types import SimpleNamespace
 from unittest import mock
 
 import aiohttp
@@ -13,7 +14,7 @@ from structlog.testing import capture_logs
 from telegram.error import InvalidToken, RetryAfter, TelegramError
 
 import emq
-from codemojex.bot import polling
+from codemojex.bot import failover, polling
 from codemojex.bot.failover import Handover
 from codemojex.bot.polling import Poller, UpdateSource
 from codemojex.bot.raw_updates import RawUpdate
@@ -21,6 +22,8 @@ from codemojex.concurrency.retry import Retry
 from codemojex.local.telegram import LocalTelegram
 from codemojex.net.bot_api import AiohttpRequest, describe_error, retry_delay_s
 from codemojex.store.errors import StoreDown
+from tests.outbound.harness import ManualClock
+from tests.support.timers import PATIENT_S
 from tests.support.waiting import until
 
 
@@ -50,11 +53,23 @@ class FakeIntake:
 def _shorten_delays(monkeypatch: pytest.MonkeyPatch) -> None:
     for name, value in {
         "_INITIAL_BACKOFF_S": 0.02,
-        "_LEADER_AFTER_S": 0.8,
         "_CONFLICT_RETRY_S": 0.05,
-        "_STANDBY_RANGE_S": (1.0, 1.4),
+        "_LEADER_CHECK_INTERVAL_S": 0.02,
+        "_HEARTBEAT_INTERVAL_S": 0.05,
     }.items():
         monkeypatch.setattr(polling, name, value)
+
+
+@pytest.fixture
+def clock(monkeypatch: pytest.MonkeyPatch) -> ManualClock:
+    """The pollers' clock. Until it advances, no poller becomes the leader and no standby period ends."""
+    manual = ManualClock()
+    manual.advance(1)  # a poller takes a start time of 0 for none
+    monkeypatch.setattr(polling, "time", manual)
+    # A stall of the test process must neither expire a live leader's heartbeat nor time out a handover command.
+    monkeypatch.setattr(failover, "_HEARTBEAT_TTL_MS", 120_000)
+    monkeypatch.setattr(failover, "asyncio", SimpleNamespace(timeout=lambda _: asyncio.timeout(PATIENT_S)))
+    return manual
 
 
 @pytest.fixture
@@ -86,7 +101,7 @@ def _spy_on(monkeypatch: pytest.MonkeyPatch, owner: object, method: str) -> mock
     return spy
 
 
-async def _has_received(intake: FakeIntake, count: int) -> bool:
+def _has_received(intake: FakeIntake, count: int) -> bool:
     return len(intake.update_ids) >= count
 
 
@@ -103,15 +118,17 @@ async def test_updates_arrive_in_order_and_are_acknowledged_after_the_commit(tel
     assert telegram.pending() == []
 
 
-async def test_failed_commit_is_retried_without_acknowledging_the_batch(telegram):
+async def test_failed_commit_is_retried_without_acknowledging_the_batch(telegram, monkeypatch):
+    monkeypatch.setattr(polling, "database_backoff", lambda: Retry(0.01, 0.01))
     ada, intake = telegram.person("Ada"), FakeIntake()
-    intake.outages = 3
+    intake.outages = outages = 1_000_000
     await ada.send("hello")
 
     with capture_logs() as logs:
         async with running_poller(telegram, intake):
-            await until(lambda: _true(intake.outages < 3), "the first try has failed")
+            await until(lambda: intake.outages <= outages - 3, "three tries have failed")
             assert len(telegram.pending()) == 1
+            intake.outages = 0
             await until(lambda: _has_received(intake, 1), "the update is committed")
 
     assert len(intake.update_ids) == 1
@@ -124,7 +141,7 @@ async def test_stopping_during_a_database_outage_leaves_the_batch_at_telegram(te
     await ada.send("hello")
 
     async with running_poller(telegram, intake):
-        await until(lambda: _true(intake.outages < outages), "the first commit has failed")
+        await until(lambda: intake.outages < outages, "the first commit has failed")
 
     assert intake.update_ids == []
     assert len(telegram.pending()) == 1
@@ -179,7 +196,7 @@ async def test_first_poll_returns_immediately_when_there_are_no_updates(telegram
 
     task = asyncio.create_task(poller.run())
 
-    await until(lambda: _true(poller.last_good_at is not None), "the first poll is answered")
+    await until(lambda: poller.last_good_at is not None, "the first poll is answered")
     poller.stop()
     await task
     await source.close()
@@ -189,15 +206,15 @@ async def test_poller_reports_its_last_error_until_a_poll_succeeds(telegram):
     telegram.fail_next("getUpdates", status=502, times=3)
 
     async with running_poller(telegram, FakeIntake()) as poller:
-        await until(lambda: _true(poller.last_error.startswith("NetworkError")), "the error is reported")
-        await until(lambda: _true(poller.last_error == ""), "the error is cleared")
+        await until(lambda: poller.last_error.startswith("NetworkError"), "the error is reported")
+        await until(lambda: poller.last_error == "", "the error is cleared")
         assert poller.last_good_at is not None
 
 
 async def test_poller_deletes_a_webhook_that_is_set_while_it_runs(telegram):
     ada, intake = telegram.person("Ada"), FakeIntake()
     async with running_poller(telegram, intake) as poller:
-        await until(lambda: _true(telegram.polling), "it polls")
+        await until(lambda: telegram.polling, "it polls")
 
         # The first attempt to delete the webhook fails.
         telegram.fail_next("deleteWebhook", status=502)
@@ -226,18 +243,17 @@ class RepeatingSource:
 
 
 @pytest.mark.slow
-async def test_standby_poller_takes_over_when_the_leader_stops(telegram, valkey_url, monkeypatch):
+async def test_standby_poller_takes_over_when_the_leader_stops(telegram, valkey_url, clock):
     # The standby timer never fires, so only the handover signal can cause a takeover.
-    monkeypatch.setattr(polling, "_STANDBY_RANGE_S", (1_000.0, 1_000.0))
-    monkeypatch.setattr(polling, "_LEADER_CHECK_INTERVAL_S", 0.02)
     ada, first, second = telegram.person("Ada"), FakeIntake(), FakeIntake()
     async with await emq.connect(valkey_url) as conn:
         handover = Handover(conn.command, 7)
         async with AsyncExitStack() as old:
-            leader = await old.enter_async_context(running_poller(telegram, first, handover=handover))
-            await until(lambda: _true(leader._is_leader()), "the first poller is the leader")
+            await old.enter_async_context(running_poller(telegram, first, handover=handover))
+            await until(lambda: telegram.polling, "the first poller polls")
+            clock.advance(polling._LEADER_AFTER_S)
             async with running_poller(telegram, second, handover=handover) as newcomer:
-                await until(lambda: _true(newcomer.standby), "the other stands by")
+                await until(lambda: newcomer.standby, "the other stands by")
 
                 await old.aclose()
 
@@ -248,17 +264,9 @@ async def test_standby_poller_takes_over_when_the_leader_stops(telegram, valkey_
 
 @pytest.mark.slow
 async def test_standby_poller_takes_over_when_the_leaders_heartbeat_expires(
-    telegram, valkey_url, monkeypatch
+    telegram, valkey_url, clock, monkeypatch
 ):
     # The standby timer never fires, so only an expired heartbeat can cause a takeover.
-    for name, value in {
-        "_STANDBY_RANGE_S": (1_000.0, 1_000.0),
-        "_LEADER_CHECK_INTERVAL_S": 0.02,
-        "_HEARTBEAT_INTERVAL_S": 0.05,
-    }.items():
-        monkeypatch.setattr(polling, name, value)
-    # A stall of the test process must not let the heartbeat of a live leader expire.
-    monkeypatch.setattr("codemojex.bot.failover._HEARTBEAT_TTL_MS", 120_000)
     ada, first, second = telegram.person("Ada"), FakeIntake(), FakeIntake()
     async with await emq.connect(valkey_url) as conn:
         source = UpdateSource(telegram.url, telegram.token, poll_s=1)
@@ -266,13 +274,14 @@ async def test_standby_poller_takes_over_when_the_leaders_heartbeat_expires(
         sender, watcher = Handover(conn.command, 8), Handover(conn.command, 8)
         leader = Poller(source, first, sender)  # type: ignore[arg-type]
         working = asyncio.create_task(leader.run())
-        await until(lambda: _true(leader._is_leader()), "the first poller is the leader")
+        await until(lambda: telegram.polling, "the first poller polls")
+        clock.advance(polling._LEADER_AFTER_S)
         async with running_poller(telegram, second, handover=watcher) as newcomer:
-            await until(lambda: _true(newcomer.standby), "the other stands by")
+            await until(lambda: newcomer.standby, "the other stands by")
             renewals = _spy_on(monkeypatch, sender, "send_heartbeat")
             checks = _spy_on(monkeypatch, watcher, "heartbeat_expired")
             await until(
-                lambda: _true(min(renewals.await_count, checks.await_count) >= 5),
+                lambda: min(renewals.await_count, checks.await_count) >= 5,
                 "the heartbeat is renewed and checked several times",
             )
             assert newcomer.standby
@@ -281,7 +290,7 @@ async def test_standby_poller_takes_over_when_the_leaders_heartbeat_expires(
             working.cancel()
             await asyncio.gather(working, return_exceptions=True)
             # Make its last heartbeat a short one.
-            monkeypatch.setattr("codemojex.bot.failover._HEARTBEAT_TTL_MS", 50)
+            monkeypatch.setattr(failover, "_HEARTBEAT_TTL_MS", 50)
             await sender.send_heartbeat()
 
             await ada.say(None, "hello")
@@ -345,23 +354,24 @@ async def test_poller_raises_for_an_invalid_token(telegram):
 
 
 @pytest.mark.slow
-async def test_one_of_two_pollers_stays_on_standby_until_the_leader_stops(telegram, monkeypatch):
-    # Both start at once. The intervals leave the leader time to poll again after a conflict.
-    monkeypatch.setattr(polling, "_LEADER_AFTER_S", 2.0)
-    monkeypatch.setattr(polling, "_STANDBY_RANGE_S", (2.2, 2.8))
+async def test_one_of_two_pollers_stays_on_standby_until_the_leader_stops(telegram, clock, monkeypatch):
+    # Both start at once.
     ada, first, second = telegram.person("Ada"), FakeIntake(), FakeIntake()
     async with running_poller(telegram, first) as one, running_poller(telegram, second) as other:
-        await until(lambda: _true(one.standby != other.standby), "one of them stands by")
+        await until(lambda: one.standby != other.standby, "one of them stands by")
         leader, follower = (one, other) if other.standby else (other, one)
-        await until(lambda: _true(leader._is_leader()), "the other becomes the leader")
+        clock.advance(polling._LEADER_AFTER_S)
+        assert leader._is_leader()
 
         # The standby process polls occasionally, and stands by again after each conflict.
         standbys = _spy_on(monkeypatch, follower, "_stand_by")
         with capture_logs() as logs:
-            await until(lambda: _true(standbys.await_count >= 2), "the standby poller loses two conflicts")
+            for conflicts in (1, 2):
+                clock.advance(max(polling._STANDBY_RANGE_S))
+                await until(lambda: standbys.await_count, "it loses a conflict", holds=conflicts.__eq__)
             await ada.send("hello")
             await until(
-                lambda: _true(len(first.update_ids + second.update_ids) >= 1), "one poller commits the update"
+                lambda: len(first.update_ids + second.update_ids) >= 1, "one poller commits the update"
             )
 
             # The roles have not changed, and nothing was logged.
@@ -370,14 +380,10 @@ async def test_one_of_two_pollers_stays_on_standby_until_the_leader_stops(telegr
 
             # The leader stops.
             leader.stop()
-            await until(lambda: _true(not follower.standby), "the standby poller takes over")
+            await until(lambda: clock.advance(1) or not follower.standby, "the standby poller takes over")
             await ada.send("hello again")
             await until(
-                lambda: _true(len(set(first.update_ids + second.update_ids)) >= 2),
+                lambda: len(set(first.update_ids + second.update_ids)) >= 2,
                 "the new leader commits the update",
             )
         assert [line["event_key"] for line in logs] == ["polling.takeover"]
-
-
-async def _true(value: bool) -> bool:
-    return value

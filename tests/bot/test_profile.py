@@ -43,15 +43,11 @@ async def registered_webhook(bot: Bot, url: str = "") -> AsyncIterator[tuple[Web
     webhook = Webhook(bot, FakeIntake().handle, address)
     task = asyncio.create_task(webhook.run())
     try:
-        await until(lambda: _true(webhook.is_set), "the webhook is registered")
+        await until(lambda: webhook.is_set, "the webhook is registered")
         yield webhook, ProfileMonitor(bot, webhook)
     finally:
         webhook.stop()
         await task
-
-
-async def _true(value: bool) -> bool:
-    return value
 
 
 async def test_renamed_bot_accepts_commands_with_its_new_username(telegram, bot):
@@ -116,7 +112,7 @@ async def test_profile_check_raises_only_for_a_revoked_token(telegram, bot, monk
     record = ProfileMonitor(bot, None)
     telegram.fail_next("getMe", status=502)
     running = asyncio.create_task(record.run())
-    await until(lambda: _true(len(telegram.requests) >= 2), "it has asked")
+    await until(lambda: len(telegram.requests) >= 2, "it has asked")
     record.stop()
     await running
 

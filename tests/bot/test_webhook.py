@@ -39,10 +39,6 @@ async def telegram() -> AsyncIterator[LocalTelegram]:
         yield running
 
 
-async def _true(value: bool) -> bool:
-    return value
-
-
 async def test_webhook_receives_pending_and_new_updates(telegram):
     # This message is sent before the webhook is running.
     ada, intake = telegram.person("Ada"), FakeIntake()
@@ -50,8 +46,8 @@ async def test_webhook_receives_pending_and_new_updates(telegram):
 
     async with listening(telegram, intake):
         await ada.send("after")
-        await until(lambda: _true(len(intake.taken) == 2), "both are committed")
-        await until(lambda: _true(not telegram.pending()), "both are acknowledged")
+        await until(lambda: len(intake.taken) == 2, "both are committed")
+        await until(lambda: not telegram.pending(), "both are acknowledged")
 
         assert sorted(telegram.world.updates.allowed) == sorted(ALLOWED_UPDATES)
         assert [delivery.status for delivery in telegram.deliveries] == [200, 200]
@@ -59,7 +55,7 @@ async def test_webhook_receives_pending_and_new_updates(telegram):
 
 async def test_webhook_stays_registered_after_shutdown(telegram):
     async with listening(telegram, FakeIntake()) as address:
-        await until(lambda: _true(telegram.world.webhook_pusher.webhook is not None), "the webhook is set")
+        await until(lambda: telegram.world.webhook_pusher.webhook is not None, "the webhook is set")
 
     assert telegram.world.webhook_pusher.webhook is not None
     assert telegram.world.webhook_pusher.webhook.url == address.url
@@ -122,7 +118,7 @@ async def test_webhook_responds_only_after_the_commit(telegram):
     intake.open.clear()
     async with listening(telegram, intake) as address:
         posting = asyncio.create_task(post(address))
-        await until(lambda: _true(intake.begun == 1), "the intake has it")
+        await until(lambda: intake.begun == 1, "the intake has it")
 
         assert not posting.done()
         intake.open.set()
@@ -141,11 +137,11 @@ async def test_updates_that_arrive_during_a_commit_are_batched(telegram, monkeyp
     intake.open.clear()
     async with listening(telegram, intake) as address:
         first = asyncio.create_task(post(address))
-        await until(lambda: _true(intake.begun == 1), "the first is being committed")
+        await until(lambda: intake.begun == 1, "the first is being committed")
 
         bodies = [json.dumps({"update_id": n}).encode() for n in range(8, 28)]
         others = [asyncio.create_task(post(address, body)) for body in bodies]
-        await until(lambda: _true(len(asked) == 21), "the others are queued for the next batch")
+        await until(lambda: len(asked) == 21, "the others are queued for the next batch")
         intake.open.set()
         answers = [await each for each in (first, *others)]
 
@@ -163,7 +159,7 @@ async def test_database_outage_returns_503_and_the_update_is_resent(telegram):
     with capture_logs() as logs:
         async with listening(telegram, intake):
             await ada.send("hello")
-            await until(lambda: _true(len(intake.taken) == 1), "the resent update is committed")
+            await until(lambda: len(intake.taken) == 1, "the resent update is committed")
 
     assert [delivery.status for delivery in telegram.deliveries][:1] == [503]
     assert len(events(logs, "webhook.database_unavailable")) == 1
@@ -184,7 +180,7 @@ async def test_shutdown_commits_and_answers_requests_in_flight(telegram):
     intake.open.clear()
     async with listening(telegram, intake) as address:
         posting = asyncio.create_task(post(address))
-        await until(lambda: _true(intake.begun == 1), "the intake has it")
+        await until(lambda: intake.begun == 1, "the intake has it")
 
         # The webhook stops while the commit is in flight.
         asyncio.get_running_loop().call_later(0.3, intake.open.set)
@@ -202,7 +198,7 @@ async def test_webhook_registration_is_retried_after_telegram_errors(telegram, f
     async with listening(telegram, intake):
         await ada.send("hello")
 
-        await until(lambda: _true(len(intake.taken) == 1), "the update is committed")
+        await until(lambda: len(intake.taken) == 1, "the update is committed")
 
 
 async def test_listen_address_in_use_raises_bad_settings(telegram):

@@ -17,6 +17,7 @@ from codemojex.process.connections import make_bot
 from codemojex.store import heartbeats
 from tests.monitoring.makers import heartbeat
 from tests.support.commands import run_codemojex
+from tests.support.waiting import until
 
 
 @pytest.fixture
@@ -27,8 +28,7 @@ def payload(monkeypatch):
     monkeypatch.setattr(alerts, "_POLL_INTERVAL_S", 0.01)
 
     async def wait() -> str:
-        while not (found := re.findall(r"\?startgroup=(\w+)", "".join(printed))):
-            await asyncio.sleep(0.01)
+        found = await until(lambda: re.findall(r"\?startgroup=(\w+)", "".join(printed)))
         printed.clear()
         return found[0]
 

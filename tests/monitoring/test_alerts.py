@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import time
 from collections import defaultdict, namedtuple
@@ -34,6 +33,8 @@ from tests.monitoring.makers import heartbeat
 from tests.monitoring.promql import Samples, evaluate, selectors
 from tests.monitoring.scenes import ROOT, RULES, Scene
 from tests.play.makers import NEAR
+from tests.support.timers import NEVER_S
+from tests.support.waiting import until
 
 MISSING_DATABASE_URL = "sqlite+aiosqlite:////nowhere/at/all.sqlite3"
 Trigger = Callable[["Scene"], Awaitable[None] | None]
@@ -66,8 +67,7 @@ async def _unrelated_job(scene: Scene) -> None:
     """Put an unrelated job in the guess queue, and wait until it is dead-lettered."""
     queue = scene.parts.guess_lanes.queues[0]
     await queue.enqueue(emq.mint("JOB"), b"{}")
-    while not (await queue.admin.counts()).dead:
-        await asyncio.sleep(0.02)
+    await until(queue.admin.counts, holds=lambda counts: counts.dead)
 
 
 async def _pause(scene: Scene) -> None:
@@ -273,7 +273,7 @@ async def test_every_alert_fires_on_its_failure_and_every_metric_can_be_nonzero(
     assert set(alerts) == set(ALERT_TRIGGERS)
     with codemojex_databases.fresh() as url:
         servers = Servers(codemojex_queue, f"alarms.{tmp_path.name}", url, tmp_path)
-        async with running_game(Setup(miniapp=True), servers) as game:
+        async with running_game(Setup(miniapp=True, settings={"sweep_seconds": NEVER_S}), servers) as game:
             # No alert fires during normal play.
             game.app.watched.restarts = {"notifier": 0}
             game.app.watched.checks = _checks()

@@ -21,6 +21,7 @@ from emq import console
 from tests.emq.control.console import ask, get, press
 from tests.play.makers import ADA, NEAR, SECRET, T0, open_table
 from tests.support.forks import Program
+from tests.support.waiting import until
 
 
 async def test_console_shows_pending_work_traces_a_guess_and_runs_operator_actions(
@@ -98,10 +99,8 @@ async def test_console_command_serves_pages_while_the_database_is_unavailable(
     words, log = ("codemojex.cli.main", "console", "--listen", "0", "--json"), short_folder / "log"
     program = Program.start("console", words, {"PATH": os.environ["PATH"], **settings}, short_folder, log)
     try:
-        async with asyncio.timeout(60):
-            while '"url"' not in program.output:
-                assert program.code is None, program.output
-                await asyncio.sleep(0.02)
+        await until(lambda: '"url"' in program.output or program.code is not None)
+        assert program.code is None, program.output
         (line,) = [line for line in program.output.splitlines() if '"url"' in line]
 
         page = await asyncio.to_thread(ask, json.loads(line)["url"])

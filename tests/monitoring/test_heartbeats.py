@@ -98,7 +98,6 @@ async def test_writer_survives_an_outage_and_records_changes_without_secrets(sto
     transact = store.transact
     monkeypatch.setattr(store, "transact", fail_once)
     monkeypatch.setattr("codemojex.monitoring.heartbeat._CHECK_INTERVAL_S", 0.01)
-    monkeypatch.setattr("codemojex.monitoring.heartbeat._SHUTDOWN_TIMEOUT_S", 60)
     readiness = {Role.BOT: PartState("updates", True, "polling")}
     writer = HeartbeatWriter(store, lambda: readiness, ["the-bot-token"])
     task = asyncio.create_task(writer.run())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import socket
 from collections.abc import AsyncIterator
 
 import pytest
@@ -147,7 +148,11 @@ def test_error_description_has_the_type_and_cause_but_no_token(error, expected):
     assert bot_api.describe_error(error) == expected
 
 
-async def test_dns_and_tls_failures_have_distinct_messages(telegram):
+async def test_dns_and_tls_failures_have_distinct_messages(telegram, monkeypatch):
+    def unknown_name(*_, **__):
+        raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+
+    monkeypatch.setattr(socket, "getaddrinfo", unknown_name)  # a real lookup can time out instead
     messages = []
     for url in ("http://no.such.host.invalid", telegram.url.replace("http:", "https:")):
         with pytest.raises(NetworkError) as failed:

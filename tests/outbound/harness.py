@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import Any, TypeVar
 
@@ -13,9 +13,8 @@ from sqlalchemy import select
 from telegram import Bot
 
 import emq
-from codemojex.local.telegram import LocalTelegram
+from codemojex.local.telegram import Fault, LocalTelegram
 from codemojex.local.telegram.people import Person
-from codemojex.net.bot_api import AiohttpRequest
 from codemojex.outbound.claims import Outbox
 from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.limits.shared_rate_limits import SharedBudgets
@@ -30,6 +29,8 @@ from codemojex.store import schema
 from codemojex.store.clock import Clock
 from codemojex.store.engine import Store, StoreDown
 from codemojex.texts import texts_in
+from tests.support.clients import plain_http_bot
+from tests.support.timers import PATIENT_S
 from tests.support.waiting import until
 
 T = TypeVar("T")
@@ -47,7 +48,7 @@ def max_jitter() -> float:
     return 1.0
 
 
-OPTIONS = NotifierOptions(budgets=UNLIMITED, grace_s=2.0, rng=max_jitter, tz="UTC")
+OPTIONS = NotifierOptions(budgets=UNLIMITED, grace_s=PATIENT_S, rng=max_jitter, tz="UTC")
 
 
 class ManualClock(Clock):
@@ -205,6 +206,11 @@ class Harness:
 
         await until(lambda: self.observer.read(none_pending))
 
+    def hold_next_send(self, release: asyncio.Event) -> Fault:
+        """Make Telegram keep the next message in flight until ``release`` is set."""
+        self.tg.world.options = replace(self.tg.world.options, sleep=lambda _: release.wait())
+        return self.tg.delay(1, "sendMessage")
+
     def sent_to(self, chat_id: int) -> list[str]:
         """Return the texts that Telegram accepted for a chat, including those whose response was lost."""
         return [
@@ -234,12 +240,7 @@ async def run_notifiers(*notifiers: Notifier) -> AsyncIterator[None]:
 
 def make_bot(tg: LocalTelegram, token: str | None = None) -> Bot:
     """Return a real bot that talks to ``tg``."""
-    return Bot(
-        token or tg.token,
-        base_url=f"{tg.url}/bot",
-        request=AiohttpRequest(connect_s=60, read_s=60),
-        get_updates_request=AiohttpRequest(),
-    )
+    return plain_http_bot(token or tg.token, f"{tg.url}/bot")
 
 
 async def send_and_die(harness: Harness, chat_id: int) -> None:

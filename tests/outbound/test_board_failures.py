@@ -129,7 +129,8 @@ async def test_two_notifiers_deliver_each_result_on_a_board_once(harness: Harnes
             harness.clock.advance(1.0)
 
         async def all_delivered() -> bool:
-            harness.clock.advance(0.5)
+            if not any(notifier.in_flight() for notifier in notifiers):  # or a slow edit's claim would expire
+                harness.clock.advance(0.5)
             return all(await match.delivered())
 
         await until(all_delivered)

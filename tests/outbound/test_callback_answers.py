@@ -15,6 +15,8 @@ from codemojex.outbound.callback_answers import CallbackAnswers
 from codemojex.play.outbox.buttons import CallbackAnswer
 from tests.outbound.harness import make_bot
 from tests.support.log_events import events
+from tests.support.system_clock import advance_event_loop
+from tests.support.timers import PATIENT_S
 from tests.support.waiting import until
 
 GO_BUTTON = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}
@@ -30,7 +32,7 @@ async def telegram() -> AsyncIterator[LocalTelegram]:
 async def running_answers(tg: LocalTelegram, **options: float) -> AsyncIterator[CallbackAnswers]:
     """Run a `CallbackAnswers` for the duration of the block."""
     async with make_bot(tg) as bot:
-        answers = CallbackAnswers(bot, **options)  # type: ignore[arg-type]
+        answers = CallbackAnswers(bot, timeout_s=PATIENT_S, **options)  # type: ignore[arg-type]
         run = asyncio.create_task(answers.run())
         try:
             yield answers
@@ -77,17 +79,18 @@ async def test_expired_tap_does_not_affect_other_answers(telegram: LocalTelegram
         await until(lambda: (answers.sent, answers.failed) == (1, 1))
 
 
-@pytest.mark.slow
 async def test_slow_answer_does_not_delay_others(telegram: LocalTelegram) -> None:
     ada = telegram.person("Ada", known=True)
     message = await send_button(telegram, ada)
     taps = [await ada.press(message, "Go") for _ in range(3)]
     telegram.hang("answerCallbackQuery")
 
-    async with running_answers(telegram, timeout_s=3) as answers:
+    async with running_answers(telegram) as answers:
         answers.answer(CallbackAnswer(tap) for tap in taps)
 
         await until(lambda: answers.sent == 2)
+        assert answers.failed == 0
+        advance_event_loop(PATIENT_S)
         await until(lambda: answers.failed == 1)
 
 
@@ -129,9 +132,10 @@ async def test_stop_returns_in_time_while_telegram_hangs(telegram: LocalTelegram
     tap = await ada.press(await send_button(telegram, ada), "Go")
     hanging = telegram.hang("answerCallbackQuery")
 
-    async with asyncio.timeout(30):
-        async with running_answers(telegram, timeout_s=0.2) as answers:
-            answers.answer([CallbackAnswer(tap, "never")])
-            await until(lambda: hanging.hits == 1)
+    async with asyncio.timeout(2 * PATIENT_S), running_answers(telegram) as answers:
+        answers.answer([CallbackAnswer(tap, "never")])
+        await until(lambda: hanging.hits == 1)
+        answers.stop()
+        advance_event_loop(PATIENT_S)
 
     assert answers.sent == 0

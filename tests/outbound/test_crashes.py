@@ -203,7 +203,8 @@ async def test_several_notifiers_on_one_database_deliver_each_message_once_and_i
             notifier.wake([person.id for person in people])
 
         async def all_delivered() -> bool:
-            harness.clock.advance(OPTIONS.claim_timeout_s / 50)
+            if not any(notifier.in_flight() for notifier in notifiers):  # or a slow send's claim would expire
+                harness.clock.advance(OPTIONS.claim_timeout_s / 50)
             return not any([await harness.waiting(person.id) for person in people])
 
         await until(all_delivered)

@@ -26,6 +26,7 @@ from codemojex.upkeep.queries import sweep
 from tests.outbound.harness import OPTIONS, Harness, make_bot
 from tests.support.log_events import events
 from tests.support.ports import held
+from tests.support.system_clock import advance_event_loop
 from tests.support.waiting import until
 
 
@@ -325,13 +326,14 @@ async def test_connection_that_breaks_before_the_response_uses_an_attempt(harnes
     assert (await harness.row(ref)).sends == 2
 
 
-@pytest.mark.slow
 async def test_response_that_times_out_counts_as_lost(harness: Harness) -> None:
     ada = await harness.person()
-    harness.tg.hang("sendMessage", ada.id)
+    hanging = harness.tg.hang("sendMessage", ada.id)
     ref = await harness.write_text(ada.id, "hello")
 
-    async with harness.running(dataclasses.replace(OPTIONS, send_timeout_s=2)) as notifier:
+    async with harness.running() as notifier:
+        await until(lambda: hanging.hits)
+        advance_event_loop(OPTIONS.send_timeout_s)
         await until(lambda: notifier.counts.unknown == 1)
         harness.clock.advance(RESEND_DELAY_S)
         await harness.wait_settled(ref)
@@ -547,9 +549,7 @@ async def test_outcome_is_recorded_after_a_database_outage_without_resending(har
     ada = await harness.person()
     ref = await harness.write_text(ada.id, "hello")
     outage_began = asyncio.Event()
-    world = harness.tg.world
-    world.options = replace(world.options, sleep=lambda _: outage_began.wait())
-    delay = harness.tg.delay(1, "sendMessage")
+    delay = harness.hold_next_send(outage_began)
 
     def retried_three_times() -> bool:
         harness.clock.advance(60.0)

@@ -133,11 +133,12 @@ async def test_claim_asks_for_a_recheck_while_another_notifier_is_sending(harnes
 async def test_a_chat_behind_the_poll_cursor_is_found_when_no_send_is_in_flight(harness: Harness) -> None:
     ada, bo = await harness.person("Ada"), await harness.person("Bo")
     first = await harness.write_text(bo.id, "hello")
-    slow_send = harness.tg.delay(0.2, "sendMessage")
+    slow_send = harness.hold_next_send(release := asyncio.Event())
 
     async with harness.running(NotifierOptions(budgets=OPTIONS.budgets, max_chats=1, tz="UTC")):
         await until(lambda: slow_send.hits > 0)
         second = await harness.write_text(ada.id, "hello")
+        release.set()
 
         await harness.wait_settled(first, second)
 
@@ -222,14 +223,17 @@ async def test_backlog_in_one_chat_delays_another_by_at_most_one_message(harness
 
 async def test_stop_finishes_the_message_in_flight_and_leaves_the_rest_pending(harness: Harness) -> None:
     ada = await harness.person()
-    harness.tg.delay(0.2, "sendMessage")
+    slow_send = harness.hold_next_send(release := asyncio.Event())
     notifier = harness.notifier()
     first = await harness.write_text(ada.id, "in flight")
     run = asyncio.create_task(notifier.run())
-    await until(lambda: harness.has_claim(ada.id))
+    await until(lambda: slow_send.hits)
     second = await harness.write_text(ada.id, "not yet")
 
     notifier.stop()
+    await asyncio.wait([run], timeout=0.01)
+    assert not run.done()
+    release.set()
     await run
 
     assert harness.sent_to(ada.id) == ["in flight"]
@@ -239,11 +243,11 @@ async def test_stop_finishes_the_message_in_flight_and_leaves_the_rest_pending(h
 
 async def test_stop_returns_after_the_grace_period_while_telegram_hangs(harness: Harness) -> None:
     ada = await harness.person()
-    harness.tg.hang("sendMessage")
+    hanging = harness.tg.hang("sendMessage")
     notifier = harness.notifier(NotifierOptions(budgets=OPTIONS.budgets, grace_s=0.05, tz="UTC"))
     ref = await harness.write_text(ada.id, "in flight")
     run = asyncio.create_task(notifier.run())
-    await until(lambda: harness.has_claim(ada.id))
+    await until(lambda: hanging.hits)
 
     notifier.stop()
     async with asyncio.timeout(30):

@@ -184,8 +184,7 @@ async def test_a_notice_that_no_running_release_can_render_is_left_for_a_later_o
     assert await harness.store.read(lambda tx: unreadable.any_skipped_before(tx, RELEASE + 1))
 
 
-async def test_last_upgraded_process_restores_its_notices_on_shutdown(harness, monkeypatch):
-    monkeypatch.setattr("codemojex.upkeep.sweeper._SHUTDOWN_TIMEOUT_S", 60)
+async def test_last_upgraded_process_restores_its_notices_on_shutdown(harness):
     await start_sender(harness, "0.3.0")
     ref = await harness.write((await harness.person()).id, "put_out", {})
     await change(harness, ref, unreadable_by=RELEASE - 1)

@@ -32,11 +32,6 @@ FLOOD_WAIT = Unsent(1.0, unreachable=False, reason="flood wait")
 NO_GRACE = replace(OPTIONS, grace_s=0.0)
 
 
-@pytest.fixture(autouse=True)
-def long_close_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("codemojex.outbound.claims._CLOSE_TIMEOUT_S", 60.0)
-
-
 @pytest.fixture
 def on_postgres(harness: Harness) -> None:
     if harness.store.kind == "SQLite":

@@ -170,14 +170,16 @@ async def test_slow_headers_get_408_and_a_silent_client_is_disconnected(echo, mo
 async def test_trickling_bytes_does_not_extend_the_deadline(echo, monkeypatch):
     monkeypatch.setattr(connection, "HEAD_TIMEOUT_S", 0.1)
     client = await echo.connect(GET[:-2] + b"X: ")
-    await until(lambda: echo.connections.open)
+    ended = asyncio.create_task(client.response())
     for _ in range(2_000):  # far below the limit on bytes
         client.writer.write(b"x")
         await asyncio.sleep(0.01)
-        if client.writer.is_closing() or not echo.connections.open:
+        if client.writer.is_closing() or ended.done():
             break
 
-    assert not echo.connections.open or client.writer.is_closing()
+    assert ended.done() or client.writer.is_closing()
+    await ended
+    await until(lambda: not echo.connections.open)
 
 
 @served()

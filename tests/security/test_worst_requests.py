@@ -10,7 +10,6 @@ import pytest
 
 from bench.worst_requests.cases import FILLERS, worst_case_variants
 from bench.worst_requests.listeners import ordinary_requests, send_request
-from codemojex.testing.setup import Setup
 
 pytestmark = pytest.mark.slow
 
@@ -19,8 +18,8 @@ STRIDE = 19
 
 
 @pytest.fixture
-def game_setup():
-    return Setup(miniapp=True)
+def game_setup(game_setup):
+    return replace(game_setup, miniapp=True)
 
 
 async def test_malformed_input_in_any_part_of_any_request_causes_no_server_error(game):

@@ -1,7 +1,8 @@
-"""A system clock that a test can step, without touching the machine's real one."""
+"""Step the system clock or the event loop's clock, without touching the machine's real one."""
 
 from __future__ import annotations
 
+import asyncio
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -9,6 +10,16 @@ from sqlalchemy import Connection
 
 from codemojex.store import clock
 from codemojex.store.engine import open_store
+
+
+def advance_event_loop(seconds: float) -> None:
+    """Bring all of the running loop's timers forward, to fire a long timeout once the test is ready for it.
+
+    The deadline of an enclosing `until` moves too. This does not work on uvloop.
+    """
+    loop = asyncio.get_running_loop()
+    time = loop.time
+    loop.time = lambda: time() + seconds
 
 
 class SystemClock:

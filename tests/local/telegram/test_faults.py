@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Awaitable
 from dataclasses import replace
 from datetime import timedelta
 
@@ -19,7 +20,9 @@ from telegram.error import (
     TimedOut,
 )
 
-from codemojex.local.telegram import LocalTelegram, Person
+from codemojex.local.telegram import Fault, LocalTelegram, Person
+from tests.support.system_clock import advance_event_loop
+from tests.support.timers import PATIENT_S
 from tests.support.waiting import until
 
 
@@ -103,14 +106,23 @@ async def test_message_stays_delivered_after_a_5xx_response(
     assert (tg.requests[-1].status, tg.requests[-1].fault) == (504, "fail_after")
 
 
+async def time_out(bot: telegram.Bot, request: Awaitable[object], fault: Fault) -> None:
+    """Check that a request times out, but only let it once the server has received it."""
+    waiting = asyncio.ensure_future(request)
+    await until(lambda: fault.hits)
+    await bot.get_me()  # meanwhile, the first request starts to wait for its response
+    advance_event_loop(PATIENT_S)
+    with pytest.raises(TimedOut):
+        await waiting
+
+
 async def test_held_request_still_takes_effect_after_the_client_times_out(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot
 ) -> None:
     hold_ended = asyncio.Event()
     tg.world.options = replace(tg.world.options, sleep=lambda seconds: hold_ended.wait())
-    tg.hold(8, "sendMessage")
-    with pytest.raises(TimedOut):
-        await bot.send_message(ada.id, "held", read_timeout=0.05)
+    fault = tg.hold(8, "sendMessage")
+    await time_out(bot, bot.send_message(ada.id, "held", read_timeout=PATIENT_S), fault)
     await bot.get_me()
     assert ada.inbox == []
     hold_ended.set()
@@ -136,8 +148,7 @@ async def test_updates_are_redelivered_after_a_lost_get_updates_response(
 async def test_hanging_poll_blocks_until_it_is_released(tg: LocalTelegram, bot: telegram.Bot) -> None:
     fault = tg.hang("getUpdates", times=2)
 
-    with pytest.raises(TimedOut):
-        await bot.get_updates(timeout=0, read_timeout=0.2)
+    await time_out(bot, bot.get_updates(timeout=0, read_timeout=PATIENT_S), fault)
     hanging = asyncio.create_task(bot.get_updates(timeout=0))
     await until(lambda: fault.hits >= 2)
     await bot.get_me()  # a later request is answered first

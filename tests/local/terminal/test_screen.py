@@ -20,6 +20,8 @@ from codemojex.texts.console import console
 from codemojex.texts.symbols import vocabulary
 from tests.local.terminal.conftest import KEYS, EchoBot
 from tests.local.terminal.terminals import CHOICES, Terminal
+from tests.support.system_clock import advance_event_loop
+from tests.support.timers import NEVER_S, PATIENT_S
 from tests.system.messages import english
 
 
@@ -173,6 +175,7 @@ async def test_control_c_clears_the_line_and_quits_when_pressed_twice(echo: Echo
 async def test_the_control_c_hint_disappears_on_typing_or_after_a_timeout(
     echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr("codemojex.local.terminal.screen._QUIT_WINDOW_S", NEVER_S)
     async with running_chat(echo, you) as (terminal, chat_task):
         terminal.press("\x03")
         await terminal.wait_for("Press Ctrl-C again to quit")
@@ -185,12 +188,13 @@ async def test_the_control_c_hint_disappears_on_typing_or_after_a_timeout(
         await terminal.wait_for("Press Ctrl-C again to quit")
         assert not chat_task.done()
 
-    monkeypatch.setattr("codemojex.local.terminal.screen._QUIT_WINDOW_S", 1.0)
+    monkeypatch.setattr("codemojex.local.terminal.screen._QUIT_WINDOW_S", PATIENT_S)
     monkeypatch.setattr("codemojex.local.terminal.screen._REDRAW_INTERVAL_S", 0.05)
     async with running_chat(echo, you) as (terminal, _):
         terminal.press("\x03")
         await terminal.wait_for("Press Ctrl-C again to quit")
         terminal.clear()
+        advance_event_loop(PATIENT_S)
 
         await terminal.wait_for("Enter sends")
 

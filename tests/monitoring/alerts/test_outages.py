@@ -40,6 +40,7 @@ from tests.emq.control.console import get
 from tests.monitoring.makers import heartbeat, write_backup
 from tests.play.makers import NEAR
 from tests.support.proxy import FaultProxy
+from tests.support.timers import NEVER_S
 
 OPERATOR_ID = 4_242
 
@@ -104,7 +105,7 @@ def watch(codemojex_queue, tmp_path, monkeypatch):
     async def start(
         database_url: str, redis_url: str = codemojex_queue, **settings: Any
     ) -> AsyncIterator[Watched]:
-        setup = Setup(settings={"operator_chat_id": OPERATOR_ID, **settings})
+        setup = Setup(settings={"operator_chat_id": OPERATOR_ID, "sweep_seconds": NEVER_S, **settings})
         async with running_game(
             setup, Servers(redis_url, f"watched.{os.getpid()}.{tmp_path.name}", database_url, tmp_path)
         ) as game:

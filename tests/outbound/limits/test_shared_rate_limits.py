@@ -115,6 +115,7 @@ async def test_a_backoff_in_one_process_limits_replies_and_pauses_bulk_in_anothe
 
 
 @pytest.mark.slow
+@pytest.mark.realtime  # the queue server's clock spaces the permits, and a pause would bunch up their messages
 async def test_four_notifiers_stay_below_one_ceiling(harness: Harness, real_server_url: str) -> None:
     # Telegram refuses more than 30 messages a second.
     people = [await harness.person(f"P{n}") for n in range(50)]
