@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import AsyncIterator, Sequence
-from contextlib import asynccontextmanager
+from collections.abc import Sequence
+from contextlib import AbstractAsyncContextManager
 from datetime import datetime, timedelta
 
 import emq
 from codemojex.play.admission import enqueued
-from codemojex.play.admission.guesses import GuessJob
+from codemojex.play.admission.guesses import GuessJob, Limits
 from codemojex.scoring.guess_lanes import GuessLanes
 from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from codemojex.upkeep.reconciler import Reconciler
-from tests.play.makers import T0, WRONG, Table
+from tests.play.makers import ADA, T0, WRONG, Table
+from tests.support.waiting import running
 
 LATER = T0 + timedelta(hours=1)
 
@@ -28,15 +28,8 @@ async def admit_and_enqueue(table: Table, lanes: GuessLanes, *people: object) ->
     return [str(verdict) for verdict in verdicts]
 
 
-@asynccontextmanager
-async def running_worker(lanes: GuessLanes, store: Store) -> AsyncIterator[None]:
-    worker = ScoreWorker(lanes, store, lambda refs: None, emq.WorkerOptions(beat_ms=100))
-    running = asyncio.create_task(worker.run())
-    try:
-        yield
-    finally:
-        worker.stop()
-        await asyncio.wait_for(running, 60)
+def running_worker(lanes: GuessLanes, store: Store) -> AbstractAsyncContextManager[ScoreWorker]:
+    return running(ScoreWorker(lanes, store, lambda refs: None, emq.WorkerOptions(beat_ms=100)))
 
 
 class NoOpReconciler(Reconciler):
@@ -67,7 +60,7 @@ class UnreachableLanes(GuessLanes):
 
 async def admit_guesses(table: Table, count: int) -> list[GuessJob]:
     """Admit ``count`` guesses and return their jobs."""
-    receipts = [await table.guess(WRONG[n]) for n in range(count)]
+    receipts = await table.admit(*((wrong, ADA) for wrong in WRONG[:count]))
     return [receipt.item for receipt in receipts]
 
 
@@ -76,7 +69,5 @@ async def empty(conn: emq.Connector, queue: str) -> bool:
     return counts.waiting + counts.active + counts.scheduled + counts.dead == 0
 
 
-def high_limits():
-    from codemojex.play.admission.guesses import Limits
-
+def high_limits() -> Limits:
     return Limits(alone=1_000, group=1_000, per_second=0)

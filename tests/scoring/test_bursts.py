@@ -110,7 +110,7 @@ async def test_guesses_are_enqueued_after_a_queue_outage(store, real_server_url,
             await proxy.stop()
             items = await admit_guesses(table, 20)
             bursts.add(items)
-            await until(lambda: _true(bursts.counts.resent >= 40), "the burst has been resent twice")
+            await until(lambda: bursts.counts.resent >= 40, "the burst has been resent twice")
             assert bursts.held() == 20
 
             await proxy.start()
@@ -135,7 +135,6 @@ async def test_guesses_that_overflow_the_buffer_are_read_from_the_database(store
         assert bursts.counts.enqueued == 90
 
 
-@pytest.mark.core
 async def test_a_completed_guess_is_a_duplicate_on_the_bots_own_connection(store, server_url, queue):
     [item] = await admit_guesses(await open_table(store), 1)
     async with open_queue(server_url) as conn:
@@ -201,10 +200,6 @@ async def test_bursts_enqueues_guesses_left_by_an_earlier_process(store, valkey_
         assert {claim.group for claim in claims} == {lane}
 
 
-async def _true(value: bool) -> bool:
-    return value
-
-
 async def _all_enqueued(store: Store) -> bool:
     return not await store.read(lambda tx: enqueued.find_unqueued(tx, 1))
 
@@ -247,12 +242,9 @@ async def test_only_a_transient_refusal_is_resent(store):
             sent.append([job.id for job in jobs])
             return [refusals.pop(job.id, emq.ENQUEUED) for job in jobs]
 
-    async def resent() -> bool:
-        return bursts.counts.enqueued > 0
-
     bursts = Bursts(RefusesOnce(), store, FAST_RETRIES)
     async with running(bursts):  # it finds both guesses in the database
-        await until(resent, "a guess is resent")
+        await until(lambda: bursts.counts.enqueued, "a guess is resent")
 
     assert sent == [[transient.id, permanent.id], [transient.id]]
     assert (bursts.counts.enqueued, bursts.counts.refused) == (1, 1)
@@ -260,6 +252,7 @@ async def test_only_a_transient_refusal_is_resent(store):
 
 async def test_players_are_notified_if_the_queue_refuses_their_guesses(store, monkeypatch):
     monkeypatch.setattr(outage_notices, "_NOTIFY_AFTER_S", 0.0)
+    monkeypatch.setattr(outage_notices, "_POLL_INTERVAL_S", 0.01)
     table = await open_table(store)
     bursts = Bursts(RefusingQueue(), store, FAST_RETRIES)
     assert not bursts.is_troubled()
@@ -269,10 +262,7 @@ async def test_players_are_notified_if_the_queue_refuses_their_guesses(store, mo
     async with running(bursts), running(notifier):
         bursts.add(await admit_guesses(table, 1))
 
-        async def notified() -> bool:
-            return bool(announced)
-
-        await until(notified, "the player is notified")
+        await until(lambda: announced, "the player is notified")
     assert [row.kind for row in await rows(store, schema.notices) if row.kind == "safe"] == ["safe"]
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import itertools
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
@@ -21,7 +20,7 @@ from codemojex.scoring.worker import ScoreWorker
 from codemojex.store.engine import Store
 from emq.queue.admin import Admin
 from tests.play.makers import ADA, MISS, SECRET, WRONG, open_table
-from tests.support.waiting import until
+from tests.support.waiting import running, until
 
 FLOOD = 2_000
 SMALL_FLOOD = 600  # enough to fill several batches
@@ -64,28 +63,20 @@ class Scoring:
 
     async def wait_enqueued(self, count: int) -> None:
         """Wait until ``count`` guesses are enqueued."""
-
-        async def enqueued() -> bool:
-            return self.bursts.counts.enqueued == count
-
-        await until(enqueued, f"{count} guesses are in the queue", within_s=200)
+        await until(
+            lambda: self.bursts.counts.enqueued == count, f"{count} guesses are in the queue", within_s=200
+        )
 
     async def pause(self) -> None:
         """Pause the queue and wait for the batch in flight."""
         await self.admin.pause()
-
-        async def idle() -> bool:
-            return (await self.admin.counts()).active == 0
-
-        await until(idle, "no batch is in flight")
+        await until(self.admin.counts, "no batch is in flight", holds=lambda counts: not counts.active)
 
     async def wait_scored(self, count: int) -> None:
         """Wait until ``count`` results have been announced."""
-
-        async def announced() -> bool:
-            return sum(map(len, self.batches)) >= count
-
-        await until(announced, f"{count} guesses have their score", within_s=200)
+        await until(
+            lambda: sum(map(len, self.batches)) >= count, f"{count} guesses have their score", within_s=200
+        )
 
 
 @asynccontextmanager
@@ -95,13 +86,8 @@ async def scoring(store: Store, url: str, queue: str, make: QueueFactory) -> Asy
         worker = ScoreWorker(
             GuessLanes(conn, queue), store, pipeline.record_batch, emq.WorkerOptions(batch=BATCH)
         )
-        running = [asyncio.create_task(part.run()) for part in (pipeline.bursts, worker)]
-        try:
+        async with running(worker), running(pipeline.bursts):
             yield pipeline
-        finally:
-            pipeline.bursts.stop()
-            worker.stop()
-            await asyncio.wait_for(asyncio.gather(*running), 60)
 
 
 async def flood_then_others(store: Store, pipeline: Scoring, flood: int) -> int:

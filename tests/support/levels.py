@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection
 from pathlib import Path
 
@@ -15,7 +16,7 @@ LEVELS = {
 
 MARKERS = {
     "core": "checks what the product is for, so it runs in `make test` however long it takes",
-    "slow": "starts processes or takes over half a second, so `make test` leaves it to `.ci/run`",
+    "slow": "starts processes or takes over about 0.1 s, so `make test` leaves it to `.ci/run`",
     "matrix": "needs a server other than Valkey, or PostgreSQL, so `make test` leaves it to `.ci/run`",
     "smoke": "stands in for its whole-system folder in `.ci/run`",
 }
@@ -39,6 +40,8 @@ FOLDERS = {
     "tests/swarm": "full",
     "tests/system": "full",
 }
+
+_SLOW_FILE = re.compile(rb"^pytestmark = (\[(.*, )?)?pytest\.mark\.slow\b", re.MULTILINE)
 
 
 def level_of(path: Path, markers: Collection[str] = ()) -> str:
@@ -67,9 +70,11 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     """Save `make test` from importing the files and folders that cannot have a quick test."""
     if config.option.markexpr != "quick" or not collection_path.is_relative_to(config.rootpath):
         return None
-    if level_of(collection_path.relative_to(config.rootpath)) == "quick":
+    is_quick_folder = level_of(collection_path.relative_to(config.rootpath)) == "quick"
+    if is_quick_folder and not collection_path.match("test_*.py"):
         return None
     files = collection_path.rglob("*") if collection_path.is_dir() else [collection_path]
-    return (
-        None if any(file.match("test_*.py") and b"mark.core" in file.read_bytes() for file in files) else True
-    )
+    for source in (file.read_bytes() for file in files if file.match("test_*.py")):
+        if b"mark.core" in source or (is_quick_folder and not _SLOW_FILE.search(source)):
+            return None
+    return True

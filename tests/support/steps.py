@@ -1,18 +1,23 @@
 """Make a worker's background parts take the step that their timers would start, and wait until they have.
 
-With these, a test can use a lease that no pause or busy machine can outlast.
+With these, a test can use leases and timeouts that no pause or busy machine outlasts.
 """
 
 from __future__ import annotations
 
 import math
+import time
 from collections.abc import Callable
+from unittest.mock import patch
 
+import emq
+from emq.keys import Keyspace
 from emq.support.background import call_on
 from emq.worker.leasing.lease import Lease, now
 from emq.worker.leasing.lease_keeper import LeaseKeeper
+from emq.worker.running import loop_guard
 from emq.worker.worker import Worker
-from tests.support.waiting import until
+from tests.support.waiting import eventually, until
 
 
 async def extend_now(holder: Worker | LeaseKeeper) -> None:
@@ -21,37 +26,85 @@ async def extend_now(holder: Worker | LeaseKeeper) -> None:
     def make_due(lease: Lease) -> None:
         lease.renew_at = now()
 
-    await _step_keeper(holder, make_due)
+    await until(_wake_keeper(holder, make_due), "the lease keeper has taken its step")
 
 
 async def age_leases(holder: Worker | LeaseKeeper, seconds: float) -> None:
     """Make the tracked leases older by the local clock. The keeper then extends or loses those that are due."""
+    await until(_wake_keeper(holder, _older_by(seconds)), "the lease keeper has taken its step")
 
+
+async def age_on_server(jobs: emq.Jobs, seconds: float) -> None:
+    """Make the leases of a queue's active jobs older by the server's clock."""
+    active = Keyspace(jobs.name).active
+    if ids := await jobs.conn.command("ZRANGE", active, 0, -1):
+        await jobs.conn.pipeline([("ZADD", active, "XX", "INCR", -round(seconds * 1_000), id) for id in ids])
+
+
+def block_for(worker: Worker, seconds: float) -> None:
+    """Block the worker's event loop until its keeper and its guard have acted as if that had lasted so long."""
+    guard, steps = worker._guard, math.ceil(seconds / (worker._options.lease_ms / 3_000))
+
+    def wait_for_guard() -> None:
+        for _ in range(2):  # it has acted on one sample when it takes the next
+            eventually(lambda since=time.monotonic(): guard._sampled_at > since)  # noqa: B008
+
+    def age_guard() -> None:
+        guard._pinged_at -= seconds
+        guard._sampled_at -= seconds
+        guard._blocker_since -= seconds
+        for call in worker._dispatcher.running:
+            call.started_at -= seconds
+        was_aged.append(True)
+
+    was_aged: list[bool] = []
+    with patch.object(loop_guard, "SAMPLE_INTERVAL_S", 0.001):
+        wait_for_guard()
+        for _ in range(steps):
+            eventually(_wake_keeper(worker, _older_by(seconds / steps)))
+        call_on(worker._keeper._renewer._loop, age_guard)
+        eventually(lambda: was_aged)
+        wait_for_guard()
+
+
+def age_calls(worker: Worker, seconds: float) -> None:
+    """Make the running handler calls older, and time out those that have then run for too long."""
+    for call in worker._dispatcher.running:
+        call.started_at -= seconds
+        if call.timeout_s < math.inf and call.override is None:
+            worker._dispatcher._time_out(call.slot)
+
+
+def make_late(worker: Worker) -> None:
+    """Make the claimed jobs that have not started overdue."""
+    for call in (*worker._dispatcher._waiting_calls, *worker._dispatcher._held_back_calls):
+        call.start_by = -math.inf
+
+
+def release_late(worker: Worker) -> None:
+    """Have the worker release the claimed jobs that have not started, as it does when they are overdue."""
+    make_late(worker)
+    worker._dispatcher.release_late()
+
+
+def _older_by(seconds: float) -> Callable[[Lease], None]:
     def age(lease: Lease) -> None:
         lease._until, lease.renew_at = lease._until - seconds, lease.renew_at - seconds
 
-    await _step_keeper(holder, age)
+    return age
 
 
-async def _step_keeper(holder: Worker | LeaseKeeper, change: Callable[[Lease], None]) -> None:
-    """Change each lease on the keeper's thread, wake the keeper, and wait until it sleeps again."""
+def _wake_keeper(holder: Worker | LeaseKeeper, change: Callable[[Lease], None]) -> Callable[[], bool]:
+    """Change each lease on the keeper's thread, and wake the keeper. Return a test for the end of its step."""
     keeper = holder._keeper if isinstance(holder, Worker) else holder
-    table, renewer, was_woken = keeper._lease_table, keeper._renewer, []
+    table, renewer, failed_before = keeper._lease_table, keeper._renewer, []
 
     def wake() -> None:
         for lease in table.collect_held_leases():
             change(lease)
         renewer._not_before = -math.inf  # skip the backoff after a failure
         renewer._wakeup.set()
-        was_woken.append(True)
+        failed_before.append(keeper.failed)
 
     call_on(renewer._loop, wake)
-    await until(lambda: was_woken and table._wake_at > now(), "the lease keeper has taken its step")
-
-
-def release_late(worker: Worker) -> None:
-    """Make the claimed jobs that have not started overdue, so that the worker releases them."""
-    dispatcher = worker._dispatcher
-    for call in (*dispatcher._waiting_calls, *dispatcher._held_back_calls):
-        call.start_by = -math.inf
-    dispatcher.release_late()
+    return lambda: bool(failed_before) and (table._wake_at > now() or keeper.failed > failed_before[0])

@@ -39,6 +39,10 @@ def test_every_listed_folder_exists():
 def test_make_test_skips_importing_only_what_has_no_quick_test(tmp_path):
     files = {
         "tests/game/test_plain.py": "",
+        "tests/game/test_slow.py": "pytestmark = pytest.mark.slow",
+        "tests/game/test_listed.py": "pytestmark = [pytest.mark.realtime, pytest.mark.slow]",
+        "tests/game/test_one_slow.py": "pytestmark = parametrize('a', [1, param(2, marks=pytest.mark.slow)])",
+        "tests/game/test_slow_core.py": "pytestmark = pytest.mark.slow\n@pytest.mark.core",
         "tests/flows/test_plain.py": "",
         "tests/flows/test_marked.py": "@pytest.mark.core",
         "tests/system/test_plain.py": "@pytest.mark.smoke",
@@ -52,5 +56,11 @@ def test_make_test_skips_importing_only_what_has_no_quick_test(tmp_path):
         paths = (path for path in tmp_path.rglob("*") if levels.pytest_ignore_collect(path, config))
         return {path.relative_to(tmp_path / "tests").as_posix() for path in paths}
 
-    assert ignored("quick") == {"flows/test_plain.py", "system", "system/test_plain.py"}
+    assert ignored("quick") == {
+        "game/test_slow.py",
+        "game/test_listed.py",
+        "flows/test_plain.py",
+        "system",
+        "system/test_plain.py",
+    }
     assert ignored("landing") == ignored("") == set()

@@ -15,7 +15,7 @@ from emq import nodes
 from emq.connection import eviction, native, wire
 from emq.outbox import database, relay
 from emq.worker import worker
-from emq.worker.running import dispatcher
+from emq.worker.running import dispatcher, notes
 from emq.worker.upkeep import heartbeat
 from tests.support.levels import level_of
 
@@ -28,6 +28,7 @@ PATIENT_S = 30
 _SAFE_VALUES = [
     (dispatcher, "MAX_WAIT_S", NEVER_S),
     (dispatcher, "CANCEL_TIMEOUT_S", PATIENT_S),
+    (notes, "MAX_WAIT_S", PATIENT_S),
     (worker, "KEEPER_STOP_TIMEOUT_S", PATIENT_S),
     (worker, "RELEASE_TIMEOUT_S", PATIENT_S),
     (heartbeat, "FINAL_TIMEOUT_S", PATIENT_S),

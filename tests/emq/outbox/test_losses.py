@@ -93,8 +93,7 @@ async def test_a_worker_deletes_the_row_of_a_job_that_it_ran_without_waiting_for
 
 
 async def test_a_stopping_worker_deletes_the_rows_of_its_last_jobs(shop, conn, monkeypatch):
-    for name in ("SETTLED_DELAY_S", "STOP_TIMEOUT_S"):
-        monkeypatch.setattr(f"emq.outbox.relay.{name}", 600)
+    monkeypatch.setattr("emq.outbox.relay.SETTLED_DELAY_S", 600)
     shop.commit("order")
 
     async with running(shop.worker(conn, beat_ms=600_000)):

@@ -9,6 +9,7 @@ import pytest
 
 import emq
 from emq.errors import OutboxError
+from emq.ids import unix_ms
 from emq.outbox import relay as outbox_relay
 from emq.outbox import sender
 from tests.support.log_events import records
@@ -50,6 +51,32 @@ async def test_a_send_that_was_not_recorded_converges(shop, jobs, keys, monkeypa
     assert (shop.ran, shop.rows()) == ([] if is_forgotten else ["order"], [])
 
 
+@app_only
+@pytest.mark.parametrize(("late_ms", "is_sent"), [(sender.STALE_MS - 1, True), (sender.STALE_MS, False)])
+async def test_rows_that_were_read_long_ago_are_read_again_before_they_are_sent(
+    shop, jobs, monkeypatch, late_ms, is_sent
+):
+    """Meanwhile another worker may have sent and run the job, and its id may have expired."""
+    shop.commit("order")
+    now_ms, take = [unix_ms()], sender.Sender._take
+
+    def take_and_stall(self, table):
+        rows = take(self, table)
+        now_ms[0] += late_ms
+        return rows
+
+    monkeypatch.setattr(sender, "unix_ms", lambda: now_ms[0])
+    async with shop.relay(jobs.conn) as relay:
+        with monkeypatch.context() as patch:
+            patch.setattr(sender.Sender, "_take", take_and_stall)
+            await relay._send()
+        assert (await jobs.counts()).pending == is_sent
+
+        await relay._send()
+
+    assert (await jobs.counts()).pending == 1
+
+
 async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs, monkeypatch):
     send_batch, worker = sender.send_batch, shop.worker(jobs.conn)
 
@@ -59,7 +86,6 @@ async def test_a_stopping_worker_records_the_batch_that_it_is_sending(shop, jobs
         return await send_batch(*args)
 
     monkeypatch.setattr(sender, "send_batch", stop_and_send)
-    monkeypatch.setattr(outbox_relay, "STOP_TIMEOUT_S", 60)
     shop.commit("order")
 
     await worker.run()

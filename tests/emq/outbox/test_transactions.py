@@ -18,6 +18,7 @@ from sqlalchemy.ext.asyncio import AsyncSession, async_scoped_session, async_ses
 import emq
 from emq.errors import OutboxError
 from emq.outbox import relay as outbox_relay
+from emq.outbox.waker import wake
 from tests.emq.outbox.shops import OPENERS
 from tests.support.waiting import running, until
 
@@ -179,8 +180,16 @@ def test_flask_sqlalchemy_works_with_an_app_factory(emq_worker, tmp_path, databa
 @pytest.mark.parametrize("kind", ["session", "open connection"])
 async def test_a_commit_wakes_an_idle_worker(shop, jobs, monkeypatch, kind):
     monkeypatch.setattr(outbox_relay, "POLL_INTERVAL_S", 3_600)
-    # A session must not need the delayed wake. An open connection does, and a busy machine may take long to commit.
-    monkeypatch.setattr("emq.sqlalchemy.transactions.PAUSE_S", 3_600 if kind == "session" else 1)
+    delayed = []
+
+    def hold_delayed(producer, queues, delay_s=0):
+        """Let a delayed wake come after its commit, however long that takes."""
+        if delay_s:
+            delayed.append((producer, queues, delay_s))
+        else:
+            wake(producer, queues)
+
+    monkeypatch.setattr("emq.sqlalchemy.transactions.wake", hold_delayed)
     shop.commit("at start")
     async with running(emq.Worker(jobs, emq.tasks(shop.app))):
         await until(lambda: shop.ran and not shop.rows())
@@ -188,6 +197,8 @@ async def test_a_commit_wakes_an_idle_worker(shop, jobs, monkeypatch, kind):
         with contextlib.closing(OPENERS[kind.split()[-1]](shop)) as transaction:
             shop.note.using(transaction=transaction).enqueue("woken")
             transaction.commit()
+            if kind == "open connection":  # a session must not need the delayed wake
+                wake(*delayed[-1])
             await until(lambda: "woken" in shop.ran)
 
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import time
-from collections.abc import AsyncIterator, Callable
+import threading
+from collections.abc import AsyncIterator
 
 import pytest
 
@@ -12,7 +12,10 @@ import emq
 from emq.keys import Keyspace
 from tests.emq.core.makers import load_scripts
 from tests.support.proxy import FaultProxy
+from tests.support.steps import age_calls
 from tests.support.waiting import until
+
+TIMEOUT_MS = 600_000
 
 
 @pytest.fixture
@@ -28,6 +31,24 @@ async def direct_jobs(valkey_url: str, queue: str) -> AsyncIterator[emq.Jobs]:
     await load_scripts(valkey_url)
     async with await emq.connect(valkey_url) as conn:
         yield emq.Jobs(conn, queue)
+
+
+@pytest.fixture
+def always_prefetch(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Prefetch however long handlers take. Otherwise one call that a busy machine delays ends the prefetching."""
+    for name in ("PREFETCH_WINDOW_S", "MAX_WINDOW_S"):
+        monkeypatch.setattr(f"emq.worker.claiming.prefetch.{name}", 600)
+
+
+async def time_out_in_thread(worker: emq.Worker, end: threading.Event) -> None:
+    """Wait for ``end`` in a thread. Once that runs, time out the calls whose timeout is `TIMEOUT_MS`."""
+
+    def wait() -> None:
+        loop.call_soon_threadsafe(age_calls, worker, TIMEOUT_MS / 1_000)
+        end.wait(90)
+
+    loop = asyncio.get_running_loop()
+    await asyncio.to_thread(wait)
 
 
 async def until_idle(worker: emq.Worker) -> None:

@@ -50,7 +50,7 @@ def test_enqueues_over_tls_do_not_wake_the_event_loop(hosted, monkeypatch: pytes
 
 def test_a_tls_line_is_replaced_after_a_restart_and_is_uncertain_during_a_freeze(hosted) -> None:
     server, _, url = hosted
-    with sync.Producer(url + "&socket_timeout=2") as producer:
+    with sync.Producer(url + "&socket_timeout=4") as producer:
         mail, (*earlier, last) = producer.queue("mail"), ids(5)
         for id in earlier:
             assert mail.enqueue(id, "") is emq.ENQUEUED

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import os
+import math
 import signal
 import subprocess
 import sys
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import pytest
@@ -21,11 +21,18 @@ from emq.worker.leasing.lease import now
 from emq.worker.leasing.lease_keeper import Lease, LeaseKeeper
 from tests.emq.runtime.conftest import enqueued, expire_lease, steal
 from tests.support.log_events import records
+from tests.support.processes import stopped
 from tests.support.proxy import FaultProxy
-from tests.support.waiting import until
+from tests.support.steps import (
+    age_leases,
+    age_on_server,
+    extend_now,
+)
+from tests.support.waiting import eventually, until
 
-# The keeper renews every 200 ms, which leaves enough slack on a busy machine.
-LEASE_MS = 600
+LEASE_S = 600
+LEASE_MS = LEASE_S * 1_000
+PATIENT = "&socket_timeout=600&socket_connect_timeout=600"
 
 
 @contextlib.contextmanager
@@ -47,7 +54,27 @@ async def claim_new_jobs(
     return await jobs.claim_batch(count, lease_ms=lease_ms), leased_at
 
 
-@pytest.mark.slow
+async def break_link(proxy: FaultProxy, fault: str) -> None:
+    if fault == "refused":
+        await proxy.stop()
+    elif fault == "silent":
+        proxy.half_open()
+    else:
+        proxy.cut_before_first_byte(times=1_000)
+
+
+async def connect(keeper: LeaseKeeper) -> None:
+    """Have a keeper that tracks a lease open its connection."""
+    await age_leases(keeper, 0)
+    await until(keeper._renewer._connect_task.done)
+
+
+async def expire(lease: Lease) -> None:
+    """Let a lease that no keeper extends run out."""
+    lease._until = now() + 0.01
+    await asyncio.wait_for(lease.lost(), 60)
+
+
 async def test_keeper_holds_201_leases_for_five_lease_periods(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -55,30 +82,37 @@ async def test_keeper_holds_201_leases_for_five_lease_periods(
 
     with running_keeper(conn.url, queue) as keeper:
         leases = [keeper.track(claim.id, claim.token, leased_at) for claim in claims]
-        end, reaped = time.monotonic() + 5 * LEASE_MS / 1000, 0
-        while time.monotonic() < end or keeper.beats < 10:
-            reaped += await jobs.reap()
+        for _ in range(15):
+            await age_on_server(jobs, LEASE_S / 3)
+            await age_leases(keeper, LEASE_S / 3)
+            assert await jobs.reap() == 0
             assert all(lease.held for lease in leases)
-            await asyncio.sleep(0.02)
 
-        beats, seconds = keeper.beats, time.monotonic() - leased_at
-        assert reaped == 0
-        assert keeper.lost == 0
-        assert beats <= 3 * seconds / (LEASE_MS / 1000) + 1
-        for lease in leases:
-            keeper.untrack(lease)
-    # Each extension is due after a third of the lease, however late a busy machine sends it.
-    assert leases[0].until - leases[0].renew_at == pytest.approx(2 / 3 * LEASE_MS / 1000, abs=0.001)
+        assert (keeper.beats, keeper.lost) == (15, 0)
+        keeper.untrack(*leases)
+    assert leases[0].until - leases[0].renew_at == pytest.approx(2 / 3 * LEASE_S, abs=0.001)
     assert set(await jobs.complete_many([(claim.id, claim.token) for claim in claims])) == {
         emq.Settlement.COMPLETED
     }
 
 
+@pytest.mark.core
+async def test_keeper_wakes_by_itself_when_an_extension_is_due(
+    conn: emq.Connector, jobs: emq.Jobs, queue: str
+) -> None:
+    (claim,), _ = await claim_new_jobs(jobs, 1)
+
+    with running_keeper(conn.url, queue) as keeper:
+        await extend_now(keeper)  # its thread is now asleep
+        keeper.track(claim.id, claim.token, time.monotonic() - LEASE_S / 3 + 0.1)
+
+        await until(lambda: keeper.stats.extended == 1)
+
+
 async def test_lease_extension_is_timed_from_the_request_rather_than_the_reply(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    lease_s = 600
-    (claim,), leased_at = await claim_new_jobs(jobs, 1, lease_s * 1000)
+    (claim,), leased_at = await claim_new_jobs(jobs, 1)
     requested_at: list[float] = []
     extend_locks = emq.Jobs.extend_locks
 
@@ -88,12 +122,12 @@ async def test_lease_extension_is_timed_from_the_request_rather_than_the_reply(
 
     monkeypatch.setattr(emq.Jobs, "extend_locks", recorded)
 
-    with running_keeper(conn.url, queue, lease_s * 1000) as keeper:
-        lease = keeper.track(claim.id, claim.token, leased_at - lease_s / 2)  # due for an extension
+    with running_keeper(conn.url, queue) as keeper:
+        lease = keeper.track(claim.id, claim.token, leased_at - LEASE_S / 2)  # due for an extension
         await until(lambda: keeper.stats.extended == 1)
 
     # The server may start the new lease as soon as the request is sent.
-    assert lease.until <= requested_at[0] + lease_s
+    assert lease.until <= requested_at[0] + LEASE_S
 
 
 @pytest.mark.core
@@ -101,12 +135,13 @@ async def test_blocked_event_loop_does_not_lose_a_lease(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     (claim,), leased_at = await claim_new_jobs(jobs, 1)
+    await age_on_server(jobs, LEASE_S / 2)
     with running_keeper(conn.url, queue) as keeper:
-        lease = keeper.track(claim.id, claim.token, leased_at)
+        lease = keeper.track(claim.id, claim.token, leased_at - LEASE_S / 2)
 
-        # Block the event loop.
-        time.sleep(1.5 * LEASE_MS / 1000)
+        eventually(lambda: keeper.stats.extended)  # this blocks the event loop
 
+        await age_on_server(jobs, LEASE_S * 3 / 4)
         assert lease.held
         assert await jobs.reap() == 0
     await jobs.complete(claim.id, claim.token)
@@ -121,27 +156,28 @@ async def test_all_leases_are_extended_in_one_call_every_third_of_a_lease(
         for claim in claims:
             keeper.track(claim.id, claim.token, leased_at)
 
-        await until(lambda: keeper.beats >= 4)
-        answered, sent = keeper.beats, proxy.counts.names.count("EVALSHA")
+        for beats in range(4):
+            await age_leases(keeper, LEASE_S / 4)
+            assert keeper.beats == beats
+            await age_leases(keeper, LEASE_S / 12)
+            assert keeper.beats == beats + 1
 
-        # At most one call is unanswered.
-        assert proxy.counts.connections == 1
-        assert answered <= sent <= keeper.beats + 1
-        assert time.monotonic() - leased_at >= answered * LEASE_MS / 3000
+        assert keeper.stats.extended == 4 * 50
+        assert (proxy.counts.connections, proxy.counts.names.count("EVALSHA")) == (1, 4)
 
 
-@pytest.mark.slow
 async def test_keeper_sends_nothing_while_it_tracks_no_lease(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
     with running_keeper(proxy.url, queue) as keeper:
-        await asyncio.sleep(0.5)
+        await extend_now(keeper)
         assert proxy.counts.connections == 0
         (claim,), _ = await claim_new_jobs(direct_jobs, 1)
 
         lease = keeper.track(claim.id, claim.token, time.monotonic())
         keeper.untrack(lease)
-        await asyncio.wait_for(lease.lost(), 60)
+        await extend_now(keeper)
+        await expire(lease)
 
         # Check for scripts, not connections: the keeper connects as soon as it sees a lease, and may have seen this
         # one.
@@ -154,12 +190,12 @@ async def test_keeper_sends_nothing_while_it_tracks_no_lease(
 async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
-    claims, leased_at = await claim_new_jobs(jobs, 5, lease_ms=30_000)
+    claims, leased_at = await claim_new_jobs(jobs, 5)
     reported: list[tuple[Lease, int]] = []
-    with running_keeper(conn.url, queue, 30_000) as keeper:
+    with running_keeper(conn.url, queue) as keeper:
         leases = [
             keeper.track(
-                c.id, c.token, leased_at - 9.5, lambda lease: reported.append((lease, threading.get_ident()))
+                c.id, c.token, leased_at, lambda lease: reported.append((lease, threading.get_ident()))
             )
             for c in claims
         ]
@@ -168,8 +204,8 @@ async def test_failed_extension_reports_the_lease_lost_once_and_keeps_the_others
         await jobs.complete(claims[0].id, claims[0].token)
         await steal(conn, queue, claims[1].id)
         await expire_lease(conn, queue, claims[2].id)
-        while not await jobs.reap():  # a renewal came in between
-            await expire_lease(conn, queue, claims[2].id)
+        assert await jobs.reap() == 1
+        await extend_now(keeper)
         await asyncio.wait_for(leases[2].lost(), 60)
         await until(lambda: len(reported) == 3)
 
@@ -198,12 +234,11 @@ async def test_without_a_loop_the_callback_runs_on_the_keepers_thread(
             leased_at,
             lambda _: reported.append(threading.current_thread().name),
         )
-        await until(lambda: bool(reported))
+        await extend_now(keeper)
 
     assert reported == ["emq-leases"]
 
 
-@pytest.mark.slow
 async def test_keeper_survives_system_exit_in_a_callback(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -222,10 +257,11 @@ async def test_keeper_survives_system_exit_in_a_callback(
         _, lease = await asyncio.to_thread(track)
 
         await steal(conn, queue, gone.id)
-        await until(lambda: reported == [gone.id])
+        await extend_now(keeper)
+        assert reported == [gone.id]
 
-        beats = keeper.beats
-        await until(lambda: keeper.beats >= beats + 4)
+        for _ in range(4):
+            await age_leases(keeper, LEASE_S / 3)
         assert lease.held
 
 
@@ -242,6 +278,7 @@ async def test_a_callback_that_fails_does_not_stop_the_others(
     with running_keeper(conn.url, queue) as keeper:
         for claim in claims:
             keeper.track(claim.id, claim.token + 1, leased_at, failing_callback)
+        await extend_now(keeper)
         await until(lambda: len(reported) == 2)
 
     logged = records(caplog, "emq.leases.callback_failed")
@@ -256,34 +293,55 @@ async def test_only_the_lease_with_the_older_token_is_lost_when_a_job_is_reclaim
     with running_keeper(conn.url, queue) as keeper:
         newer = keeper.track(again.id, again.token, time.monotonic())
         older = keeper.track(claim.id, claim.token, leased_at)
-        await until(lambda: keeper.beats >= 2)
+        await extend_now(keeper)
+        await extend_now(keeper)
 
         assert newer.held
         assert not older.held
 
 
-@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["refused", "cut"])
 async def test_failed_renewal_is_retried_before_the_lease_expires(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
 ) -> None:
-    (claim,), leased_at = await claim_new_jobs(direct_jobs, 1, lease_ms=3_000)
-    with running_keeper(proxy.url, queue, 3_000) as keeper:
-        lease = keeper.track(claim.id, claim.token, leased_at - 1)  # a renewal is due
-        lapses_at = lease.until
+    (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
+    with running_keeper(proxy.url, queue) as keeper:
+        lease = keeper.track(claim.id, claim.token, leased_at)
+        await extend_now(keeper)
+        await break_link(proxy, fault)
+
+        for failures in (1, 2):
+            await age_leases(keeper, LEASE_S / 3)
+            assert keeper.failed == failures
+            assert await until(lambda: keeper._lease_table._wake_at, holds=math.isfinite) < lease.until
         await proxy.stop()
-
-        await until(lambda: keeper.failed >= 2)
+        proxy.heal()
         await proxy.start()
-        await until(lambda: keeper.beats >= 1)
+        while keeper.beats < 2:  # a connection that was begun during the fault may fail once more
+            await extend_now(keeper)
 
-        assert lease.held
-        assert lease.until > lapses_at
-        await until(lambda: now() > lapses_at)
+        await age_leases(keeper, LEASE_S * 3 / 4)
         assert lease.held
     await direct_jobs.complete(claim.id, claim.token)
 
 
-@pytest.mark.slow
+async def test_an_unanswered_renewal_is_retried_on_a_new_connection(
+    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+) -> None:
+    (claim,), leased_at = await claim_new_jobs(direct_jobs, 1)
+    # The keeper gives a call a quarter of its own short lease, and this lease outlasts any number of calls.
+    with running_keeper(proxy.url + PATIENT, queue, 200) as keeper:
+        keeper.track(claim.id, claim.token, leased_at + LEASE_S)
+        await connect(keeper)
+        proxy.freeze()
+
+        await extend_now(keeper)
+        await until(lambda: keeper.beats)
+
+        assert keeper.failed >= 1
+        assert proxy.counts.connections >= 2
+
+
 @pytest.mark.parametrize("fault", ["refused", "silent", "cut"])
 async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a_lease(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, fault: str
@@ -291,40 +349,43 @@ async def test_all_leases_are_reported_lost_when_the_server_is_unreachable_for_a
     # With such long timeouts, the test would hang if the keeper waited for the server instead of the lease.
     claims, leased_at = await claim_new_jobs(direct_jobs, 20)
     reported: list[str] = []
-    with running_keeper(proxy.url + "&socket_timeout=600&socket_connect_timeout=600", queue) as keeper:
-        leases = [
-            keeper.track(c.id, c.token, leased_at, lambda lease: reported.append(lease.id)) for c in claims
-        ]
-        await until(lambda: keeper.beats >= 1)
+    with running_keeper(proxy.url + PATIENT, queue, 200) as keeper:
+        distant = keeper.track(claims[0].id, claims[0].token, leased_at + LEASE_S)
+        await connect(keeper)
+        keeper.untrack(distant)
+        await break_link(proxy, fault)
 
-        if fault == "refused":
-            await proxy.stop()
-        elif fault == "silent":
-            proxy.half_open()
-        else:
-            proxy.cut_before_first_byte(times=1_000)
+        held = [(claim.id, claim.token, lambda lease: reported.append(lease.id)) for claim in claims]
+        leases = keeper.track_many(held, time.monotonic())
         await until(lambda: len(reported) == 20)
 
         assert sorted(reported) == [claim.id for claim in claims]
         assert not any(lease.held for lease in leases)
-        assert len(keeper) == 0
-        assert keeper.failed >= 2
+        assert (len(keeper), keeper.beats) == (0, 0)
         proxy.heal()
 
 
-@pytest.mark.slow
-async def test_late_renewal_reply_does_not_revive_an_expired_lease(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
-) -> None:
-    claims, leased_at = await claim_new_jobs(direct_jobs, 2, lease_ms=30_000)
-    with running_keeper(proxy.url, queue, 30_000) as keeper:
-        fresh = keeper.track(claims[0].id, claims[0].token, leased_at - 10)  # a renewal is due
-        await until(lambda: keeper.beats == 1)
+def before_each_reply(monkeypatch: pytest.MonkeyPatch, act: Callable[[], object]) -> None:
+    """Call ``act`` when the server has answered an extension, but the keeper has not seen the reply."""
+    extend_locks = emq.Jobs.extend_locks
 
-        # This lease expires locally before the reply to its renewal arrives.
-        proxy.delay(1)
-        late = keeper.track(claims[1].id, claims[1].token, time.monotonic() - 29.5)
-        await until(lambda: keeper.beats >= 2 and keeper.lost > 0)
+    async def extend_and_act(*args: Any) -> Any:
+        failed_ids = await extend_locks(*args)
+        act()
+        return failed_ids
+
+    monkeypatch.setattr(emq.Jobs, "extend_locks", extend_and_act)
+
+
+async def test_late_renewal_reply_does_not_revive_an_expired_lease(
+    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    claims, leased_at = await claim_new_jobs(jobs, 2)
+    with running_keeper(conn.url, queue) as keeper:
+        fresh, late = (keeper.track(claim.id, claim.token, leased_at) for claim in claims)
+        before_each_reply(monkeypatch, lambda: setattr(late, "_until", now()))
+
+        await extend_now(keeper)
 
         # It is lost, although the server extended it.
         assert not late.held
@@ -332,25 +393,19 @@ async def test_late_renewal_reply_does_not_revive_an_expired_lease(
         assert keeper.lost == 1
 
 
-@pytest.mark.slow
 async def test_job_settled_during_a_renewal_is_not_reported_lost(
-    proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    (claim,), _ = await claim_new_jobs(direct_jobs, 1, lease_ms=30_000)
+    (claim,), leased_at = await claim_new_jobs(jobs, 1)
     reported: list[Lease] = []
-    with running_keeper(proxy.url, queue, 30_000) as keeper:
-        await direct_jobs.complete(claim.id, claim.token)
-        proxy.delay(0.5)
+    with running_keeper(conn.url, queue) as keeper:
+        lease = keeper.track(claim.id, claim.token, leased_at, reported.append)
+        await jobs.complete(claim.id, claim.token)
+        before_each_reply(monkeypatch, lambda: keeper.untrack(lease))
 
-        # The renewal in flight will report that the job is gone.
-        lease = keeper.track(claim.id, claim.token, time.monotonic() - 11, reported.append)
-        await until(lambda: "EVALSHA" in proxy.counts.names)
-        keeper.untrack(lease)
-        await until(lambda: keeper.beats == 1)
-        await asyncio.to_thread(keeper.stop)  # its thread applies the reply before it ends
+        await extend_now(keeper)  # the reply says that the job is gone
 
-        assert reported == []
-        assert keeper.lost == 0
+        assert (keeper.beats, keeper.lost, reported) == (1, 0, [])
         assert lease.held
 
 
@@ -359,6 +414,7 @@ async def test_tracking_from_many_threads_loses_no_lease(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     claims, leased_at = await claim_new_jobs(jobs, 400)
+    leased_at -= LEASE_S / 2  # each lease is due at once, so the keeper works while the threads do
 
     def hold(keeper: LeaseKeeper, part: list[emq.Claim]) -> None:
         for claim in part:
@@ -369,13 +425,13 @@ async def test_tracking_from_many_threads_loses_no_lease(
     with running_keeper(conn.url, queue) as keeper:
         parts = [claims[at::8] for at in range(8)]
         await asyncio.gather(*(asyncio.to_thread(hold, keeper, part) for part in parts))
-        await until(lambda: keeper.beats >= 4)
+        for _ in range(4):
+            await age_leases(keeper, LEASE_S / 3)
 
         assert len(keeper) == 400
         assert keeper.lost == 0
 
 
-@pytest.mark.slow
 async def test_stopping_ends_the_thread_and_closes_the_connection(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str
 ) -> None:
@@ -384,14 +440,14 @@ async def test_stopping_ends_the_thread_and_closes_the_connection(
     keeper.start()
     keeper.start()
     lease = keeper.track(claim.id, claim.token, leased_at)
-    await until(lambda: keeper.beats >= 1)
+    await extend_now(keeper)
 
     keeper.stop()
     keeper.stop()
 
     await until(lambda: proxy.open_connections == 0)
     assert not [thread for thread in threading.enumerate() if thread.name == "emq-leases"]
-    await asyncio.wait_for(lease.lost(), 60)
+    await expire(lease)
 
 
 def test_stop_right_after_start_ends_the_thread(valkey_url: str, queue: str) -> None:
@@ -408,56 +464,36 @@ def test_zero_lease_length_is_refused() -> None:
 
 
 FROZEN = """
-import asyncio, sys, time
-import emq
+import os, signal, sys, time
 from emq.worker.leasing.lease_keeper import LeaseKeeper
 
-async def claim(url, queue):
-    async with await emq.connect(url) as conn:
-        jobs = emq.Jobs(conn, queue)
-        await jobs.enqueue(emq.mint("JOB"), b"")
-        leased_at = time.monotonic()
-        return await jobs.claim(lease_ms=600), leased_at
-
-url, queue = sys.argv[1:]
-claim, leased_at = asyncio.run(claim(url, queue))
-keeper = LeaseKeeper(url, queue, 600)
+url, queue, id, token = sys.argv[1:]
+keeper = LeaseKeeper(url, queue, 1_000)
 keeper.start()
-lease = keeper.track(claim.id, claim.token, leased_at)
-while keeper.beats < 1 and lease.held:
-    time.sleep(0.001)
-last, gap = time.monotonic(), 0.0
-print("held" if lease.held else "lost", flush=True)
-while gap < 0.6:
-    moment = time.monotonic()
-    gap, last = moment - last, moment
-print("held" if lease.held else "lost", flush=True)
-time.sleep(0.3)
-print("held" if lease.held else "lost", flush=True)
-keeper.stop()
+lease = keeper.track(id, int(token), time.monotonic())
+held = [lease.held]
+os.kill(os.getpid(), signal.SIGSTOP)
+held.append(lease.held)
+while not keeper.lost:
+    time.sleep(0.01)
+print(*held, lease.held)
 """
 
 
 @pytest.mark.slow
-def test_process_frozen_for_longer_than_a_lease_detects_the_loss_on_resuming(
-    valkey_url: str, queue: str
+async def test_process_frozen_for_longer_than_a_lease_detects_the_loss_on_resuming(
+    valkey_url: str, jobs: emq.Jobs, queue: str
 ) -> None:
-    process = subprocess.Popen(
-        [sys.executable, "-c", FROZEN, valkey_url, queue], stdout=subprocess.PIPE, text=True
-    )
-    assert process.stdout is not None
-    with process, process.stdout:
+    (claim,), _ = await claim_new_jobs(jobs, 1)
+    command = [sys.executable, "-c", FROZEN, valkey_url, queue, claim.id, str(claim.token)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
         try:
-            before = process.stdout.readline().strip()
-
-            os.kill(process.pid, signal.SIGSTOP)
-            os.waitpid(process.pid, os.WUNTRACED)  # wait until every thread has stopped
-            time.sleep(0.7)
-            os.kill(process.pid, signal.SIGCONT)
-
-            # The lease is lost immediately and permanently, although no other worker took the job.
-            after = process.stdout.read().split()
+            await until(lambda: stopped(process.pid))
+            await asyncio.sleep(1.01)
+            process.send_signal(signal.SIGCONT)
+            held, _ = process.communicate(timeout=90)
         finally:
             process.kill()
-    assert before == "held"
-    assert after == ["lost", "lost"]
+
+    # The lease is lost immediately and permanently, although no other worker took the job.
+    assert held == "True False False\n"

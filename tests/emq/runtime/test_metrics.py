@@ -6,13 +6,15 @@ import asyncio
 import re
 from collections.abc import Sequence
 
-import pytest
-
 import emq
 from emq.queue import metrics
 from emq.queue.metrics import Metric
 from emq.worker.options import WorkerStats
 from tests.emq.runtime.conftest import enqueued, steal
+from tests.support.steps import (
+    age_on_server,
+    extend_now,
+)
 from tests.support.waiting import running, until
 
 
@@ -54,7 +56,6 @@ async def test_empty_paused_queue_reports_paused_and_no_ages(conn: emq.Connector
     assert {metric.name: metric.samples for metric in found}["emq_oldest_job_seconds"] == {}
 
 
-@pytest.mark.slow
 async def test_worker_metrics_report_held_jobs_and_lease_extensions_by_executor(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -63,12 +64,12 @@ async def test_worker_metrics_report_held_jobs_and_lease_extensions_by_executor(
     async def wait(job: emq.HeldJob) -> None:
         await leave.wait()
 
-    async with running(
-        emq.Worker(conn.queue(queue), wait, options=emq.WorkerOptions(lease_ms=600))
-    ) as worker:
+    async with running(emq.Worker(conn.queue(queue), wait)) as worker:
         await enqueued(jobs, 1)
 
-        await until(lambda: worker.stats.leases.scripts >= 3)
+        await until(lambda: worker.stats.running)
+        for _ in range(3):
+            await extend_now(worker)
         during = metrics.of_worker(queue, worker.stats)
         leave.set()
         await until(lambda: worker.stats.completed == 1)
@@ -84,7 +85,6 @@ async def test_worker_metrics_report_held_jobs_and_lease_extensions_by_executor(
     assert value(after, "emq_leases_lost", queue) == 0
 
 
-@pytest.mark.slow
 async def test_worker_metrics_count_lost_leases_and_reaped_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -96,10 +96,13 @@ async def test_worker_metrics_count_lost_leases_and_reaped_jobs(
         tries += 1
         if tries == 1:  # the new holder does nothing, so its lease expires
             await steal(conn, queue, id)
+            await extend_now(worker)
             await asyncio.sleep(3600)
 
-    options = emq.WorkerOptions(lease_ms=600, beat_ms=20, concurrency=2)
+    options = emq.WorkerOptions(beat_ms=20, concurrency=2)
     async with running(emq.Worker(conn.queue(queue), work, options=options)) as worker:
+        await until(lambda: worker.stats.lost)
+        await age_on_server(jobs, 30)
         await until(lambda: worker.stats.completed == 1)
         found = metrics.of_worker(queue, worker.stats)
 

@@ -210,9 +210,7 @@ async def test_lost_node_lease_is_renewed_or_replaced(
         number = current_node()
         await own.command("DEL", f"{{emq}}:node:{number}")
 
-        async with asyncio.timeout(60):
-            while number not in await leased_nodes(own):
-                await asyncio.sleep(0.01)
+        await until(lambda: leased_nodes(own), holds=lambda leased: number in leased)
 
         # If another process holds the id, this one switches.
         await lease_to_other(own, number)
@@ -253,15 +251,17 @@ async def test_connecting_while_the_last_connector_closes_keeps_the_node_lease(
 async def test_minting_continues_in_the_shared_range_after_the_node_lease_expires(
     proxy: FaultProxy, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(nodes, "TTL_MS", 200)
     async with await emq.connect(proxy.url):
         assert has_exclusive_node(emq.mint("JOB"))
         await proxy.stop()
+        time_ns = time.time_ns
+        monkeypatch.setattr(time, "time_ns", lambda: time_ns() + nodes.TTL_MS * 1_000_000)
 
-        await until(lambda: not has_exclusive_node(emq.mint("JOB")))
+        assert not has_exclusive_node(emq.mint("JOB"))
 
 
 @pytest.mark.slow
+@pytest.mark.realtime
 @pytest.mark.parametrize("fault", ["gone", "silent"])
 async def test_close_is_prompt_when_the_server_is_unavailable(proxy: FaultProxy, fault: str) -> None:
     conn = await emq.connect(proxy.url + "&socket_timeout=600")

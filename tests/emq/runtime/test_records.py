@@ -8,7 +8,6 @@ import pytest
 
 import emq
 from emq.backoff import fixed
-from emq.connection.wire import STALLED_AFTER_S
 from emq.errors import LeaseLost
 from emq.queue.admin import Admin
 from emq.testing import LocalRecords, held_job
@@ -139,7 +138,7 @@ async def test_only_checkpoints_raise_during_an_outage(
 async def test_a_silent_server_does_not_stall_a_job_and_gets_the_newest_lines_in_order(
     proxy: FaultProxy, direct_jobs: emq.Queue, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with emq.connect(proxy.url) as conn:
+    async with emq.connect(proxy.url + "&socket_timeout=600") as conn:
         job, next_job = await job_behind(conn, direct_jobs), await job_behind(conn, direct_jobs)
         proxy.freeze()
 
@@ -147,7 +146,9 @@ async def test_a_silent_server_does_not_stall_a_job_and_gets_the_newest_lines_in
         monkeypatch.setattr("emq.worker.running.notes.MAX_WAIT_S", 0.01)
         await job.log("0")
         monkeypatch.setattr("emq.worker.running.notes.MAX_WAIT_S", 3_600)  # no later call may wait at all
-        await asyncio.sleep(STALLED_AFTER_S)  # the next job's line then takes a new connection
+        monkeypatch.setattr(
+            "emq.connection.wire.STALLED_AFTER_S", 0
+        )  # the next job's line then takes a new connection
         async with asyncio.timeout(60):
             for number in range(1, 10):
                 await job.log(str(number))

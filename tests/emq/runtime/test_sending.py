@@ -12,6 +12,7 @@ from emq.errors import Closed, MalformedArgument
 from emq.results import Refused, Verdict
 from tests.emq.core.makers import as_strings, pairs
 from tests.support.proxy import FaultProxy
+from tests.support.waiting import until
 
 FULL, FOREIGN = Refused("OOM", "no memory"), Refused("WRONGTYPE", "another key")
 
@@ -75,12 +76,19 @@ async def test_timeout_raises_not_sent_if_nothing_was_sent() -> None:
         await emq.send_until_landed(queue, "ab", within_s=0.1)
 
 
-async def test_timeout_raises_uncertain_with_the_known_verdicts() -> None:
-    queue = ScriptedQueue([emq.ENQUEUED, FULL], *[emq.NotSent("nobody there")] * 9)
+async def test_timeout_raises_uncertain_with_the_known_verdicts(monkeypatch: pytest.MonkeyPatch) -> None:
+    queue = ScriptedQueue([emq.ENQUEUED, FULL], *[emq.NotSent("nobody there")] * 99)
+    with monkeypatch.context() as patch:
+        limit = asyncio.timeout(None)
+        patch.setattr(asyncio, "timeout", lambda _: limit)
+        sending = asyncio.create_task(emq.send_until_landed(queue, "ab", within_s=0.3))
+        await asyncio.sleep(0)
+    await until(lambda: len(queue.sent) >= 2)
+
+    limit.reschedule(0)
 
     with pytest.raises(emq.Uncertain, match=r"after 0.3 s, 1 of 2 items are unconfirmed") as raised:
-        await emq.send_until_landed(queue, "ab", within_s=0.3)
-
+        await sending
     assert raised.value.verdicts == [emq.ENQUEUED, FULL]
     assert queue.sent[:2] == ["ab", "b"]
 

@@ -29,7 +29,7 @@ async def conn(valkey_url: str) -> AsyncIterator[emq.Connector]:
 
 @pytest.mark.slow
 async def test_one_timeout_discards_all_idle_connections(proxy: FaultProxy, queue: str) -> None:
-    async with await emq.connect(proxy.url + "&socket_timeout=2") as conn:
+    async with await emq.connect(proxy.url + "&socket_timeout=4") as conn:
         jobs = emq.Jobs(conn, queue)
         await asyncio.gather(*(jobs.enqueue_many(pairs(1)) for _ in range(10)))
         proxy.freeze()
@@ -46,6 +46,7 @@ async def test_one_timeout_discards_all_idle_connections(proxy: FaultProxy, queu
 
 
 @pytest.mark.slow
+@pytest.mark.realtime
 async def test_slow_upload_does_not_trigger_the_socket_timeout(valkey_url: str, queue: str) -> None:
     # The upload takes 4 s, longer than the timeout. The sender makes progress throughout, except while the buffers
     # drain at the end, which takes half a second or more.
@@ -89,8 +90,9 @@ async def test_a_large_burst_is_handed_to_the_transport_in_slices(
 async def test_worker_outage_log_omits_the_advice_meant_for_callers(
     proxy: FaultProxy, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    async with await emq.connect(proxy.url + "&socket_timeout=2") as conn:
+    async with await emq.connect(proxy.url) as conn:
         proxy.freeze()
+        conn._timeout_s = 0.05
         with pytest.raises(emq.Uncertain, match="same ids") as lost:
             await emq.Jobs(conn, queue).enqueue_many(pairs(1))
 
@@ -98,7 +100,7 @@ async def test_worker_outage_log_omits_the_advice_meant_for_callers(
 
     (line,) = caplog.messages
     assert line.startswith("the worker of mail: claiming failed; retrying: ")
-    assert line.endswith("no reply within 2 s")
+    assert line.endswith("no reply within 0.05 s")
 
 
 async def test_call_waiting_for_a_connection_raises_not_sent_after_close(
@@ -120,6 +122,7 @@ async def test_call_waiting_for_a_connection_raises_not_sent_after_close(
 
 
 @pytest.mark.slow
+@pytest.mark.realtime
 @pytest.mark.parametrize(("lease_ms", "cut"), [(2_000, False), (3_000, True)], ids=["whole", "cut once"])
 async def test_leases_are_kept_over_a_slow_connection(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, lease_ms: int, cut: bool

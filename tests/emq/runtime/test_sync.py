@@ -150,7 +150,7 @@ async def test_producer_without_a_time_limit_waits_for_a_server_that_starts_late
 async def test_close_makes_a_call_in_flight_raise_uncertain(proxy: FaultProxy, queue: str) -> None:
     producer = sync.Producer(proxy.url)
     await asyncio.to_thread(producer.queue(queue).enqueue, *pairs(1)[0])
-    proxy.delay(60)
+    proxy.mute()
     before = proxy.counts.commands
     waiting = asyncio.create_task(asyncio.to_thread(producer.queue(queue).enqueue, *pairs(1)[0]))
     await until(lambda: proxy.counts.commands > before)

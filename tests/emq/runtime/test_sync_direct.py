@@ -44,21 +44,23 @@ def test_single_enqueues_do_not_wake_the_event_loop(
     assert " ".join(map(str, verdicts)) == "enqueued duplicate enqueued enqueued enqueued"
 
 
-@pytest.mark.parametrize("fault", ["cut", "silence"])
+@pytest.mark.parametrize("fault", ["cut", pytest.param("silence", marks=pytest.mark.slow)])
 async def test_a_lost_reply_is_uncertain_and_the_resend_is_a_duplicate(
-    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, fault: str
+    proxy: FaultProxy, direct_jobs: emq.Queue, queue: str, monkeypatch: pytest.MonkeyPatch, fault: str
 ) -> None:
-    with sync.Producer(proxy.url + ("&socket_timeout=1" if fault == "silence" else "")) as producer:
+    with sync.Producer(proxy.url + ("&socket_timeout=4" if fault == "silence" else "")) as producer:
         mail, (id,) = await asyncio.to_thread(warmed_up, producer.queue(queue)), ids(1)
         if fault == "cut":
             proxy.cut_after_commands(1, match=script("enqueue").sha)
         else:
+            monkeypatch.setattr("tests.support.proxy.QUIET_S", 600)
             proxy.swallow_replies(match=script("enqueue").sha)
 
         with pytest.raises(emq.Uncertain) as raised:
             await asyncio.to_thread(mail.enqueue, id, "")
 
         assert raised.value.verdicts == [None]
+        proxy.heal()
         assert await asyncio.to_thread(mail.enqueue, id, "") is emq.DUPLICATE
         await asyncio.to_thread(producer.close)
 
@@ -96,7 +98,7 @@ async def test_close_interrupts_a_call_and_leaves_no_connection(
 ) -> None:
     producer = sync.Producer(proxy.url + "&socket_timeout=600")
     mail = await asyncio.to_thread(warmed_up, producer.queue(queue))
-    proxy.swallow_replies(match=script("enqueue").sha)
+    proxy.mute()
     before = proxy.counts.commands
     waiting = asyncio.create_task(asyncio.to_thread(mail.enqueue, *ids(1), ""))
     await until(lambda: proxy.counts.commands > before)

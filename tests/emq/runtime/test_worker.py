@@ -374,7 +374,7 @@ async def test_job_still_running_after_the_grace_period_is_released(
     async def handle(job: HeldJob) -> None:
         await asyncio.sleep(3600)
 
-    worker = Worker(conn.queue(queue), handle, options=WorkerOptions(lease_ms=1_000, grace_ms=100))
+    worker = Worker(conn.queue(queue), handle, options=WorkerOptions(grace_ms=10))
     run = asyncio.create_task(worker.run())
     await until(lambda: worker.stats.claimed == 1)
 

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import asyncio
 import threading
-import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-import pytest
 import redis
 
 import emq
 from emq.keys import Keyspace
-from tests.emq.runtime.conftest import enqueued, until_saturated
+from tests.emq.runtime.conftest import TIMEOUT_MS, enqueued, time_out_in_thread, until_saturated
+from tests.support.steps import (
+    age_calls,
+    block_for,
+    make_late,
+)
 from tests.support.waiting import eventually, running, until
 
 
@@ -57,10 +60,10 @@ async def test_a_hung_thread_keeps_its_slot_and_the_worker_claims_nothing(jobs: 
 
     async def handle(job: emq.HeldJob) -> None:
         given.append(job)
-        await asyncio.to_thread(go.wait, 90)
+        await time_out_in_thread(worker, go)
 
     options = emq.WorkerOptions(
-        concurrency=1, max_attempts=1, timeout_ms=lambda claim: 300 if claim.id == hung else None
+        concurrency=1, max_attempts=1, timeout_ms=lambda claim: TIMEOUT_MS if claim.id == hung else None
     )
     async with running(emq.Worker(jobs, handle, options=options)) as worker:
         await until(lambda: worker.stats.dead == 1)
@@ -75,9 +78,11 @@ async def test_until_empty_does_not_wait_for_a_hung_thread(jobs: emq.Jobs) -> No
     go = threading.Event()
 
     async def handle(job: emq.HeldJob) -> None:
-        await asyncio.to_thread(go.wait, 90)
+        await time_out_in_thread(worker, go)
 
-    worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(concurrency=1, max_attempts=1, timeout_ms=50))
+    worker = emq.Worker(
+        jobs, handle, options=emq.WorkerOptions(concurrency=1, max_attempts=1, timeout_ms=TIMEOUT_MS)
+    )
     async with asyncio.timeout(60):
         await worker.run(until_empty=True)
     go.set()
@@ -88,7 +93,7 @@ async def test_until_empty_does_not_wait_for_a_hung_thread(jobs: emq.Jobs) -> No
 def block_until(url: str, condition: Callable[[redis.Redis], bool]) -> None:
     """Block the event loop until the server is in some state."""
     with redis.Redis.from_url(url) as client:
-        eventually(lambda: condition(client), within_s=20)
+        eventually(lambda: condition(client))
 
 
 async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_ones(
@@ -99,6 +104,7 @@ async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_one
     async def handle(job: emq.HeldJob) -> None:
         started.append(job.id)
         if job.id == ids[1]:
+            make_late(worker)
             block_until(valkey_url, lambda client: client.zcard(keys.active) == 1)
             block_until(valkey_url, lambda client: not client.exists(keys.job(ids[0])))
 
@@ -113,23 +119,21 @@ async def test_a_blocked_loop_completes_finished_jobs_and_releases_unstarted_one
     assert worker.stats.released >= 4
 
 
-@pytest.mark.slow
 async def test_jobs_that_block_the_loop_one_after_another_each_complete_once(jobs: emq.Jobs) -> None:
     ids, done, together = await enqueued(jobs, 8), list[str](), asyncio.Barrier(8)
 
     async def handle(job: emq.HeldJob) -> None:
         await together.wait()
-        time.sleep(0.4)  # over three leases in total, without yielding to the loop
+        block_for(worker, 400)  # over three leases in total, without yielding to the loop
         done.append(job.id)
 
-    options = emq.WorkerOptions(max_attempts=1, lease_ms=900, timeout_ms=2_000)
+    options = emq.WorkerOptions(max_attempts=1, lease_ms=900_000, timeout_ms=2_000_000)
     async with running(emq.Worker(jobs, handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 8)
 
     assert sorted(done) == ids
 
 
-@pytest.mark.slow
 async def test_a_job_does_not_time_out_while_another_blocks_the_loop(jobs: emq.Jobs) -> None:
     innocent, _ = await enqueued(jobs, 2)
     unblocked = asyncio.Event()
@@ -137,15 +141,16 @@ async def test_a_job_does_not_time_out_while_another_blocks_the_loop(jobs: emq.J
     async def handle(job: emq.HeldJob) -> None:
         if job.id == innocent:
             await unblocked.wait()
-            await asyncio.sleep(0.01)
+            age_calls(worker, 0)
+            await asyncio.sleep(0)
         else:
-            time.sleep(1.5)
+            block_for(worker, 1_500)
             unblocked.set()
 
     options = emq.WorkerOptions(
-        max_attempts=1, timeout_ms=lambda claim: 1_000 if claim.id == innocent else None
+        lease_ms=3_600_000, timeout_ms=lambda claim: 1_000_000 if claim.id == innocent else None
     )
     worker = emq.Worker(jobs, handle, options=options)
     await worker.run(until_empty=True)
 
-    assert worker.stats.completed == 2
+    assert (worker.stats.completed, worker.stats.retried) == (2, 0)

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import sys
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
@@ -205,15 +207,17 @@ async def test_suspect_that_crashed_in_its_trial_waits_until_the_process_is_idle
     assert company == [1]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(("lease_ms", "outcome"), [(600, "delayed"), (600_000, "released")])
+@pytest.mark.parametrize("outcome", ["delayed", "released"])
 async def test_suspect_job_that_cannot_be_isolated_is_returned_without_using_an_attempt(
-    make: Maker, conn: emq.Connector, queue: str, lease_ms: int, outcome: str
+    make: Maker, conn: emq.Connector, queue: str, monkeypatch: pytest.MonkeyPatch, outcome: str
 ) -> None:
+    if outcome == "delayed":  # a lease passes between any two readings of the isolator's clock
+        clock = SimpleNamespace(monotonic=itertools.count(step=601).__next__)
+        monkeypatch.setattr("emq.worker.claiming.isolation.time", clock)
     other = BusyWorker(conn, queue)
     await enqueued(other.jobs, 1)
-    await suspects(make, 1, expiries=2)
-    worker = emq.Worker(make.jobs, other.handle, options=replace(RERUN, lease_ms=lease_ms))
+    (id,) = await suspects(make, 1, expiries=2)
+    worker = emq.Worker(make.jobs, other.handle, options=replace(RERUN, lease_ms=600_000))
 
     async with running(other.worker):
         await until(lambda: other.worker.stats.held == 1)
@@ -222,17 +226,16 @@ async def test_suspect_job_that_cannot_be_isolated_is_returned_without_using_an_
         other.go.set()
 
     assert getattr(worker.stats, outcome) == 1
+    await conn.command("ZADD", make.keys.schedule, "XX", 1, id)
     async with running(emq.Worker(make.jobs, other.handle, options=RERUN)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
 
-async def test_a_worker_logs_the_jobs_that_it_recovers(jobs, caplog):
+async def test_a_worker_logs_the_jobs_that_it_recovers(make, jobs, caplog):
     async def handler(job): ...
 
     caplog.set_level("INFO", "emq.worker")
-    await jobs.enqueue(emq.mint("JOB"), "")
-    await jobs.claim(lease_ms=1)
-    await asyncio.sleep(0.005)
+    await make.lapsed()
 
     await emq.Worker(jobs, handler).run(until_empty=True)
 

@@ -36,16 +36,17 @@ def worker(conn: emq.Connector, queue: str, given: list[str]) -> emq.Worker:
 async def test_job_scheduled_while_the_worker_is_idle_starts_when_due(
     jobs: emq.Jobs, worker: emq.Worker, given: list[str]
 ) -> None:
-    first, second = emq.mint_many("JOB", 2)
+    distant, first, second = emq.mint_many("JOB", 3)
     async with running(worker):
         await until(lambda: worker._waiting.pop is not None)
         began = time.monotonic()
-        await jobs.enqueue_in(second, b"", 900)
-        await jobs.enqueue_in(first, b"", 300)
+        await jobs.enqueue_in(distant, b"", 600_000)
+        await jobs.enqueue_in(first, b"", 100)
+        await jobs.enqueue_in(second, b"", 300)
         await until(lambda: len(given) == 2)
 
     assert given == [first, second]
-    assert time.monotonic() - began >= 0.9
+    assert time.monotonic() - began >= 0.299
 
 
 async def test_job_scheduled_before_the_worker_started_runs_when_due(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import functools
-import time
 from collections.abc import Callable, Mapping, Sequence
 from contextvars import ContextVar
 from typing import Any
@@ -21,10 +20,17 @@ from emq.worker.options import WorkerOptions
 from emq.worker.worker import Worker
 from tests.emq.runtime.conftest import enqueued, steal
 from tests.support.log_events import records
+from tests.support.steps import (
+    age_leases,
+    age_on_server,
+    block_for,
+    extend_now,
+)
 from tests.support.waiting import running, until
 
 SOON = WorkerOptions(beat_ms=50, backoff=exponential(0, 0))
-LEASE = WorkerOptions(beat_ms=600_000, lease_ms=600)
+LEASE_S = 600
+LEASE = WorkerOptions(beat_ms=600_000, lease_ms=LEASE_S * 1_000)
 
 
 @pytest.mark.parametrize(
@@ -262,6 +268,7 @@ async def test_lost_lease_cancels_the_handler_and_settles_nothing(
         await until(lambda: len(started) == 2)
 
         thief = await steal(conn, queue, stolen)
+        await extend_now(worker)
         await until(lambda: bool(stopped))
         release.set()
         await until(lambda: worker.stats.completed == 1)
@@ -289,6 +296,7 @@ async def test_handler_that_ignores_cancellation_does_not_settle_a_lost_job(
         await started.wait()
 
         thief = await steal(conn, queue, id)
+        await extend_now(worker)
         await finished.wait()
         await until(lambda: worker.stats.lost == 1)
 
@@ -313,6 +321,7 @@ async def test_batch_settles_every_job_except_the_lost_one(
         await started.wait()
 
         thief = await steal(conn, queue, ids[2])
+        await extend_now(worker)
         await until(lambda: worker.stats.completed == 4)
 
     assert [held_at_the_end[id] for id in ids] == [True, True, False, True, True]
@@ -338,19 +347,19 @@ async def test_batch_is_cancelled_when_all_its_leases_are_lost(
 
         for id in ids:
             await steal(conn, queue, id)
+        await extend_now(worker)
 
         await asyncio.wait_for(cancelled.wait(), 60)
         await until(lambda: worker.stats.lost == 3)
 
 
-@pytest.mark.slow
 async def test_handler_that_blocks_the_loop_for_over_a_lease_keeps_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     await enqueued(jobs, 3)
 
     async def handle(batch: Sequence[HeldJob]) -> None:
-        time.sleep(0.8)
+        block_for(worker, LEASE_S * 4 / 3)
         batch[0].lease.check()
 
     async with running(Worker(conn.queue(queue), batch=handle, options=LEASE)) as worker:
@@ -360,20 +369,26 @@ async def test_handler_that_blocks_the_loop_for_over_a_lease_keeps_its_jobs(
 
 
 @pytest.mark.core
-async def test_worker_holds_201_jobs_for_five_lease_periods(valkey_url: str, queue: str) -> None:
-    options = WorkerOptions(lease_ms=600, concurrency=201, batch=201)
-    async with await emq.connect(valkey_url) as conn:
-        jobs = emq.Jobs(conn, queue)
-        await enqueued(jobs, 201)
+async def test_worker_holds_201_jobs_for_five_lease_periods(jobs: emq.Queue) -> None:
+    await enqueued(jobs, 201)
+    release = asyncio.Event()
 
-        async def handle(job: HeldJob) -> None:
-            await asyncio.sleep(3)
+    async def handle(job: HeldJob) -> None:
+        await release.wait()
 
-        async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
-            await until(lambda: worker.stats.completed == 201, within_s=90)
+    options = WorkerOptions(lease_ms=LEASE_S * 1_000, concurrency=201, batch=201)
+    async with running(Worker(jobs, handle, options=options)) as worker:
+        await until(lambda: worker.stats.running == 201)
+        for _ in range(15):
+            await age_on_server(jobs, LEASE_S / 3)
+            await age_leases(worker, LEASE_S / 3)
+            assert await jobs.reap() == 0
+        release.set()
+        await until(lambda: worker.stats.completed == 201)
 
-        stats = worker.stats
-        assert (stats.claimed, stats.reaped, stats.lost, stats.retried) == (201, 0, 0, 0)
+    stats = worker.stats
+    assert (stats.claimed, stats.reaped, stats.lost, stats.retried) == (201, 0, 0, 0)
+    assert stats.leases.scripts + stats.leases.native == 15
 
 
 async def test_options_given_as_a_dict_raise_an_error_with_a_hint(jobs: emq.Jobs) -> None:

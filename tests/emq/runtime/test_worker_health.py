@@ -9,19 +9,22 @@ from datetime import timedelta
 import pytest
 
 import emq
-from emq.worker.running import health, loop_guard
+from emq.worker.running import health
 from emq.worker.running.health import Stuck
-from tests.emq.runtime.conftest import enqueued
-from tests.support.waiting import eventually, running, until
+from tests.emq.runtime.conftest import TIMEOUT_MS, enqueued, time_out_in_thread
+from tests.support.steps import (
+    age_calls,
+    block_for,
+)
+from tests.support.waiting import running, until
 
 LANE = emq.group("USR", 1)
 
 
 @pytest.fixture(autouse=True)
-def stuck_soon(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Get stuck after 0.3 s, while leases stay long enough for a busy machine."""
-    for module in (health, loop_guard):
-        monkeypatch.setattr(module, "STUCK_AFTER_LEASES", 0.01)
+def stuck_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Count a handler as stuck as soon as it outlives its call."""
+    monkeypatch.setattr(health, "STUCK_AFTER_LEASES", 0)
 
 
 @pytest.mark.slow
@@ -29,17 +32,22 @@ async def test_a_worker_is_stuck_only_while_a_timed_out_thread_runs(jobs: emq.Qu
     long, cancelled, hung = await enqueued(jobs, 3)
     ends, started = {id: threading.Event() for id in (long, cancelled, hung)}, set()
 
-    async def handle(job: emq.HeldJob) -> None:
-        started.add(job.id)
-        await asyncio.to_thread(ends[job.id].wait, 90)
+    def wait(id: str) -> None:
+        started.add(id)
+        ends[id].wait(90)
 
-    options = emq.WorkerOptions(timeout_ms=lambda claim: 50 if claim.id == hung else None, max_attempts=1)
+    async def handle(job: emq.HeldJob) -> None:
+        await asyncio.to_thread(wait, job.id)
+
+    options = emq.WorkerOptions(
+        timeout_ms=lambda claim: TIMEOUT_MS if claim.id == hung else None, max_attempts=1
+    )
     async with running(emq.Worker(jobs, handle, options=options)) as worker:
         await until(lambda: len(started) == 3)
+        age_calls(worker, TIMEOUT_MS / 1_000)
         await jobs.cancel(cancelled)
         await until(lambda: worker.stats.overdue == 2)
         await until(lambda: worker.stuck == Stuck.HANDLER)
-        await asyncio.sleep(0.3)  # now the cancelled handler is past the limit too
 
         ends[hung].set()
         await until(lambda: worker.stats.overdue == 1)
@@ -53,9 +61,11 @@ async def test_until_empty_returns_once_only_a_stuck_handler_remains(jobs: emq.Q
     end = threading.Event()
 
     async def handle(job: emq.HeldJob) -> None:
-        await asyncio.to_thread(end.wait, 90)
+        await time_out_in_thread(worker, end)
 
-    worker = emq.Worker(jobs, handle, options=emq.WorkerOptions(timeout_ms=50, beat_ms=20))
+    worker = emq.Worker(
+        jobs, handle, options=emq.WorkerOptions(timeout_ms=TIMEOUT_MS, beat_ms=20, backoff=lambda _: 600_000)
+    )
     await asyncio.wait_for(worker.run(until_empty=True), 60)
     end.set()
 
@@ -67,10 +77,12 @@ async def test_a_blocked_loop_is_stuck_until_it_recovers_and_another_queue_is_no
 ) -> None:
     other = jobs.conn.queue(f"{jobs.name}.other")
     (innocent,) = await enqueued(other, 1)
-    recovered = asyncio.Event()
+    recovered, seen, options = asyncio.Event(), [], emq.WorkerOptions(lease_ms=600_000)
 
     def block() -> None:
-        eventually(lambda: neighbour.stuck == worker.stuck == Stuck.LOOP, within_s=60)
+        for each in (neighbour, worker):
+            block_for(each, 3 * 600)
+        seen.extend([neighbour.stuck, worker.stuck])
         recovered.set()
 
     async def handle(job: emq.HeldJob) -> None:
@@ -78,12 +90,16 @@ async def test_a_blocked_loop_is_stuck_until_it_recovers_and_another_queue_is_no
             asyncio.get_running_loop().call_soon(block)  # a callback does not show which job it belongs to
         await recovered.wait()
 
-    async with running(emq.Worker(other, handle)) as neighbour, running(emq.Worker(jobs, handle)) as worker:
+    async with (
+        running(emq.Worker(other, handle, options=options)) as neighbour,
+        running(emq.Worker(jobs, handle, options=options)) as worker,
+    ):
         await until(lambda: neighbour.stats.running == 1)
         await enqueued(jobs, 1)
         await until(lambda: neighbour.stats.completed == 1)
         await until(lambda: worker.stuck is None)
 
+    assert seen == [Stuck.LOOP] * 2
     assert (neighbour.stats.claimed, neighbour.stats.lost) == (1, 0)
 
 

@@ -24,6 +24,9 @@ from emq.worker.upkeep import heartbeat
 from tests.emq.journals import add_runs, runs_of, state_of
 from tests.emq.runtime.conftest import enqueued
 from tests.support.log_events import records
+from tests.support.steps import (
+    block_for,
+)
 from tests.support.waiting import running, until
 
 
@@ -31,7 +34,6 @@ from tests.support.waiting import running, until
 def _fast_heartbeats(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(heartbeat, "NEWS_INTERVAL_S", 0.005)
     monkeypatch.setattr(heartbeat, "QUIET_INTERVAL_S", 0.02)
-    monkeypatch.setattr(heartbeat, "FINAL_TIMEOUT_S", 60)
 
 
 async def nothing(_: object) -> None:
@@ -154,9 +156,10 @@ async def test_a_blocked_worker_keeps_reporting_and_says_that_it_is_stuck(jobs: 
             release.set()
 
     async def handle(job: emq.HeldJob) -> None:
+        block_for(worker, 3 * 600)
         release.wait(90)
 
-    async with running(emq.Worker(jobs, handle, options=emq.WorkerOptions(lease_ms=300))):
+    async with running(emq.Worker(jobs, handle, options=emq.WorkerOptions(lease_ms=600_000))) as worker:
         observing = asyncio.get_running_loop().run_in_executor(None, asyncio.run, observe())
         await enqueued(jobs, 1)
         await observing

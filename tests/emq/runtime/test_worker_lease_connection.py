@@ -11,11 +11,13 @@ import redis
 
 import emq
 from tests.support.log_events import records
+from tests.support.steps import (
+    extend_now,
+)
 from tests.support.waiting import running, until
 
 pytestmark = pytest.mark.slow
 
-OPTIONS = emq.WorkerOptions(lease_ms=3_000)
 REFUSALS = [("requirepass", "changed", ""), ("maxclients", 1, 100)]
 
 
@@ -38,9 +40,10 @@ async def succeed(job): ...
 
 async def test_a_first_job_keeps_its_lease_after_the_password_has_changed(admin, mail):
     async def outlast_a_renewal(job):
-        await until(lambda: worker.stats.leases.extended)
+        await extend_now(worker)
+        assert worker.stats.leases.extended
 
-    async with running(emq.Worker(mail, outlast_a_renewal, options=OPTIONS)) as worker:
+    async with running(emq.Worker(mail, outlast_a_renewal)) as worker:
         await until(lambda: worker.stats.claimed_at)
         admin.config_set("requirepass", "changed")
         await mail.enqueue(emq.mint("JOB"), "")
@@ -51,13 +54,14 @@ async def test_a_first_job_keeps_its_lease_after_the_password_has_changed(admin,
 
 @pytest.mark.parametrize(("setting", "refusing", "accepting"), REFUSALS)
 async def test_a_new_worker_waits_for_its_keeper_and_says_so(
-    admin, mail, caplog, setting, refusing, accepting
+    admin, mail, caplog, monkeypatch, setting, refusing, accepting
 ):
+    monkeypatch.setattr("emq.worker.leasing.lease_gate.CHECK_INTERVAL_S", 0.01)
     await mail.enqueue(emq.mint("JOB"), "")
     admin.config_set(setting, refusing)
     caplog.set_level("INFO", "emq.worker")
 
-    async with running(emq.Worker(mail, succeed, options=OPTIONS)) as worker:
+    async with running(emq.Worker(mail, succeed)) as worker:
         await until(lambda: worker.stats.claimed or records(caplog, "emq.leases.cannot_connect"))
         assert worker.stats.claimed == 0
 
@@ -68,7 +72,7 @@ async def test_a_new_worker_waits_for_its_keeper_and_says_so(
 async def test_a_worker_stops_claiming_when_its_keeper_cannot_reconnect(admin, mail, caplog):
     mail.conn.url += "&client_name=keeper"  # only the keeper reads the URL again
 
-    async with running(emq.Worker(mail, succeed, options=OPTIONS)) as worker:
+    async with running(emq.Worker(mail, succeed)) as worker:
         await until(lambda: worker.stats.claimed_at)
         admin.config_set("requirepass", "changed")
         (keeper,) = [client for client in admin.client_list() if client["name"] == "keeper"]

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 import signal
-import time
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -24,24 +23,17 @@ from tests.emq.runtime.working import WorkerProcess
 from tests.support.log_events import records
 from tests.support.proxy import FaultProxy
 from tests.support.servers import Kind, ServerProcess
+from tests.support.steps import (
+    age_leases,
+    age_on_server,
+)
 from tests.support.waiting import running, until
 
-QUICK = WorkerOptions(beat_ms=100, lease_ms=1_000)
-# Long enough that no lease expires during a restart or reconnect, even on a slow machine.
-LONG = WorkerOptions(beat_ms=100, lease_ms=300_000)
+OPTIONS = WorkerOptions(beat_ms=100, lease_ms=300_000)
 
 
 async def enqueue_with_retries(jobs: emq.Jobs, ids: Sequence[str]) -> None:
-    """Enqueue the ids, retrying until it succeeds."""
-    deadline = time.monotonic() + 60
-    while True:
-        try:
-            await jobs.enqueue_many([(id, b"") for id in ids])
-        except (emq.NotSent, emq.Uncertain):
-            assert time.monotonic() < deadline
-            await asyncio.sleep(0.02)
-        else:
-            return
+    await emq.send_until_landed(jobs, [(id, b"") for id in ids], within_s=90)
 
 
 def failures(worker: Worker, operation: str) -> int:
@@ -63,7 +55,7 @@ async def test_worker_survives_a_server_restart(
 
     async with await emq.connect(own_server.url) as conn:
         jobs = emq.Jobs(conn, queue)
-        async with running(Worker(conn.queue(queue), handle, options=LONG)) as worker:
+        async with running(Worker(conn.queue(queue), handle, options=OPTIONS)) as worker:
             if when == "working":
                 await enqueued(jobs, 3)
                 await until(lambda: worker.stats.claimed == 3)
@@ -114,7 +106,7 @@ async def test_worker_started_during_an_outage_begins_when_the_server_returns(
     async with await emq.connect(proxy.url) as conn:
         await proxy.stop()
         await enqueued(direct_jobs, 3)
-        async with running(Worker(conn.queue(queue), handle, options=QUICK)) as worker:
+        async with running(Worker(conn.queue(queue), handle, options=OPTIONS)) as worker:
             await until(lambda: failures(worker, "claiming") >= 2)
 
             await proxy.start()
@@ -144,7 +136,7 @@ async def test_completion_with_a_lost_reply_is_resent_until_confirmed(
     conn = await emq.connect(proxy.url)
     async with (
         conn,
-        running(Worker(conn.queue(queue), batch=handle, options=replace(LONG, batch=450))) as worker,
+        running(Worker(conn.queue(queue), batch=handle, options=replace(OPTIONS, batch=450))) as worker,
     ):
         await until(lambda: worker.stats.completed == 450)
 
@@ -163,7 +155,7 @@ async def test_retry_with_a_lost_reply_is_applied_once(
         raise Again(3_600_000)
 
     conn = await emq.connect(proxy.url)
-    async with conn, running(Worker(conn.queue(queue), batch=handle, options=LONG)) as worker:
+    async with conn, running(Worker(conn.queue(queue), batch=handle, options=OPTIONS)) as worker:
         await until(lambda: worker.stats.retried == 3)
 
     assert (worker.stats.stale, worker.stats.claimed) == (0, 3)
@@ -181,10 +173,12 @@ async def test_claim_after_a_lost_reply_asks_for_only_one_job(
     async def handle(batch: Sequence[HeldJob]) -> None:
         given.extend(batch)
 
-    options = WorkerOptions(beat_ms=100, lease_ms=600, batch=5)
+    options = replace(OPTIONS, batch=5)
 
     conn = await emq.connect(proxy.url)
     async with conn, running(Worker(conn.queue(queue), batch=handle, options=options)) as worker:
+        await until(lambda: worker.stats.completed == 6)
+        await age_on_server(direct_jobs, 300)
         await until(lambda: worker.stats.completed == 12)
 
     # The lost claims were for five jobs and then one. Those six returned when their leases expired.
@@ -198,20 +192,21 @@ async def test_claim_after_a_lost_reply_asks_for_only_one_job(
 async def test_worker_replaces_an_unresponsive_connection(
     proxy: FaultProxy, direct_jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.connection.connector._BLOCK_MARGIN_S", 1.0)
-
     async def handle(job: HeldJob) -> None: ...
 
-    conn = await emq.connect(proxy.url + "&socket_timeout=1")
-    async with conn, running(Worker(conn.queue(queue), handle, options=QUICK)) as worker:
-        await until_idle(worker)
+    async with await emq.connect(proxy.url) as conn:
+        monkeypatch.setattr("emq.connection.connector._BLOCK_MARGIN_S", 0.2)
+        monkeypatch.setattr(conn, "_timeout_s", 0.2)
+        async with running(Worker(conn.queue(queue), handle, options=OPTIONS)) as worker:
+            await until_idle(worker)
 
-        proxy.half_open()
-        await until(lambda: failures(worker, "claiming") + failures(worker, "waiting for work") > 0)
-        proxy.heal()
-        await enqueued(direct_jobs, 2)
+            proxy.half_open()
+            await until(lambda: failures(worker, "claiming") + failures(worker, "waiting for work") > 0)
+            monkeypatch.undo()  # a short timeout could lose the reply to a claim
+            proxy.heal()
+            await enqueued(direct_jobs, 2)
 
-        await until(lambda: worker.stats.completed == 2)
+            await until(lambda: worker.stats.completed == 2)
 
 
 @pytest.mark.slow
@@ -224,17 +219,20 @@ async def test_server_frozen_for_longer_than_a_lease_loses_no_job(short_folder: 
         given.append(job)
         await frozen.wait()
 
-    options = WorkerOptions(beat_ms=100, lease_ms=500)
-    async with await emq.connect(server.url + "&socket_timeout=1") as conn:
+    async with await emq.connect(server.url) as conn:
         jobs = emq.Jobs(conn, queue)
-        async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
+        async with running(Worker(conn.queue(queue), handle, options=OPTIONS)) as worker:
             ids = await enqueued(jobs, 4)
             await until(lambda: worker.stats.claimed >= 4)
 
             server.pause()
+            conn._timeout_s, timeout_s = 0.05, conn._timeout_s
             frozen.set()
-            await asyncio.sleep(2.5)  # longer than the lease and the socket timeout
+            await until(lambda: failures(worker, "settling"))
+            await age_leases(worker, 300)
+            conn._timeout_s = timeout_s
             server.resume()
+            await age_on_server(jobs, 300)
 
             await until(lambda: worker.stats.completed >= 4)
             assert {job.id for job in given} == set(ids)
@@ -249,17 +247,15 @@ async def test_a_killed_workers_batch_is_finished_by_another(
     async with await emq.connect(real_server_url) as conn:
         jobs = emq.Jobs(conn, queue)
         ids = await enqueued(jobs, 20)
-        first = WorkerProcess(real_server_url, queue, tmp_path / "first", lease_ms=600, batch=10, seconds=600)
+        first = WorkerProcess(real_server_url, queue, tmp_path / "first", batch=10, seconds=600)
         with first:
             await until(lambda: len(first.given) == 10)
 
             first.signal(signal.SIGKILL)
-        second = WorkerProcess(real_server_url, queue, tmp_path / "second", lease_ms=600, beat_ms=100)
+        await age_on_server(jobs, 30)
+        second = WorkerProcess(real_server_url, queue, tmp_path / "second", beat_ms=100)
         with second:
-            deadline = time.monotonic() + 60
-            while (await jobs.counts()).completed < 20:
-                assert time.monotonic() < deadline
-                await asyncio.sleep(0.02)
+            await until(jobs.counts, holds=lambda counts: counts.completed >= 20)
 
         assert sorted(second.given) == ids
         assert sorted(first.given) == ids[:10]
@@ -274,15 +270,14 @@ async def test_worker_frozen_past_its_lease_does_not_settle_reclaimed_jobs(
         jobs = emq.Jobs(conn, queue)
         await enqueued(jobs, 5)
         frozen = WorkerProcess(
-            valkey_url, queue, tmp_path / "frozen", lease_ms=600, concurrency=1, seconds=600
+            valkey_url, queue, tmp_path / "frozen", lease_ms=4_000, concurrency=1, seconds=600
         )
         with frozen:
             await until(lambda: len(frozen.given) == 5)
             await asyncio.to_thread(frozen.pause)
-            await asyncio.sleep(0.7)  # the leases expire
 
             # Another worker claims the jobs before this one resumes.
-            assert await jobs.reap() == 5
+            assert await until(jobs.reap, "the leases expire") == 5
             claims = await jobs.claim_batch(5, lease_ms=600_000)
             frozen.signal(signal.SIGCONT)
             # The worker has one slot, so it starts the marker only after it has ended the first batch.

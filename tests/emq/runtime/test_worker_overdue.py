@@ -12,6 +12,12 @@ import pytest
 import emq
 from tests.emq.core.makers import Maker
 from tests.emq.lanes.consistency import A, fill, find_inconsistencies, keys_of
+from tests.emq.runtime.conftest import TIMEOUT_MS
+from tests.support.steps import (
+    age_calls,
+    age_on_server,
+    extend_now,
+)
 from tests.support.waiting import running, until
 
 
@@ -21,6 +27,7 @@ class Overrun:
     def __init__(self) -> None:
         self.go = threading.Event()
         self.in_thread = True
+        self.is_running = False
         self.started: list[emq.HeldJob] = []
         self.written: list[str] = []
 
@@ -31,17 +38,24 @@ class Overrun:
         elif self.in_thread:
             await asyncio.to_thread(self._write_late, job)
         else:
+            self.is_running = True
             while not self.go.is_set():
                 with contextlib.suppress(asyncio.CancelledError):
                     await asyncio.sleep(0.005)
             self.written.append(job.id)
 
     def _write_late(self, job: emq.HeldJob) -> None:
+        self.is_running = True
         self.go.wait(90)
         self.written.append(job.id)
 
     def timeout_ms(self, claim: emq.Claim) -> int | None:
-        return None if self.started else 100
+        return None if self.started else TIMEOUT_MS
+
+    async def time_out(self, worker: emq.Worker) -> None:
+        await until(lambda: self.is_running)
+        age_calls(worker, TIMEOUT_MS / 1_000)
+        await self.until_revoked()
 
     async def until_revoked(self) -> None:
         await until(lambda: bool(self.started) and not self.started[0].lease.held)
@@ -57,9 +71,7 @@ def handler() -> Iterator[Overrun]:
 async def until_extended(make: Maker, key: str) -> None:
     (member,) = await make.members(key)
     deadline = await make.score(key, member)
-    async with asyncio.timeout(60):
-        while await make.score(key, member) == deadline:
-            await asyncio.sleep(0.01)
+    await until(lambda: make.score(key, member), holds=lambda score: score != deadline)
     assert await make.members(key) == [member]
 
 
@@ -74,7 +86,7 @@ async def test_timed_out_handler_keeps_its_ordered_lane(
     options = emq.WorkerOptions(timeout_ms=handler.timeout_ms, max_attempts=attempts, backoff=lambda _: 0)
 
     async with running(emq.Worker(make.jobs, handler, options=options)) as worker:
-        await handler.until_revoked()
+        await handler.time_out(worker)
         await make.waiting()  # a job outside the lane runs meanwhile
         await until(lambda: worker.stats.completed >= 1)
         assert await make.members(make.keys.active) == [first]
@@ -85,22 +97,24 @@ async def test_timed_out_handler_keeps_its_ordered_lane(
     assert (worker.stats.retried + worker.stats.dead, worker._dispatcher.settler.overdue) == (1, [])
 
 
-@pytest.mark.slow
 async def test_timed_out_thread_keeps_its_lease_and_is_charged_at_shutdown(
     make: Maker, handler: Overrun
 ) -> None:
     id = await make.waiting()
-    options = emq.WorkerOptions(timeout_ms=handler.timeout_ms, lease_ms=1_500, grace_ms=1)
+    options = emq.WorkerOptions(timeout_ms=handler.timeout_ms, grace_ms=1)
 
     async with running(emq.Worker(make.jobs, handler, options=options)) as worker:
-        await handler.until_revoked()
-        await until_extended(make, make.keys.active)
+        await handler.time_out(worker)
+        await age_on_server(make.jobs, 20)
+        await extend_now(worker)
+        await age_on_server(make.jobs, 15)
+        assert (await make.jobs.reap(), await make.members(make.keys.active)) == (0, [id])
         assert [(each.jobs[0].id, each.timed_out) for each in worker._dispatcher.settler.overdue] == [
             (id, True)
         ]
 
     assert (worker.stats.retried, worker.stats.released) == (1, 0)
-    assert await make.field(id, "last_error") == b"the handler took longer than 100 ms"
+    assert await make.field(id, "last_error") == b"the handler took longer than 600000 ms"
 
 
 @pytest.mark.slow
@@ -112,7 +126,7 @@ async def test_cancelled_job_keeps_its_place_in_the_lane(
     first, second = await fill(make.jobs.lanes, A, 2)
 
     async with running(emq.Worker(make.jobs, handler)) as worker:
-        await until(lambda: bool(handler.started))
+        await until(lambda: handler.is_running)
         await make.jobs.cancel(first)
         assert await make.in_flight(A) == 1
         assert await make.jobs.lanes.recount() == 0

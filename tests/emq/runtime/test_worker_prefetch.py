@@ -12,6 +12,9 @@ import emq
 from emq.worker.claiming.prefetch import MAX_WINDOW_S, Prefetch
 from tests.emq.lanes.consistency import A
 from tests.emq.runtime.conftest import enqueued, steal, until_saturated
+from tests.support.steps import (
+    extend_now,
+)
 from tests.support.waiting import running, until
 
 
@@ -63,21 +66,22 @@ async def test_fast_handlers_get_a_bounded_number_of_prefetched_jobs(
     assert len(set(handler.given)) == len(handler.given) == 2_000
 
 
+@pytest.mark.usefixtures("always_prefetch")
 async def test_prefetched_job_whose_lease_is_lost_does_not_start(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
     ids = await enqueued(jobs, 400)
     handler = PausingHandler(at=150)
-    options = emq.WorkerOptions(concurrency=1, lease_ms=600, beat_ms=600_000)
+    options = emq.WorkerOptions(concurrency=1, beat_ms=600_000)
     worker = emq.Worker(conn.queue(queue), handler.each, options=options)
     async with running(worker):
         await until(lambda: len(handler.given) == 150)
         await until(lambda: worker.stats.claimed > 150)
-        await until_saturated(worker)
         last = ids[worker.stats.claimed - 1]
 
         again = await steal(conn, queue, last)
-        await until(lambda: worker._keeper.lost == 1)
+        await extend_now(worker)
+        assert worker._keeper.lost == 1
         handler.go.set()
 
         await until(lambda: worker.stats.completed + worker.stats.lost == 400)
@@ -111,11 +115,9 @@ async def test_a_stopping_worker_completes_or_releases_every_prefetched_batch(
     assert (counts.active, counts.pending) == (0, 1_000 - len(given))
 
 
+@pytest.mark.usefixtures("always_prefetch")
 @pytest.mark.parametrize("in_lanes", [False, True])
-async def test_large_payloads_are_not_prefetched(
-    jobs: emq.Queue, in_lanes: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("emq.worker.claiming.prefetch.PREFETCH_WINDOW_S", 600)
+async def test_large_payloads_are_not_prefetched(jobs: emq.Queue, in_lanes: bool) -> None:
     items = [(emq.mint("JOB"), b"x" * size) for size in [100] * 50 + [600_000] * 8]
     await (jobs.lanes.enqueue_many([(A, *item) for item in items]) if in_lanes else jobs.enqueue_many(items))
     go, large = asyncio.Event(), list[str]()

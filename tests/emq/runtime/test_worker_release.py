@@ -11,6 +11,9 @@ import pytest
 import emq
 from emq.worker.running.dispatcher import MAX_WAIT_S
 from tests.emq.runtime.conftest import enqueued
+from tests.support.steps import (
+    release_late,
+)
 from tests.support.waiting import running, until
 
 
@@ -32,11 +35,12 @@ async def attempts_of_waiting(jobs: emq.Jobs) -> dict[str, int]:
     return {claim.id: claim.attempt for claim in await jobs.claim_batch(1_000)}
 
 
+@pytest.mark.usefixtures("always_prefetch")
 async def test_stop_releases_unstarted_jobs_while_running_ones_finish(jobs: emq.Jobs) -> None:
     ids, handler = await enqueued(jobs, 160), FastThenWaitingHandler(100)
     worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=2, max_attempts=1, prefetch=400))
     async with running(worker):
-        await until(lambda: len(handler.started) == 102)
+        await until(lambda: len(handler.started) == 102 and worker.stats.held > 2)
 
         worker.stop()
 
@@ -47,6 +51,7 @@ async def test_stop_releases_unstarted_jobs_while_running_ones_finish(jobs: emq.
 
 
 @pytest.mark.slow
+@pytest.mark.realtime
 async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.Jobs) -> None:
     await enqueued(jobs, 160)
     slow, fast = FastThenWaitingHandler(100), FastThenWaitingHandler(1_000)
@@ -59,13 +64,16 @@ async def test_jobs_prefetched_behind_slow_ones_go_to_an_idle_worker(jobs: emq.J
         slow.go.set()
 
 
+@pytest.mark.usefixtures("always_prefetch")
 async def test_an_urgent_job_overtakes_prefetched_ones_and_the_rest_keep_their_order(jobs: emq.Jobs) -> None:
     urgent, ids, handler = emq.mint("JOB"), await enqueued(jobs, 160), FastThenWaitingHandler(100)
     worker = emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=1))
     async with running(worker):
-        await until(lambda: len(handler.started) == 101)
+        await until(lambda: len(handler.started) == 101 and worker.stats.held == 60)
         await jobs.enqueue(urgent, "")
-        await until(lambda: worker.stats.released == worker.stats.claimed - 101)
+        await until(lambda: worker.stats.held == 61)  # it waits behind the others
+        release_late(worker)
+        await until(lambda: worker.stats.released == 60)
         handler.go.set()
         await until(lambda: worker.stats.completed == 161)
 
@@ -141,12 +149,14 @@ async def test_cancelling_stops_a_running_job_without_waiting_for_a_lease_extens
         handler.go.set()
 
 
+@pytest.mark.usefixtures("always_prefetch")
 async def test_a_cancelled_job_that_was_prefetched_does_not_start(jobs: emq.Jobs) -> None:
     ids, handler = await enqueued(jobs, 110), FastThenWaitingHandler(100)
     async with running(emq.Worker(jobs, handler, options=emq.WorkerOptions(concurrency=1))) as worker:
-        await until(lambda: len(handler.started) == 101)
+        await until(lambda: len(handler.started) == 101 and worker.stats.held == 10)
 
         await jobs.cancel(ids[101])
+        release_late(worker)
 
         await until(lambda: worker.stats.held == 1)
         handler.go.set()

@@ -141,7 +141,9 @@ async def test_old_dead_letters_are_deleted_only_on_request(make: Maker, keep_de
                 await asyncio.sleep(0.01)
 
     await make.waiting()
-    await run_until_empty(make.jobs, wait_for_a_sweep, options=emq.WorkerOptions(keep_dead_ms=keep_dead_ms))
+    await run_until_empty(
+        make.jobs, wait_for_a_sweep, options=emq.WorkerOptions(beat_ms=5, keep_dead_ms=keep_dead_ms)
+    )
 
     assert [letter.id for letter in await make.jobs.dead_letters.browse()] == [old, recent][
         bool(keep_dead_ms) :

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
-import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -12,6 +12,10 @@ import pytest
 import emq
 from tests.emq.runtime.conftest import enqueued, until_idle
 from tests.support.servers import ServerProcess
+from tests.support.steps import (
+    age_on_server,
+    block_for,
+)
 from tests.support.waiting import running, until
 
 
@@ -54,7 +58,7 @@ async def test_failing_backoff_function_neither_stops_the_worker_nor_strands_job
     def backoff(attempts: int) -> int:
         return [100][attempts]
 
-    options = emq.WorkerOptions(lease_ms=600, beat_ms=100, batch=5, backoff=backoff)
+    options = emq.WorkerOptions(beat_ms=100, batch=5, backoff=backoff)
     worker = emq.Worker(conn.queue(queue), batch=batch, options=options)
     async with running(worker):
         await until(lambda: len(given) >= 5)
@@ -68,7 +72,7 @@ async def test_backoff_may_return_a_float(conn: emq.Connector, jobs: emq.Jobs, q
     async def each(job: emq.HeldJob) -> None:
         raise ValueError("not today")
 
-    options = emq.WorkerOptions(lease_ms=600, beat_ms=100, backoff=lambda attempts: 60_000 * 1.5)  # type: ignore[arg-type, return-value]
+    options = emq.WorkerOptions(beat_ms=100, backoff=lambda attempts: 60_000 * 1.5)  # type: ignore[arg-type, return-value]
     worker = emq.Worker(conn.queue(queue), each, options=options)
     async with running(worker):
         await until(lambda: worker.stats.retried + worker.stats.refused > 0)
@@ -76,47 +80,34 @@ async def test_backoff_may_return_a_float(conn: emq.Connector, jobs: emq.Jobs, q
     assert (worker.stats.refused, (await jobs.counts()).scheduled) == (0, 1)
 
 
-@pytest.mark.slow
 async def test_a_finished_job_keeps_its_lease_until_it_is_settled(
-    conn: emq.Connector, jobs: emq.Jobs, queue: str
+    conn: emq.Connector, jobs: emq.Jobs, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # Eight handlers block the event loop in turn, for longer than a lease in total.
-    ids = await enqueued(jobs, 8)
-    taken: list[str] = []
-    ended = threading.Event()
+    # Eight handlers block the event loop in turn, for longer than a lease in total. Meanwhile, no job is settled.
+    monkeypatch.setattr("emq.worker.running.loop_guard.BLOCKED_THRESHOLD_S", 3_600)
+    ids, done, taken = await enqueued(jobs, 8), list[str](), list[emq.Claim]()
+    started = asyncio.Barrier(8)
 
     async def rival() -> None:
-        """Imitate another worker on its own thread: reap, then claim whatever is pending."""
+        """Imitate another worker, a fifth of a lease later: reap, then claim whatever is pending."""
         async with await emq.connect(conn.url) as own:
             theirs = emq.Jobs(own, queue)
-            while not ended.is_set():
-                await theirs.reap()
-                if await theirs.pending_size() and len(done) >= 1:
-                    taken.extend(claim.id for claim in await theirs.claim_batch(8))
-                await asyncio.sleep(0.02)
-
-    done: list[str] = []
-    started = asyncio.Barrier(8)  # a job that has not started would be released
+            await age_on_server(theirs, 120)
+            await theirs.reap()
+            taken.extend(await theirs.claim_batch(8))
 
     async def each(job: emq.HeldJob) -> None:
         await started.wait()
-        time.sleep(0.1)
+        with ThreadPoolExecutor(1) as thread:
+            thread.submit(asyncio.run, rival()).result()
+        block_for(worker, 120)
         done.append(job.id)
 
-    options = emq.WorkerOptions(lease_ms=600, beat_ms=600_000, concurrency=8)
-    worker = emq.Worker(conn.queue(queue), each, options=options)
-    thread = threading.Thread(target=lambda: asyncio.run(rival()))
-    thread.start()
-    try:
-        async with running(worker):
-            await until(lambda: worker.stats.completed + worker.stats.gone + worker.stats.stale == 8)
-    finally:
-        ended.set()
-        await asyncio.to_thread(thread.join)
+    options = emq.WorkerOptions(lease_ms=600_000, beat_ms=600_000, concurrency=8)
+    async with running(emq.Worker(jobs, each, options=options)) as worker:
+        await until(lambda: worker.stats.completed + worker.stats.gone + worker.stats.stale == 8)
 
-    # The other worker never received a finished job.
-    assert set(done) == set(ids)
-    assert taken == []
+    assert (sorted(done), taken) == (ids, [])
 
 
 async def test_a_worker_cancelled_twice_leaves_nothing_running(
@@ -131,7 +122,7 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
             await asyncio.sleep(3600)
         finally:
             cleanup_started.set()
-            await asyncio.sleep(0.5)
+            await asyncio.sleep(0.05)
 
     threads = {thread for thread in threading.enumerate() if thread.name == "emq-leases"}
     worker = emq.Worker(conn.queue(queue), each)
@@ -155,6 +146,7 @@ async def test_a_worker_cancelled_twice_leaves_nothing_running(
 
 
 @pytest.mark.slow
+@pytest.mark.realtime
 async def test_stop_is_bounded_by_the_grace_period_when_the_server_hangs(
     own_real_server: ServerProcess, queue: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

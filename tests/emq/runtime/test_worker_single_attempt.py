@@ -256,10 +256,10 @@ async def test_a_shutdown_releases_a_job_whose_mark_is_unconfirmed(
     assert (handler.calls, await calls_of(make.jobs)) == ([], [id])
 
 
+@pytest.mark.usefixtures("always_prefetch")
 async def test_prefetched_jobs_are_not_marked_and_marks_are_sent_together(
     make: Maker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("emq.worker.claiming.prefetch.PREFETCH_WINDOW_S", 600)
     ids, held, batches = await enqueued(make.jobs, 30), list[int](), list[int]()
     mark_started = emq.Lanes.mark_started
 

@@ -12,19 +12,25 @@ import pytest
 
 import emq
 from emq.backoff import fixed
-from emq.keys import Keyspace
 from emq.queue.dead_letters import DeadLetters
 from emq.worker.handlers import HeldJob
 from emq.worker.options import WorkerOptions
 from emq.worker.policy import JobPolicy
 from emq.worker.running.slots import apply_policy
 from emq.worker.worker import Worker
-from tests.emq.runtime.conftest import enqueued
+from tests.emq.runtime.conftest import enqueued, steal
 from tests.emq.runtime.working import WorkerProcess
 from tests.support.log_events import records
-from tests.support.waiting import eventually, running, until
+from tests.support.steps import (
+    block_for,
+    extend_now,
+)
+from tests.support.waiting import running, until
 
-LEASE_MS = 600
+
+@pytest.fixture
+def no_time_for_cleanup(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("emq.worker.running.dispatcher.CANCEL_TIMEOUT_S", 0.01)
 
 
 async def hang() -> None:
@@ -106,6 +112,7 @@ async def test_job_that_always_hangs_is_dead_lettered_with_a_traceback(
     assert "in hang\n    await asyncio.Event().wait()" in letter.traceback
 
 
+@pytest.mark.usefixtures("no_time_for_cleanup")
 async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -123,7 +130,7 @@ async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
                 except asyncio.CancelledError:
                     continue
 
-    options = WorkerOptions(timeout_ms=50, backoff=fixed(0), concurrency=1, lease_ms=LEASE_MS, beat_ms=50)
+    options = WorkerOptions(timeout_ms=50, backoff=fixed(0), concurrency=1, beat_ms=50)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 2)
 
@@ -137,7 +144,7 @@ async def test_handler_that_ignores_cancellation_loses_its_job_and_its_slot(
     assert (worker.stats.completed, worker.stats.retried, worker.stats.held) == (2, 1, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.usefixtures("no_time_for_cleanup")
 async def test_handler_that_ignores_cancellation_frees_its_slot_when_its_lease_is_lost(
     conn: emq.Connector, jobs: emq.Jobs, queue: str
 ) -> None:
@@ -154,13 +161,12 @@ async def test_handler_that_ignores_cancellation_frees_its_slot_when_its_lease_i
             except asyncio.CancelledError:
                 continue
 
-    options = WorkerOptions(concurrency=1, batch=1, lease_ms=LEASE_MS, beat_ms=600_000)
+    options = WorkerOptions(concurrency=1, batch=1, beat_ms=600_000)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await started.wait()
 
-        await conn.command(
-            "HINCRBY", Keyspace(queue).job(lost), "attempts", 1
-        )  # another worker has claimed it
+        await steal(conn, queue, lost)
+        await extend_now(worker)
 
         await until(lambda: worker.stats.completed == 1)
         assert worker.stats.lost == 1
@@ -234,7 +240,7 @@ async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
 ) -> None:
     (id,) = await enqueued(jobs, 1)
     how = {
-        "lease_ms": LEASE_MS,
+        "lease_ms": 8_000,  # a blocking job is failed after a quarter of this
         "timeout_ms": 300,
         "again_ms": 0,
         "seconds": 3600,
@@ -245,8 +251,7 @@ async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
         if fault == "hangs":
             # Its event loop still runs, so it could win every retry. Stop it once it has given the job back.
             await jobs.admin.pause()
-            while (await jobs.counts()).active:
-                await asyncio.sleep(0.01)
+            await until(jobs.counts, holds=lambda counts: not counts.active)
             stuck.pause()
             await jobs.admin.resume()
 
@@ -268,25 +273,27 @@ async def test_another_process_takes_over_the_job_of_a_hung_or_blocked_handler(
     assert expected_reason in letter.history[0].reason
 
 
-@pytest.mark.slow
-async def test_blocked_loop_without_a_timeout_fails_its_jobs_after_three_leases(
-    valkey_url: str, conn: emq.Connector, jobs: emq.Jobs, queue: str, tmp_path: Path
-) -> None:
+async def test_blocked_loop_without_a_timeout_fails_its_jobs_after_three_leases(jobs: emq.Queue) -> None:
     (id,) = await enqueued(jobs, 1)
-    how = {"lease_ms": 200, "max_attempts": 1, "seconds": 3600, "blocks": True}
-    with WorkerProcess(valkey_url, queue, tmp_path / "given", **how):
-        letters = DeadLetters(conn, queue)
-        await until(letters.count)
+    held: list[bool] = []
+
+    async def handle(job: HeldJob) -> None:
+        for leases in (2.5, 0.5):
+            block_for(worker, leases * 600)
+            held.append(job.lease.held)
+
+    options = WorkerOptions(lease_ms=600_000, max_attempts=1)
+    async with running(Worker(jobs, handle, options=options)) as worker:
+        await until(jobs.dead_letters.count)
 
     # The traceback shows the blocking call.
-    letter = await letters.peek(id)
+    letter = await jobs.dead_letters.peek(id)
     assert letter is not None
-    assert letter.stalled == 0
+    assert (held, letter.stalled) == ([True, False], 0)
     assert "the event loop of its worker was blocked" in letter.reason
-    assert "time.sleep(seconds)" in letter.traceback
+    assert "block_for(worker, leases * 600)" in letter.traceback
 
 
-@pytest.mark.slow
 async def test_loop_blocked_for_one_lease_is_logged_and_keeps_its_jobs(
     conn: emq.Connector, jobs: emq.Jobs, queue: str, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -294,9 +301,9 @@ async def test_loop_blocked_for_one_lease_is_logged_and_keeps_its_jobs(
     caplog.set_level(logging.ERROR)
 
     async def handle(job: HeldJob) -> None:
-        eventually(lambda: records(caplog, "emq.worker.loop_blocked"))
+        block_for(worker, 600)
 
-    options = WorkerOptions(lease_ms=400, beat_ms=600_000)
+    options = WorkerOptions(lease_ms=600_000, beat_ms=600_000)
     async with running(Worker(conn.queue(queue), handle, options=options)) as worker:
         await until(lambda: worker.stats.completed == 1)
 
