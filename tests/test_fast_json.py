@@ -62,7 +62,15 @@ def test_loads_reads_text_and_bytes():
 
 
 @pytest.mark.parametrize(
-    "text", ["", "{", "NaN", b'"\xf0\x9f"', "1".encode("utf-16"), pytest.param("[" * 200_000, id="deep")]
+    "text",
+    [
+        "",
+        "{",
+        "NaN",
+        b'"\xf0\x9f"',
+        "1".encode("utf-16"),
+        pytest.param("[" * 200_000, id="deep", marks=pytest.mark.slow),
+    ],
 )
 def test_loads_raises_value_error_for_invalid_json(text):
     with pytest.raises(ValueError):  # noqa: PT011

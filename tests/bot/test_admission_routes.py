@@ -54,11 +54,13 @@ Case = Callable[[IntakeHarness], Awaitable[list[Guess]]]
 CASES: list[Any] = []
 
 
-def case(*, batched: int = 0) -> Callable[[Case], Case]:
+def case(*, batched: int = 0, quick: bool = False) -> Callable[[Case], Case]:
     """Register a function that prepares games and returns guesses, of which the batched route admits ``batched``."""
 
     def register(prepare: Case) -> Case:
-        CASES.append(pytest.param(prepare, batched, id=prepare.__name__))
+        CASES.append(
+            pytest.param(prepare, batched, id=prepare.__name__, marks=() if quick else pytest.mark.slow)
+        )
         return prepare
 
     return register
@@ -67,7 +69,7 @@ def case(*, batched: int = 0) -> Callable[[Case], Case]:
 # -- Ordinary guesses ------------------------------------------------------------------------------
 
 
-@case(batched=2)
+@case(batched=2, quick=True)
 async def solo(harness):
     await harness.private(ADA, "/new")
     return [

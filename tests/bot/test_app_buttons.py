@@ -15,6 +15,8 @@ from tests.bot.app_links import URL, app_links
 from tests.support.clients import plain_http_bot
 from tests.support.wording import has_message, message_text
 
+pytestmark = pytest.mark.slow
+
 
 def served_at(url):
     return pytest.mark.game(miniapp_url=url, miniapp_listen="127.0.0.1:0")
@@ -39,7 +41,6 @@ async def test_menu_button_follows_the_setting_unless_the_operator_set_a_custom_
             assert await button_after_start(url) == MenuButtonWebApp("Club", WebAppInfo(URL))
 
 
-@pytest.mark.slow
 @served_at(URL)
 async def test_greeting_more_menu_and_group_board_each_link_to_the_mini_app(game):
     ada = await game.person("Ada")
@@ -73,7 +74,6 @@ async def test_greeting_more_menu_and_group_board_each_link_to_the_mini_app(game
     )
 
 
-@pytest.mark.slow
 @served_at(URL)
 @pytest.mark.game(at=datetime(2026, 12, 1, 12, tzinfo=UTC))
 async def test_reminders_and_challenges_open_the_app_with_the_chat_as_second_choice(game):
@@ -101,7 +101,6 @@ async def test_reminders_and_challenges_open_the_app_with_the_chat_as_second_cho
     assert app_links(bo.chat.messages[-2]) == [f"{URL}?start={payload}"]
 
 
-@pytest.mark.slow
 @served_at(URL)
 async def test_play_stays_in_the_chat_in_groups_and_for_screen_readers(game):
     group = await game.group("Fruit", "Ada")
@@ -121,7 +120,6 @@ def last_board(game, group):
     return [each for each in game.telegram.groups[group.id].messages if each.callback_data("✅")][-1]
 
 
-@pytest.mark.slow
 @served_at("http://localhost:8090/")
 async def test_plain_http_mini_app_url_gets_no_app_buttons(game):
     ada = await game.person("Ada")
@@ -132,7 +130,6 @@ async def test_plain_http_mini_app_url_gets_no_app_buttons(game):
     assert {request.status for request in game.telegram.requests} == {200}
 
 
-@pytest.mark.slow
 @served_at(URL)
 async def test_a_message_is_sent_without_the_button_if_telegram_rejects_its_address(game):
     ada = await game.person("Ada")

@@ -124,6 +124,7 @@ async def test_batched_guesses_give_the_same_rows_as_individual_ones(store, monk
     assert found == wanted
 
 
+@pytest.mark.slow
 async def test_bisection_quarantines_only_the_failing_guess(harness, monkeypatch):
     # Cy's guess fails on both the batched path and the handler path.
     people = tuple(range(ADA, ADA + 16))

@@ -59,6 +59,7 @@ async def _batch_statements(harness, *batch) -> int:
     return counts.total()
 
 
+@pytest.mark.slow
 async def test_rate_limited_chatter_between_guesses_adds_no_statements(harness):
     # Bo is already over the rate limit and has been warned.
     people = range(ADA + 10, ADA + 30)
@@ -78,6 +79,7 @@ async def test_rate_limited_chatter_between_guesses_adds_no_statements(harness):
     assert with_chatter == guesses
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", ["hello", "/top", NEAR, "🍎"])
 async def test_statement_count_does_not_grow_with_a_flood_after_the_warning(harness, text):
     # The pin keeps Ada's guesses off the batched path.
@@ -97,6 +99,7 @@ async def test_statement_count_does_not_grow_with_a_flood_after_the_warning(harn
     assert message_text("refused-too-much") in "".join(await harness.replies(ADA))
 
 
+@pytest.mark.slow
 async def test_command_defers_only_the_later_guesses_of_its_own_player_and_chat(harness, monkeypatch):
     together = []
 
@@ -171,6 +174,7 @@ async def test_senders_are_loaded_once_per_batch(harness, monkeypatch):
     assert asked == [[ADA, BO]]
 
 
+@pytest.mark.slow
 async def test_guesses_see_the_effects_of_earlier_commands_in_the_same_batch(harness):
     await harness.private(
         ADA, "/new", NEAR, "/giveup yes", SECRET, "/new", "/pin 1 🍌", "🍎🍇🍓🍒🍍", "/unpin", SECRET
@@ -218,6 +222,7 @@ async def test_player_insert_rolled_back_by_a_quarantine_is_repeated_by_the_next
     assert await harness.guesses() == [SECRET]
 
 
+@pytest.mark.slow
 async def test_batch_retried_after_a_conflict_applies_each_effect_once(harness, monkeypatch):
     # The first attempt to record the updates conflicts with another transaction.
     record, conflicts = updates.record_all, []
@@ -341,6 +346,7 @@ async def test_handle_returns_the_next_offset_or_none_without_a_valid_id(harness
     assert await harness.intake.handle([{"update_id": -1}]) == 0
 
 
+@pytest.mark.slow
 async def test_deeply_nested_update_is_quarantined_without_affecting_its_batch(harness):
     deep: object = 7
     for _ in range(3_000):
@@ -364,6 +370,7 @@ async def test_unknown_update_kind_with_an_invalid_name_does_not_affect_the_batc
     assert has_message(await harness.last_reply(BO), "ping")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("part", "value"),
     [

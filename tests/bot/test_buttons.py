@@ -90,6 +90,7 @@ async def test_incomplete_draft_is_refused_with_a_toast(harness):
     assert await harness.replies(ADA) == ["[card]"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "data",
     ["", "x", "g:0:1:0", "g:99:1:0", "g:{game}:12:0", "g:{game}:99:-", "g:{game}:1:7", "g:9223372036854775808:1:0",
@@ -170,6 +171,7 @@ async def test_quarantined_tap_is_still_answered(harness):
     assert [answer.id for answer in harness.answers] == [tap["callback_query"]["id"]]
 
 
+@pytest.mark.slow
 async def test_guesses_submitted_with_buttons_are_rate_limited(store):
     harness = IntakeHarness(store, limits=Limits(per_second=1, burst=2))
     await harness.private(ADA, "/new")

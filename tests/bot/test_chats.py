@@ -24,6 +24,7 @@ async def test_player_who_blocks_the_bot_is_unreachable_until_they_unblock_it(ha
     assert back.unreachable_at is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("status", "key"), [("member", "greet-privacy"), ("administrator", "greet-sees-all")]
 )
@@ -79,6 +80,7 @@ async def test_bot_added_to_a_channel_sends_nothing(harness):
     assert await harness.replies(FRUIT) == []
 
 
+@pytest.mark.slow
 async def test_board_is_sent_again_after_a_supergroup_migration(harness):
     new = -1_009_000_000_002
     await harness.group(ADA, "/new", NEAR)
@@ -93,6 +95,7 @@ async def test_board_is_sent_again_after_a_supergroup_migration(harness):
     assert (card.chat_id, card.message_id) == (new, None)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("field", ["migrate_to_chat_id", "migrate_from_chat_id"])
 async def test_migration_of_a_private_chat_is_ignored(harness, field):
     await harness.private(ADA, "/new")

@@ -41,6 +41,7 @@ async def test_board_command_shows_the_open_game_or_falls_back_to_the_last_one(h
     assert SECRET in reply[-1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "key", "values"),
     [
@@ -75,6 +76,7 @@ async def test_pins_can_be_listed_and_removed_singly_or_all_at_once(harness):
     assert message_text("pins-none") in reply[5]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", ["/pin 3 🍌", "/unpin", "/hint", "/giveup", "/board"])
 async def test_game_commands_suggest_new_when_there_is_no_game(harness, words):
     await harness.private(ADA, words)
@@ -83,6 +85,7 @@ async def test_game_commands_suggest_new_when_there_is_no_game(harness, words):
     assert "/new" in message_text(key)
 
 
+@pytest.mark.slow
 async def test_hint_requested_in_a_group_is_sent_privately(harness):
     await harness.private(ADA, "/start")
     await harness.group(ADA, "/new", "/hint")
@@ -99,6 +102,7 @@ async def test_hint_is_not_spent_if_the_player_has_no_private_chat(harness):
     assert await rows(harness.store, schema.hints) == []
 
 
+@pytest.mark.slow
 async def test_two_hints_reveal_two_symbols_and_a_third_is_refused(harness):
     await harness.private(ADA, "/new", "/hint", "/hint", "/hint")
 
@@ -108,6 +112,7 @@ async def test_two_hints_reveal_two_symbols_and_a_third_is_refused(harness):
     assert message_text("refused-no-hints-left", n=2) in await harness.last_reply(ADA)
 
 
+@pytest.mark.slow
 async def test_giveup_in_a_group_needs_a_majority_of_the_guessers(harness):
     await harness.group(ADA, "/new", NEAR)
     await harness.group(BO, NEAR)
@@ -196,6 +201,7 @@ async def test_top_in_private_shows_the_global_leaderboard(harness):
     assert message_text("top-leaderboard") in await harness.last_reply(ADA)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", ["/invite", "/join ABCDEF", "/leave", "/privacy"])
 async def test_private_commands_in_a_group_point_to_the_private_chat(harness, words):
     await harness.group(ADA, words)
@@ -208,6 +214,7 @@ async def test_start_in_a_group_greets_it(harness):
     assert message_text("greet") in await harness.last_reply(FRUIT)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "key", "values"),
     [
@@ -236,6 +243,7 @@ STICKER = {"file_id": "a", "file_unique_id": "b", "type": "regular", "width": 9,
 PHOTO = {"file_id": "a", "file_unique_id": "b", "width": 9, "height": 9}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("sent", "answers"),
     [

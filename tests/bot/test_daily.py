@@ -71,6 +71,7 @@ async def test_guesses_go_to_the_solo_game_after_the_last_daily_guess(harness):
     assert [guess.game_id for guess in guesses] == [daily.id] * 12 + [own.id]
 
 
+@pytest.mark.slow
 async def test_finished_daily_is_shared_without_spoilers_and_cannot_be_replayed(harness):
     await harness.private(ADA, "/daily", "/share")
     early = await harness.last_reply(ADA)
@@ -107,6 +108,7 @@ async def test_daily_guess_belongs_to_the_day_it_was_sent(harness):
     assert await harness.outcomes([in_time, too_late]) == ["handled", "refused"]
 
 
+@pytest.mark.slow
 async def test_share_offers_the_last_finished_daily_on_later_days(harness):
     await harness.private(ADA, "/daily")
     await harness.private(ADA, await secret_of(harness))
@@ -122,6 +124,7 @@ async def test_share_offers_the_last_finished_daily_on_later_days(harness):
     assert "#333" in await harness.last_reply(ADA)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("day", "hours"), [("2026-03-29", 23), ("2026-10-25", 25)], ids=["23 hours", "25 hours"]
 )
@@ -163,6 +166,7 @@ async def test_daily_accepts_guesses_from_buttons(harness):
     assert len(await harness.guesses()) == 1
 
 
+@pytest.mark.slow
 async def test_verify_reveals_the_proof_for_the_daily_after_its_day_ends(harness):
     await harness.private(ADA, "/daily")
     [game] = await harness.games()

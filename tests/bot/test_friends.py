@@ -52,6 +52,7 @@ async def test_joining_twice_changes_nothing_and_notifies_no_member(harness, roo
     assert len(await rows(harness.store, schema.members)) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", ["/join", "/join XXXXXX", "/start r_XXXXXX", "/join <b>"])
 async def test_join_with_an_unknown_code_is_refused(harness, words):
     await harness.private(ADA, words)
@@ -91,6 +92,7 @@ async def test_player_who_joins_late_can_play_the_open_game(harness, room):
     assert await harness.guesses() == [SECRET]
 
 
+@pytest.mark.slow
 async def test_giveup_vote_is_announced_to_all_room_members(harness, room):
     await harness.private(ADA, "/new", NEAR)
     await harness.private(BO, NEAR)
@@ -116,6 +118,7 @@ async def test_admin_status_gives_no_right_to_end_a_game_in_a_friends_room(harne
     assert [game.state for game in await harness.games()] == ["open"]
 
 
+@pytest.mark.slow
 async def test_leave_returns_to_solo_play_and_notifies_the_room(harness, room):
     await harness.private(ADA, "/new")
 

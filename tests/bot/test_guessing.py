@@ -15,6 +15,7 @@ async def test_six_emojis_in_private_are_a_guess(harness):
     assert len(harness.queued) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "key", "values"),
     [
@@ -88,6 +89,7 @@ async def test_six_emojis_in_a_group_are_a_guess_and_invalid_ones_are_explained(
     assert has_message(await harness.last_reply(FRUIT), "aside-elsewhere")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "key", "values"),
     [
@@ -112,6 +114,7 @@ async def test_commands_and_the_bots_name_are_case_insensitive(harness):
     assert await harness.guesses() == [NEAR]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gap", ["\n", "\u00a0", "  ", ""])
 async def test_guess_may_follow_the_command_after_any_whitespace_or_none(harness, gap):
     await harness.group(ADA, "/new")

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from codemojex.store import schema
 from tests.support.intake import ADA, BO, FRUIT, NEAR, SECRET
 from tests.support.statements import rows
 from tests.support.wording import message_text
+
+pytestmark = pytest.mark.slow
 
 GROUP_ITSELF = {"id": FRUIT, "type": "supergroup", "title": "Fruit"}
 

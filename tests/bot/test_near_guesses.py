@@ -7,6 +7,8 @@ import pytest
 from tests.support.intake import ADA, BO, FORWARDED, FRUIT, REPLIED
 from tests.support.wording import has_message, message_text
 
+pytestmark = pytest.mark.slow
+
 CODE = "🍎🍌🍇🍓"
 
 

@@ -22,6 +22,8 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.texts import Texts, texts_in
 from tests.support.clients import plain_http_bot
 
+pytestmark = pytest.mark.slow
+
 
 def commands(code):
     return texts_in(code).commands(command_table().menu())

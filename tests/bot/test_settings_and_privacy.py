@@ -122,6 +122,7 @@ async def test_group_takes_the_language_of_the_player_who_starts_its_first_game(
     assert not has_message(json.loads((await harness.notices(FRUIT))[-1].data)["text"], "ping")
 
 
+@pytest.mark.slow
 async def test_privacy_export_sends_the_players_data_as_a_json_file(harness):
     await harness.private(ADA, "/new", NEAR, "/privacy export")
     await harness.privacy_worker.once()
@@ -134,6 +135,7 @@ async def test_privacy_export_sends_the_players_data_as_a_json_file(harness):
     assert json.loads(content)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("how", ["/privacy forget yes", "button"])
 async def test_privacy_forget_anonymizes_guesses_and_closes_the_game(harness, how):
     await harness.private(ADA, "/new", NEAR)
@@ -169,6 +171,7 @@ async def test_player_cannot_confirm_privacy_forget_for_another(harness):
     assert [row.id for row in await rows(harness.store, schema.players)] == [ADA]
 
 
+@pytest.mark.slow
 async def test_privacy_forget_covers_activity_between_the_request_and_the_deletion(harness):
     await harness.private(ADA, "/new", NEAR, "/privacy forget yes", "/giveup yes", "/new", SECRET)
     await harness.privacy_worker.once()

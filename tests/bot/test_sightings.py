@@ -12,6 +12,8 @@ from codemojex.store import schema
 from tests.support.intake import ADA, BO, CY, FRUIT, MISS, T0, IntakeHarness, person
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 
 @dataclass
 class Harness(IntakeHarness):

@@ -39,6 +39,7 @@ async def test_a_redelivered_batch_takes_effect_once(harness: IntakeHarness, scr
     assert harness.rereads == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("healthy", [0, 1], ids=["the check for locks", "the updates"])
 async def test_held_updates_are_processed_after_maintenance(

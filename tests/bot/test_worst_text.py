@@ -14,8 +14,9 @@ from codemojex.texts.markup import fits_in_message
 from tests.support.servers import in_matrix
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 @pytest.mark.parametrize(
     ("database_url", "filler"),
     [

@@ -42,6 +42,7 @@ def test_every_command_that_prints_a_result_has_a_json_option():
     assert without == {"play", "up", "bot", "worker", "notifier", "queue"}  # `queue` passes it on to emq
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "line",
     [
@@ -70,6 +71,7 @@ def test_bad_argument_gives_a_one_line_error(short_folder, sqlite_url, line):
     assert (done.stdout, done.stderr.count("\n")) == ("", 1)
 
 
+@pytest.mark.slow
 async def test_the_largest_accepted_integer_is_valid_in_the_database(cli):
     for command in (
         "game list --limit",
@@ -82,6 +84,7 @@ async def test_the_largest_accepted_integer_is_valid_in_the_database(cli):
     await cli("game", "close", str(2**63 - 1), code=1)
 
 
+@pytest.mark.slow
 async def test_commands_that_change_data_report_the_result_as_json(cli, store):
     table = await open_table(store)
     await table.score(await table.guess())
@@ -101,11 +104,13 @@ async def test_commands_that_change_data_report_the_result_as_json(cli, store):
         assert json.loads((await cli(*line.split(), "--json")).stdout).items() >= expected.items()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["", "doctor", "player", "player ban", "queue", "queue native build"])
 async def test_help_shows_no_type_beside_a_flag(cli, command):
     assert "<bool>" not in (await cli(*command.split(), "--help")).stdout
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", [(), ("player", "ban"), ("queue",), ("queue", "stats")])
 async def test_h_is_short_for_help(cli, command):
     assert (await cli(*command, "-h")).stdout == (await cli(*command, "--help")).stdout != ""

@@ -1,10 +1,13 @@
 """The text output of `codemojex audit`."""
 
+import pytest
 from sqlalchemy import insert
 
 from codemojex.cli.audit_fixes import FIXES
 from codemojex.store.schema import updates
 from tests.play.makers import T0
+
+pytestmark = pytest.mark.slow
 
 
 async def test_audit_prints_the_fix_for_a_violation(cli, store):

@@ -12,6 +12,8 @@ from codemojex.config.locales import LANGUAGES
 from codemojex.upkeep.queries import broadcasts
 from tests.play.makers import open_table
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def database_url(sqlite_url):
@@ -82,7 +84,6 @@ async def test_text_from_standard_input_is_sent_with_the_yes_flag(cli, store):
     assert await store.read(broadcasts.is_running)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("answer", "sent", "piped"),
     [(b"y\n", True, False), (b"\n", False, False), (b"y\n", True, True)],

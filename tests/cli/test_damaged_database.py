@@ -8,6 +8,8 @@ import pytest
 
 from tests.support.commands import run_codemojex
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def database(tmp_path):

@@ -18,6 +18,8 @@ from codemojex.local.telegram.refusals import Refusal
 from tests.support.commands import run_codemojex
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def no_pauses(monkeypatch):

@@ -7,6 +7,7 @@ import pytest
 from tests.support.commands import run_codemojex
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["maintenance on", "player forget 1 --yes", "player trace 1", "audit"])
 def test_default_database_is_announced_once(tmp_path, command):
     unconfigured = {"CODEMOJEX_HOME": "", "XDG_DATA_HOME": str(tmp_path), "TELEGRAM_TOKEN": "7:token"}
@@ -38,11 +39,13 @@ def test_windows_path_is_refused(tmp_path, path, name, form):
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.slow
 def test_existing_folder_with_a_windows_name_still_works(tmp_path):
     (tmp_path / r"C:\Bot").mkdir()
     assert run_codemojex("db", "upgrade", home=tmp_path, CODEMOJEX_HOME=r"C:\Bot").returncode == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["ban", "pause", "forget"])
 def test_unknown_player_name_suggests_player_find(tmp_path, sqlite_url, command):
     done = run_codemojex("player", command, "@ada", home=tmp_path, DATABASE_URL=sqlite_url)

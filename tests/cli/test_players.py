@@ -2,10 +2,14 @@
 
 import json
 
+import pytest
+
 from codemojex.monitoring.queries import player_lookup
 from codemojex.play.people import players
 from codemojex.play.people.players import Person
 from tests.play.makers import ADA, BO, SECRET, T0, open_table
+
+pytestmark = pytest.mark.slow
 
 
 async def _add(store, *people):

@@ -14,6 +14,8 @@ from codemojex.store import deployment
 from tests.support.commands import run_codemojex
 from tests.system.deployment import on_sqlite
 
+pytestmark = pytest.mark.slow
+
 OTHER_BOT = 9
 
 
@@ -103,7 +105,6 @@ async def test_play_uses_separate_queues_on_a_bots_server(taken, valkey_url, que
     assert (await isolation_overrides(exported))["guess_queue"] == f"play.{queue}"
 
 
-@pytest.mark.slow
 async def test_swarm_refuses_a_bots_server(own_real_server, short_folder):
     async with await emq.connect(own_real_server.url) as conn:
         await QueueOwners(conn, read_settings(_env_file=None)).claim(OTHER_BOT)

@@ -10,6 +10,8 @@ from codemojex.local.telegram import LocalTelegram
 from codemojex.store import revision
 from tests.support.commands import run_codemojex
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def telegram():
@@ -57,7 +59,6 @@ async def test_nothing_is_sent_if_the_route_to_the_operator_is_invalid(start_twi
     assert not telegram.requests
 
 
-@pytest.mark.slow
 async def test_an_unexpected_error_is_named_without_its_text(start_twice, monkeypatch):
     def fail(*_):
         raise KeyError("a player's name")

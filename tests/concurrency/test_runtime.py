@@ -47,6 +47,7 @@ def test_reduced_gc_freezes_existing_objects_until_the_block_ends() -> None:
     assert freed() is None
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("nothing_frozen")
 def test_nested_reduced_gc_does_not_unfreeze_objects() -> None:
     with reduced_gc():

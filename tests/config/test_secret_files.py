@@ -58,6 +58,7 @@ def test_every_secret_can_come_from_a_file_and_is_redacted():
     assert {name.upper() for name, value in expected if isinstance(value, SecretStr)} < set(SECRET_NAMES)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32"])
 @pytest.mark.parametrize("text", ["{}", "{}\n", "{} \r\n\r\n", '\n"{}"\r', "{}\r\n\x1a"])
 def test_file_is_read_however_it_was_saved(token_file, encoding, text):

@@ -6,6 +6,10 @@ import ast
 import re
 from pathlib import Path
 
+import pytest
+
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs/contributing/architecture.md").read_text("utf-8")
 PATH = re.compile(r"`((?:[\w.]+/)*[\w.]+(?:/|\.(?:py|lua|md|toml|txt|ftl)))(?:::([\w.]+))?`")

@@ -37,6 +37,7 @@ def is_command(words: list[str]) -> bool:
     return command is not None and not hasattr(command, "commands")
 
 
+@pytest.mark.slow
 def test_container_commands_exist():
     called = [each["command"] for each in GAME_SERVICES] + [each["args"] for each in CONTAINERS]
     called.append(json.loads(re.findall(r"^CMD (.+)", IMAGE, re.MULTILINE)[0]))

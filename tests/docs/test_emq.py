@@ -119,6 +119,7 @@ def test_connect_arguments_match_the_docs() -> None:
     assert documented == {name: one.default for name, one in accepted.items() if name != "url"}
 
 
+@pytest.mark.slow
 def test_deployment_commands_are_valid_and_get_time_to_shut_down() -> None:
     page = DOCS / "deployment.md"
     commands, (unit,) = [parse_work(shlex.split(block)) for block in blocks(page, "sh")], blocks(page, "ini")

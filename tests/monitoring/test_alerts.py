@@ -36,6 +36,8 @@ from tests.play.makers import NEAR
 from tests.support.timers import NEVER_S
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 MISSING_DATABASE_URL = "sqlite+aiosqlite:////nowhere/at/all.sqlite3"
 Trigger = Callable[["Scene"], Awaitable[None] | None]
 
@@ -265,7 +267,6 @@ def _unknown(expression: str, samples: Samples) -> list[str]:
     return found
 
 
-@pytest.mark.slow
 async def test_every_alert_fires_on_its_failure_and_every_metric_can_be_nonzero(
     codemojex_queue: str, codemojex_databases: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -51,6 +51,7 @@ async def _corrupt(store: Store) -> None:
     await store.transact(write)
 
 
+@pytest.mark.slow
 async def test_every_doctor_finding_is_covered(
     uncovered_lines,
     valkey_url,

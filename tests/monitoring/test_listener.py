@@ -35,6 +35,7 @@ async def client(listener):
         yield client
 
 
+@pytest.mark.slow
 async def test_excess_concurrent_requests_get_503(listener, client):
     prober = listener._prober = BlockingProber(PartState("database", True, "answers"))
     requests = [asyncio.create_task(client.get("/ready")) for _ in range(100)]

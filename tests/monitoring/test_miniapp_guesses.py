@@ -13,10 +13,11 @@ from tests.monitoring.promql import evaluate
 from tests.monitoring.scenes import RULES, Scene
 from tests.play.makers import NEAR, T0
 
+pytestmark = pytest.mark.slow
+
 ALERTS = {rule["alert"]: rule["expr"] for rule in RULES}
 
 
-@pytest.mark.slow
 @pytest.mark.game(miniapp=True)
 async def test_a_bot_with_only_app_traffic_is_monitored(game, monkeypatch):
     scene = Scene(game, monkeypatch)

@@ -23,6 +23,8 @@ from tests.play.makers import NEAR, WRONG
 from tests.support.log_events import events
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 async def test_deleted_board_is_sent_again_and_its_results_are_delivered_once(harness: Harness) -> None:
     ada = await harness.person()

@@ -17,6 +17,8 @@ from tests.outbound.matches import EDIT, MANY, deliver_now, shown_match
 from tests.play.makers import FAR, NEAR, WRONG
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 async def test_board_cooldown_delays_its_next_edit_but_no_other_message(harness: Harness) -> None:
     ada = await harness.person()
@@ -62,7 +64,6 @@ async def test_backlog_of_results_does_not_delay_other_messages_in_the_group(har
     assert len(match.requests(EDIT)) == 3
 
 
-@pytest.mark.slow
 async def test_sixty_guesses_are_coalesced_into_a_few_edits_without_delaying_other_chats(
     harness: Harness,
 ) -> None:

@@ -47,6 +47,7 @@ async def test_a_board_is_sent_with_buttons_and_edited_when_a_result_comes(harne
     assert (row.sends, row.message_id, row.failure) == (1, board.message_id, None)
 
 
+@pytest.mark.slow
 async def test_reposted_board_moves_to_the_bottom_and_is_edited_there(harness: Harness) -> None:
     ada = await harness.person()
     group, match = await shown_match(harness, [ada])
@@ -82,6 +83,7 @@ def test_board_feed_has_room_for_a_full_group_of_results() -> None:
     assert MAX_GROUP_SIZE <= MAX_FEED_LINES
 
 
+@pytest.mark.slow
 async def test_blind_mode_board_does_not_show_points(harness: Harness) -> None:
     ada = await harness.person()
     _, match = await shown_match(harness, [ada], mode=Mode.BLIND)
@@ -94,6 +96,7 @@ async def test_blind_mode_board_does_not_show_points(harness: Harness) -> None:
     assert not re.search(r"\b560\b", edit)  # the fingerprint may contain the same digits
 
 
+@pytest.mark.slow
 async def test_a_crack_is_not_on_the_board_before_the_game_is_settled(harness: Harness) -> None:
     ada, bo = await harness.person("Ada"), await harness.person("Bo")
     _, match = await shown_match(harness, [ada, bo], limits=MANY)
@@ -108,6 +111,7 @@ async def test_a_crack_is_not_on_the_board_before_the_game_is_settled(harness: H
     assert SECRET not in edit
 
 
+@pytest.mark.slow
 async def test_final_board_update_removes_its_buttons(harness: Harness) -> None:
     ada = await harness.person()
     group, match = await shown_match(harness, [ada])
@@ -142,6 +146,7 @@ async def test_unsent_board_is_sent_after_the_game_ends_without_buttons(harness:
     assert [message.keyboard for message in group.messages if state in message.text] == [[]]
 
 
+@pytest.mark.slow
 async def test_deleted_board_is_not_sent_again_after_the_game_ends(harness: Harness) -> None:
     ada = await harness.person()
     group, match = await shown_match(harness, [ada])
@@ -187,6 +192,7 @@ async def test_repeated_refreshes_share_one_pending_notice(harness: Harness) -> 
     assert len(await rows(harness.observer, schema.notices, card_id=match.card_id)) == 1
 
 
+@pytest.mark.slow
 async def test_a_batch_of_refreshes_wakes_each_chat_once(
     harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -22,6 +22,8 @@ from tests.play.makers import NEAR, mint
 from tests.support.statements import rows
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 async def register_group(harness: Harness, group: Group) -> None:
     """Register a group, as an update from it would."""

@@ -22,6 +22,8 @@ from tests.play.makers import NEAR
 from tests.support.commits import SUCCEEDS, FaultyCommits
 from tests.support.statements import rows
 
+pytestmark = pytest.mark.slow
+
 # Scripts for `FaultyCommits`. In the last, the recovery from one fault succeeds and the retry meets the next.
 FAULTS = ("F", "L", "FFF", "LLL", "LF.L.L")
 # Timing must not change the steps: the notifier does not poll, and no backoff is long enough to let a board move.
@@ -181,7 +183,6 @@ SCENARIOS = (
 )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("scenario", SCENARIOS)
 async def test_a_message_arrives_once_whichever_commit_fails_or_loses_its_reply(
     harness: Harness, scenario: Scenario, monkeypatch: pytest.MonkeyPatch

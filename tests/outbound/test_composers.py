@@ -120,6 +120,7 @@ async def test_result_edits_the_card_and_replaces_its_buttons(harness: Harness) 
     assert (await harness.row(refs[0])).message_id == card.message_id
 
 
+@pytest.mark.slow
 async def test_card_that_scrolled_out_of_view_is_resent_and_the_old_one_is_deleted(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
@@ -140,6 +141,7 @@ async def test_card_that_scrolled_out_of_view_is_resent_and_the_old_one_is_delet
     assert (await match.card()).message_id == card.message_id
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("trouble", ["message can't be deleted for everyone", "message to delete not found"])
 async def test_card_that_cannot_be_deleted_has_its_buttons_removed(harness: Harness, trouble: str) -> None:
     ada = await harness.person()
@@ -154,6 +156,7 @@ async def test_card_that_cannot_be_deleted_has_its_buttons_removed(harness: Harn
     assert (old.keyboard == []) == ("can't" in trouble)  # only an undeletable message has its buttons removed
 
 
+@pytest.mark.slow
 async def test_a_flood_wait_on_deleting_the_old_card_does_not_delay_the_new_one(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
@@ -172,6 +175,7 @@ async def test_a_flood_wait_on_deleting_the_old_card_does_not_delay_the_new_one(
     assert (await harness.row(ref)).sends == 1
 
 
+@pytest.mark.slow
 async def test_the_old_card_stays_if_the_new_one_is_rejected(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
@@ -185,6 +189,7 @@ async def test_the_old_card_stays_if_the_new_one_is_rejected(harness: Harness) -
     assert (await match.card()).message_id == old.message_id
 
 
+@pytest.mark.slow
 async def test_card_keeps_its_title_through_taps_and_the_end_of_the_game(harness: Harness) -> None:
     # /new sends the card with a repost.
     ada = await harness.person()
@@ -203,6 +208,7 @@ async def test_card_keeps_its_title_through_taps_and_the_end_of_the_game(harness
     assert first.keyboard == []
 
 
+@pytest.mark.slow
 async def test_reposted_card_has_the_same_text_and_buttons(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
@@ -218,6 +224,7 @@ async def test_reposted_card_has_the_same_text_and_buttons(harness: Harness) -> 
     assert (again.text, again.keyboard) == (first.text, first.keyboard)
 
 
+@pytest.mark.slow
 async def test_card_keeps_its_title_and_loses_its_buttons_after_a_composed_winning_guess(
     harness: Harness,
 ) -> None:
@@ -237,6 +244,7 @@ async def test_card_keeps_its_title_and_loses_its_buttons_after_a_composed_winni
     assert [button["callback_data"][0] for row in ending.keyboard for button in row] == ["/"] * 3
 
 
+@pytest.mark.slow
 async def test_card_with_a_pending_result_is_not_reposted_when_the_game_ends(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
@@ -253,6 +261,7 @@ async def test_card_with_a_pending_result_is_not_reposted_when_the_game_ends(har
     assert NEAR in card.text
 
 
+@pytest.mark.slow
 async def test_card_of_a_game_that_ended_before_it_was_sent_is_still_sent(
     harness: Harness,
 ) -> None:
@@ -267,6 +276,7 @@ async def test_card_of_a_game_that_ended_before_it_was_sent_is_still_sent(
     assert game.keyboard == []
 
 
+@pytest.mark.slow
 async def test_card_is_sent_after_the_game_ends_if_the_first_send_failed(harness: Harness) -> None:
     # The first message is claimed, but the connection fails.
     ada = await harness.person()
@@ -283,6 +293,7 @@ async def test_card_is_sent_after_the_game_ends_if_the_first_send_failed(harness
     assert any(TITLE in message.text for message in ada.messages)
 
 
+@pytest.mark.slow
 async def test_a_player_who_has_used_every_guess_has_no_buttons(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
@@ -296,6 +307,7 @@ async def test_a_player_who_has_used_every_guess_has_no_buttons(harness: Harness
     assert message.keyboard == []
 
 
+@pytest.mark.slow
 async def test_notices_are_rendered_in_the_language_chosen_at_send_time(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
@@ -340,6 +352,7 @@ async def test_repost_during_another_repost_writes_a_second_notice(harness: Harn
     assert {notice.id for notice in await harness.waiting(ada.id)} == {first.id, second.id}
 
 
+@pytest.mark.slow
 async def test_unreadable_card_does_not_affect_other_chats_in_its_batch(harness: Harness) -> None:
     ada, bo = await harness.person(), await harness.person("Bo")
     broken, healthy = await solo_match(harness, ada), await solo_match(harness, bo)
@@ -361,6 +374,7 @@ async def test_unreadable_card_does_not_affect_other_chats_in_its_batch(harness:
     assert his.message.ids == (other.id,)
 
 
+@pytest.mark.slow
 async def test_card_that_is_already_below_a_typed_guess_is_not_sent_again(harness: Harness) -> None:
     """The card shows every scored guess, so sending it once for each result would repeat the message."""
     ada = await harness.person()

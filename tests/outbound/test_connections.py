@@ -14,6 +14,8 @@ from codemojex.outbound.notifier import RESEND_DELAY_S
 from tests.outbound.harness import Harness
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def pass_time(monkeypatch: pytest.MonkeyPatch) -> Callable[[float], None]:

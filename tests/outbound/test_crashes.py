@@ -123,6 +123,7 @@ async def test_stalled_sender_does_not_send_after_its_claim_expires(harness: Har
     assert harness.sent_to(ada.id) == ["hello"]
 
 
+@pytest.mark.slow
 async def test_expired_claims_are_retried_without_backoff(harness: Harness) -> None:
     """Exponential backoff would delay every chat for up to a minute after the process has recovered."""
     # Each of the first eight claims expires before its message can be sent.
@@ -186,6 +187,7 @@ async def test_late_outcome_does_not_change_the_claim_of_another_sender(harness:
     assert (row.sends, row.sending_at) == (2, harness.clock.now())
 
 
+@pytest.mark.slow
 async def test_several_notifiers_on_one_database_deliver_each_message_once_and_in_order(
     harness: Harness,
 ) -> None:

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import json
 
+import pytest
+
 from tests.outbound.harness import Harness
+
+pytestmark = pytest.mark.slow
 
 
 async def test_document_is_sent_in_order_with_its_name_and_content(harness: Harness) -> None:

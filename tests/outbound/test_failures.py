@@ -91,6 +91,7 @@ async def _unreachable(harness: Harness, player_id: int) -> bool:
     return (await harness.observer.read(one)).unreachable_at is not None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("chat_only", [True, False], ids=["one chat", "all chats"])
 @pytest.mark.parametrize("gateway", [False, True], ids=["Bot API", "gateway"])
 async def test_message_is_retried_through_server_errors_and_arrives_once(
@@ -114,6 +115,7 @@ async def test_message_is_retried_through_server_errors_and_arrives_once(
     assert (await harness.row(ref)).failure is None
 
 
+@pytest.mark.slow
 async def test_second_notifier_does_not_use_the_last_attempt_during_an_outage(harness: Harness) -> None:
     ada = await harness.person()
     first = await harness.write_text(ada.id, "first")
@@ -134,6 +136,7 @@ async def test_second_notifier_does_not_use_the_last_attempt_during_an_outage(ha
     assert harness.sent_to(ada.id) == ["first", "second"]
 
 
+@pytest.mark.slow
 async def test_a_message_that_is_delivered_but_answered_504_is_repeated_once(harness: Harness) -> None:
     ada = await harness.person()
     harness.tg.fail_after_delivery("sendMessage", ada.id, status=504, times=5)
@@ -150,6 +153,7 @@ async def test_a_message_that_is_delivered_but_answered_504_is_repeated_once(har
     assert (await harness.row(ref)).sent_at is not None
 
 
+@pytest.mark.slow
 async def test_a_server_error_delays_no_other_chat_while_a_send_is_held(harness: Harness) -> None:
     ada, bo, cy = [await harness.person(name) for name in ("Ada", "Bo", "Cy")]
     harness.tg.hang("sendMessage", cy.id)
@@ -184,6 +188,7 @@ async def test_unparsable_markup_is_resent_as_plain_text(harness: Harness) -> No
     assert (await harness.row(ref)).failure is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("description", "tries"),
     [("Bad Request: message is too long", 1), ("Bad Request: can't parse entities: whatever", 2)],
@@ -218,6 +223,7 @@ async def test_rejected_message_is_dropped_with_its_reason_and_can_be_retried(
         assert harness.sent_to(ada.id) == ["hello again", "hello"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("gone", [False, True], ids=["closed", "deleted"])
 async def test_message_for_a_closed_or_deleted_topic_is_sent_to_the_group(
     harness: Harness, gone: bool
@@ -236,6 +242,7 @@ async def test_message_for_a_closed_or_deleted_topic_is_sent_to_the_group(
     assert [line for line in logs if line["log_level"] == "error"] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("error", ["TOPIC_DELETED", "TOPIC_ID_INVALID"])
 async def test_message_for_a_topic_that_was_just_deleted_is_sent_to_the_group(
     harness: Harness, error
@@ -261,6 +268,7 @@ async def test_not_modified_error_counts_as_delivered(harness: Harness) -> None:
     assert (await harness.row(ref)).failure is None
 
 
+@pytest.mark.slow
 async def test_migrated_group_gets_its_message_under_the_new_id(harness: Harness) -> None:
     ada, new = await harness.person("Ada"), await harness.person("New")
     harness.tg.fail_next("sendMessage", ada.id, 400, migrate_to_chat_id=new.id)
@@ -292,6 +300,7 @@ async def test_message_is_resent_once_without_merging_after_a_lost_response(harn
     assert row.message_id is not None
 
 
+@pytest.mark.slow
 async def test_message_is_sent_at_most_twice_if_all_responses_are_lost(harness: Harness) -> None:
     ada = await harness.person()
     harness.tg.lose_answer("sendMessage", ada.id, times=5)
@@ -383,6 +392,7 @@ async def test_responses_from_a_captive_portal_neither_drop_nor_duplicate_messag
     assert {(await harness.row(ref)).failure for ref in refs} == {None}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("arrives", [False, True], ids=["swallowed", "done"])
 async def test_messages_are_neither_resent_nor_dropped_while_telegram_is_unresponsive(
     harness: Harness, arrives: bool
@@ -426,6 +436,7 @@ async def test_restart_while_telegram_is_unresponsive_does_not_use_the_last_atte
     assert harness.sent_to(ada.id) == ["hello"]
 
 
+@pytest.mark.slow
 async def test_lost_responses_in_one_chat_do_not_delay_another(harness: Harness) -> None:
     ada, bo = await harness.person("Ada"), await harness.person("Bo")
     harness.tg.intercept(PAGE, "sendMessage", ada.id, times=1_000)
@@ -442,6 +453,7 @@ async def test_lost_responses_in_one_chat_do_not_delay_another(harness: Harness)
             harness.clock.advance(60.0)
 
 
+@pytest.mark.slow
 async def test_connection_failures_use_no_attempts(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(5)]
     port = int(harness.tg.url.rsplit(":", 1)[1])
@@ -461,6 +473,7 @@ async def test_connection_failures_use_no_attempts(harness: Harness) -> None:
     assert all(harness.sent_to(person.id) == ["hello"] for person in people)
 
 
+@pytest.mark.slow
 async def test_notifier_sends_one_probe_at_a_time_during_an_outage(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(10)]
     await harness.tg.stop()
@@ -494,6 +507,7 @@ async def test_rejected_token_stops_the_notifier_and_keeps_messages_pending(harn
     assert "Wrong" not in repr(caught.value)
 
 
+@pytest.mark.slow
 async def test_one_refusal_of_a_valid_token_only_delays_the_message(harness: Harness) -> None:
     ada = await harness.person()
     ref = await harness.write_text(ada.id, "hello")
@@ -508,6 +522,7 @@ async def test_one_refusal_of_a_valid_token_only_delays_the_message(harness: Har
     assert (await harness.row(ref)).sends == 1
 
 
+@pytest.mark.slow
 async def test_sending_resumes_within_three_seconds_of_a_long_database_outage(harness: Harness) -> None:
     ada = await harness.person()
     ref = await harness.write_text(ada.id, "hello")
@@ -525,6 +540,7 @@ async def test_sending_resumes_within_three_seconds_of_a_long_database_outage(ha
         await harness.wait_settled(ref)
 
 
+@pytest.mark.slow
 async def test_nothing_is_sent_until_the_database_is_available(harness: Harness) -> None:
     ada = await harness.person()
     ref = await harness.write_text(ada.id, "hello")
@@ -545,6 +561,7 @@ async def test_nothing_is_sent_until_the_database_is_available(harness: Harness)
     assert "database" in [line["server"] for line in events(logs, "send.server_recovered")]
 
 
+@pytest.mark.slow
 async def test_outcome_is_recorded_after_a_database_outage_without_resending(harness: Harness) -> None:
     ada = await harness.person()
     ref = await harness.write_text(ada.id, "hello")
@@ -577,6 +594,7 @@ async def _advance_and_check_idle(harness: Harness) -> bool:
     return not any([await harness.has_claim(person.id) for person in harness.tg.people.values()])
 
 
+@pytest.mark.slow
 async def test_logs_contain_neither_message_text_nor_the_token(harness: Harness) -> None:
     ada, bo, cy = [await harness.person(name) for name in ("Ada", "Bo", "Cy")]
     harness.tg.fail_next("sendMessage", ada.id, 400, description="Bad Request: message is too long")
@@ -595,6 +613,7 @@ async def test_logs_contain_neither_message_text_nor_the_token(harness: Harness)
     assert not any("secret" in repr(line) or harness.tg.token in repr(line) for line in logs)
 
 
+@pytest.mark.slow
 async def test_unexpected_error_in_one_chat_does_not_stop_delivery_to_others(
     harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -655,6 +674,7 @@ async def test_locked_notice_delays_only_its_own_chat(
         await harness.wait_settled(refs[0])
 
 
+@pytest.mark.slow
 async def test_corrupt_row_does_not_affect_other_chats_in_its_batch(harness: Harness) -> None:
     """Chats share a transaction, which one of them keeps failing."""
     people = [await harness.person(f"P{n}") for n in range(5)]
@@ -671,6 +691,7 @@ async def test_corrupt_row_does_not_affect_other_chats_in_its_batch(harness: Har
     assert {entry.get("chat") for entry in logs if entry["log_level"] == "error"} == {people[2].id}
 
 
+@pytest.mark.slow
 async def test_failure_to_record_one_outcome_does_not_resend_other_messages(
     harness: Harness, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -19,6 +19,8 @@ from tests.outbound.harness import OPTIONS, Harness, send_and_die
 from tests.play.actions.front_end import Dispatched, app_actor, new_runner
 from tests.play.makers import T0
 
+pytestmark = pytest.mark.slow
+
 FIRST_VISITOR_ID = 1_000_000
 LATER = T0 + timedelta(minutes=10)  # when a new friend without a result is reported
 
@@ -72,7 +74,7 @@ async def link(harness):
     await link.runner.close()
 
 
-@pytest.mark.parametrize("crowd", [2, pytest.param(10_000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("crowd", [2, 10_000])
 @pytest.mark.parametrize("crash", ["sweep", "sender"])
 async def test_the_sender_gets_exactly_one_message_across_a_crash(harness, link, crowd, crash):
     await link.is_accepted_by(1)

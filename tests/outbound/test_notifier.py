@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 from codemojex.outbound.limits.rate_limits import Budgets, SendRate
 from codemojex.outbound.options import NotifierOptions
 from codemojex.texts.markup import MAX_CODE_POINTS
@@ -52,6 +54,7 @@ async def test_pending_notices_of_a_chat_are_merged_in_order(harness: Harness) -
     assert len({(await harness.row(ref)).message_id for ref in refs}) == 1
 
 
+@pytest.mark.slow
 async def test_notices_that_exceed_one_message_are_split_in_order(harness: Harness) -> None:
     ada = await harness.person()
     refs = await harness.write_texts([(ada.id, f"{n}:" + "x" * 400) for n in range(120)])
@@ -100,6 +103,7 @@ async def test_notices_without_a_wakeup_are_found_at_startup_and_by_polling(harn
         await harness.wait_settled(after)
 
 
+@pytest.mark.slow
 async def test_poll_skips_recent_notices(harness: Harness) -> None:
     ada, bo = await harness.person("Ada"), await harness.person("Bo")
     seen = await harness.write_text(ada.id, "before the start")
@@ -145,6 +149,7 @@ async def test_a_chat_behind_the_poll_cursor_is_found_when_no_send_is_in_flight(
     assert len(ada.messages) == len(bo.messages) == 1
 
 
+@pytest.mark.slow
 async def test_all_chats_are_served_when_there_are_more_than_fit_in_memory(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(12)]
     options = NotifierOptions(budgets=OPTIONS.budgets, max_chats=3, parallel=2, tz="UTC")
@@ -158,6 +163,7 @@ async def test_all_chats_are_served_when_there_are_more_than_fit_in_memory(harne
     assert all(harness.sent_to(person.id) == ["hello"] for person in people)
 
 
+@pytest.mark.slow
 async def test_deliveries_to_many_chats_are_batched_into_shared_transactions(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(40)]
     refs = await harness.write_texts([(person.id, "hello") for person in people])
@@ -169,6 +175,7 @@ async def test_deliveries_to_many_chats_are_batched_into_shared_transactions(har
     assert harness.store.transactions - before < 40
 
 
+@pytest.mark.slow
 async def test_private_chat_gets_three_messages_at_once_and_then_one_a_second(harness: Harness) -> None:
     ada = await harness.person()
     options = NotifierOptions(budgets=Budgets(), tz="UTC")
@@ -189,6 +196,7 @@ async def test_private_chat_gets_three_messages_at_once_and_then_one_a_second(ha
             assert len(harness.sent_to(ada.id)) == n + 1
 
 
+@pytest.mark.slow
 async def test_combined_send_rate_of_all_chats_stays_below_the_ceiling(harness: Harness) -> None:
     people = [await harness.person(f"P{n}") for n in range(10)]
     refs = await harness.write_texts([(person.id, "hello") for person in people])
@@ -208,6 +216,7 @@ async def test_combined_send_rate_of_all_chats_stays_below_the_ceiling(harness: 
         await harness.wait_settled(*refs)
 
 
+@pytest.mark.slow
 async def test_backlog_in_one_chat_delays_another_by_at_most_one_message(harness: Harness) -> None:
     ada, bo = await harness.person("Ada"), await harness.person("Bo")
     markup = {"inline_keyboard": [[{"text": "Go", "callback_data": "go"}]]}

@@ -13,6 +13,8 @@ from tests.outbound.harness import OPTIONS, Harness
 from tests.outbound.matches import Match, solo_match
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 ALWAYS_BUSY = replace(OPTIONS, busy_sends=1)
 
 

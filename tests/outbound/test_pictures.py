@@ -11,6 +11,8 @@ from codemojex.outbound import messages
 from codemojex.outbound.pictures import ResultCard, draw
 from tests.outbound.harness import CARD, OPTIONS, Harness
 
+pytestmark = pytest.mark.slow
+
 
 async def test_picture_is_uploaded_once_and_then_sent_by_file_id(harness: Harness) -> None:
     pytest.importorskip("PIL")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 import emq
 from codemojex.outbound.next_message import MAX_GROUP_SIZE, message_groups
 from codemojex.outbound.notifier import Notifier
@@ -39,6 +41,7 @@ async def advance_until_idle(harness: Harness, notifier: Notifier, seconds: floa
     await until(idle)
 
 
+@pytest.mark.slow
 async def test_quick_taps_are_coalesced_and_the_result_does_not_wait(harness: Harness) -> None:
     ada = await harness.person()
     match = await solo_match(harness, ada)
@@ -80,6 +83,7 @@ async def test_claim_returns_the_most_urgent_message_and_none_below_the_given_pr
     assert second.message.ids == (news.id,)
 
 
+@pytest.mark.slow
 async def test_a_chats_backlog_does_not_raise_the_cost_of_choosing_messages(
     harness: Harness, monkeypatch
 ) -> None:

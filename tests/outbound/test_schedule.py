@@ -216,6 +216,7 @@ def test_spare_rate_budget_is_spent_only_if_that_delays_no_message() -> None:
     assert not schedule.try_spend_spare_budget(-3, 9.0)
 
 
+@pytest.mark.slow
 def test_state_of_idle_chats_is_pruned() -> None:
     schedule = ChatSchedule(UNLIMITED)
 

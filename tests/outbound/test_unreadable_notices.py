@@ -23,6 +23,8 @@ from tests.outbound.harness import CARD
 from tests.outbound.matches import shown_match, solo_match
 from tests.scoring.parts import NoOpReconciler, UnreachableLanes
 
+pytestmark = pytest.mark.slow
+
 RELEASE = release_number(emq.__version__)
 
 

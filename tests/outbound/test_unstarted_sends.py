@@ -28,6 +28,8 @@ from tests.support.log_events import events
 from tests.support.proxy import FaultProxy
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 FLOOD_WAIT = Unsent(1.0, unreachable=False, reason="flood wait")
 NO_GRACE = replace(OPTIONS, grace_s=0.0)
 

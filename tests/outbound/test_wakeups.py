@@ -134,6 +134,7 @@ async def test_wakeups_enqueued_without_a_lane_by_an_earlier_version_are_process
             await until(lambda: sorted(woken) == [5, 6])
 
 
+@pytest.mark.slow
 async def test_announce_enqueues_each_job_once_when_retried_after_a_cut(valkey_url: str, queue: str) -> None:
     async with FaultProxy(valkey_url) as proxy, await emq.connect(proxy.url) as conn:
         lanes = emq.Lanes(conn, queue)

@@ -5,6 +5,10 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
+pytestmark = pytest.mark.slow
+
 PACKAGE = Path(__file__).parents[2] / "codemojex"
 OPENS = re.compile(r"\b(open_store|emq\.connect|EmbeddedServer\.start|create_async_engine|Bot)\(")
 

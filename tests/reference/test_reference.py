@@ -11,6 +11,8 @@ from tests.reference.log_advice import ADVICE
 from tests.reference.log_events import log_calls
 from tests.reference.pages import FOLDER, PAGES
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize("name", PAGES)
 def test_generated_page_is_up_to_date(name):

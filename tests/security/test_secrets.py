@@ -131,6 +131,7 @@ def test_no_secret_is_printed_when_all_servers_are_unreachable(short_folder, mon
     assert _leaks(output.out + output.err) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", CODEMOJEX, ids=" ".join)
 def test_no_secret_is_printed_when_the_database_rejects_the_password(
     short_folder, monkeypatch, capfd, words, valkey_url
@@ -211,6 +212,7 @@ MALFORMED = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "words",
     [["worker"], ["doctor"], ["audit"], ["player", "paused"], ["db", "check"], ["db", "upgrade"]],
@@ -242,6 +244,7 @@ def telegram_url() -> Iterator[str]:
     thread.join()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", [words for words in CODEMOJEX if words != ["worker"]], ids=" ".join)
 def test_no_secret_is_printed_when_telegram_rejects_the_token(
     short_folder, monkeypatch, capfd, words, sqlite_url, valkey_url, telegram_url
@@ -266,6 +269,7 @@ async def _create_game(url: str) -> None:
     await opened.aclose()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("words", EMQ, ids=" ".join)
 @pytest.mark.parametrize(
     "url",

@@ -18,6 +18,8 @@ from codemojex.telemetry.logs import id_fields, start_logs
 from codemojex.telemetry.redaction import collect_secrets
 from codemojex.telemetry.sentry import SentryHandler
 
+pytestmark = pytest.mark.slow
+
 TOKEN = "7000000001:plantedTokenOfNoBotInTheWorld0000"
 DSN = "https://plantedKey0001@127.0.0.1:9/5"
 PLAYER_TEXT = "Ada Lovelace wrote 🍎🍌🍇"

@@ -14,6 +14,8 @@ from telegram.error import BadRequest, InvalidToken
 from codemojex.local.telegram import CannotDo, EventKind, LocalTelegram, Person
 from tests.local.telegram.conftest import Call, client
 
+pytestmark = pytest.mark.slow
+
 
 async def test_get_me_returns_the_bot_identity(tg: LocalTelegram, bot: telegram.Bot) -> None:
     me = await bot.get_me()

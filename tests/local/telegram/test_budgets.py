@@ -17,6 +17,8 @@ from codemojex.local.telegram.rate_limits import Budgets
 from codemojex.local.telegram.refusals import Refusal
 from tests.local.telegram.conftest import client
 
+pytestmark = pytest.mark.slow
+
 
 @dataclass
 class Clock:

@@ -8,6 +8,8 @@ from telegram import MessageOriginChannel, MessageOriginHiddenUser, MessageOrigi
 
 from codemojex.local.telegram import CannotDo, LocalTelegram, Person
 
+pytestmark = pytest.mark.slow
+
 
 async def test_channel_posts_and_their_edits_have_no_user(
     tg: LocalTelegram, ada: Person, bot: telegram.Bot

@@ -11,6 +11,8 @@ from telegram import InlineKeyboardMarkup
 
 from codemojex.local.telegram import CannotDo, EventKind, Group, LocalTelegram, Person
 
+pytestmark = pytest.mark.slow
+
 KEYBOARD = InlineKeyboardMarkup([[Button("✅", callback_data="g:1:submit:-")]])
 
 

@@ -15,6 +15,8 @@ from codemojex.local.telegram import LocalTelegram, control_api
 from codemojex.local.telegram.__main__ import main
 from codemojex.local.telegram.control_api import GROUP_ACTIONS, PERSON_ACTIONS
 
+pytestmark = pytest.mark.slow
+
 
 class Remote:
     """The control API as another process sees it."""

@@ -12,6 +12,8 @@ from telegram.error import BadRequest
 from codemojex.local.telegram import Group, LocalTelegram, Options, Person
 from tests.local.telegram.conftest import Call
 
+pytestmark = pytest.mark.slow
+
 HOUR_S = 3_600.0
 
 

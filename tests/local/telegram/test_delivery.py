@@ -38,6 +38,7 @@ async def test_an_update_is_redelivered_until_a_higher_offset_confirms_it(
     assert [update["message"]["text"] for update in tg.pending()] == ["two", "three"]
 
 
+@pytest.mark.slow
 @given(
     st.lists(
         st.one_of(
@@ -151,6 +152,7 @@ async def test_delete_webhook_can_drop_pending_updates(
     assert tg.pending() == []
 
 
+@pytest.mark.slow
 async def test_ids_never_repeat_across_restarts_with_one_state_file(tmp_path: Path) -> None:
     state, updates, messages, people = tmp_path / "telegram.json", [], [], []
 

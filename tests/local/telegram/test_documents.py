@@ -10,6 +10,8 @@ from telegram.error import BadRequest
 from codemojex.local.telegram import LocalTelegram, Person
 from tests.local.telegram.conftest import Call
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 async def chat(ada: Person) -> int:

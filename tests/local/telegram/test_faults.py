@@ -33,6 +33,7 @@ async def chat(ada: Person, monkeypatch: pytest.MonkeyPatch) -> int:
     return ada.id
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("status", "error"),
     [

@@ -107,6 +107,7 @@ def test_invalid_markup_is_refused_with_telegrams_error_message(html: str, expec
     assert caught.value.description == f"Bad Request: can't parse entities: {expected_error}"
 
 
+@pytest.mark.slow
 @given(st.text(st.characters(exclude_categories=["Cs", "Cc", "Zl", "Zp"]), max_size=60))
 def test_escaped_text_round_trips_through_parse_html(text: str) -> None:
     escaped = stdlib_html.escape(text)
@@ -115,6 +116,7 @@ def test_escaped_text_round_trips_through_parse_html(text: str) -> None:
     assert [each["length"] for each in entities] == ([utf16_length(text)] if text else [])
 
 
+@pytest.mark.slow
 @given(st.text("<>/=\"'& abiu#x;🍎-", max_size=40))
 def test_parse_html_returns_valid_entities_or_a_refusal_for_any_input(html: str) -> None:
     entities: list[dict[str, Any]] = []

@@ -23,6 +23,8 @@ from codemojex.local.telegram import CannotDo, Group, InlineAnswer, LocalTelegra
 from tests.local.telegram.conftest import Call
 from tests.local.telegram.pictures import png
 
+pytestmark = pytest.mark.slow
+
 _KEYBOARD = InlineKeyboardMarkup([[InlineKeyboardButton("Join", callback_data="join")]])
 
 

@@ -8,6 +8,8 @@ from telegram.error import BadRequest
 
 from codemojex.local.telegram import CannotDo, Group, LocalTelegram, Person
 
+pytestmark = pytest.mark.slow
+
 
 async def test_joining_and_leaving_produce_service_messages(
     tg: LocalTelegram, ada: Person, bo: Person, fruit: Group, bot: telegram.Bot

@@ -10,6 +10,8 @@ from telegram.error import ChatMigrated
 
 from codemojex.local.telegram import CannotDo, Group, LocalTelegram, Person
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def fruit(tg: LocalTelegram, ada: Person) -> Group:

@@ -20,6 +20,8 @@ from telegram.error import BadRequest, Forbidden
 from codemojex.local.telegram import CannotDo
 from codemojex.local.telegram.init_data import sign
 
+pytestmark = pytest.mark.slow
+
 URL = "https://game.example/"
 LINK = "https://t.me/codemojex_bot?startapp"
 

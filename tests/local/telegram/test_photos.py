@@ -13,6 +13,8 @@ from codemojex.local.telegram import LocalTelegram, Person
 from tests.local.telegram.conftest import Call
 from tests.local.telegram.pictures import png
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 async def chat(ada: Person) -> int:

@@ -8,6 +8,8 @@ from telegram.error import BadRequest
 
 from codemojex.local.telegram import EventKind, Group, LocalTelegram, Person
 
+pytestmark = pytest.mark.slow
+
 
 async def test_pinning_posts_a_service_message_and_updates_the_pinned_list(
     tg: LocalTelegram, fruit: Group, bot: telegram.Bot

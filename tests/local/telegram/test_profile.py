@@ -10,6 +10,8 @@ from telegram.error import BadRequest
 from codemojex.local.telegram import Group, LocalTelegram, Person
 from tests.local.telegram.conftest import Call
 
+pytestmark = pytest.mark.slow
+
 
 async def test_descriptions_are_kept_per_language(tg: LocalTelegram, ada: Person, bot: telegram.Bot) -> None:
     vera = tg.person("Vera", language_code="ru")

@@ -13,6 +13,8 @@ from codemojex.local.telegram import CannotDo, EventKind, LocalTelegram, Person
 from codemojex.local.telegram.message_methods import ALLOWED_REACTIONS, is_allowed_reaction
 from tests.local.telegram.conftest import Call
 
+pytestmark = pytest.mark.slow
+
 
 def test_allowed_reactions_match_the_list_in_python_telegram_bot() -> None:
     assert {emoji.value.replace("\ufe0f", "") for emoji in ReactionEmoji} == ALLOWED_REACTIONS

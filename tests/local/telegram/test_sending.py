@@ -52,6 +52,7 @@ async def test_message_is_delivered_with_every_field_that_the_bot_set(
     assert sent.reply_markup == keyboard
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "expected_error"),
     [
@@ -90,6 +91,7 @@ async def test_sending_returns_400_for_a_stranger_and_403_after_a_block(
     assert [event.text for event in ada.inbox] == ["hello!"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("button", "expected_error"),
     [
@@ -171,6 +173,7 @@ async def test_send_chat_action_emits_an_event_and_refuses_unknown_actions(
         await bot.send_chat_action(chat, "dancing")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("extra", "expected_error"),
     [

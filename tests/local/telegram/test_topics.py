@@ -8,6 +8,8 @@ from telegram.error import BadRequest
 
 from codemojex.local.telegram import CannotDo, Group, LocalTelegram, Person
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def forum(tg: LocalTelegram, ada: Person) -> Group:

@@ -8,6 +8,8 @@ from telegram.error import BadRequest, Forbidden
 
 from codemojex.local.telegram import Group, LocalTelegram, Person
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(("supergroup", "gap"), [(True, 6), (False, 1)])
 async def test_hidden_chatter_leaves_an_id_gap_only_in_a_supergroup(

@@ -16,6 +16,8 @@ from tests.local.telegram.conftest import Call, client
 from tests.local.telegram.endpoint import Endpoint
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def tg(request: pytest.FixtureRequest) -> AsyncIterator[LocalTelegram]:

@@ -26,6 +26,7 @@ async def pipe_output(echo: EchoBot, you: Person, folder: Path, *typed: str) -> 
     return printed.rstrip("\n").split("\n\n")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("typed", ["2", "/press 2", "/press no", "/PRESS  NO ", " 2 "])
 async def test_a_number_or_a_label_presses_the_button(
     echo: EchoBot, you: Person, tmp_path: Path, typed: str
@@ -72,6 +73,7 @@ async def test_emoji_keyboard_buttons_are_hidden_but_can_be_pressed_by_label_or_
     assert echo.received == ["offer 🍎 🍌 ✅", "1", "[🍌]", "[🍎]", "[✅]"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "expected"),
     [

@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -97,6 +98,7 @@ def test_buttons_are_shown_with_their_numbers() -> None:
     assert [row.plain for row in rows] == ["x", "[1 go]  [2 no]", "[3 so]"]
 
 
+@pytest.mark.slow
 @given(
     st.text("ab🍎é🇩\u200d", max_size=8), st.text("ab🍎é", min_size=1, max_size=8), st.text("a🍎", max_size=4)
 )

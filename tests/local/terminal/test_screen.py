@@ -24,6 +24,8 @@ from tests.support.system_clock import advance_event_loop
 from tests.support.timers import NEVER_S, PATIENT_S
 from tests.system.messages import english
 
+pytestmark = pytest.mark.slow
+
 
 @contextlib.asynccontextmanager
 async def running_chat(
@@ -171,7 +173,6 @@ async def test_control_c_clears_the_line_and_quits_when_pressed_twice(echo: Echo
         assert echo.received == ["hi"]
 
 
-@pytest.mark.slow
 async def test_the_control_c_hint_disappears_on_typing_or_after_a_timeout(
     echo: EchoBot, you: Person, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -100,6 +100,7 @@ async def test_a_healthy_bot_writes_nothing_and_a_brief_failure_sends_nothing(de
     assert deployment.messages == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("period_minutes", [2, 10, 40])
 async def test_a_check_that_flaps_for_hours_sends_three_alerts_at_most(deployment, period_minutes):
     bot = deployment.start()

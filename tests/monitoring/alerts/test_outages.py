@@ -42,6 +42,8 @@ from tests.play.makers import NEAR
 from tests.support.proxy import FaultProxy
 from tests.support.timers import NEVER_S
 
+pytestmark = pytest.mark.slow
+
 OPERATOR_ID = 4_242
 
 
@@ -146,7 +148,6 @@ async def proxied(watch, sqlite_url, unused_tcp_port) -> AsyncIterator[tuple[Wat
                 yield watched, proxy
 
 
-@pytest.mark.slow
 async def test_swallowed_webhook(proxied):
     watched, proxy = proxied
     proxy.answer = 200
@@ -157,7 +158,6 @@ async def test_swallowed_webhook(proxied):
     await watched.expect_recovery("webhook")
 
 
-@pytest.mark.slow
 async def test_a_failing_webhook_check_is_no_problem_while_telegrams_updates_arrive(proxied, monkeypatch):
     watched, proxy = proxied
     monkeypatch.setattr(webhook, "_IN_FLIGHT_PERIOD", timedelta(0))
@@ -173,7 +173,6 @@ async def test_a_failing_webhook_check_is_no_problem_while_telegrams_updates_arr
     assert len(await watched.new_messages()) == 1
 
 
-@pytest.mark.slow
 async def test_full_disk(watch, sqlite_url, monkeypatch):
     async def refuse(*_: object, **__: object) -> None:
         raise StoreDown("The database is locked.")
@@ -198,7 +197,6 @@ async def test_full_disk(watch, sqlite_url, monkeypatch):
         await watched.expect_recovery("disk")
 
 
-@pytest.mark.slow
 async def test_stale_backup_dead_worker_and_stuck_guess(watch, sqlite_url, tmp_path):
     async with watch(sqlite_url, backup_dir=tmp_path / "backups") as watched:
         write_backup(watched.settings, datetime.now(UTC) - timedelta(hours=31))
@@ -223,7 +221,6 @@ async def test_stale_backup_dead_worker_and_stuck_guess(watch, sqlite_url, tmp_p
         await watched.expect_recovery("guesses")
 
 
-@pytest.mark.slow
 async def test_database_outage(watch, own_postgres_url):
     async with FaultProxy(own_postgres_url, resp=False) as proxy, watch(proxy.url) as watched:
         await proxy.stop()
@@ -236,7 +233,6 @@ async def test_database_outage(watch, own_postgres_url):
         await watched.expect_recovery("database")
 
 
-@pytest.mark.slow
 async def test_queue_outage(watch, sqlite_url, valkey_url):
     async with FaultProxy(valkey_url) as proxy, watch(sqlite_url, proxy.url) as watched:
         await proxy.stop()

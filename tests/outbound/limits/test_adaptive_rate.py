@@ -78,6 +78,7 @@ def test_replies_are_not_limited_and_bulk_messages_stay_under_25_a_second() -> N
     assert all(15 < sim.rate(second, second + 1, Priority.BULK) < 25 for second in range(5))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "offered", "at_least"), [(30, 35, 27), (30, 300, 27), (100, 200, 85)])
 def test_the_rate_settles_just_below_the_servers_limit(limit: int, offered: int, at_least: int) -> None:
     sim = Simulation(server_rate=limit)
@@ -86,6 +87,7 @@ def test_the_rate_settles_just_below_the_servers_limit(limit: int, offered: int,
     assert sim.refused_share(10) < 0.02
 
 
+@pytest.mark.slow
 def test_the_limit_is_lifted_when_the_server_stops_refusing() -> None:
     sim = Simulation(server_rate=30)
     sim.run(5, replies=100)
@@ -96,6 +98,7 @@ def test_the_limit_is_lifted_when_the_server_stops_refusing() -> None:
     assert sim.schedule.overall.limit(sim.now) is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("stuck", "replies"), [({5}, 20), ({5, 6}, 20), ({500, 700, 900, 1100}, 300)])
 def test_per_chat_flood_waits_do_not_slow_other_chats(stuck: set[int], replies: int) -> None:
     sim = Simulation(wait_s=lambda chat, _: 1 if chat in stuck else 0)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -50,6 +51,7 @@ def test_idle_time_refills_the_bucket_only_up_to_the_burst() -> None:
     assert times == [1_000.0, 1_000.0, 1_000.0, 1_001.0]
 
 
+@pytest.mark.slow
 @given(
     rate=st.builds(SendRate, st.floats(0.1, 50), st.integers(1, 10)),
     pauses=st.lists(st.floats(0, 20), min_size=1, max_size=60),
