@@ -18,7 +18,9 @@ DJANGO_PROJECT = "tests/emq/django/project"  # another test runs its tests in a 
 # The outbox's tests need a database. The release's own fixture is in a plugin that needs its codemojex.
 DATABASE_FIXTURE = """
 @pytest.fixture
-def empty_database_url(tmp_path):
+def empty_database_url(request, tmp_path):
+    if getattr(request, "param", None) == "postgres":
+        pytest.skip("only SQLite is available to a release's tests")
     return f"sqlite:///{tmp_path}/empty.sqlite3"
 """
 
