@@ -10,7 +10,7 @@ from sqlalchemy import Connection
 
 from codemojex.testing import facts
 from codemojex.testing.facts import StoredGame
-from codemojex.testing.secret_search import pattern_of, unescaped
+from codemojex.testing.secret_search import CodeSearch, pattern_of, unescaped
 from codemojex.texts.symbols import DRAFT_PREFIX
 
 _DRAFT_LINE = re.compile(f"{re.escape(DRAFT_PREFIX)}.*")
@@ -28,12 +28,16 @@ class GuessLeakScan:
         self._games: dict[int, StoredGame] = {}
         self._guesses: dict[tuple[int, int, str], datetime] = {}
         self._advice: set[tuple[int, str]] = set()
+        self._search = CodeSearch(())
 
     def refresh(self, tx: Connection) -> None:
         """Load the games and guesses from the database. Call this before `in_message`."""
         self._games |= {game.id: game for game in facts.all_games(tx)}
         self._guesses |= facts.guess_times(tx)
         self._advice |= facts.coach_advice(tx)
+        self._search = CodeSearch(
+            symbols for game_id, _, symbols in self._guesses if self._games[game_id].day is not None
+        )
 
     def in_message(
         self, player_id: int, sent_at: datetime, text: str, own_texts: Iterable[str]
@@ -44,12 +48,14 @@ class GuessLeakScan:
             own_texts: the messages that the player has sent to the bot.
         """
         text = _DRAFT_LINE.sub("", unescaped(text))
+        if not (found := self._search.codes_in(text)):
+            return []
         # A forgotten player's guesses move to a negative id, where they would look like another player's.
         matches = {
             (game_id, symbols)
             for (game_id, author, symbols), admitted_at in self._guesses.items()
-            if self._games[game_id].day is not None and 0 < author != player_id and admitted_at <= sent_at
-            if pattern_of(symbols).search(text)
+            if symbols in found and self._games[game_id].day is not None
+            if 0 < author != player_id and admitted_at <= sent_at
         }
         if not matches:
             return []

@@ -36,6 +36,8 @@ class HintLeakScan:
     def in_message(self, game: StoredGame, chat_id: int | None, text: str) -> Iterator[str]:
         """Yield the hints in a text that are true of the game's secret, but were not taken by this chat's player."""
         parts = [part for line in _HINT_LINE_PATTERN.findall(text) for part in line.split(_SEPARATOR)]
+        if not parts:
+            return iter(())
         shown_hints = [
             (symbol, position)
             for position, symbol in enumerate(game.secret, 1)

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 import re
+from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, fields
 from datetime import UTC, datetime
+from functools import cache, partial
 from typing import Any
 
 from codemojex.local.telegram import Request
@@ -69,16 +70,19 @@ class LeakScan:
         leaks, self._api_leaks_reported = apps.leaks[self._api_leaks_reported :], len(apps.leaks)
         leaks += [leak for each in outputs for leak in apps.init_data_in(each.where, each.text)]
         leaks += [leak for each in outputs for leak in self._leaked_guesses(each)]
+        game_times = [self._game.clock.shown_at(each.at) for each in outputs]
+        by_time = sorted(range(len(outputs)), key=game_times.__getitem__)
         for game in games:
-            await asyncio.sleep(0)  # the bot shares this loop, and reports it if blocked
-            patterns = _secret_patterns(game)
-            for each in outputs:
+            find_secret = cache(partial(_find_secret, game))  # most texts recur
+            for index in _while_open(game, by_time, game_times):
+                each = outputs[index]
                 revealed_at = reveal_times.get((each.chat_id, game.commitment))
-                if revealed_at is not None and revealed_at <= self._game.clock.shown_at(each.at):
-                    continue
-                if self._was_open(game, each.at) and (each.chat_id, game.id) not in finishers:
-                    findings = _find_matches(patterns, each.text)
-                    findings += self._hints.in_message(game, each.chat_id, each.text)
+                has_seen_code = revealed_at is not None and revealed_at <= game_times[index]
+                if not has_seen_code and (each.chat_id, game.id) not in finishers:
+                    findings = [
+                        *find_secret(each.text),
+                        *self._hints.in_message(game, each.chat_id, each.text),
+                    ]
                     leaks += [Leak(game.id, each.where, finding) for finding in findings]
         return leaks
 
@@ -94,10 +98,6 @@ class LeakScan:
             Leak(game_id, output.where, f"another player's guess {symbols}")
             for game_id, symbols in self._guesses.in_message(player_id, sent_at, output.text, own_texts)
         ]
-
-    def _was_open(self, game: StoredGame, system_time: datetime) -> bool:
-        game_time = self._game.clock.shown_at(system_time)
-        return game.opened_at <= game_time and (game.closed_at is None or game_time < game.closed_at)
 
     def _new_requests(self) -> Iterator[_Output]:
         telegram = self._game.telegram
@@ -130,21 +130,25 @@ def _code_reveal_times(games: Sequence[StoredGame]) -> dict[tuple[int | None, st
     return {(game.chat_id, game.commitment): closed_at for game, closed_at in finished_solo_games}
 
 
+def _while_open(game: StoredGame, by_time: list[int], times: list[datetime]) -> list[int]:
+    """Return the indexes of the ``times`` at which the game was open. ``by_time`` has all indexes, earliest first."""
+    position = partial(bisect_left, by_time, key=times.__getitem__)
+    end = None if game.closed_at is None else position(game.closed_at)
+    return sorted(by_time[position(game.opened_at) : end])
+
+
 def _destination(request: Request) -> str:
     return f"{request.method} to {request.chat_id}" if request.chat_id else request.method
 
 
-def _secret_patterns(game: StoredGame) -> list[re.Pattern[str]]:
-    """Return the patterns that match a game's secret and its nonce.
+def _find_secret(game: StoredGame, text: str) -> list[str]:
+    """Return the first occurrences of a game's secret and of its nonce in a text.
 
     If the secret's symbols are adjacent and in order on the keyboard, only the nonce is matched, because every keyboard
     would otherwise be reported as a leak.
     """
     nonce = re.compile(game.nonce, re.IGNORECASE)
-    return [nonce] if game.secret in game.keyboard else [pattern_of(game.secret), nonce]
-
-
-def _find_matches(patterns: list[re.Pattern[str]], text: str) -> list[str]:
+    patterns = [nonce] if game.secret in game.keyboard else [pattern_of(game.secret), nonce]
     plain_text = unescaped(text)
     return [hit[0] for pattern in patterns if (hit := pattern.search(plain_text))]
 
